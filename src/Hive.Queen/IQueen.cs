@@ -55,6 +55,9 @@ public sealed record QueenMember(
 {
     /// <summary><inheritdoc cref="MemberAttributes.Entries"/></summary>
     public byte Entries { get; init; }
+
+    /// <summary><inheritdoc cref="MemberAttributes.Quota"/></summary>
+    public long Quota { get; init; }
 }
 
 /// <summary>What a member knows about itself and its group at one moment.</summary>
@@ -81,6 +84,9 @@ public sealed record QueenStatus(
     /// there is space again.
     /// </summary>
     public bool IsSpaceLow { get; init; }
+
+    /// <summary>The store's memory, compared with the smallest quota of all members.</summary>
+    public StoreSpace Space { get; init; }
 }
 
 /// <summary>Elections as one member has observed them since its process started.</summary>

@@ -3,6 +3,7 @@ using System.Net;
 using Hive.Journal;
 using Hive.Platform.Certificates;
 using Hive.Raft;
+using Hive.Store;
 
 namespace Hive.Queen;
 
@@ -61,6 +62,15 @@ public sealed record QueenOptions
     /// their promise to end. If off, every read asks a quorum, and no clock matters.
     /// </summary>
     public bool ReadsByLease { get; init; }
+
+    /// <summary>
+    /// The largest store that this member's memory allows, in bytes. It is published with the name,
+    /// and the smallest of all members holds. Zero: no limit.
+    /// </summary>
+    public long Quota { get; init; }
+
+    /// <summary>The keys that this process also keeps decoded. They count against the quota in both forms.</summary>
+    public DecodedKeys? Decoded { get; init; }
 
     public QueenLimits Limits { get; init; } = new();
     public JournalLimits JournalLimits { get; init; } = new();

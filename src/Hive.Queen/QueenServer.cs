@@ -41,6 +41,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     private readonly MemberList _members = new();
     private Task? _stopped;
     private Task _publication = Task.CompletedTask;
+    private Task _spaceKeeping = Task.CompletedTask;
     private Task _rehearsal = Task.CompletedTask;
     private readonly Action _runForCallers;
     private int _failed;
@@ -56,7 +57,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         _peers = new PeerNetwork(options, Metrics.Peers, storage.Snapshots, FileOf, Report, Add, TakeTurns) { Serve = ChangeHereAsync };
         _comparison = new StateComparison(options, () => _loop?.View.Membership.Voters.Length ?? int.MaxValue, _peers.SendDigest, Fail);
         _peers.TakeDigest = _comparison.Take;
-        _space = new SpaceGuard(options, storage.Store);
+        _space = new SpaceGuard(options, storage.Store, () => _members.Of(_loop!.View.Membership), () => _callers.Count,
+            (command, isBrief, cancellation) => ProposeAsync(command, leaderOnly: false, isBrief, cancellation));
         _journal = new JournalWorker(storage.Journal, options, Metrics, _peers, Add, () => TakeTurns(LoopRunner.Loop), _stopping.Token);
         _apply = new ApplyWorker(storage.Store, storage.Snapshots, options, _incarnation, _comparison, Add,
             () => TakeTurns(LoopRunner.Loop), _stopping.Token);
@@ -122,12 +124,15 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 LeaseReads = view.LeaseReads,
                 Digest = _comparison.Agreement,
                 IsSpaceLow = _space.IsLow,
+                Space = _space.Space,
             };
         }
     }
 
     public ValueTask<ProposalResult> ProposeAsync(Command command, CancellationToken cancellation, bool isBrief = false) =>
-        ProposeAsync(command, leaderOnly: false, isBrief, cancellation);
+        _space.Passes(command)
+            ? ProposeAsync(command, leaderOnly: false, isBrief, cancellation)
+            : _space.ProposeAsync(command, isBrief, cancellation);
 
     public ValueTask<ProposalResult> ProposeControlAsync(ControlBatchCommand batch, CancellationToken cancellation) =>
 #if HIVE_FAULTS
@@ -257,6 +262,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         Start("hive-queen-watch", _watches.Run);
         Start("hive-queen-loop", _loop.Run);
         _publication = Publication.RunAsync(this, _options, _stopping.Token);
+        _spaceKeeping = _space.RunAsync(_stopping.Token);
     }
 
     private void Start(string name, Action body)
@@ -293,12 +299,6 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     private ValueTask<ProposalResult> ProposeAsync(Command command, bool leaderOnly, bool isBrief, CancellationToken cancellation)
     {
-        if (command.Grows && _space.IsLow)
-        {
-            KeyValueStore store = _storage.Store;
-            return new(new ProposalResult(QueenCode.Ok,
-                new ApplyResult(store.AppliedIndex, store.AppliedTerm, store.Revision, StoreError.NoSpace, null)));
-        }
         ulong number = _callers.NextNumber();
         byte[] payload = new ProposalHeader(_options.Self, _incarnation, number).Encode(command);
         return payload.Length > _options.Limits.CommandBytes
@@ -383,6 +383,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         await _snapshots.Running;
         _callers.Stop();
         await _publication;
+        await _spaceKeeping;
         await _rehearsal;
         _storage.Dispose();
         _stopping.Dispose();

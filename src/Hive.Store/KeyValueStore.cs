@@ -46,6 +46,9 @@ public sealed class KeyValueStore
     /// <summary>Memory use as of the last applied entry.</summary>
     public StoreBytes Bytes => Latest.Bytes;
 
+    /// <summary>Estimated memory as of the last applied entry, including the trees. O(1).</summary>
+    public StoreFootprint Footprint => StoreFootprint.Of(Latest.Roots);
+
     /// <summary>
     /// Digest of the state at <see cref="AppliedIndex"/>. Members compare their digests. O(1).
     /// </summary>

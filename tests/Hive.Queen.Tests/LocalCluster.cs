@@ -40,6 +40,9 @@ internal sealed class LocalCluster : IAsyncDisposable
     /// <summary>The disk that a member uses from its next start on.</summary>
     public Func<int, IDisk> DiskOf { get; set; }
 
+    /// <summary>Changes the options that a member uses from its next start on.</summary>
+    public Func<int, QueenOptions, QueenOptions> OptionsOf { get; set; } = (_, options) => options;
+
     public ConcurrentQueue<string> Lines { get; } = new();
 
     public int Size => _members.Length;
@@ -68,7 +71,7 @@ internal sealed class LocalCluster : IAsyncDisposable
         {
             members.Add(new QueenMember(IdOf(i), $"queen-{i + 1}", [$"tcp://{_endPoints[i]}"], [], false));
         }
-        _members[at] = await QueenServer.StartAsync(new QueenOptions
+        _members[at] = await QueenServer.StartAsync(OptionsOf(at, new QueenOptions
         {
             Disk = DiskOf(at),
             Cluster = new ClusterId(0xBEE),
@@ -84,7 +87,7 @@ internal sealed class LocalCluster : IAsyncDisposable
             Log = (level, line) => Lines.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} {at + 1} {level} {line}"),
             Removed = () => Lines.Enqueue($"{at + 1} REMOVED"),
             Failed = error => Lines.Enqueue($"{at + 1} FAILED {error}"),
-        });
+        }));
     }
 
     public static MemberId IdOf(int at) => new((ulong)at + 1);

@@ -78,7 +78,11 @@ internal sealed class ClusterService(QueenGate gate)
         if (Find(request.ID) is not { } member) return EtcdErrors.MemberNotFound;
         if (!AreValid(urls)) return EtcdErrors.InvalidMemberUrls;
         if (AreTaken(urls, member.Id)) return EtcdErrors.PeerUrlsExist;
-        var attributes = (new MemberAttributes(member.Name, urls, member.ClientUrls) { Entries = member.Entries }).Encode();
+        var attributes = new MemberAttributes(member.Name, urls, member.ClientUrls)
+        {
+            Entries = member.Entries,
+            Quota = member.Quota,
+        }.Encode();
         var status = await ChangeAsync(new SetAttributes(member.Id, attributes), cancellation);
         return status.IsOk ? new MemberUpdateResponse { Header = gate.HeaderWithoutRevision(), Members = { Members() } } : status;
     }

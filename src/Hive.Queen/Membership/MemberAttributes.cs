@@ -23,10 +23,16 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
 
     /// <summary>
     /// What the member can do with entries. 1: apply batches of commands. 2: also refuse proposals
-    /// that were forwarded in an earlier term. 0: older versions. It is the last field, which older
+    /// that were forwarded in an earlier term. 0: older versions. It is a trailing field, which older
     /// versions ignore.
     /// </summary>
     public byte Entries { get; init; }
+
+    /// <summary>
+    /// The largest store that the member's memory allows, in bytes. Zero: unknown. It follows
+    /// <see cref="Entries"/>.
+    /// </summary>
+    public long Quota { get; init; }
 
     /// <summary>Whether each member can apply batches of commands. A member that knows of no other yet cannot say.</summary>
     public static bool AllKnowBatches(Raft.Membership membership) => AllHave(membership, entries: 1);
@@ -41,7 +47,12 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
         WriteText(output, Name);
         WriteAll(output, PeerUrls);
         WriteAll(output, ClientUrls);
-        if (Entries > 0) output.Write([Entries]);
+        if (Entries > 0 || Quota > 0) output.Write([Entries]);
+        if (Quota > 0)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(output.GetSpan(sizeof(long)), Quota);
+            output.Advance(sizeof(long));
+        }
         return output.WrittenMemory;
     }
 
@@ -55,7 +66,12 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
         if (bytes.Length == 0 || bytes[0] != Form) return None;
         bytes = bytes[1..];
         return TryReadText(ref bytes, out string name) && TryReadAll(ref bytes, out var peers) && TryReadAll(ref bytes, out var clients)
-            ? new MemberAttributes(name, peers, clients) { Entries = bytes is [var entries, ..] ? entries : (byte)0 } : None;
+            ? new MemberAttributes(name, peers, clients)
+            {
+                Entries = bytes is [var entries, ..] ? entries : (byte)0,
+                Quota = bytes.Length > sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(bytes[1..]) : 0,
+            }
+            : None;
     }
 
     /// <summary>All members of a membership, by id, in the form that the API servers show.</summary>
@@ -68,6 +84,7 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
             members.Add(new QueenMember(member.Id, attributes.Name, attributes.PeerUrls, attributes.ClientUrls, !member.Votes)
             {
                 Entries = attributes.Entries,
+                Quota = attributes.Quota,
             });
         }
         return members.MoveToImmutable();

@@ -23,7 +23,7 @@ internal static class Publication
                     var wanted = new MemberAttributes(
                         options.Name, options.PeerUrls.IsDefaultOrEmpty ? known.PeerUrls : options.PeerUrls,
                         options.ClientUrls.IsDefault ? known.ClientUrls : options.ClientUrls)
-                    { Entries = MemberAttributes.NewestEntries };
+                    { Entries = MemberAttributes.NewestEntries, Quota = options.Quota };
                     if (IsSaid(known, wanted)) return;
                     var (code, outcome) = await queen.ChangeMembershipAsync(
                         MembershipChange.Of(new SetAttributes(options.Self, wanted.Encode())), stopping);
@@ -39,7 +39,7 @@ internal static class Publication
     }
 
     private static bool IsSaid(QueenMember known, MemberAttributes wanted) =>
-        known.Name == wanted.Name && known.Entries == wanted.Entries
+        known.Name == wanted.Name && known.Entries == wanted.Entries && known.Quota == wanted.Quota
             && known.PeerUrls.SequenceEqual(wanted.PeerUrls, StringComparer.Ordinal)
         && known.ClientUrls.SequenceEqual(wanted.ClientUrls, StringComparer.Ordinal);
 }

@@ -10,6 +10,12 @@ public abstract record Command
 {
     /// <summary>True if the command may make the state larger (see <see cref="Operation.Grows"/>).</summary>
     public virtual bool Grows => false;
+
+    /// <summary>
+    /// True if the command is proposed even when the store is full, because it is a step of a
+    /// deletion or keeps a session alive. Not part of the log entry.
+    /// </summary>
+    public bool IsEssential { get; init; }
 }
 
 /// <summary>A put, delete or transaction of a user.</summary>

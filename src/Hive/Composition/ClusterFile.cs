@@ -94,6 +94,7 @@ public sealed record DroneEntry
 public sealed record ClusterFile
 {
     private const int FewestSnapshotEntries = 100;
+    private const long SmallestStoreQuota = 8L << 20, LargestStoreQuota = 1L << 50;
 
     /// <summary>The Service for DNS has the tenth address.</summary>
     private const int FewestServices = 16;
@@ -158,6 +159,17 @@ public sealed record ClusterFile
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? SnapshotEntries { get; set; }
+
+    /// <summary>
+    /// Maximum memory of the store, such as <c>2Gi</c>. Default: a quarter of the smallest queen's
+    /// memory. Corresponds to etcd's <c>--quota-backend-bytes</c>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? StoreQuota { get; set; }
+
+    /// <inheritdoc cref="StoreQuota"/>
+    [JsonIgnore]
+    public long? StoreQuotaBytes => StoreQuota is { } text && Quantity.TryParse(text, out Quantity quota) ? quota.Value : null;
 
     /// <summary>The limits for queens of this cluster.</summary>
     [JsonIgnore]
@@ -310,6 +322,10 @@ public sealed record ClusterFile
         {
             return string.Create(CultureInfo.InvariantCulture,
                 $"\"snapshotEntries\" is {SnapshotEntries}; below {FewestSnapshotEntries} a queen would take snapshots almost all the time");
+        }
+        if (StoreQuota is not null && StoreQuotaBytes is not (>= SmallestStoreQuota and <= LargestStoreQuota))
+        {
+            return $"\"storeQuota\" is \"{StoreQuota}\"; it needs a size from 8Mi to 1Pi, such as 512Mi or 2Gi";
         }
         if (CertificateLife < ShortestCertificateLife)
         {

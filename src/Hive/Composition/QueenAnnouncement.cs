@@ -42,7 +42,8 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
     private async Task<LeaseId?> AnnounceAsync(CancellationToken cancellation)
     {
         var lease = new LeaseId(Random.Shared.NextInt64(1, long.MaxValue));
-        ProposalResult granted = await queen.ProposeAsync(new LeaseGrantCommand(lease, TimeToLiveSeconds), cancellation);
+        ProposalResult granted = await queen.ProposeAsync(
+            new LeaseGrantCommand(lease, TimeToLiveSeconds) { IsEssential = true }, cancellation);
         if (granted.Applied is not { Error: StoreError.None }) return null;
         IPEndPoint address = IPEndPoint.Parse(self.Api);
         var record = new JsonObject { ["address"] = address.Address.ToString(), ["port"] = address.Port };
@@ -73,5 +74,5 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
     }
 
     private static MutateCommand Put(string key, byte[] value, LeaseId lease) =>
-        new(new PutOperation(Encoding.UTF8.GetBytes(key), value, lease));
+        new(new PutOperation(Encoding.UTF8.GetBytes(key), value, lease)) { IsEssential = true };
 }

@@ -85,13 +85,15 @@ internal sealed class QueenHost : IAsyncDisposable
         var failure = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
         DirectoryLock directory = TakeFolder(dataFolder);
         var descriptors = DescriptorBudget.Claim();
+        var memory = MemoryBudget.OfProcess();
         QueenServer? queen = null;
         try
         {
             await ListenAddresses.WaitUntilFreeAsync(self.Name, self.Listens, ListenAddresses.Timeout, cancellation);
             var reporter = new ControlReporter(loggers.CreateLogger("control"));
             IMetricsSource[] figures = [reporter, new ProcessFigures()];
-            queen = await QueenServer.StartAsync(QueenOptionsOf(cluster, self, dataFolder, tls, log, failure), cancellation);
+            queen = await QueenServer.StartAsync(
+                memory.Fit(QueenOptionsOf(cluster, self, dataFolder, tls, log, failure), cluster.StoreQuotaBytes), cancellation);
             queen.Store.ReportedKeys = ObjectKey.MayBe;
             EtcdServer etcd = await EtcdServer.StartAsync(queen, new EtcdServerOptions
             {
@@ -100,7 +102,7 @@ internal sealed class QueenHost : IAsyncDisposable
                 ServerCertificate = tls.Own,
                 ClientTrust = tls.Trust,
                 MetricsSources = figures,
-                Limits = EtcdLimitsWithin(descriptors),
+                Limits = memory.Fit(EtcdLimitsWithin(descriptors)),
                 Loggers = loggers,
             }, cancellation);
             AuditFile? audit = cluster.Audit || policy is not null
@@ -276,7 +278,7 @@ internal sealed class QueenHost : IAsyncDisposable
         ClusterFile cluster, QueenEntry self, CurrentCluster current, CertificateFolder certificates, TlsIdentity tls,
         StorageCodec storage, DescriptorBudget descriptors, ILoggerFactory loggers)
     {
-        var limits = new ApiLimits();
+        ApiLimits limits = MemoryBudget.OfProcess().Fit(new ApiLimits());
         ECDsa accounts = ECDsa.Create();
         accounts.ImportFromPem(File.ReadAllText(certificates.KeyFile(ClusterCertificates.ServiceAccounts)));
         var signer = new ClusterSigner(cluster, certificates, TimeProvider.System);
