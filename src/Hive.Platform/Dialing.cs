@@ -2,7 +2,8 @@ using System.Net;
 using System.Net.Http;
 using System.Net.Sockets;
 
-namespace Hive.Platform;
+// Not in Hive.Platform: Hive.Client.Connections forwards this name, and a file that imports both namespaces could use neither.
+namespace Hive;
 
 /// <summary>
 /// Opens connections to other machines, also for a <see cref="SocketsHttpHandler"/>. After a new

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
@@ -21,7 +22,13 @@ public sealed class OwnCertificate(X509Certificate2 first)
 
     public void Replace(X509Certificate2 next) => _context = ContextOf(next);
 
-    public static implicit operator OwnCertificate(X509Certificate2 certificate) => new(certificate);
+    [return: NotNullIfNotNull(nameof(certificate))]
+    public static implicit operator OwnCertificate?(X509Certificate2? certificate) => certificate is null ? null : new(certificate);
+
+    /// <summary>For programs written when a client's credentials held a plain certificate.</summary>
+    [Obsolete("Use Current. The certificate may be renewed.")]
+    [return: NotNullIfNotNull(nameof(own))]
+    public static implicit operator X509Certificate2?(OwnCertificate? own) => own?.Current;
 
     private static SslStreamCertificateContext ContextOf(X509Certificate2 certificate) =>
         SslStreamCertificateContext.Create(certificate, null, offline: true);
