@@ -14,6 +14,7 @@ public sealed class DirectoryHandle : IDisposable
 {
     private const int MaxLinks = 40;
     private readonly SafeFileHandle _descriptor;
+    private int? _mountId;
 
     private DirectoryHandle(SafeFileHandle descriptor) => _descriptor = descriptor;
 
@@ -21,6 +22,12 @@ public sealed class DirectoryHandle : IDisposable
     /// A path to exactly this directory, even if it was moved. Valid while the handle is open.
     /// </summary>
     public string Path => PathOf(_descriptor);
+
+    /// <summary>The present path of this directory, without links.</summary>
+    internal string RealPath => new FileInfo(Path).LinkTarget ?? Path;
+
+    /// <summary>The kernel's number of the mount in which this directory was opened.</summary>
+    internal int MountId => _mountId ??= PathCalls.MountOf(_descriptor);
 
     /// <summary>Opens a directory by a trusted path.</summary>
     public static DirectoryHandle Open(string path) => new(PathCalls.Open(null, path, PathCalls.DirectoryOnly));
@@ -63,26 +70,48 @@ public sealed class DirectoryHandle : IDisposable
 
     /// <summary>
     /// Deletes a file, a link, or a directory with its content. Links are deleted, never followed.
+    /// Mounts are never entered.
     /// </summary>
     /// <param name="name">A name in this directory, not a path.</param>
-    public void Delete(string name)
-    {
-        if (PathCalls.TryRemove(_descriptor, name, directory: false)) return;
-        using (var inside = new DirectoryHandle(PathCalls.Open(_descriptor, name, PathCalls.DirectoryOnly | PathCalls.NoFollow)))
-        {
-            foreach (string entry in Directory.EnumerateFileSystemEntries(inside.Path)) inside.Delete(System.IO.Path.GetFileName(entry));
-        }
-        if (!PathCalls.TryRemove(_descriptor, name, directory: true))
-        {
-            throw new IOException($"cannot delete directory {name}: it was replaced at the same time");
-        }
-    }
+    /// <exception cref="MountsKeptException">Everything else was deleted.</exception>
+    public void Delete(string name) => Delete([name]);
+
+    /// <summary>Deletes the content of this directory, like <see cref="Delete(string)"/>.</summary>
+    public void Empty() => Delete(Names());
 
     /// <summary>A path that leads to the open file or directory.</summary>
     public static string PathOf(SafeFileHandle descriptor) =>
         string.Create(CultureInfo.InvariantCulture, $"/proc/self/fd/{descriptor.DangerousGetHandle()}");
 
     public void Dispose() => _descriptor.Dispose();
+
+    private string[] Names() => [.. Directory.EnumerateFileSystemEntries(Path).Select(entry => System.IO.Path.GetFileName(entry))];
+
+    private void Delete(string[] names)
+    {
+        var kept = new List<string>();
+        foreach (string name in names) Delete(name, kept);
+        if (kept.Count > 0) throw new MountsKeptException(kept);
+    }
+
+    /// <param name="kept">Receives the mount points that were found.</param>
+    private void Delete(string name, List<string> kept)
+    {
+        Removal asFile = PathCalls.Remove(_descriptor, name, directory: false);
+        if (asFile == Removal.Mounted) kept.Add(System.IO.Path.Combine(RealPath, name));
+        if (asFile != Removal.OtherType) return;
+        int keptBefore = kept.Count;
+        using (var inside = new DirectoryHandle(PathCalls.Open(_descriptor, name, PathCalls.DirectoryOnly | PathCalls.NoFollow)))
+        {
+            // Device numbers cannot tell, because a bind mount has the number of its source.
+            if (inside.MountId != MountId) kept.Add(inside.RealPath);
+            else Array.ForEach(inside.Names(), entry => inside.Delete(entry, kept));
+        }
+        if (kept.Count > keptBefore) return;
+        Removal asDirectory = PathCalls.Remove(_descriptor, name, directory: true);
+        if (asDirectory == Removal.Mounted) kept.Add(System.IO.Path.Combine(RealPath, name));
+        if (asDirectory == Removal.OtherType) throw new IOException($"cannot delete directory {name}: it was replaced at the same time");
+    }
 
     private SafeFileHandle Resolve(string path, int flags)
     {

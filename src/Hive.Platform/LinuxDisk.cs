@@ -123,7 +123,9 @@ public sealed class LinuxDisk : IDisk
             if (large) last = File.OpenHandle(full, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
             File.Delete(full);
         }
-        if (last is not null) Released.Take(last);
+        // The release truncates the file. That would destroy the target of a symbolic link, or a copy made with hard links.
+        if (last is not null && !PathCalls.HasName(last)) Released.Take(last);
+        else last?.Dispose();
     }
 
     public void SyncDirectory(string path) => Libc.SyncDirectory(Full(path));

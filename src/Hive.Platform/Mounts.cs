@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 
 namespace Hive.Platform;
 
@@ -8,6 +7,7 @@ public static partial class Mounts
 {
     private const ulong Bind = 0x1000;
     private const ulong Recursive = 0x4000;
+    private const ulong Slave = 0x80000;
     private const int Detach = 2;
     private const int NoFollow = 8;
 
@@ -40,48 +40,29 @@ public static partial class Mounts
     }
 
     /// <summary>
-    /// Unmounts everything at or below a directory. Call it before deleting the directory, because
-    /// the mounted files belong to others.
+    /// Unmounts everything at or below a path that is about to be deleted. The places from which
+    /// the mounts were copied keep theirs. If the path itself is a link, it is not followed.
     /// </summary>
     /// <exception cref="IOException">Something is still mounted.</exception>
-    public static void Clear(string directory)
+    public static void Clear(string path)
     {
-        foreach (string point in Below(directory)) _ = Unmount(point, Detach | NoFollow);
-        if (Below(directory) is [var left, ..]) throw new IOException($"{left} is still mounted and cannot be unmounted");
+        IReadOnlyList<string> left = MountTable.Read().PointsInAnyViewOf(path);
+        while (left is [var outermost, ..])
+        {
+            // A copy of a shared mount is its peer, so unmounting below the copy would also unmount below the original.
+            bool done = Mount("none", outermost, null, Slave | Recursive, null) == 0 && Unmount(outermost, Detach | NoFollow) == 0;
+            string problem = done ? "it was mounted again" : Marshal.GetLastPInvokeErrorMessage();
+            int before = left.Count;
+            left = MountTable.Read().PointsInAnyViewOf(path);
+            if (left.Count >= before) throw new IOException($"{outermost} is still mounted and cannot be unmounted: {problem}");
+        }
     }
 
-    /// <summary>Mount points at and below a directory, innermost first.</summary>
-    public static IReadOnlyList<string> Below(string directory)
-    {
-        const int pointField = 4;
-        var points = new List<string>();
-        foreach (string line in File.ReadLines("/proc/self/mountinfo"))
-        {
-            string point = Unescape(line.Split(' ')[pointField]);
-            if (point == directory || point.StartsWith(directory.TrimEnd('/') + "/", StringComparison.Ordinal)) points.Add(point);
-        }
-        // A later mount at the same point hides the earlier one.
-        points.Reverse();
-        return [.. points.OrderByDescending(p => p.Length)];
-    }
-
-    /// <summary>The kernel writes blanks, tabs, line breaks and backslashes as three octal digits.</summary>
-    private static string Unescape(string text)
-    {
-        if (!text.Contains('\\', StringComparison.Ordinal)) return text;
-        var plain = new StringBuilder(text.Length);
-        for (int at = 0; at < text.Length; at++)
-        {
-            if (text[at] != '\\' || at + 3 >= text.Length)
-            {
-                plain.Append(text[at]);
-                continue;
-            }
-            plain.Append((char)Convert.ToInt32(text.Substring(at + 1, 3), 8));
-            at += 3;
-        }
-        return plain.ToString();
-    }
+    /// <summary>
+    /// Mount points at and below a path, as paths without links. If the path itself is a link, it is
+    /// not followed.
+    /// </summary>
+    public static IReadOnlyList<string> Below(string path) => MountTable.Read().PointsBelow(path);
 
     [LibraryImport("libc", EntryPoint = "mount", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Mount(string source, string target, string? type, ulong flags, string? data);

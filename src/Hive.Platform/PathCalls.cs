@@ -1,8 +1,21 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Platform;
+
+/// <summary>The result of deleting one name.</summary>
+internal enum Removal
+{
+    Done,
+
+    /// <summary>The name is a directory and a file was expected, or the reverse.</summary>
+    OtherType,
+
+    /// <summary>Something is mounted at the name.</summary>
+    Mounted,
+}
 
 /// <summary>System calls with a path relative to an open directory.</summary>
 internal static partial class PathCalls
@@ -22,6 +35,7 @@ internal static partial class PathCalls
     private const int NotPermitted = 1;
     private const int NoEntry = 2;
     private const int Again = 11;
+    private const int Busy = 16;
     private const int Exists = 17;
     private const int OtherDevice = 18;
     private const int NotADirectory = 20;
@@ -102,20 +116,37 @@ internal static partial class PathCalls
         return error is Invalid or NoEntry ? null : throw Failure("readlink", "", error);
     }
 
-    /// <summary>
-    /// Deletes a name. False if it is a directory and <paramref name="directory"/> is false, or the
-    /// reverse. A missing name counts as deleted.
-    /// </summary>
-    public static bool TryRemove(SafeFileHandle parent, string name, bool directory)
+    /// <summary>Deletes a name. A missing name counts as deleted.</summary>
+    public static Removal Remove(SafeFileHandle parent, string name, bool directory)
     {
-        if (UnlinkAt(Number(parent), name, directory ? RemoveDirectory : 0) == 0) return true;
+        if (UnlinkAt(Number(parent), name, directory ? RemoveDirectory : 0) == 0) return Removal.Done;
         int error = Marshal.GetLastPInvokeError();
         return error switch
         {
-            NoEntry => true,
-            IsADirectory or NotADirectory => false,
+            NoEntry => Removal.Done,
+            IsADirectory or NotADirectory => Removal.OtherType,
+            Busy => Removal.Mounted,
             _ => throw Failure("unlink", name, error),
         };
+    }
+
+    /// <summary>The number of the mount in which a file was opened.</summary>
+    public static int MountOf(SafeFileHandle file)
+    {
+        const string field = "mnt_id:";
+        string facts = string.Create(CultureInfo.InvariantCulture, $"/proc/self/fdinfo/{Number(file)}");
+        string line = File.ReadLines(facts).FirstOrDefault(line => line.StartsWith(field, StringComparison.Ordinal))
+            ?? throw new IOException($"{facts} does not name the file's mount; Hive needs Linux 3.15 or later");
+        return int.Parse(line.AsSpan(field.Length), CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>False if an open file is known to have no name left, so that only its handles reach it.</summary>
+    public static unsafe bool HasName(SafeFileHandle file)
+    {
+        const int emptyPath = 0x1000, answerBytes = 256, linksOffset = 16;
+        const uint linksOnly = 4;
+        byte* answer = stackalloc byte[answerBytes];
+        return Status(Number(file), "", emptyPath, linksOnly, answer) != 0 || *(uint*)(answer + linksOffset) > 0;
     }
 
     private static int Number(SafeFileHandle? directory) => directory is null ? CurrentDirectory : (int)directory.DangerousGetHandle();
@@ -138,6 +169,9 @@ internal static partial class PathCalls
 
     [LibraryImport("libc", EntryPoint = "readlinkat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static unsafe partial nint ReadLinkAt(int directory, string path, byte* target, nint length);
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static unsafe partial int Status(int directory, string path, int flags, uint mask, byte* answer);
 
     [LibraryImport("libc", EntryPoint = "unlinkat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int UnlinkAt(int directory, string path, int flags);

@@ -35,15 +35,14 @@ internal sealed class SubPathMounts(VolumeKeeper volumes, bool filesAreShared)
 
     /// <summary>
     /// Removes the temporary mounts after the container has started with its own ones. None may be
-    /// left, because deleting the drone's directory would delete the host's files through it.
+    /// left, because a user who deletes the drone's directory would delete the host's files through it.
     /// </summary>
     public void Clear(Order.StartContainer order)
     {
         string folder = Folder(order);
         if (!Directory.Exists(folder)) return;
         Mounts.Clear(folder);
-        using DirectoryHandle parent = DirectoryHandle.Open(Path.GetDirectoryName(folder)!);
-        parent.Delete(Path.GetFileName(folder));
+        FileTree.Delete(folder);
     }
 
     private string Folder(Order.StartContainer order) => Path.Combine(volumes.PodDirectory(order.Pod), "subpaths", order.Container.Name);

@@ -88,10 +88,8 @@ internal sealed class VolumeKeeper(string dataDirectory, ObjectSources sources, 
         try
         {
             if (!Directory.Exists(directory)) return OrderOutcome.Done;
-            // Mounted directories belong to the host. Deleting them would delete the user's files.
             Mounts.Clear(directory);
-            using DirectoryHandle pods = DirectoryHandle.Open(Path.GetDirectoryName(directory)!);
-            pods.Delete(Path.GetFileName(directory));
+            FileTree.Delete(directory);
             return OrderOutcome.Done;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

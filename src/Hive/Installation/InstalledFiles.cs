@@ -40,15 +40,15 @@ internal sealed class InstalledFiles(string root, string prefix)
         // A package has installed this program, so it must not be replaced here.
         if (Path.GetFullPath(executable) == Real(Library + "/hive")) return;
         string next = Real(Library) + ".new", old = Real(Library) + ".old";
-        Remove(next);
-        Remove(old);
+        FileTree.Delete(next);
+        FileTree.Delete(old);
         Directory.CreateDirectory(next);
         // An ahead-of-time compiled program is one file. Otherwise the assemblies beside it belong to it.
         if (!RuntimeFeature.IsDynamicCodeSupported) File.Copy(executable, Path.Combine(next, "hive"));
         else CopyFolder(Path.GetDirectoryName(executable)!, next);
         if (Directory.Exists(Real(Library))) Directory.Move(Real(Library), old);
         Directory.Move(next, Real(Library));
-        Remove(old);
+        FileTree.Delete(old);
         Directory.CreateDirectory(Path.GetDirectoryName(Real(Command))!);
         File.Delete(Real(Command));
         File.CreateSymbolicLink(Real(Command), Path.GetRelativePath(Path.GetDirectoryName(Command)!, Library + "/hive"));
@@ -69,9 +69,9 @@ internal sealed class InstalledFiles(string root, string prefix)
     /// <summary>Removes everything that an installation has written.</summary>
     public void RemoveAll()
     {
-        foreach ((string path, _) in Texts()) File.Delete(Real(path));
-        File.Delete(Real(Command));
-        Remove(Real(Library));
+        foreach ((string path, _) in Texts()) FileTree.Delete(Real(path));
+        FileTree.Delete(Real(Command));
+        FileTree.Delete(Real(Library));
     }
 
     private (string Path, string Text)[] Texts() =>
@@ -83,11 +83,6 @@ internal sealed class InstalledFiles(string root, string prefix)
         (prefix + "/share/fish/vendor_completions.d/hive.fish", ShellCompletion.Script("fish")),
         .. ManualPages.All().Select(page => ($"{prefix}/share/man/man1/{page.Name}.1", page.Text)),
     ];
-
-    private static void Remove(string folder)
-    {
-        if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
-    }
 
     private static void CopyFolder(string from, string to)
     {

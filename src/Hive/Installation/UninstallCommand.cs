@@ -38,36 +38,20 @@ internal static class UninstallCommand
         var files = new InstalledFiles(root, parsed.GetValue(Prefix) ?? "/usr/local");
         bool purge = parsed.GetValue(Purge);
         if (root == "/" && Systemctl.IsHere) await StopAsync(purge, cancellation);
-        if (!files.IsPackaged) files.RemoveAll();
-        if (root == "/" && Systemctl.IsHere) await Systemctl.RunAsync("daemon-reload");
         string state = files.Real(InstalledFiles.StateFolder);
         if (purge)
         {
-            foreach (string folder in new[] { state, files.Real(InstalledFiles.ClusterFolder) })
-            {
-                if (Directory.Exists(folder)) Delete(folder);
-            }
+            DataFolders.Delete(state);
+            DataFolders.Delete(files.Real(InstalledFiles.ClusterFolder));
         }
+        // The program goes last, so that the command can be repeated if a mount stopped the purge.
+        if (!files.IsPackaged) files.RemoveAll();
+        if (root == "/" && Systemctl.IsHere) await Systemctl.RunAsync("daemon-reload");
         if (files.IsPackaged) Console.WriteLine("the program was installed as a package; remove it with `apt remove hive`");
         Console.WriteLine(purge || !Directory.Exists(state)
             ? $"Hive was removed{(files.IsPackaged ? " except for its package" : " completely")}"
             : $"The services were removed. The state in {state} and the cluster file {files.Real(InstalledFiles.ClusterFile)} were kept; `hive uninstall --purge` deletes them");
         return 0;
-    }
-
-    /// <summary>Deletes a folder. If a disk is mounted there, only empties it.</summary>
-    private static void Delete(string folder)
-    {
-        foreach (string file in Directory.EnumerateFiles(folder)) File.Delete(file);
-        foreach (string inner in Directory.EnumerateDirectories(folder)) Directory.Delete(inner, recursive: true);
-        try
-        {
-            Directory.Delete(folder);
-        }
-        catch (IOException)
-        {
-            Console.WriteLine($"{folder} was emptied but not deleted, because a disk is mounted there");
-        }
     }
 
     private static async Task StopAsync(bool purge, CancellationToken cancellation)

@@ -247,10 +247,7 @@ internal static class DemoCommand
         return CommandContext.Failed;
     }
 
-    private static void Forget(ClusterFile cluster)
-    {
-        if (Directory.Exists(cluster.DataFolder)) Directory.Delete(cluster.DataFolder, recursive: true);
-    }
+    private static void Forget(ClusterFile cluster) => DataFolders.Delete(cluster.DataFolder);
 
     /// <summary>
     /// A client that writes one key after another with unique values, and remembers the

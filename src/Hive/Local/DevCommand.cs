@@ -86,7 +86,7 @@ internal static class DevCommand
         ClusterFile cluster = ClusterFile.Single("hive-dev", data, parsed.GetValue(Api), parsed.GetValue(Etcd), plain,
             parsed.GetValue(DronePort), parsed.GetValue(Runtime) ?? "auto");
         cluster.AuditPolicy = parsed.GetValue(Policy);
-        if (parsed.GetValue(Fresh) && Directory.Exists(cluster.DataFolder)) Directory.Delete(cluster.DataFolder, recursive: true);
+        if (parsed.GetValue(Fresh)) DataFolders.Delete(cluster.DataFolder);
         Directory.CreateDirectory(cluster.DataFolder);
         CertificateFolder certificates = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
         (string kubeconfig, string profile) = ClusterCertificates.WriteClients(cluster, certificates);

@@ -91,6 +91,11 @@ internal static class UpCommand
             await Console.Error.WriteLineAsync($"hive: {failure.Message}");
             return CommandContext.Misused;
         }
+        catch (Platform.MountsKeptException kept)
+        {
+            await Console.Error.WriteLineAsync($"hive: {kept.Message}");
+            return CommandContext.Failed;
+        }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             return CommandContext.Interrupted;

@@ -20,7 +20,7 @@ public sealed class DroneUnderTest : IAsyncDisposable
     private DroneOptions _options;
     private PodNetwork? _network;
 
-    private DroneUnderTest(string runtime, string socket, bool removePodsAtExit)
+    private DroneUnderTest(string runtime, string socket, bool removePodsAtExit, string? dataFolder)
     {
         Directory = System.IO.Directory.CreateTempSubdirectory("hive-drone-").FullName;
         _options = new DroneOptions
@@ -29,7 +29,7 @@ public sealed class DroneUnderTest : IAsyncDisposable
             Queens = new QueenAddresses([new Uri("https://127.0.0.1:1")]),
             Certificate = Authority.Value.Issue("system:node:n1", "system:nodes"),
             Authority = Authority.Value.Certificate,
-            DataDirectory = Directory,
+            DataDirectory = dataFolder ?? Directory,
             Runtime = Enum.Parse<RuntimeChoice>(runtime, ignoreCase: true),
             DockerSocket = socket,
             ContainerdSocket = socket,
@@ -51,9 +51,9 @@ public sealed class DroneUnderTest : IAsyncDisposable
     public static TestAuthority Signer => Authority.Value;
 
     public static async Task<DroneUnderTest> StartAsync(
-        string runtime = "process", string socket = "", Exception? bug = null, bool removePodsAtExit = false)
+        string runtime = "process", string socket = "", Exception? bug = null, bool removePodsAtExit = false, string? dataFolder = null)
     {
-        var drone = new DroneUnderTest(runtime, socket, removePodsAtExit);
+        var drone = new DroneUnderTest(runtime, socket, removePodsAtExit, dataFolder);
         drone.Queens.Bug = bug;
         if (runtime == "containerd") await drone.ConnectPodsAsync();
         await drone.StartAgainAsync();

@@ -25,7 +25,7 @@ internal sealed class ContainerFiles(ProcessPaths paths)
 
     public void Delete(ContainerId id)
     {
-        if (Directory.Exists(paths.Container(id))) Directory.Delete(paths.Container(id), recursive: true);
+        FileTree.Delete(paths.Container(id));
         File.Delete(paths.Exit(id));
         File.Delete(paths.Attach(id));
     }

@@ -18,7 +18,7 @@ internal static class IsolationTrial
             return "the name of the data directory contains a comma, colon or backslash";
         }
         string trial = Path.Combine(paths.Root, "trial");
-        if (Directory.Exists(trial)) Directory.Delete(trial, recursive: true);
+        FileTree.Delete(trial);
         Directory.CreateDirectory(Path.Combine(trial, "root"));
         File.Copy(cell, Path.Combine(trial, "root", "cell"));
         var spec = new CellSpec();

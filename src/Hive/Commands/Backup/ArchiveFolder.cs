@@ -54,7 +54,7 @@ internal sealed class ArchiveFolder(string path)
     public string Prepare()
     {
         string place = NextName() + Unfinished;
-        if (Directory.Exists(place)) Directory.Delete(place, recursive: true);
+        FileTree.Delete(place);
         PrivateFiles.CreateFolder(place);
         return place;
     }
@@ -83,7 +83,7 @@ internal sealed class ArchiveFolder(string path)
         {
             string gone = chains[i].Folder + Dropped;
             Directory.Move(chains[i].Folder, gone);
-            Directory.Delete(gone, recursive: true);
+            FileTree.Delete(gone);
             dropped.Add(chains[i]);
         }
         return dropped;

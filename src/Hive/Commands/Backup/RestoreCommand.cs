@@ -136,7 +136,7 @@ internal static class RestoreCommand
     private static void Place(ClusterFile cluster, QueenEntry queen, KeyValueStore state)
     {
         string unfinished = Unfinished(FolderOf(cluster, queen));
-        if (Directory.Exists(unfinished)) Directory.Delete(unfinished, recursive: true);
+        FileTree.Delete(unfinished);
         var options = new QueenOptions
         {
             Disk = new LinuxDisk(unfinished),

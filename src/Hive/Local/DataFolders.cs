@@ -1,0 +1,35 @@
+using Hive.Platform;
+
+namespace Hive.Local;
+
+/// <summary>Deletes a cluster's folder on this machine, for the commands that start over or uninstall.</summary>
+internal static class DataFolders
+{
+    /// <summary>The places in a drone's folder where the drone mounts memory volumes, subPaths and network namespaces.</summary>
+    private static readonly string[] PodFolders = ["pods", "process/pods"];
+
+    /// <summary>Removes the mounts that drones left behind, then the files. Says what remains.</summary>
+    /// <exception cref="MountsKeptException">The user has mounted something below the folder.</exception>
+    public static void Delete(string folder)
+    {
+        if (!Directory.Exists(folder)) return;
+        foreach (DirectoryInfo member in new DirectoryInfo(folder).EnumerateDirectories())
+        {
+            if (member.LinkTarget is { } target) Console.WriteLine($"{member.FullName} was a link to {target}; the files there were kept");
+            else UnmountPods(member.FullName);
+        }
+        if (!FileTree.DeleteDataFolder(folder))
+        {
+            Console.WriteLine($"{folder} was emptied but not deleted, because it is a link or a disk is mounted there");
+        }
+    }
+
+    private static void UnmountPods(string drone)
+    {
+        foreach (string pods in PodFolders.Select(name => Path.Combine(drone, name)).Where(Directory.Exists))
+        {
+            if (new DirectoryInfo(pods).LinkTarget is not null) continue;
+            foreach (string pod in Directory.GetDirectories(pods)) Mounts.Clear(pod);
+        }
+    }
+}
