@@ -3,6 +3,7 @@ using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
 using Hive.Drone.Tests.Serving;
 using Hive.Drone.Tests.Support;
+using Hive.Objects;
 using Xunit;
 
 namespace Hive.Drone.Tests.Runtimes;
@@ -12,6 +13,25 @@ public sealed class ContainerdRuntimeTests(ContainerdEngine engine) : EngineRunt
 
 [Collection("containerd")]
 public sealed class ContainerdPodTests(ContainerdEngine engine) : EnginePodTests(engine);
+
+/// <summary>Not on Docker, which starts no privileged container on a machine where root lacks a capability.</summary>
+[Collection("containerd")]
+public sealed class ContainerdPrivilegeTests(ContainerdEngine engine)
+{
+    [Theory]
+    [InlineData(true, "allowed\n")]
+    [InlineData(false, "refused\n")]
+    public async Task Only_a_privileged_container_can_mount(bool privileged, string result)
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        drone.Queens.Put(TestPods.Shell("mounter",
+            "busybox mkdir /m; (busybox mount -t tmpfs none /m && echo allowed || echo refused) >/dev/termination-log; exit 1",
+            c => c with { Image = engine.Shell, SecurityContext = new SecurityContext { Privileged = privileged } }, "Never"));
+
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("mounter").Phase == PodPhase.Failed, 40);
+        Assert.Equal(result, Shown.Of(drone, "mounter")!.State.Terminated!.Message);
+    }
+}
 
 [Collection("containerd")]
 public sealed class ContainerdStreamTests(ContainerdEngine engine) : StreamTests(engine);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
@@ -63,6 +64,29 @@ public abstract class EnginePodTests(IContainerEngine engine)
         string words = Of(drone, "pod")!.State.Terminated!.Message;
         Assert.StartsWith("1.2.3.4\tfriend\nhello\n", words, StringComparison.Ordinal);
         Assert.EndsWith("read only\n", words, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("{0}")]
+    [InlineData("https://{0}/v1/")]
+    public async Task Image_is_pulled_with_the_login_of_a_pull_secret(string server)
+    {
+        await using PrivateRegistry registry = await PrivateRegistry.StartAsync();
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        var login = new JsonObject { ["username"] = PrivateRegistry.User, ["password"] = PrivateRegistry.Password };
+        var logins = new JsonObject { [string.Format(CultureInfo.InvariantCulture, server, registry.Host)] = login };
+        string data = Convert.ToBase64String(Encoding.UTF8.GetBytes(new JsonObject { ["auths"] = logins }.ToJsonString()));
+        drone.Queens.Secrets["login"] = BodyReader.Read<Secret>(
+            Encoding.UTF8.GetBytes($$$"""{"metadata":{"name":"login"},"data":{".dockerconfigjson":"{{{data}}}"}}"""),
+            BodyFormat.Json, strict: true).Value!;
+        Pod Puller(string name) => TestPods.Shell(name, "true", c => c with { Image = registry.Image }, "Never");
+
+        drone.Queens.Put(Puller("stranger"));
+        await drone.UntilAsync("refused", () => Of(drone, "stranger")?.State.Waiting?.Reason is "ErrImagePull" or "ImagePullBackOff", 40);
+        Pod pod = Puller("member");
+        drone.Queens.Put(pod with { Spec = pod.Spec with { ImagePullSecrets = [new LocalObjectReference { Name = "login" }] } });
+
+        await drone.UntilAsync("pulled and ran", () => drone.Queens.StatusOf("member").Phase == PodPhase.Succeeded, 40);
     }
 
     [Fact]

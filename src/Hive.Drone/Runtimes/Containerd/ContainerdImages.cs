@@ -29,12 +29,8 @@ internal sealed class ContainerdImages(ContainerdConnection containerd) : IImage
         var request = new Cri.PullImageRequest { Image = Spec(reference) };
         if (credential is not null)
         {
-            request.Auth = new Cri.AuthConfig
-            {
-                Username = credential.User,
-                Password = credential.Password,
-                ServerAddress = credential.Server,
-            };
+            // No server address: containerd drops the login unless that is a URL with exactly the host that it calls.
+            request.Auth = new Cri.AuthConfig { Username = credential.User, Password = credential.Password };
         }
         ContainerdAnswer<Cri.PullImageResponse> answer = await containerd.AskAsync(containerd.PodImages.PullImageAsync, request,
             cancellation, Timeout.InfiniteTimeSpan);

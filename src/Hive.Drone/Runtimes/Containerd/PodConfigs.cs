@@ -66,9 +66,14 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
             d => new Cri.Device { HostPath = d.Source, ContainerPath = d.Target, Permissions = d.ReadOnly ? "mr" : "mrw" }));
         config.Labels.Add(ContainerLabels.For(node, spec.Pod, spec.Container, spec.Attempt, spec.SpecHash));
         if (spec.Tty) config.Annotations[Terminal] = "true";
-        Cri.PodSandboxConfig sandbox = Frame(spec.Pod, spec.Sandbox.Attempt, spec.HostNetwork ? "" : spec.Hostname,
-            Namespaces(spec.HostNetwork, spec.HostIpc, spec.HostPid));
-        sandbox.Linux.SecurityContext.NamespaceOptions.UsernsOptions = users;
+        Cri.PodSandboxConfig sandbox = Sandbox(new SandboxSpec(spec.Pod, spec.Sandbox.Attempt, spec.Hostname, spec.HostNetwork, [])
+        {
+            Address = spec.Sandbox.Address,
+            HostIpc = spec.HostIpc,
+            HostPid = spec.HostPid,
+            HasOwnUsers = spec.HasOwnUsers,
+            IsPrivileged = spec.Privileged,
+        });
         return new Cri.CreateContainerRequest { PodSandboxId = spec.Sandbox.RuntimeId, Config = config, SandboxConfig = sandbox };
     }
 
