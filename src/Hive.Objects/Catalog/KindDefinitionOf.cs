@@ -126,7 +126,13 @@ public abstract class KindDefinition<T> : KindDefinition where T : HiveObject, n
     {
         var errors = new FieldErrors();
         ValidateAll((T)item, errors);
+        ValidateNew((T)item, errors);
         return errors.Causes;
+    }
+
+    /// <summary>Checks a new object by rules that stored objects may break, because earlier releases accepted them.</summary>
+    protected virtual void ValidateNew(T item, FieldErrors errors)
+    {
     }
 
     public sealed override IReadOnlyList<StatusCause> ValidateUpdate(HiveObject updated, HiveObject current)

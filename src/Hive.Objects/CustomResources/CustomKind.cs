@@ -196,6 +196,8 @@ public sealed class CustomKind : KindDefinition
     {
         var content = (JsonObject)((CustomObject)item).Content.DeepClone();
         SchemaPruning.SetDefaults(content, _root);
+        // A definition that an earlier release stored may have defaults for these fields.
+        foreach (var name in RootFields.Names) content.Remove(name);
         return (CustomObject)item with { Content = content };
     }
 
@@ -315,7 +317,7 @@ public sealed class CustomKind : KindDefinition
 
     private void ValidateContent(CustomObject item, CustomObject? old, FieldErrors errors)
     {
-        CustomValidation.Validate(item.Content, _root, "", errors);
+        CustomValidation.Validate(RootFields.Document(this, item, old), _root, "", errors);
         if (_rules.Value is not { } rules) return;
         if (errors.Causes.Any(cause => BlockRules.Contains(cause.Reason)))
         {
@@ -323,7 +325,8 @@ public sealed class CustomKind : KindDefinition
                 "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation");
             return;
         }
-        rules.Validate(item.Content, old?.Content, "", new CelBudget(CelProgram.ObjectUnits), errors,
+        rules.Validate(RootFields.Document(this, item), old is null ? null : RootFields.Document(this, old), "",
+            new CelBudget(CelProgram.ObjectUnits), errors,
             (new RootValue(this, item), old is null ? null : new RootValue(this, old)));
     }
 
@@ -347,6 +350,7 @@ public sealed class CustomKind : KindDefinition
             {
                 "apiVersion" => kind.ApiVersion,
                 "kind" => kind.Kind,
+                "metadata" when item.Metadata.GenerateName.Length == 0 => new CelVariables(("name", item.Metadata.Name)),
                 "metadata" => new CelVariables(("name", item.Metadata.Name), ("generateName", item.Metadata.GenerateName)),
                 _ => null,
             };

@@ -8,8 +8,6 @@ namespace Hive.Objects;
 /// </summary>
 internal static class SchemaPruning
 {
-    private static readonly string[] ObjectFields = ["apiVersion", "kind", "metadata"];
-
     /// <param name="context">Receives every field that is dropped.</param>
     internal static void Prune(JsonNode? node, StructuralSchema schema, DecodeContext context)
     {
@@ -26,7 +24,7 @@ internal static class SchemaPruning
         HashSet<string>? unknown = null;
         foreach (var (name, value) in map)
         {
-            if (schema.IsEmbedded && ObjectFields.Contains(name)) continue;
+            if (schema.IsEmbedded && RootFields.Names.Contains(name)) continue;
             if ((schema.Properties.GetValueOrDefault(name) ?? schema.Values) is { } below)
             {
                 context.Enter(name);

@@ -130,8 +130,21 @@ internal sealed class CustomResourceDefinitionKind : KindDefinition<CustomResour
         foreach (var problem in problems.Causes) errors.Add(problem);
     }
 
+    protected override void ValidateNew(CustomResourceDefinition item, FieldErrors errors)
+    {
+        for (var i = 0; i < item.Spec.Versions.Count; i++)
+        {
+            if (item.Spec.Versions[i].Schema?.OpenAPIV3Schema is not { } schema) continue;
+            var field = $"{PodValidation.Item("spec.versions", i)}.schema.openAPIV3Schema";
+            RootFields.ValidateSchema(StructuralSchema.Of(schema), field, errors);
+        }
+    }
+
     protected override void ValidateChange(CustomResourceDefinition updated, CustomResourceDefinition current, FieldErrors errors)
     {
+        var before = new FieldErrors();
+        ValidateNew(current, before);
+        if (before.None) ValidateNew(updated, errors);
         if (updated.Spec.Group != current.Spec.Group) errors.Invalid("spec.group", updated.Spec.Group, "field is immutable");
         if (updated.Spec.Names.Plural != current.Spec.Names.Plural)
         {
