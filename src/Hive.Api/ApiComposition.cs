@@ -169,7 +169,8 @@ internal sealed class ApiComposition : IAsyncDisposable
         TimeProvider time = options.Time;
         var remover = new ObjectRemover(storage, objects, store, writer, limits, time);
         var patches = new PatchApplication();
-        var update = new UpdateVerb(writer, negotiation);
+        var creation = new CreatePermission(authorizer);
+        var update = new UpdateVerb(writer, creation, negotiation);
         var pods = new PodLocator(storage, store);
         var tunnel = new DroneTunnel(_dialer, limits);
         return new ResourceEndpoint(
@@ -177,7 +178,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new ReadVerbs(objects, lister, negotiation),
             new CreateVerb(writer, negotiation),
             update,
-            new PatchVerb(writer, patches, new ApplyVerb(writer, negotiation, time, limits), negotiation),
+            new PatchVerb(writer, patches, new ApplyVerb(writer, creation, negotiation, time, limits), negotiation),
             new DeleteVerb(remover, negotiation, limits),
             new DeleteCollectionVerb(lister, remover, negotiation),
             new WatchVerb(queen, objects, lister, podsByNode, new WatchFrames(negotiation, limits), limits, time),

@@ -40,6 +40,57 @@ public sealed class RbacTests(ApiFixture api) : IClassFixture<ApiFixture>
         await ApiFixture.SendAsync(vera, HttpMethod.Get, "/api/v1/namespaces/default/pods", null, HttpStatusCode.Forbidden);
     }
 
+    private async Task<HttpClient> UserWithRuleAsync(string name, string rule)
+    {
+        await api.PostAsync($"{Rbac}/namespaces/default/roles", $$"""{"metadata":{"name":"{{name}}"},"rules":[{{rule}}]}""");
+        await BindAsync("default", name, name, name, "Role");
+        return User(name);
+    }
+
+    [Theory]
+    [InlineData("poster", "POST", "metadata.name=mine", HttpStatusCode.Forbidden)]
+    [InlineData("deleter", "DELETE", "metadata.name=mine", HttpStatusCode.Forbidden)]
+    [InlineData("lister", "GET", "metadata.name=mine", HttpStatusCode.OK)]
+    [InlineData("doubler", "GET", "metadata.name==mine", HttpStatusCode.OK)]
+    [InlineData("narrower", "GET", "metadata.namespace=default,metadata.name=mine", HttpStatusCode.OK)]
+    [InlineData("negater", "GET", "metadata.name!=mine", HttpStatusCode.Forbidden)]
+    [InlineData("escaper", "GET", "metadata.name!=x\\,metadata.name=mine", HttpStatusCode.Forbidden)]
+    [InlineData("stranger", "GET", "metadata.name=other", HttpStatusCode.Forbidden)]
+    public async Task Field_selector_stands_for_a_name_only_in_reads(string name, string method, string selector, HttpStatusCode expected)
+    {
+        HttpClient user = await UserWithRuleAsync(name,
+            """{"verbs":["*"],"apiGroups":[""],"resources":["configmaps"],"resourceNames":["mine"]}""");
+
+        await ApiFixture.SendAsync(user, new HttpMethod(method),
+            $"/api/v1/namespaces/default/configmaps?fieldSelector={Uri.EscapeDataString(selector)}",
+            method == "POST" ? """{"metadata":{"name":"other"}}""" : null, expected);
+
+        await api.GetAsync("/api/v1/namespaces/default/configmaps/other", HttpStatusCode.NotFound);
+    }
+
+    [Theory]
+    [InlineData("applier", "PATCH", "patch", "application/apply-patch+yaml")]
+    [InlineData("putter", "PUT", "update", "application/json")]
+    public async Task Write_that_creates_needs_the_verb_create(string name, string method, string verb, string type)
+    {
+        string Rule(string verbs) =>
+            $$"""{"verbs":[{{verbs}}],"apiGroups":["coordination.k8s.io"],"resources":["leases"],"resourceNames":["{{name}}"]}""";
+        HttpClient changer = await UserWithRuleAsync(name, Rule($"\"{verb}\""));
+        HttpClient creator = await UserWithRuleAsync(name + "-creator", Rule($"\"{verb}\",\"create\""));
+        string path = $"/apis/coordination.k8s.io/v1/namespaces/default/leases/{name}";
+        Task<JsonNode> WriteAsync(HttpClient user, string query, HttpStatusCode expected) =>
+            ApiFixture.SendAsync(user, new HttpMethod(method), $"{path}?fieldManager=test{query}",
+                $$$"""{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"{{{name}}}"}}""", expected, type);
+
+        JsonNode refused = await WriteAsync(changer, "", HttpStatusCode.Forbidden);
+        await WriteAsync(changer, "&dryRun=All", HttpStatusCode.Forbidden);
+        await api.GetAsync(path, HttpStatusCode.NotFound);
+        await WriteAsync(creator, "", HttpStatusCode.Created);
+        await WriteAsync(changer, "", HttpStatusCode.OK);
+
+        Assert.Contains("cannot create resource \"leases\"", (string)refused["message"]!, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task User_cannot_grant_permissions_they_do_not_have()
     {

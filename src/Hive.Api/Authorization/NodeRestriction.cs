@@ -35,7 +35,7 @@ public sealed class NodeRestriction(INodeWorld world)
     {
         if (request.Verb is "list" or "watch")
         {
-            bool own = request.FieldSelector.Split(',').Any(term => term == $"spec.nodeName={node}" || term == $"spec.nodeName=={node}");
+            bool own = Objects.FieldQuery.RequiredValue(request.FieldSelector, "spec.nodeName") == node;
             return new(own, own ? "" : "can only list and watch pods with spec.nodeName set to itself");
         }
         if (request.Verb == "create")

@@ -206,12 +206,6 @@ internal sealed class Pipeline(
         if (target is null || target.Resource.Length == 0) return AccessRequest.ForPath(method.ToLowerInvariant(), request.Path);
         string fields = request.Query.Text("fieldSelector");
         bool watch = target.Watch || request.Query.Flag("watch");
-        string name = target.Name;
-        if (name.Length == 0 && fields.StartsWith("metadata.name=", StringComparison.Ordinal)
-            && !fields.Contains(',', StringComparison.Ordinal))
-        {
-            name = fields["metadata.name=".Length..].TrimStart('=');
-        }
         string verb = method.ToUpperInvariant() switch
         {
             // Clients open a WebSocket with GET. But executing commands requires more than read permission.
@@ -224,6 +218,9 @@ internal sealed class Pipeline(
             "DELETE" => target.Name.Length > 0 ? "delete" : "deletecollection",
             _ => method.ToLowerInvariant(),
         };
+        // A selector stands for a name only in a list or watch. A POST ignores it, and takes the name from its body.
+        bool selects = target.Name.Length == 0 && verb is "list" or "watch";
+        string name = selects ? Objects.FieldQuery.RequiredValue(fields, "metadata.name") ?? "" : target.Name;
         return new AccessRequest(verb, target.Group, target.Resource, target.Subresource, target.Namespace, name, FieldSelector: fields);
     }
 }

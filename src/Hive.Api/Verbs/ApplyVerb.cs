@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Api.Authorization;
 using Hive.Api.Http;
 using Hive.Objects;
 
@@ -8,7 +9,8 @@ namespace Hive.Api.Verbs;
 /// PATCH with <c>application/apply-patch+yaml</c>: server-side apply. Creates the object if it does
 /// not exist.
 /// </summary>
-public sealed class ApplyVerb(ObjectWriter writer, ContentNegotiation negotiation, TimeProvider time, ApiLimits limits)
+public sealed class ApplyVerb(
+    ObjectWriter writer, CreatePermission creation, ContentNegotiation negotiation, TimeProvider time, ApiLimits limits)
 {
     public async ValueTask<StatusError?> RunAsync(ResourceCall call)
     {
@@ -35,6 +37,7 @@ public sealed class ApplyVerb(ObjectWriter writer, ContentNegotiation negotiatio
                 return null;
             }
             if (error.Code != 404 || call.Subresource.Length > 0) return error;
+            if (creation.Check(call) is { } forbidden) return forbidden;
             if (!Merge(call, null, applied, options, force).TryGet(out HiveObject? fresh, out error)) return error;
             Outcome<HiveObject> created = await writer.CreateAsync(call.Kind, fresh, intent, call.Cancellation);
             if (created.TryGet(out HiveObject? stored, out error))

@@ -1,10 +1,11 @@
+using Hive.Api.Authorization;
 using Hive.Api.Http;
 using Hive.Objects;
 
 namespace Hive.Api.Verbs;
 
 /// <summary>PUT on an object or its status.</summary>
-public sealed class UpdateVerb(ObjectWriter writer, ContentNegotiation negotiation)
+public sealed class UpdateVerb(ObjectWriter writer, CreatePermission creation, ContentNegotiation negotiation)
 {
     public async ValueTask<StatusError?> RunAsync(ResourceCall call)
     {
@@ -45,6 +46,7 @@ public sealed class UpdateVerb(ObjectWriter writer, ContentNegotiation negotiati
     private async ValueTask<StatusError?> CreateAsync(ResourceCall call, MediaChoice media, WriteOptions options, HiveObject value)
     {
         if (value.Metadata.ResourceVersion.Length > 0) return call.NotFound();
+        if (creation.Check(call) is { } forbidden) return forbidden;
         Outcome<HiveObject> created = await writer.CreateAsync(call.Kind, value, options.Of(call.Request), call.Cancellation);
         if (!created.TryGet(out HiveObject? stored, out StatusError? error)) return error;
         call.WarnOf(stored);

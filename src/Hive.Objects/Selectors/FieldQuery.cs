@@ -59,6 +59,22 @@ public sealed class FieldQuery
         return true;
     }
 
+    /// <summary>
+    /// The value that a selector demands of a field, for callers that do not know the kind yet. Null
+    /// if it demands none, or is malformed.
+    /// </summary>
+    public static string? RequiredValue(string text, string field)
+    {
+        string? value = null;
+        foreach (var term in Terms(text))
+        {
+            if (term.Length == 0) continue;
+            if (!TrySplit(term, out var requirement)) return null;
+            if (requirement.Field == field && !requirement.Negated) value ??= requirement.Value;
+        }
+        return value;
+    }
+
     public bool Matches(HiveObject item)
     {
         for (var i = 0; i < Requirements.Count; i++)
