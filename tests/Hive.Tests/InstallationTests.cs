@@ -71,6 +71,9 @@ public sealed class InstallationTests
 
         Assert.Contains(HiveVersion.Text, (await Tool.RunAsync(Path.Combine(root, "usr/bin/hive"), ["version"])).Must().Output,
             StringComparison.Ordinal);
+        string[] built = (await Tool.RunAsync(Tool.Hive, ["--version"])).Must().Output.Trim().Split('+');
+        Assert.Matches(built is [_, var commit] ? $@"^{built[0]}\+\d+\.g{commit[..8]}$" : $"^{built[0]}$",
+            (await Tool.RunAsync("dpkg-deb", ["--field", package, "Version"])).Must().Output.Trim());
         Assert.True(File.Exists(Path.Combine(root, "usr/lib/systemd/system/hive-queen@.service")));
         Directory.Delete(folder, recursive: true);
     }

@@ -171,6 +171,23 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
         return found;
     }
 
+    /// <summary>The release of the queen that answers. Null if none does.</summary>
+    public async Task<HiveRelease?> ReleaseAsync(CancellationToken cancellation)
+    {
+        PoolResult result = await pool.SendAsync(q => new HttpRequestMessage(HttpMethod.Get, new Uri(q, "/version")), true, cancellation);
+        using HttpResponseMessage? response = result.Response;
+        if (response is not { IsSuccessStatusCode: true }) return null;
+        try
+        {
+            var told = JsonNode.Parse(await response.Content.ReadAsStringAsync(cancellation)) as JsonObject;
+            return HiveRelease.Of(told?["hive"]?.ToString(), told?["hiveCommit"]?.ToString());
+        }
+        catch (Exception broken) when (broken is HttpRequestException or System.Text.Json.JsonException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>The members of the cluster. This is a linearizable read.</summary>
     public async Task<EtcdMembersAnswer> MembersAsync(CancellationToken cancellation) =>
         Members(await CallAsync("/v3/cluster/member/list", new JsonObject { ["linearizable"] = true }, true, cancellation));

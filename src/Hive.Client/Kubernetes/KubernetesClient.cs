@@ -193,7 +193,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     {
         var request = new HttpRequestMessage(method, new Uri(queen, path));
         request.Headers.TryAddWithoutValidation("Accept", accept);
-        request.Headers.UserAgent.Add(new ProductInfoHeaderValue("hive", "0.1.0"));
+        request.Headers.UserAgent.Add(new ProductInfoHeaderValue("hive", HiveVersion.Text));
         if (body is not null)
         {
             request.Content = new ByteArrayContent(body);

@@ -88,7 +88,7 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
                     KernelVersion = ReadLine("/proc/sys/kernel/osrelease"),
                     OsImage = OsName(),
                     ContainerRuntimeVersion = $"{runtime.Name}://{runtime.Version}",
-                    KubeletVersion = HiveVersion.Distribution,
+                    KubeletVersion = HiveRelease.Current.NodeVersion,
                     KubeProxyVersion = HiveVersion.Distribution,
                     OperatingSystem = "linux",
                     Architecture = architecture,

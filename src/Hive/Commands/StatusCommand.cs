@@ -38,8 +38,8 @@ internal static class StatusCommand
             else if (chosen == OutputForm.Yaml) Console.Write(YamlWriter.Write(all));
             else
             {
-                Output.Columns(Console.Out, ["QUEEN", "STATE", "TERM", "APPLIED", "REVISION", "SIZE", "STATE DIGEST"],
-                    [.. queens.Select(q => Row(q, "address", "state", "term", "applied", "revision", "size", "digest"))]);
+                Output.Columns(Console.Out, ["QUEEN", "STATE", "TERM", "APPLIED", "REVISION", "SIZE", "STATE DIGEST", "VERSION"],
+                    [.. queens.Select(q => Row(q, "address", "state", "term", "applied", "revision", "size", "digest", "version"))]);
                 foreach (JsonNode? queen in queens)
                 {
                     foreach (JsonNode? problem in queen?["problems"] as JsonArray ?? [])
@@ -51,8 +51,8 @@ internal static class StatusCommand
                 if (drones.Count == 0) Console.WriteLine(nodes.Ok ? "No drones have joined." : $"Cannot list the drones: {nodes.Message}");
                 else
                 {
-                    Output.Columns(Console.Out, ["DRONE", "READY", "RUNTIME", "ADDRESS"],
-                        [.. drones.Select(d => Row(d, "name", "ready", "runtime", "address"))]);
+                    Output.Columns(Console.Out, ["DRONE", "READY", "RUNTIME", "ADDRESS", "VERSION"],
+                        [.. drones.Select(d => Row(d, "name", "ready", "runtime", "address", "version"))]);
                 }
             }
             return healthy ? 0 : CommandContext.Failed;
@@ -127,6 +127,7 @@ internal static class StatusCommand
                 ["revision"] = $"{status["header"]?["revision"]}",
                 ["size"] = $"{status["dbSize"] ?? status["db_size"]}",
                 ["digest"] = Digest(await client.MetricsAsync(limit.Token)),
+                ["version"] = $"{await client.ReleaseAsync(limit.Token)}",
                 ["problems"] = new JsonArray([.. (status["errors"] as JsonArray ?? []).Select(e => (JsonNode)$"{e}")]),
             };
         }
@@ -159,6 +160,7 @@ internal static class StatusCommand
             ["ready"] = (string?)(node?["status"]?["conditions"] as JsonArray)?.FirstOrDefault(
                 c => (string?)c?["type"] == "Ready")?["status"] ?? "Unknown",
             ["runtime"] = $"{node?["status"]?["nodeInfo"]?["containerRuntimeVersion"]}",
+            ["version"] = $"{HiveRelease.FromKubernetes((string?)node?["status"]?["nodeInfo"]?["kubeletVersion"])}",
             ["address"] = AddressOf($"{(node?["status"]?["addresses"] as JsonArray)?.FirstOrDefault()?["address"]}",
                 $"{node?["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]}"),
         })]);

@@ -14,9 +14,15 @@ internal static class VersionCommand
         var command = new Command("version", "Show the versions of Hive and of its APIs") { form };
         command.SetAction((parsed, cancellation) => Local.UpCommand.GuardAsync(() =>
         {
-            var told = new JsonObject { ["hive"] = HiveVersion.Text, ["kubernetes"] = HiveVersion.Kubernetes, ["etcd"] = HiveVersion.Etcd };
+            var told = new JsonObject
+            {
+                ["hive"] = HiveVersion.Text,
+                ["commit"] = HiveVersion.Commit,
+                ["kubernetes"] = HiveVersion.Kubernetes,
+                ["etcd"] = HiveVersion.Etcd,
+            };
             if (!Output.TryWrite(GetCommand.ParseForm(parsed.GetValue(form) ?? "table"), told))
-                Console.WriteLine($"hive {HiveVersion.Text}, serves Kubernetes {HiveVersion.Kubernetes} and etcd {HiveVersion.Etcd}");
+                Console.WriteLine($"hive {HiveRelease.Current}, serves Kubernetes {HiveVersion.Kubernetes} and etcd {HiveVersion.Etcd}");
             return Task.FromResult(0);
         }, cancellation));
         return command;

@@ -24,7 +24,8 @@ public sealed class DroneServerTests : IAsyncLifetime
     {
         await _drone.UntilAsync("ready", () => _drone.Daemon.IsReady);
         using HttpClient anyone = DroneUnderTest.Client(null);
-        Assert.Equal("{\"status\":\"READY\",\"version\":\"0.1.0\",\"mode\":\"DRONE\"}\n", await anyone.GetStringAsync(Plain("/healthz")));
+        Assert.Equal($"{{\"status\":\"READY\",\"version\":\"{HiveVersion.Text}\",\"mode\":\"DRONE\"}}\n",
+            await anyone.GetStringAsync(Plain("/healthz")));
         Assert.Equal(await anyone.GetStringAsync(Plain("/healthz")), await anyone.GetStringAsync(Secure("/healthz")));
     }
 
