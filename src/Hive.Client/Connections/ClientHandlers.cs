@@ -1,5 +1,4 @@
 using System.Net.Security;
-using Hive.Platform;
 using Hive.Platform.Certificates;
 
 namespace Hive.Client.Connections;
@@ -14,11 +13,12 @@ public static class ClientHandlers
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Creates a handler that uses these credentials for all connections.</summary>
-    public static HttpMessageHandler Create(ClientCredentials credentials)
+    public static QueenHandler Create(ClientCredentials credentials)
     {
         CertificateTrust? trust = credentials.Authority is { } authority ? new CertificateTrust(authority) : null;
         HttpMessageHandler Connections() => new JointFailureHandler(CreateSockets(credentials.Certificate, trust));
-        return credentials.Certificate is { } own ? new RenewedCertificateHandler(own, Connections) : Connections();
+        return new QueenHandler(credentials.Certificate is { } own ? new RenewedCertificateHandler(own, Connections) : Connections(),
+            () => CreateSockets(credentials.Certificate, trust));
     }
 
     /// <summary>
@@ -29,7 +29,7 @@ public static class ClientHandlers
     {
         ConnectCallback = async (context, cancellation) =>
         {
-            Stream connection = await Dialing.ConnectAsync(context, cancellation);
+            Stream connection = await Hive.Dialing.ConnectAsync(context, cancellation);
             HttpRequestMessage request = context.InitialRequestMessage;
             return request.RequestUri?.Scheme != Uri.UriSchemeHttps
                 ? connection

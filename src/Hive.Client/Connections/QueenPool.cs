@@ -31,7 +31,7 @@ public readonly record struct PoolResult(HttpResponseMessage? Response, Fate Fat
 /// leader, the next one is tried. Reads are always repeated. Writes are repeated only if they
 /// certainly did not take effect.
 /// </summary>
-public sealed class QueenPool : IDisposable
+public sealed partial class QueenPool : IDisposable
 {
     /// <summary>How long the pool tries before it gives up. Long enough for several elections.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);

@@ -148,13 +148,23 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     /// </summary>
     /// <param name="collection">Path with an optional query, such as <c>/api/v1/pods?labelSelector=app%3Da</c>.</param>
     /// <param name="revision">The watch begins after it.</param>
-    public async IAsyncEnumerable<WatchLine> WatchAsync(
-        string collection, string revision, [EnumeratorCancellation] CancellationToken cancellation, string accept = Json,
-        TimeProvider? clock = null)
+    public IAsyncEnumerable<WatchLine> WatchAsync(
+        string collection, string revision, CancellationToken cancellation, string accept = Json, TimeProvider? clock = null)
     {
         char joint = collection.Contains('?', StringComparison.Ordinal) ? '&' : '?';
-        PoolResult result = await OpenAsync(HttpMethod.Get,
-            $"{collection}{joint}watch=true&allowWatchBookmarks=true&resourceVersion={revision}", null, Json, accept, cancellation);
+        string path = $"{collection}{joint}watch=true&allowWatchBookmarks=true&resourceVersion={revision}";
+        return ReadWatchAsync(path, accept, WatchSilence, clock, cancellation);
+    }
+
+    /// <summary>The lines of one watch whose path has the whole query. It may lack bookmarks, so silence does not end it.</summary>
+    [Obsolete("Use the overload with a collection and a revision, which notices a silent queen.")]
+    public IAsyncEnumerable<WatchLine> WatchAsync(string path, CancellationToken cancellation, string accept = Json) =>
+        ReadWatchAsync(path, accept, Timeout.InfiniteTimeSpan, null, cancellation);
+
+    private async IAsyncEnumerable<WatchLine> ReadWatchAsync(
+        string path, string accept, TimeSpan longestSilence, TimeProvider? clock, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        PoolResult result = await OpenAsync(HttpMethod.Get, path, null, Json, accept, cancellation);
         if (result.Response is null) yield break;
         using HttpResponseMessage response = result.Response;
         if (!response.IsSuccessStatusCode)
@@ -168,7 +178,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
         while (true)
         {
             string? line;
-            silence.CancelAfter(WatchSilence);
+            silence.CancelAfter(longestSilence);
             try
             {
                 line = await reader.ReadLineAsync(ending.Token);
