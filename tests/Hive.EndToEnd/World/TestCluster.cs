@@ -31,6 +31,9 @@ public sealed class TestCluster : IAsyncDisposable
 
     public string Folder { get; }
 
+    /// <summary>The program for all later starts and commands.</summary>
+    public string Program { get; set; } = Tool.Hive;
+
     /// <summary>The content of the cluster file when it was last read.</summary>
     public JsonObject Description { get; private set; }
     public ClientProfile Profile { get; private set; } = new();
@@ -48,6 +51,28 @@ public sealed class TestCluster : IAsyncDisposable
     public static async Task<TestCluster> StartAsync(
         int queens = 3, int drones = 0, string runtime = "process", IReadOnlyDictionary<string, string>? environment = null,
         bool plain = false, int diskMebibytes = 0, TimeSpan? certificateLife = null)
+    {
+        var settings = new JsonObject();
+        if (certificateLife is { } life) settings["certificateLife"] = life.ToString("c", CultureInfo.InvariantCulture);
+        TestCluster cluster = await CreateAsync(Tool.Hive, settings, queens, drones, runtime, environment, plain);
+        try
+        {
+            foreach (string queen in cluster.Queens.Where(_ => diskMebibytes > 0)) await cluster.MountAsync(queen, diskMebibytes);
+            await cluster.StartAllAsync();
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Writes the cluster file and the certificates with this program. Starts nothing.</summary>
+    /// <param name="settings">Further keys of the cluster file, or other values for the usual ones.</param>
+    public static async Task<TestCluster> CreateAsync(
+        string program, JsonObject settings, int queens, int drones, string runtime = "process",
+        IReadOnlyDictionary<string, string>? environment = null, bool plain = false)
     {
         string folder = Directory.CreateTempSubdirectory("hive-test-").FullName;
         var ports = new Queue<int>(FreePorts.Take(queens * (plain ? 4 : 3) + drones));
@@ -69,19 +94,14 @@ public sealed class TestCluster : IAsyncDisposable
                 })]),
         };
         if (plain) foreach (JsonNode? queen in description["queens"]!.AsArray()) queen!["etcdPlain"] = Address();
-        if (certificateLife is { } life) description["certificateLife"] = life.ToString("c", CultureInfo.InvariantCulture);
-        var cluster = new TestCluster(folder, description, environment);
+        foreach ((string key, JsonNode? value) in settings) description[key] = value?.DeepClone();
+        var cluster = new TestCluster(folder, description, environment) { Program = program };
         try
         {
             await File.WriteAllTextAsync(cluster._file, description.ToJsonString());
-            ToolResult made = await Tool.RunAsync(Tool.Hive, ["certs", "--cluster", cluster._file]);
+            ToolResult made = await Tool.RunAsync(program, ["certs", "--cluster", cluster._file]);
             if (made.ExitCode != 0) throw new InvalidOperationException(made.All);
             cluster.Profile = ClientProfile.Load(Path.Combine(folder, "client.json"));
-            foreach (string queen in cluster.Queens.Where(_ => diskMebibytes > 0)) await cluster.MountAsync(queen, diskMebibytes);
-            foreach (string queen in cluster.Queens) cluster.Start(queen);
-            foreach (string drone in cluster.Drones) cluster.Start(drone);
-            foreach (string queen in cluster.Queens) await cluster.UntilServingAsync(queen);
-            foreach (string drone in cluster.Drones) await cluster.UntilReadyAsync(drone);
             return cluster;
         }
         catch
@@ -91,6 +111,15 @@ public sealed class TestCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Starts every queen and drone, and waits until the queens serve and the drones are Ready.</summary>
+    public async Task StartAllAsync()
+    {
+        foreach (string queen in Queens) Start(queen);
+        foreach (string drone in Drones) Start(drone);
+        foreach (string queen in Queens) await UntilServingAsync(queen);
+        foreach (string drone in Drones) await UntilReadyAsync(drone);
+    }
+
     /// <summary>Starts or restarts a queen or drone of the cluster file.</summary>
     public void Start(string name)
     {
@@ -98,7 +127,7 @@ public sealed class TestCluster : IAsyncDisposable
         string[] arguments = mode == "queen"
             ? [mode, "--cluster", _file, "--name", name]
             : [mode, "--cluster", _file, "--name", name, "--remove-pods-at-exit"];
-        Start(name, [Tool.Hive, .. arguments]);
+        Start(name, [Program, .. arguments]);
     }
 
     /// <summary>Starts a queen with the command that another command printed.</summary>
@@ -244,7 +273,7 @@ public sealed class TestCluster : IAsyncDisposable
     {
         try
         {
-            return await Tool.RunAsync(Tool.Hive, ["--profile", Path.Combine(Folder, "client.json"), .. arguments]);
+            return await Tool.RunAsync(Program, ["--profile", Path.Combine(Folder, "client.json"), .. arguments]);
         }
         catch (TimeoutException late)
         {
