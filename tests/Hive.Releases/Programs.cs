@@ -1,0 +1,23 @@
+using Hive.EndToEnd.World;
+
+namespace Hive.Releases;
+
+/// <summary>The programs of the earlier releases, and the one under test.</summary>
+internal static class Programs
+{
+    public const string CurrentVariable = "HIVE_PROGRAM";
+
+    private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(30);
+
+    /// <summary>The commits of all releases, oldest first.</summary>
+    public static IReadOnlyList<string> Releases { get; } = ["e9952d6", "3b485d8f"];
+
+    public static string Project { get; } = Path.Combine(Tool.Repository, "tests", "Hive.Releases");
+
+    public static string Current { get; } =
+        Environment.GetEnvironmentVariable(CurrentVariable) is { Length: > 0 } given ? Path.GetFullPath(given) : Tool.Hive;
+
+    /// <summary>The program of a release. It is built from the git history if it does not exist yet.</summary>
+    public static async Task<string> OfAsync(string release) =>
+        (await Tool.RunAsync(Path.Combine(Project, "release"), [release], timeout: BuildTimeout)).Must().Output.Trim();
+}

@@ -1,0 +1,54 @@
+using System.Text.Json.Nodes;
+using Hive.EndToEnd.World;
+
+namespace Hive.Releases.Samples;
+
+/// <summary>The layout of a file in <c>stored</c>: what one program wrote to disk, and what it answered.</summary>
+internal static class Sample
+{
+    public const string Queen = "queen-1", Drone = "drone-1", Snapshot = "backup.snap", Archive = "archive", AnswersFile = "answers.json";
+
+    /// <summary>Names a stored revision in the middle of the archive's log.</summary>
+    public const string InLog = "in the log";
+
+    private const string Extension = ".tar.xz";
+
+    /// <summary>
+    /// Certificates expire. The other files belong to containers that have ended, and contain the
+    /// mounts and host names of the machine that made the sample.
+    /// </summary>
+    private static readonly string[] LeftOut = ["pki/*.crt", "pki/*.key", "cell.spec", "upper/etc"];
+
+    private static readonly string Folder = Path.Combine(Programs.Project, "stored");
+
+    /// <summary>The cluster's name is part of its id, so every sample is opened with these settings.</summary>
+    private static JsonObject Settings => new() { ["name"] = "sample", ["serviceRange"] = "10.99.0.0/16", ["snapshotEntries"] = 400 };
+
+    public static IEnumerable<string> Names =>
+        Directory.EnumerateFiles(Folder, "*" + Extension).Select(file => Path.GetFileName(file)[..^Extension.Length]).Order();
+
+    public static bool IsFreeName(string name) =>
+        name.Length > 0 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-') && !Names.Contains(name);
+
+    /// <summary>A cluster of one queen and one drone with new certificates. Nothing runs yet.</summary>
+    public static Task<TestCluster> CreateClusterAsync(string program) => TestCluster.CreateAsync(program, Settings, queens: 1, drones: 1);
+
+    /// <returns>The path of the file.</returns>
+    public static async Task<string> PackAsync(TestCluster cluster, string name)
+    {
+        string file = Path.Combine(Folder, name + Extension);
+        (await Tool.RunAsync("tar", ["-cJf", file, "--sort=name", "--numeric-owner", .. LeftOut.Select(name => "--exclude=" + name),
+            "-C", cluster.Folder, AnswersFile, Queen, Drone, Snapshot, Archive, "pki"])).Must();
+        return file;
+    }
+
+    /// <summary>Puts the files of a sample into the folder of a cluster that has never run.</summary>
+    /// <returns>The stored answers.</returns>
+    public static async Task<JsonNode> UnpackAsync(string name, TestCluster cluster)
+    {
+        // A release that did not encrypt Secrets has left no such file.
+        File.Delete(Path.Combine(cluster.Pki, "secrets.keys"));
+        (await Tool.RunAsync("tar", ["-xJf", Path.Combine(Folder, name + Extension), "-C", cluster.Folder])).Must();
+        return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(cluster.Folder, AnswersFile)))!;
+    }
+}
