@@ -16,6 +16,7 @@ public sealed class Cluster : IAsyncDisposable
     public const string AnyMember = "any";
 
     private const int DroneCount = 3;
+    private const int RevisionsToLose = 30;
 
     /// <summary>
     /// A low number, so that members constantly compact their logs and must send snapshots to
@@ -23,10 +24,15 @@ public sealed class Cluster : IAsyncDisposable
     /// </summary>
     private const int SnapshotEntries = 400;
 
+    /// <summary>The cluster file of the first queen of a grown cluster.</summary>
+    private const string FounderFile = "founder.json";
+
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(50);
 
     private readonly string _hive;
+    private readonly string _first;
     private readonly string? _fault;
     private readonly string _folder;
     private readonly MemberNeeds _needs;
@@ -37,19 +43,19 @@ public sealed class Cluster : IAsyncDisposable
     private readonly SmallDisk[] _disks = [];
     private ClientCredentials _credentials = new(null, null);
 
-    private Cluster(string hive, string? fault, int members, MemberNeeds needs, string folder, string logs, MemberNetwork network)
+    private Cluster(Programs programs, int members, MemberNeeds needs, string folder, string logs, MemberNetwork network)
     {
-        (_hive, _fault, _folder, _needs, Network, Size) = (hive, fault, folder, needs, network, members);
+        (_hive, _first, _fault) = (programs.UnderTest, programs.First(needs), programs.Fault);
+        (_folder, _needs, Network, Size) = (folder, needs, network, members);
         if (needs.HasFlag(MemberNeeds.FalseClocks))
         {
             _clocks = [.. Enumerable.Range(0, members).Select(m => new FalseClock(File(Name(m) + ".clock")))];
         }
         if (needs.HasFlag(MemberNeeds.SmallDisks)) _disks = [.. Enumerable.Range(0, members).Select(m => new SmallDisk(File(Name(m))))];
-        _queens = [.. Enumerable.Range(0, members).Select(m => new QueenSlot(m, Name(m), logs, network, name => QueenCommand(m, name)))];
-        int spare = members + Drones;
+        _queens = [.. Enumerable.Range(0, members).Select(m => Slot(m, Name(m), m == 0 && IsGrown ? FounderFile : "cluster.json"))];
         Membership = new Membership(
-            hive, File("cluster.json"), File("client.json"), folder, _queens,
-            needs.HasFlag(MemberNeeds.SpareNode) ? new QueenSlot(spare, "spare", logs, network, name => QueenCommand(spare, name)) : null);
+            _hive, File("cluster.json"), File("client.json"), folder, _queens,
+            needs.HasFlag(MemberNeeds.SpareNode) ? Slot(members + Drones, "spare", "cluster.json") : null);
         if (needs.HasFlag(MemberNeeds.Engines))
         {
             _engines = [.. Enumerable.Range(0, Drones)
@@ -57,6 +63,9 @@ public sealed class Cluster : IAsyncDisposable
                     (program, arguments) => network.Command(NodeOfDrone(d), program, arguments)))];
         }
         _drones = [.. Enumerable.Range(0, Drones).Select(d => new Hosted(DroneName(d), logs, DroneCommand(d)))];
+
+        QueenSlot Slot(int node, string name, string file) =>
+            new(node, new QueenStart(_first, File(file), name), logs, network, start => QueenCommand(node, start));
     }
 
     public int Size { get; }
@@ -69,9 +78,11 @@ public sealed class Cluster : IAsyncDisposable
     /// <summary>Changes the membership, as an operator would.</summary>
     public Membership Membership { get; }
 
-    private IEnumerable<Hosted> Members => _queens.Select(q => q.Process).Concat(_drones);
+    private bool IsGrown => _needs.HasFlag(MemberNeeds.Grown);
 
-    private IEnumerable<Hosted> Processes => Members.Concat(_engines.Select(e => e.Process));
+    private QueenSlot[] Founders => IsGrown ? _queens[..1] : _queens;
+
+    private IEnumerable<Hosted> Processes => _queens.Select(q => q.Process).Concat(_drones).Concat(_engines.Select(e => e.Process));
 
     /// <summary>A container image with a shell. The drones have it.</summary>
     public string PodImage => _engines.Length > 0 ? Engine.Image : "hive.io/host:1";
@@ -84,22 +95,23 @@ public sealed class Cluster : IAsyncDisposable
     public static string DroneName(int drone) => string.Create(CultureInfo.InvariantCulture, $"drone-{drone + 1}");
 
     /// <summary>Starts all members and waits until they serve.</summary>
-    /// <param name="fault">The known bug to switch on, in a build that contains known bugs. Null
-    /// for none.</param>
     /// <param name="logs">Folder for the output of the members.</param>
     /// <exception cref="MisuseException">This machine lacks something that is required.</exception>
     public static async Task<Cluster> StartAsync(
-        string hive, string? fault, int members, MemberNeeds needs, string logs, CancellationToken cancellation)
+        Programs programs, int members, MemberNeeds needs, string logs, CancellationToken cancellation)
     {
         if (Preconditions.Missing(needs, Machine.This) is { } missing) throw new MisuseException(missing);
+        programs.Check(needs);
         MemberNetwork network = await MemberNetwork.CreateAsync(Nodes(members, needs), needs.HasFlag(MemberNeeds.Namespaces));
-        var cluster = new Cluster(hive, fault, members, needs, Directory.CreateTempSubdirectory("hive-jepsen-").FullName, logs, network);
+        var cluster = new Cluster(programs, members, needs, Directory.CreateTempSubdirectory("hive-jepsen-").FullName, logs, network);
         try
         {
             await cluster.DescribeAsync();
             foreach (SmallDisk disk in cluster._disks) await disk.MountAsync();
             await Task.WhenAll(cluster._engines.Select(e => e.StartAsync(cancellation)));
-            foreach (Hosted process in cluster.Members) process.Start();
+            foreach (QueenSlot founder in cluster.Founders) founder.Process.Start();
+            for (int member = cluster.Founders.Length; member < members; member++) await cluster.Membership.JoinAsync(member);
+            foreach (Hosted drone in cluster._drones) drone.Start();
             for (int member = 0; member < members; member++) await cluster.UntilServingAsync(member, cancellation);
             return cluster;
         }
@@ -123,8 +135,13 @@ public sealed class Cluster : IAsyncDisposable
         return new MemberClient(AnyMember, () => [.. order.Select(Etcd)], () => [.. order.Select(Api)], _credentials);
     }
 
-    /// <summary>The data directory of a member.</summary>
-    public string DataFolder(int member) => File(_queens[member].Name);
+    public QueenFiles Files(int member) => QueenFiles.Of(_folder, _queens[member].Name);
+
+    /// <summary>True if a member still has the older release.</summary>
+    public bool IsOlder(int member) => _queens[member].Start.Program != _hive;
+
+    /// <summary>Gives a member the program under test from its next start on.</summary>
+    public void Upgrade(int member) => _queens[member].StartAs(_queens[member].Start with { Program = _hive });
 
     /// <summary>
     /// Sends SIGKILL to all of these members at the same time. A member starts again only after
@@ -138,41 +155,6 @@ public sealed class Cluster : IAsyncDisposable
     public void LetGo(IReadOnlyList<int> members)
     {
         foreach (int member in members) _queens[member].Process.LetGo();
-    }
-
-    /// <summary>
-    /// Like <see cref="LetGo"/>, for damaged disks: a member that refuses to start does not count
-    /// as crashed.
-    /// </summary>
-    public void LetGoDamaged(IReadOnlyList<int> members)
-    {
-        foreach (int member in members) _queens[member].Process.MayRefuse = true;
-        LetGo(members);
-    }
-
-    /// <summary>Waits until a member serves that was started on a damaged disk.</summary>
-    /// <returns>False if it refused to start.</returns>
-    /// <exception cref="TimeoutException">It does not serve in time.</exception>
-    public async Task<bool> TryServeAsync(int member, CancellationToken cancellation)
-    {
-        Hosted process = _queens[member].Process;
-        if (!await ServesAsync(member, process.TakeRefusal, cancellation)) return false;
-        process.MayRefuse = false;
-        return true;
-    }
-
-    /// <summary>
-    /// Restores the original data of a member that refused to start. Starts it again if no other
-    /// fault keeps it stopped. The member stays stopped during the repair, because another fault
-    /// could otherwise start it.
-    /// </summary>
-    public async Task MendAsync(int member, Func<Task> mend)
-    {
-        Hosted process = _queens[member].Process;
-        await process.HoldDownAsync();
-        await mend();
-        process.MayRefuse = false;
-        process.LetGo();
     }
 
     /// <summary>Number of a drone's node.</summary>
@@ -217,23 +199,50 @@ public sealed class Cluster : IAsyncDisposable
 
     /// <exception cref="TimeoutException">It does not serve reads in time.</exception>
     /// <exception cref="InvalidOperationException">Its process ended unexpectedly.</exception>
-    public Task UntilServingAsync(int member, CancellationToken cancellation) => ServesAsync(member, static () => false, cancellation);
-
-    private async Task<bool> ServesAsync(int member, Func<bool> refuses, CancellationToken cancellation)
+    public async Task UntilServingAsync(int member, CancellationToken cancellation)
     {
         using MemberClient client = Connect(member);
         long start = Stopwatch.GetTimestamp();
         string problem = "";
         while (Stopwatch.GetElapsedTime(start) < StartTimeout)
         {
-            if (refuses()) return false;
             if (_queens[member].Process.HasEnded) throw new InvalidOperationException(_queens[member].Process.Crashes()[^1]);
             Reply reply = await client.GetAsync("ready", cancellation);
-            if (reply.IsOk) return true;
+            if (reply.IsOk) return;
             problem = reply.Error;
             await Task.Delay(PollPause, cancellation);
         }
         throw new TimeoutException($"{Name(member)} does not serve within {StartTimeout.TotalSeconds} s: {problem}");
+    }
+
+    /// <summary>Waits a limited time for a member to serve, because another fault may prevent it.</summary>
+    public Task TryUntilServingAsync(int member, TimeSpan limit) =>
+        TryUntilAsync(member, limit, async client => (await client.GetAsync("ready", CancellationToken.None)).IsOk);
+
+    /// <summary>Waits a limited time for a member to answer at all, with or without a leader.</summary>
+    public Task TryUntilListeningAsync(int member) =>
+        TryUntilAsync(member, StepTimeout, async client => await client.StatusAsync(CancellationToken.None) is not null);
+
+    /// <summary>
+    /// Waits a limited time until the clients have written some more through the cluster of this
+    /// member, so that there is something to lose.
+    /// </summary>
+    public Task TryUntilWrittenAsync(int member)
+    {
+        long? first = null;
+        return TryUntilAsync(member, StepTimeout, async client =>
+            await client.GetAsync("ready", CancellationToken.None) is { IsOk: true } read
+            && read.Revision >= (first ??= read.Revision) + RevisionsToLose);
+    }
+
+    private async Task TryUntilAsync(int member, TimeSpan limit, Func<MemberClient, Task<bool>> condition)
+    {
+        using MemberClient client = Connect(member);
+        long start = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(start) < limit && !_queens[member].Process.HasEnded && !await condition(client))
+        {
+            await Task.Delay(PollPause);
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -258,9 +267,9 @@ public sealed class Cluster : IAsyncDisposable
         return Network.Command(NodeOfDrone(drone), program, arguments);
     }
 
-    private (string Program, string[] Arguments) QueenCommand(int node, string name)
+    private (string Program, string[] Arguments) QueenCommand(int node, QueenStart start)
     {
-        (string program, string[] arguments) = (_hive, ["queen", "--cluster", File("cluster.json"), "--name", name]);
+        (string program, string[] arguments) = (start.Program, ["queen", "--cluster", start.ClusterFile, "--name", start.Name]);
         if (_fault is not null) (program, arguments) = ("env", [$"HIVE_FAULT={_fault}", program, .. arguments]);
         if (node < _clocks.Length) (program, arguments) = _clocks[node].Wrap(program, arguments);
         return Network.Command(node, program, arguments);
@@ -269,7 +278,7 @@ public sealed class Cluster : IAsyncDisposable
     private async Task DescribeAsync()
     {
         Directory.CreateDirectory(SharedFolder);
-        var queens = _queens.Select(q => new JsonObject
+        var queens = Founders.Select(q => new JsonObject
         {
             ["name"] = q.Name,
             ["peer"] = q.Addresses.Peer,
@@ -292,7 +301,8 @@ public sealed class Cluster : IAsyncDisposable
             ["drones"] = new JsonArray([.. drones]),
         };
         await System.IO.File.WriteAllTextAsync(File("cluster.json"), description.ToJsonString());
-        await Tool.RunAsync(_hive, "certs", "--cluster", File("cluster.json"));
+        if (IsGrown) System.IO.File.Copy(File("cluster.json"), File(FounderFile));
+        await Tool.RunAsync(_first, "certs", "--cluster", File("cluster.json"));
         _credentials = ClientProfile.Load(File("client.json")).LoadCredentials();
     }
 

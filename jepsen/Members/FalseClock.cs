@@ -36,7 +36,8 @@ internal sealed class FalseClock
     /// <summary>Sets how far the wall clock deviates.</summary>
     public void Set(TimeSpan off)
     {
-        string next = _control + ".next";
+        // A name of its own, because two faults may set this clock at the same time.
+        string next = $"{_control}.{Guid.NewGuid():N}";
         File.WriteAllText(next, string.Create(CultureInfo.InvariantCulture,
             $"{(off < TimeSpan.Zero ? "-" : "+")}{Math.Abs(off.TotalSeconds):0.###}\n"));
         File.Move(next, _control, overwrite: true);

@@ -33,11 +33,6 @@ internal sealed class Hosted(string name, string logs, (string Program, string[]
     /// </summary>
     private Life? _life;
 
-    /// <summary>
-    /// The data on its disk was damaged. If it refuses to start, this does not count as a crash.
-    /// </summary>
-    public volatile bool MayRefuse;
-
     public string Name => _name;
 
     public string Log => Path.Combine(logs, _name + ".log");
@@ -146,20 +141,6 @@ internal sealed class Hosted(string name, string logs, (string Program, string[]
         return () => life.HasExited ? Task.CompletedTask : life.SignalAsync("-CONT");
     }
 
-    /// <summary>
-    /// True if it refused to start (exit code 2, which means that an operator must act). It then
-    /// counts as not started, not as crashed.
-    /// </summary>
-    public bool TakeRefusal()
-    {
-        lock (_gate)
-        {
-            if (_life is not { HasRefused: true }) return false;
-            _life = null;
-            return true;
-        }
-    }
-
     /// <summary>All unexpected ends, with the place of the log.</summary>
     public IReadOnlyList<string> Crashes()
     {
@@ -191,7 +172,7 @@ internal sealed class Hosted(string name, string logs, (string Program, string[]
         foreach (Life life in all) await life.Process.WaitForExitAsync();
     }
 
-    private bool HasCrashed([NotNullWhen(true)] Life? life) => life is { HasCrashed: true } && !isKeptUp && !(MayRefuse && life.HasRefused);
+    private bool HasCrashed([NotNullWhen(true)] Life? life) => life is { HasCrashed: true } && !isKeptUp;
 
     private string Told(Life life) => $"{_name} ended by itself with exit code {life.Process.ExitCode}; its log: {Log}";
 
@@ -223,8 +204,6 @@ internal sealed class Hosted(string name, string logs, (string Program, string[]
     /// <summary>One process, from its start to its end.</summary>
     internal sealed class Life(Process process)
     {
-        private const int Refused = 2;
-
         /// <summary>Exit code 128 + SIGTERM: the process did not handle the signal.</summary>
         private const int Terminated = 143;
 
@@ -237,8 +216,6 @@ internal sealed class Hosted(string name, string logs, (string Program, string[]
         public volatile bool MayEnd;
 
         public bool HasExited => process.HasExited;
-
-        public bool HasRefused => process is { HasExited: true, ExitCode: Refused };
 
         /// <summary>
         /// True if it ended unexpectedly. Before its first output, a process may not handle signals

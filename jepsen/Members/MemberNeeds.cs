@@ -23,4 +23,10 @@ public enum MemberNeeds
 
     /// <summary>Each drone needs its own container engine for its pods.</summary>
     Engines = 32,
+
+    /// <summary>The cluster grows from its first queen, whose cluster file names no other.</summary>
+    Grown = 64,
+
+    /// <summary>The queens begin with the program of an earlier release.</summary>
+    OlderRelease = 128,
 }

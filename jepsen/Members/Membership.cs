@@ -28,6 +28,15 @@ public sealed class Membership
     /// <summary>Deletes all data of a queen. Its process must be stopped.</summary>
     public void LoseData(int member) => Wipe(_queens[member]);
 
+    /// <summary>Adds a queen that has never run, starts it, and waits until it votes.</summary>
+    public async Task JoinAsync(int member)
+    {
+        QueenSlot queen = _queens[member];
+        await AddAsync(queen.Name, queen.Addresses);
+        queen.Process.Start();
+        await AddAsync(queen.Name, queen.Addresses, "--wait");
+    }
+
     /// <summary>
     /// Removes a queen that has lost its data and adds it again, with the same name and addresses
     /// but a new id. Starts it and waits until it votes.
@@ -37,6 +46,7 @@ public sealed class Membership
         QueenSlot queen = _queens[member];
         await RemoveAsync(queen.Name);
         await AddAsync(queen.Name, queen.Addresses);
+        queen.StartAs(queen.Start with { ClusterFile = _clusterFile });
         queen.Process.LetGo();
         await AddAsync(queen.Name, queen.Addresses, "--wait");
     }
@@ -52,6 +62,7 @@ public sealed class Membership
         (string name, QueenAddresses addresses) = queen.Next();
         await AddAsync(name, addresses);
         queen.MoveOn();
+        queen.StartAs(queen.Start with { ClusterFile = _clusterFile });
         queen.Process.LetGo();
         await RunAsync(["replace", old, name, .. Options(addresses)],
             refusal => refusal.Contains($"no member is called \"{old}\"", StringComparison.Ordinal));
@@ -120,12 +131,5 @@ public sealed class Membership
     private string[] Options(QueenAddresses addresses) =>
         ["--peer", addresses.Peer, "--etcd", addresses.Etcd, "--api", addresses.Api, "--cluster", _clusterFile];
 
-    /// <summary>Keeps the folder itself, because it may be the root of its own file system.</summary>
-    private void Wipe(QueenSlot queen)
-    {
-        var data = new DirectoryInfo(Path.Combine(_folder, queen.Name));
-        if (!data.Exists) return;
-        foreach (FileInfo file in data.EnumerateFiles()) file.Delete();
-        foreach (DirectoryInfo below in data.EnumerateDirectories()) below.Delete(recursive: true);
-    }
+    private void Wipe(QueenSlot queen) => QueenFiles.Of(_folder, queen.Name).Empty();
 }

@@ -2,23 +2,28 @@ using System.Globalization;
 
 namespace Hive.Jepsen.Members;
 
+/// <summary>How a queen is started: by which program, with which cluster file and name.</summary>
+internal sealed record QueenStart(string Program, string ClusterFile, string Name);
+
 /// <summary>
 /// The place of one queen in the cluster, with its process, name and addresses. Name and addresses
 /// change when the queen is replaced.
 /// </summary>
-/// <param name="command">Returns the command line of a queen with this name.</param>
+/// <param name="command">Returns the command line for a start.</param>
 internal sealed class QueenSlot(
-    int node, string name, string logs, MemberNetwork network, Func<string, (string Program, string[] Arguments)> command)
+    int node, QueenStart first, string logs, MemberNetwork network, Func<QueenStart, (string Program, string[] Arguments)> command)
 {
-    private readonly string _first = name;
+    private readonly string _first = first.Name;
     private int _replacements;
 
+    public QueenStart Start { get; private set; } = first;
+
     /// <summary>The name of the current queen.</summary>
-    public string Name { get; private set; } = name;
+    public string Name => Start.Name;
 
     public QueenAddresses Addresses { get; private set; } = network.Addresses(node, 0);
 
-    public Hosted Process { get; } = new(name, logs, command(name));
+    public Hosted Process { get; } = new(first.Name, logs, command(first));
 
     /// <summary>Name and addresses of the next queen in this place.</summary>
     public (string Name, QueenAddresses Addresses) Next() =>
@@ -27,8 +32,15 @@ internal sealed class QueenSlot(
     /// <summary>Switches to the next queen. The process must be stopped.</summary>
     public void MoveOn()
     {
-        (Name, Addresses) = Next();
+        (string name, Addresses) = Next();
         _replacements++;
-        Process.Become(Name, command(Name));
+        StartAs(Start with { Name = name });
+    }
+
+    /// <summary>Takes effect at the next start of the process.</summary>
+    public void StartAs(QueenStart start)
+    {
+        Start = start;
+        Process.Become(start.Name, command(start));
     }
 }

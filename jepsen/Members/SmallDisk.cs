@@ -8,10 +8,13 @@ namespace Hive.Jepsen.Members;
 /// </summary>
 internal sealed class SmallDisk(string folder)
 {
+    /// <summary>The file that fills the disk.</summary>
+    public const string BallastName = "ballast";
+
     private const long Mebibyte = 1 << 20;
     private const long SizeMebibytes = 256;
 
-    private string Ballast => Path.Combine(folder, "ballast");
+    private string Ballast => Path.Combine(folder, BallastName);
 
     public async Task MountAsync()
     {

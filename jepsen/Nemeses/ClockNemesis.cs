@@ -4,13 +4,22 @@ using Hive.Jepsen.Members;
 namespace Hive.Jepsen.Nemeses;
 
 /// <summary>
-/// Sets the wall clock of one member wrong, either once or back and forth all the time.
-/// <see cref="MemberNeeds.FalseClocks"/> describes which clocks change.
+/// Sets the wall clock of one member or of all members wrong, either once or back and forth all the
+/// time. <see cref="MemberNeeds.FalseClocks"/> describes which clocks change.
 /// </summary>
-public sealed class ClockNemesis(string name, bool strobes) : INemesis
+/// <param name="shortest">The smallest jump. Each order of magnitude up to <paramref name="longest"/> is equally likely.</param>
+public sealed class ClockNemesis(string name, TimeSpan shortest, TimeSpan longest, bool strobes) : INemesis
 {
-    private const int LongestJumpSeconds = 250;
     private static readonly TimeSpan StrobePause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Hour = TimeSpan.FromHours(1), Decades = TimeSpan.FromDays(20 * 365);
+
+    /// <summary>A leap can go beyond the validity of every certificate, in both directions.</summary>
+    public static IEnumerable<INemesis> All =>
+    [
+        new ClockNemesis("clock-jump", Second, Hour, strobes: false),
+        new ClockNemesis("clock-strobe", Second, Hour, strobes: true),
+        new ClockNemesis("clock-leap", Hour, Decades, strobes: false),
+    ];
 
     public string Name => name;
 
@@ -20,26 +29,33 @@ public sealed class ClockNemesis(string name, bool strobes) : INemesis
 
     public Task<Fault> BeginAsync(FaultContext context)
     {
-        TimeSpan off = TimeSpan.FromSeconds(context.Random.Next(1, LongestJumpSeconds) * (context.Random.Next(2) == 0 ? 1 : -1));
+        Random random = context.Random;
+        TimeSpan off = shortest * Math.Pow(longest / shortest, random.NextDouble()) * (random.Next(2) == 0 ? 1 : -1);
+        int[] victims = random.Next(3) == 0 ? [.. Enumerable.Range(0, context.Cluster.Size)] : [context.Victim];
         string what = string.Create(CultureInfo.InvariantCulture,
-            $"clock of {Cluster.Name(context.Victim)} off by {off.TotalSeconds:0} s{(strobes ? ", forth and back" : "")}");
+            $"clock of {FaultContext.Names(victims)} off by {off.TotalSeconds:0} s{(strobes ? ", forth and back" : "")}");
         var stop = new CancellationTokenSource();
-        context.Cluster.SetClock(context.Victim, off);
-        Task strobing = strobes ? StrobeAsync(context, off, stop.Token) : Task.CompletedTask;
+        Set(off);
+        Task strobing = strobes ? StrobeAsync(Set, off, stop.Token) : Task.CompletedTask;
         return Task.FromResult(new Fault(what, async () =>
         {
             await stop.CancelAsync();
             await strobing;
             stop.Dispose();
-            context.Cluster.SetClock(context.Victim, TimeSpan.Zero);
+            Set(TimeSpan.Zero);
         }));
+
+        void Set(TimeSpan by)
+        {
+            foreach (int victim in victims) context.Cluster.SetClock(victim, by);
+        }
     }
 
-    private static async Task StrobeAsync(FaultContext context, TimeSpan off, CancellationToken stop)
+    private static async Task StrobeAsync(Action<TimeSpan> set, TimeSpan off, CancellationToken stop)
     {
         for (bool wrong = false; !stop.IsCancellationRequested; wrong = !wrong)
         {
-            context.Cluster.SetClock(context.Victim, wrong ? off : TimeSpan.Zero);
+            set(wrong ? off : TimeSpan.Zero);
             await Task.Delay(StrobePause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

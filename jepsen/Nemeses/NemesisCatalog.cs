@@ -16,14 +16,14 @@ public static class NemesisCatalog
         new PauseNemesis(),
         new PartitionNemesis("partition", [.. PartitionShapes.All]),
         .. PartitionShapes.All.Select(shape => new PartitionNemesis("partition-" + shape.Name, [shape])),
-        new ClockNemesis("clock-jump", strobes: false),
-        new ClockNemesis("clock-strobe", strobes: true),
+        .. ClockNemesis.All,
         new SlowNemesis(),
         new LossNemesis(),
         new DiskFullNemesis(),
-        new CorruptionNemesis(),
+        .. DamageNemesis.All,
         new TransferNemesis(),
         new RollingRestartNemesis(),
+        new UpgradeNemesis(),
         new DataLossNemesis(),
         new ChurnNemesis(),
         .. DroneNemesis.All,
@@ -31,7 +31,7 @@ public static class NemesisCatalog
 
     public static IReadOnlyList<string> Names => [None, .. All.Select(n => n.Name)];
 
-    /// <summary>Creates a new instance, because some kinds remember their victims.</summary>
+    /// <summary>Creates a new instance, because some kinds remember their last fault.</summary>
     public static INemesis Create(string name) => All.First(n => n.Name == name);
 
     /// <summary>

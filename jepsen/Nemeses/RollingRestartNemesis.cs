@@ -21,24 +21,8 @@ public sealed class RollingRestartNemesis : INemesis
             int member = (context.Victim + i) % context.Cluster.Size;
             await context.Cluster.HoldDownGentlyAsync(member);
             context.Cluster.LetGo([member]);
-            using var limit = new CancellationTokenSource(context.Duration);
-            await UntilServingAsync(context.Cluster, member, limit.Token);
+            await context.Cluster.TryUntilServingAsync(member, context.Duration);
         }
         return new Fault($"rolling restart from {Cluster.Name(context.Victim)} on", () => Task.CompletedTask);
-    }
-
-    /// <summary>
-    /// During other faults, a member may not return in time. Continue with the next member anyway.
-    /// </summary>
-    private static async Task UntilServingAsync(Cluster cluster, int member, CancellationToken limit)
-    {
-        try
-        {
-            await cluster.UntilServingAsync(member, limit);
-        }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested)
-        {
-            return;
-        }
     }
 }

@@ -38,7 +38,8 @@ public sealed class TransferNemesis : INemesis
         }
     }
 
-    private static async Task HandOverAsync(Cluster cluster, int to)
+    /// <summary>Asks the leader once to transfer leadership to this member.</summary>
+    internal static async Task HandOverAsync(Cluster cluster, int to)
     {
         using MemberClient target = cluster.Connect(to);
         if (await target.StatusAsync(CancellationToken.None) is not { } wanted) return;

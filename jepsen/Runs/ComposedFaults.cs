@@ -12,11 +12,13 @@ namespace Hive.Jepsen.Runs;
 public static class ComposedFaults
 {
     private const int Tracks = 3, KindsOfOneTrack = 2;
+    private const string Upgrade = "upgrade", UpgradedWorkload = "append";
 
     /// <summary>
     /// Returns this many combinations, for alternating workloads. All kinds that suit a workload
     /// are used about equally often. Container engines are killed in a separate run, because their
-    /// containers continue without a drone (docs/decisions/drone.md).
+    /// containers continue without a drone (docs/decisions/drone.md). The upgrade has a separate run
+    /// too, because the older release does not survive the loss of its files.
     /// </summary>
     public static IEnumerable<(string Workload, string Nemesis)> Deal(int count, int seed)
     {
@@ -25,25 +27,29 @@ public static class ComposedFaults
         for (int i = 0; i < count; i++)
         {
             string workload = WorkloadCatalog.Names[i % WorkloadCatalog.Names.Count];
-            yield return (workload, Choose(NemesisCatalog.For(workload).Where(n => !Needs(n, MemberNeeds.Engines)), dealt, random));
+            yield return (workload, Choose(Kinds(workload).Where(n => !Needs(n, MemberNeeds.Engines)), dealt, random));
         }
         yield return (WorkloadCatalog.WithDrones,
-            Choose(NemesisCatalog.For(WorkloadCatalog.WithDrones)
-                .Where(n => Needs(n, MemberNeeds.Engines) || !Needs(n, MemberNeeds.Drones)), dealt, random));
+            Choose(Kinds(WorkloadCatalog.WithDrones).Where(n => Needs(n, MemberNeeds.Engines) || !Needs(n, MemberNeeds.Drones)),
+                dealt, random));
+        yield return (UpgradedWorkload, $"{Upgrade}+{Choose(Kinds(UpgradedWorkload).Where(n => !TakesState(n)), dealt, random)}");
     }
+
+    private static IEnumerable<string> Kinds(string workload) => NemesisCatalog.For(workload).Where(kind => kind != Upgrade);
 
     private static string Choose(IEnumerable<string> kinds, SortedDictionary<string, int> dealt, Random random)
     {
         string[] deck = [.. kinds];
         random.Shuffle(deck);
-        string[] hand = [.. deck.OrderBy(kind => dealt.GetValueOrDefault(kind)).Take(Tracks * KindsOfOneTrack)];
-        foreach (string kind in hand) dealt[kind] = dealt.GetValueOrDefault(kind) + 1;
-        string[] takers = [.. hand.Where(k => NemesisCatalog.Create(k).TakesState)], others = [.. hand.Except(takers)];
-        int tracks = takers.Length > 0 ? Tracks - 1 : Tracks;
-        IEnumerable<string> rest = others.Select((kind, i) => (kind, i)).GroupBy(k => k.i % tracks, k => k.kind)
-            .Select(track => string.Join(',', track));
-        return string.Join('+', takers.Length > 0 ? rest.Prepend(string.Join(',', takers)) : rest);
+        // Faults of drones come first among equals, because few runs can have them.
+        deck = [.. deck.OrderBy(kind => dealt.GetValueOrDefault(kind)).ThenBy(kind => !Needs(kind, MemberNeeds.Drones))];
+        string[] takers = [.. deck.Where(TakesState).Take(KindsOfOneTrack)];
+        string[] others = [.. deck.Where(kind => !TakesState(kind)).Take((Tracks - 1) * KindsOfOneTrack)];
+        foreach (string kind in takers.Concat(others)) dealt[kind] = dealt.GetValueOrDefault(kind) + 1;
+        return string.Join('+', takers.Concat(others).Chunk(KindsOfOneTrack).Select(track => string.Join(',', track)));
     }
+
+    private static bool TakesState(string nemesis) => NemesisCatalog.Create(nemesis).TakesState;
 
     private static bool Needs(string nemesis, MemberNeeds need) => NemesisCatalog.Needs([nemesis]).HasFlag(need);
 }

@@ -15,8 +15,8 @@ public static class Matrix
     public const string Long = "long";
 
     /// <summary>
-    /// Simultaneous faults of many kinds, chosen by seed, on five members: ten runs, and one for
-    /// container engines.
+    /// Simultaneous faults of many kinds, chosen by seed, on five members: ten runs, one for
+    /// container engines, and one for an upgrade.
     /// </summary>
     public const string Composed = "composed";
 
@@ -60,6 +60,7 @@ public static class Matrix
     {
         Ledger ledger = await Ledger.OpenAsync(options.Ledger);
         RunOptions[] cells = [.. Cells(size, options)];
+        options.Programs.Check(NemesisCatalog.Needs(cells.SelectMany(cell => cell.Nemeses).SelectMany(track => track)));
         for (int i = options.Part.Number - 1; i < cells.Length; i += options.Part.Of)
         {
             if (ledger.Has(cells[i])) continue;
@@ -85,7 +86,7 @@ public static class Matrix
 
     /// <summary>
     /// Combines every workload with every suitable kind of fault. In each round, each workload runs
-    /// once, and its kind of fault is two positions after that of the previous workload.
+    /// once, and its kind of fault is three positions after that of the previous workload.
     /// </summary>
     private static IEnumerable<(string Workload, string Nemesis)> Diagonals()
     {
@@ -96,7 +97,7 @@ public static class Matrix
             for (int row = 0; row < rows.Length; row++)
             {
                 string[] kinds = rows[row].Kinds;
-                if (round < kinds.Length) yield return (rows[row].Workload, kinds[(2 * row + round) % kinds.Length]);
+                if (round < kinds.Length) yield return (rows[row].Workload, kinds[(3 * row + round) % kinds.Length]);
             }
         }
     }

@@ -27,6 +27,15 @@ public sealed class Run(RunOptions options, TextWriter console)
     /// </summary>
     private TimeSpan LongestPause => TimeSpan.FromSeconds(2.0 * Workers / options.Rate);
 
+    /// <summary>
+    /// Differs between workloads, so that the rows of a matrix do not all meet the same victims and
+    /// the same damage.
+    /// </summary>
+    private int SeedOfFaults => options.Workload.Aggregate(options.Seed, (seed, letter) => HashCodeOf(seed, letter));
+
+    /// <summary>Members that did not serve again after all faults had ended.</summary>
+    private readonly ConcurrentQueue<string> _stuck = [];
+
     private Recorder _recorder = new();
     private IWorkload _workload = WorkloadCatalog.Create(options.Workload, new Recorder());
 
@@ -37,7 +46,7 @@ public sealed class Run(RunOptions options, TextWriter console)
             $"{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}-{options.Workload}-{options.Nemesis}-{options.Members}-{options.Seed}");
         Directory.CreateDirectory(folder);
         MemberNeeds needs = _workload.Needs | NemesisCatalog.Needs(options.Nemeses.SelectMany(track => track));
-        await using Cluster cluster = await Cluster.StartAsync(options.Hive, options.Fault, options.Members, needs, folder, cancellation);
+        await using Cluster cluster = await Cluster.StartAsync(options.Programs, options.Members, needs, folder, cancellation);
         await console.WriteLineAsync($"{options.Members} members serve; {cluster.Network.Description}");
         // The clock starts together with the workload.
         _recorder = new Recorder();
@@ -68,7 +77,7 @@ public sealed class Run(RunOptions options, TextWriter console)
         await console.WriteLineAsync($"checking {history.Length} operations");
         Verdict verdict = _workload.Check(history);
         FaultSpan[] spans = [.. faults.OrderBy(f => f.Until)];
-        return new RunResult(options, folder, cluster.Network.Description, history, spans, cluster.Crashes(), verdict,
+        return new RunResult(options, folder, cluster.Network.Description, history, spans, [.. cluster.Crashes().Union(_stuck)], verdict,
             Progress.LongestStall(history, from, until), [.. Progress.Recoveries(probes.Answers, spans)]);
     }
 
@@ -77,7 +86,7 @@ public sealed class Run(RunOptions options, TextWriter console)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task[] tracks = [.. options.Nemeses.Select(
-            (kinds, number) => new FaultTrack(cluster, kinds, number, options.Seed, _recorder, faults).RunAsync(stop.Token))];
+            (kinds, number) => new FaultTrack(cluster, kinds, number, SeedOfFaults, _recorder, faults).RunAsync(stop.Token))];
         Task[] workers = [.. Enumerable.Range(0, Workers).Select(w => WorkAsync(cluster, w, stop.Token, cancellation))];
         await Task.Delay(options.Time, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         long until = _recorder.Now;
@@ -118,7 +127,15 @@ public sealed class Run(RunOptions options, TextWriter console)
     /// </summary>
     private async Task FinishAsync(Cluster cluster, int member, CancellationToken cancellation)
     {
-        await cluster.UntilServingAsync(member, cancellation);
+        try
+        {
+            await cluster.UntilServingAsync(member, cancellation);
+        }
+        catch (Exception gone) when (gone is TimeoutException or InvalidOperationException)
+        {
+            _stuck.Enqueue(gone.Message);
+            return;
+        }
         using MemberClient client = cluster.Connect(member);
         int process = _recorder.NewProcess();
         foreach (Step step in _workload.Final())

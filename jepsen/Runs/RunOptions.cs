@@ -10,8 +10,8 @@ public sealed record RunOptions
 {
     public static readonly string Usage =
         "usage: dotnet run --project jepsen -c Release -- [--workload W] [--nemesis N[,N...][+N[,N...]...]] [--members 3|5]\n" +
-        "       [--minutes M | --seconds S] [--seed N] [--rate R] [--hive BINARY] [--fault F] [--store FOLDER]\n" +
-        $"       dotnet run --project jepsen -c Release -- --matrix {string.Join('|', Runs.Matrix.Sizes)} [--part I/N] [--ledger FILE] [--minutes M | --seconds S] [--seed N] [--rate R] [--hive BINARY] [--store FOLDER]\n" +
+        "       [--minutes M | --seconds S] [--seed N] [--rate R] [--hive BINARY] [--older BINARY] [--fault F] [--store FOLDER]\n" +
+        $"       dotnet run --project jepsen -c Release -- --matrix {string.Join('|', Runs.Matrix.Sizes)} [--part I/N] [--ledger FILE] [--minutes M | --seconds S] [--seed N] [--rate R] [--hive BINARY] [--older BINARY] [--store FOLDER]\n" +
         "       dotnet run --project jepsen -c Release -- --table LEDGER\n" +
         $"  W: {string.Join(", ", WorkloadCatalog.Names)}\n" +
         $"  N: {string.Join(", ", NemesisCatalog.Names)}\n" +
@@ -40,6 +40,9 @@ public sealed record RunOptions
     /// <summary>The binary under test.</summary>
     public required string Hive { get; init; }
 
+    /// <summary>The binary of an earlier release, with which the fault <c>upgrade</c> begins.</summary>
+    public string Older { get; init; } = "";
+
     /// <summary>The known bug to switch on, in a build that contains known bugs. Null for none.</summary>
     public string? Fault { get; init; }
 
@@ -64,6 +67,8 @@ public sealed record RunOptions
     /// <summary>All faults, as written on the command line.</summary>
     public string Nemesis => string.Join('+', Nemeses.Select(track => string.Join(',', track)));
 
+    public Programs Programs => new(Hive, Older, Fault);
+
     /// <summary>True if results are recorded in the repository's own ledger by default.</summary>
     private bool KeepsLedger => Matrix is Runs.Matrix.Long or Runs.Matrix.Composed;
 
@@ -81,6 +86,7 @@ public sealed record RunOptions
         var options = new RunOptions
         {
             Hive = Path.Combine(repository, "src/Hive/bin/Release/net10.0/hive"),
+            Older = Path.Combine(repository, "artifacts/releases", Programs.LastRelease, "hive"),
             Store = Path.Combine(repository, "jepsen/store"),
         };
         for (int i = 0; i < arguments.Length; i += 2)
@@ -97,6 +103,7 @@ public sealed record RunOptions
                 "--seed" => options with { Seed = Number(arguments[i], value, int.MinValue, int.MaxValue) },
                 "--rate" => options with { Rate = Number(arguments[i], value, 1, HighestRate) },
                 "--hive" => options with { Hive = Path.GetFullPath(value) },
+                "--older" => options with { Older = Path.GetFullPath(value) },
                 "--matrix" => options with { Matrix = OneOf(arguments[i], value, Runs.Matrix.Sizes) },
                 "--part" => options with { Part = PartOf(value) },
                 "--ledger" => options with { Ledger = Path.GetFullPath(value) },

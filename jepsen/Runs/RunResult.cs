@@ -5,7 +5,7 @@ using Hive.Jepsen.Nemeses;
 namespace Hive.Jepsen.Runs;
 
 /// <summary>The result of a run.</summary>
-/// <param name="Crashes">Members that ended although no fault stopped them.</param>
+/// <param name="Crashes">Members that ended although no fault stopped them, or that never served again.</param>
 /// <param name="Stall">The longest time without a successful operation while the workload ran.</param>
 /// <param name="Recoveries">The recovery after each fault, if it could be measured; see
 /// <see cref="Progress.Recoveries"/>.</param>

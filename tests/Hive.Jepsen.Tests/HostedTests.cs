@@ -76,18 +76,16 @@ public sealed class HostedTests : IDisposable
         Assert.Single(hosted.Crashes());
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Process_that_rejects_a_damaged_disk_is_no_crash_for_a_later_kill(bool damaged)
+    [Fact]
+    public async Task Refusal_to_start_is_a_crash_even_after_a_later_kill()
     {
-        var hosted = new Hosted("it", _logs, ("/bin/sh", ["-c", "exit 2"])) { MayRefuse = damaged };
+        var hosted = new Hosted("it", _logs, ("/bin/sh", ["-c", "exit 2"]));
         hosted.Start();
         await UntilAsync(() => !hosted.IsRunning);
-        Assert.Equal(!damaged, hosted.HasEnded);
+        Assert.True(hosted.HasEnded);
         await hosted.HoldDownAsync();
         await hosted.EndAsync();
-        Assert.Equal(!damaged, hosted.Crashes().Count > 0);
+        Assert.Single(hosted.Crashes());
     }
 
     /// <summary>

@@ -53,17 +53,17 @@ public sealed class MatrixTests : IDisposable
     [Fact]
     public void First_rounds_of_the_long_matrix_contain_every_workload_and_queen_fault()
     {
-        RunOptions[] first = [.. Matrix.Cells("long", Options).Take(2 * WorkloadCatalog.Names.Count)];
+        RunOptions[] first = [.. Matrix.Cells("long", Options).Take(3 * WorkloadCatalog.Names.Count)];
         Assert.Equal(WorkloadCatalog.Names.Order(), first.Select(c => c.Workload).Distinct().Order());
         Assert.Empty(NemesisCatalog.Names.Where(n => n != NemesisCatalog.None && !NeedsDrones(n))
             .Except(first.SelectMany(c => c.Nemeses).SelectMany(track => track)));
     }
 
     [Fact]
-    public void Ten_composed_runs_and_one_of_engines_are_on_five_members()
+    public void Ten_composed_runs_and_those_of_engines_and_upgrade_are_on_five_members()
     {
         RunOptions[] cells = [.. Matrix.Cells("composed", Options)];
-        Assert.Equal(11, cells.Length);
+        Assert.Equal(12, cells.Length);
         Assert.Equal(WorkloadCatalog.Names.Order(), cells.Select(c => c.Workload).Distinct().Order());
         Assert.All(cells, c => Assert.True(c.Members == 5 && c.Nemeses.Count > 1 && c.Time == Options.Time));
     }
@@ -82,6 +82,7 @@ public sealed class MatrixTests : IDisposable
                 string[] kinds = [.. run.SelectMany(t => t)];
                 Assert.Equal(kinds.Distinct(), kinds);
                 Assert.True(workload == "deployments" || !kinds.Any(NeedsDrones));
+                Assert.False(kinds.Contains("upgrade") && kinds.Any(kind => NemesisCatalog.Create(kind).TakesState));
                 Assert.False(kinds.Contains("engine-kill") && kinds.Any(k => k.StartsWith("drone-", StringComparison.Ordinal)));
             }
         }
@@ -96,6 +97,15 @@ public sealed class MatrixTests : IDisposable
             await Matrix.ExecuteAsync("short", options, Build, TextWriter.Null, one => Ran(one, Valid), CancellationToken.None);
         }
         Assert.Equal(WorkloadCatalog.Names.Order(), _run.Select(r => r.Workload).Order());
+    }
+
+    [Fact]
+    public async Task Matrix_with_an_upgrade_runs_nothing_without_the_older_release()
+    {
+        var misuse = await Assert.ThrowsAsync<MisuseException>(
+            () => Matrix.ExecuteAsync("long", Options, Build, TextWriter.Null, one => Ran(one, Valid), CancellationToken.None));
+        Assert.Contains("--older", misuse.Message, StringComparison.Ordinal);
+        Assert.Empty(_run);
     }
 
     [Fact]

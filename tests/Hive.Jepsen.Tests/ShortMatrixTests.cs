@@ -17,13 +17,16 @@ public sealed class ShortMatrixTests(ITestOutputHelper output)
     [InlineData("append", "data-loss", 5)]
     [InlineData("set", "churn", 7)]
     [InlineData("deployments", "drone-kill", 6)]
-    public async Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed)
+    [InlineData("register", "partition", 8)]
+    [InlineData("register", "partition", 9, 5)]
+    public async Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed, int members = 3)
     {
         DirectoryInfo store = Directory.CreateTempSubdirectory("hive-jepsen-store-");
         var options = new RunOptions
         {
             Workload = workload,
             Nemeses = RunOptions.Tracks(nemesis),
+            Members = members,
             Seed = seed,
             Time = TimeSpan.FromSeconds(10),
             Hive = Path.Combine(AppContext.BaseDirectory, "hive"),
@@ -59,7 +62,7 @@ public sealed class ShortMatrixTests(ITestOutputHelper output)
         DirectoryInfo store = Directory.CreateTempSubdirectory("hive-jepsen-store-");
         string forgetful = Path.Combine(store.FullName, "forgetful-hive"), hive = Path.Combine(AppContext.BaseDirectory, "hive");
         await File.WriteAllTextAsync(forgetful,
-            $"#!/bin/sh\n[ \"$1\" = queen ] && rm -rf \"$(dirname \"$3\")/$5\"\nexec '{hive}' \"$@\"\n");
+            $"#!/bin/sh\n[ \"$1\" = queen ] && rm -rf \"${{3%/*}}/$5\" \"${{3%/*}}/pki/$5.founded\"\nexec '{hive}' \"$@\"\n");
         File.SetUnixFileMode(forgetful, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var options = new RunOptions
         {
