@@ -14,6 +14,7 @@ public sealed class KillAllNemesis : INemesis
     public async Task<Fault> BeginAsync(FaultContext context)
     {
         int[] all = [.. Enumerable.Range(0, context.Cluster.Size)];
+        await context.Cluster.TryUntilWrittenAsync(context.Victim);
         await context.Cluster.HoldDownAsync(all);
         return new Fault("kill all", () =>
         {
