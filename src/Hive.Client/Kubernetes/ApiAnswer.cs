@@ -12,6 +12,9 @@ public sealed record ApiAnswer(int Code, JsonObject? Body, Fate Fate, string Pro
 {
     public bool Ok => Code is >= 200 and < 300;
 
+    /// <summary>The texts of the server's warnings about the request.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>The reason in the Status of an error, such as <c>NotFound</c>. Otherwise empty.</summary>
     public string Reason => Ok ? "" : (string?)Body?["reason"] ?? "";
 

@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Hive.Client.Connections;
 
 namespace Hive.Client.Kubernetes;
@@ -98,7 +99,10 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
         {
             return new ApiAnswer(0, null, method == HttpMethod.Get ? Fate.NotDone : Fate.Unknown, failure.Message);
         }
-        return new ApiAnswer((int)response.StatusCode, TryParse(text), Fate.Answered, text.Trim());
+        return new ApiAnswer((int)response.StatusCode, TryParse(text), Fate.Answered, text.Trim())
+        {
+            Warnings = [.. response.Headers.Warning.Select(warning => Regex.Replace(warning.Text[1..^1], @"\\(.)", "$1"))],
+        };
     }
 
     /// <summary>

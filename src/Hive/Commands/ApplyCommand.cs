@@ -120,6 +120,7 @@ internal static class ApplyCommand
                     output.WriteLine(answer.ResourceVersion == live.ResourceVersion ? $"{label} unchanged" : $"{label} configured");
                 }
             }
+            CommandContext.ShowWarnings(answer);
             if (answer.Ok) return 0;
             bool again = answer.Code == 409 && attempt < Tries && name.Length > 0;
             if (!again) return CommandContext.Complain(answer, label);

@@ -102,6 +102,12 @@ internal sealed class CommandContext
         return Failed;
     }
 
+    /// <summary>Prints the server's warnings, as kubectl does.</summary>
+    public static void ShowWarnings(ApiAnswer answer)
+    {
+        foreach (string warning in answer.Warnings) Console.Error.WriteLine(TerminalText.Escape($"Warning: {warning}"));
+    }
+
     /// <summary>Finds the client profile.</summary>
     /// <exception cref="UsageException">None was specified, and there is none in the default
     /// places.</exception>

@@ -51,6 +51,7 @@ internal static class ObjectCommands
             {
                 var patch = new JsonObject { ["spec"] = new JsonObject { ["replicas"] = parsed.GetValue(replicas) } };
                 ApiAnswer answer = await context.Client.PatchAsync(path + "/scale", patch, KubernetesClient.MergePatch, cancellation);
+                CommandContext.ShowWarnings(answer);
                 if (answer.Ok) Console.WriteLine($"{label} scaled");
                 else code = CommandContext.Complain(answer, label);
             }
