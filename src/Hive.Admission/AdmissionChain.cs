@@ -30,6 +30,7 @@ public sealed class AdmissionChain(IReadOnlyList<IAdmissionRule> rules, IReadOnl
         new ServiceAddresses(services),
         new ResourceQuotas(),
         new NodeEpochs(),
+        new PodDemand(),
     ],
     [
         new PodSecurity(),

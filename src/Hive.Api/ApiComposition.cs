@@ -94,10 +94,11 @@ internal sealed class ApiComposition : IAsyncDisposable
             ("monitor of extension servers", new ExtensionMonitor(queen, _extensions, _extensionClient, writer, limits, time).RunAsync),
             ("authentication of extension servers",
                 new ExtensionAuthentication(storage, writer, options.Tls, options.Signer.AuthorityPem).RunAsync),
+            ("expiry of branches", _branches.RunAsync),
             ("index of pods by node", pods.RunAsync),
             ("certificate issuer", new CertificateIssuer(queen, storage, writer, options.Signer, time).RunAsync),
         ];
-        var metrics = new RequestMetrics(options.MetricsSources);
+        var metrics = new RequestMetrics(_served, options.MetricsSources);
         IEndpoint[] endpoints =
         [
             health,
@@ -116,15 +117,22 @@ internal sealed class ApiComposition : IAsyncDisposable
             new DroneEndpoint(sessions, new StatusBatches(storage, store, limits), new NodeSigning(queen, options, sessions), removed,
                 new PolicyFeed(_networkPolicies, store, limits, time)),
             new TaskEndpoint(queen, store, limits, time),
-            .. options.Rehearsals is { } rehearsals ? [new BranchEndpoint(queen, _branches, rehearsals)] : Array.Empty<IEndpoint>(),
+            .. options.Rehearsals is { } rehearsals
+                ? [new BranchEndpoint(queen, _branches, rehearsals, limits, time)]
+                : Array.Empty<IEndpoint>(),
             new IssuerEndpoint(tokens, limits),
             new NotFoundEndpoint(health.Paths),
         ];
         Endpoints = endpoints;
-        Pipeline = new Pipeline(authenticator, new Impersonation(authorizer), new FairShares(limits, time), authorizer, store, _branches,
-            new VersionEndpoint(_served, storage, store), endpoints, limits, metrics,
+        Pipeline = new Pipeline(authenticator, new Impersonation(authorizer), new FairShares(limits, time), authorizer, store,
+            new CopyEndpoint(queen, options, _branches, new VersionEndpoint(_served, storage, store), endpoints),
+            endpoints, limits, metrics,
             options.Audit is { } file ? new Auditor(file, options.AuditPolicy, time, _log) : null, time, _log, _stopping.Token);
     }
+
+    /// <summary>The server of a branch or a past state. It has no copies of its own, and other revisions than the cluster.</summary>
+    public static ApiComposition OfCopy(IQueen copy, ApiServerOptions options) =>
+        new(copy, options with { Rehearsals = null, Objects = null });
 
     public Pipeline Pipeline { get; }
 

@@ -228,14 +228,14 @@ public sealed record ApiLimits
     public TimeSpan ConversionTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Maximum number of copies of the cluster (branches and past states) on one queen. Above it,
-    /// the one that was not used for longest is removed.
+    /// Maximum number of branches on one queen. Above it, one that is not in use is removed, or the
+    /// new one is refused.
     /// </summary>
     public int Branches { get; init; } = 8;
 
     /// <summary>
-    /// Maximum size of a copied state. Together with <see cref="Branches"/>, this bounds the memory
-    /// for copies.
+    /// Maximum size of the objects that a branch copies. The memory of all branches together is
+    /// bounded by the store's quota.
     /// </summary>
     public long BranchBytes { get; init; } = 256L * 1024 * 1024;
 
@@ -253,4 +253,16 @@ public sealed record ApiLimits
 
     /// <summary>A copy is removed if it was not used for this long.</summary>
     public TimeSpan BranchTimeout { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>A branch counts as in use for this long after its last request.</summary>
+    public TimeSpan BranchInUse { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>A plan stops after this time, and shows what it has found so far.</summary>
+    public TimeSpan PlanTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>A plan stops after it has made this many objects, including events.</summary>
+    public int PlanObjects { get; init; } = 100_000;
+
+    /// <summary>Maximum duration of a watch of a past state, because it keeps old memory of the store alive.</summary>
+    public TimeSpan PastWatch { get; init; } = TimeSpan.FromMinutes(1);
 }

@@ -29,6 +29,9 @@ public abstract record ControlInput
     /// <param name="Refusals">Why a write must not happen, in the order of the review; null for each write that may.</param>
     public sealed record Reviewed(PlanReview Review, ImmutableArray<HiveObject> Objects, ImmutableArray<Status?> Refusals) : ControlInput;
 
+    /// <summary>How much of its quota the store uses now.</summary>
+    public sealed record Measured(SpaceLevel Space) : ControlInput;
+
     /// <summary>Time passed.</summary>
     public sealed record Tick(Stamp Now) : ControlInput;
 

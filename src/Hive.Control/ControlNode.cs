@@ -56,6 +56,7 @@ public sealed class ControlNode
     private readonly ApiAnswers _answers = new();
     private Scope? _scope;
     private Stamp _now;
+    private SpaceLevel _space;
 
     /// <summary>Webhooks or policies judge writes of this turn.</summary>
     private bool _judged;
@@ -84,7 +85,7 @@ public sealed class ControlNode
     public ClusterModel Model { get; }
 
     /// <summary>The model as controllers see it in a term.</summary>
-    public View ViewIn(Term term) => new(Model, term, _admission, _answers.Find);
+    public View ViewIn(Term term) => new(Model, term, _admission, _answers.Find) { Space = _space };
 
     /// <summary>The term in which this node makes decisions. Null if it does not.</summary>
     public Term? DecidingIn => _scope is { IsOpen: true } scope ? scope.Term : null;
@@ -101,6 +102,7 @@ public sealed class ControlNode
             case ControlInput.Decided decided: OnDecided(decided.Result); break;
             case ControlInput.Answered answered: OnAnswered(answered.Answer); break;
             case ControlInput.Reviewed reviewed: OnReviewed(reviewed); break;
+            case ControlInput.Measured measured: _space = measured.Space; break;
             case ControlInput.Tick tick: Advance(tick.Now); break;
             case ControlInput.Lead lead: OnLead(lead); break;
             case ControlInput.StandDown down: if (_scope?.Term == down.Term) EndScope(); break;
@@ -176,7 +178,7 @@ public sealed class ControlNode
         {
             if (_scope!.Refusals.Remove(item, out var refused))
             {
-                view = new View(Model, _scope.Term, _admission, _answers.Find) { Refusals = refused };
+                view = new View(Model, _scope.Term, _admission, _answers.Find) { Refusals = refused, Space = _space };
             }
             plan = controller.Reconcile(view, item.Key, _now);
         }

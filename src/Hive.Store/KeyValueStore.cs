@@ -32,6 +32,20 @@ public sealed class KeyValueStore
         Watches = new WatchHub(this);
     }
 
+    private KeyValueStore(StoreSnapshot past)
+    {
+        _published = past;
+        Watches = new WatchHub(this);
+    }
+
+    /// <summary>
+    /// A read-only store that shows the keys as they were at a kept revision. It copies nothing, but
+    /// holds the snapshot. Null if the revision is not kept.
+    /// </summary>
+    /// <param name="at">Zero: the newest revision.</param>
+    public static KeyValueStore? AsOf(StoreSnapshot state, Revision at) =>
+        RangeReader.CheckRevision(state.Roots, at) == StoreError.None ? new KeyValueStore(state.AsOf(at)) : null;
+
     /// <summary>Index of the last applied entry. Part of the state and of every snapshot.</summary>
     public LogIndex AppliedIndex => Latest.AppliedIndex;
 

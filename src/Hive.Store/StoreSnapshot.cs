@@ -15,6 +15,9 @@ public sealed class StoreSnapshot
     private const int Fresh = 0, Held = 1, Retired = 2;
 
     private readonly StoreRoots _roots;
+
+    /// <summary>The revision that reads of keys show, if it is not the newest. Otherwise zero.</summary>
+    private long _past;
     private int _hold;
 
     internal StoreSnapshot(in StoreRoots roots, StoreBytes bytes, bool cleaning = false)
@@ -27,7 +30,7 @@ public sealed class StoreSnapshot
         if (NextDeadline is not { } deadline || deadline > upkeep) NextDeadline = upkeep;
     }
 
-    public Revision Revision => new(_roots.Revision);
+    public Revision Revision => new(_past > 0 ? _past : _roots.Revision);
 
     /// <summary>
     /// Reads below this revision fail with <see cref="StoreError.Compacted"/>; reads at it succeed.
@@ -68,6 +71,7 @@ public sealed class StoreSnapshot
     public StoreError OpenRange(RangeQuery query, out RangeRows? rows)
     {
         rows = null;
+        if (_past > 0 && query.At.Value <= 0) query = query with { At = Revision };
         var error = RangeReader.Check(query);
         if (error == StoreError.None) error = RangeReader.CheckRevision(_roots, query.At);
         if (error == StoreError.None) rows = RangeReader.Open(_roots, query, _roots.Revision);
@@ -75,16 +79,19 @@ public sealed class StoreSnapshot
     }
 
     /// <summary>The pair at this snapshot's revision, or null.</summary>
-    public KeyValue? Get(ReadOnlyMemory<byte> key) =>
-        _roots.Live.TryFind(new LiveOrder(_roots.Slabs), new VersionKey(key.Span), out var reference)
+    public KeyValue? Get(ReadOnlyMemory<byte> key)
+    {
+        if (_past > 0) return Range(new RangeQuery(key), out var found) == StoreError.None ? found!.Kvs.FirstOrDefault() : null;
+        return _roots.Live.TryFind(new LiveOrder(_roots.Slabs), new VersionKey(key.Span), out var reference)
             ? RecordHeap.Open(_roots.Slabs, reference).ToKeyValue()
             : null;
+    }
 
     /// <summary>
     /// Iterates over [from, to) in key order. An empty <paramref name="to"/> means no end. Uses
     /// bounded memory for any size.
     /// </summary>
-    public IEnumerable<KeyValue> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Scan(from, to, _roots.Revision);
+    public IEnumerable<KeyValue> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Scan(from, to, Revision.Value);
 
     /// <summary>
     /// Like the scan of the newest revision, but at an older kept one. Errors: Compacted,
@@ -93,7 +100,7 @@ public sealed class StoreSnapshot
     public StoreError Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, Revision at, out IEnumerable<KeyValue> kvs)
     {
         var error = RangeReader.CheckRevision(_roots, at);
-        kvs = error == StoreError.None ? Scan(from, to, at.Value <= 0 ? _roots.Revision : at.Value) : [];
+        kvs = error == StoreError.None ? Scan(from, to, at.Value <= 0 ? Revision.Value : at.Value) : [];
         return error;
     }
 
@@ -221,6 +228,9 @@ public sealed class StoreSnapshot
     /// buffer, so a chunk is valid only until the next one is requested.
     /// </summary>
     public IEnumerable<ReadOnlyMemory<byte>> Export() => StateExport.Chunks(_roots);
+
+    /// <summary>The same state, in which reads of keys show a kept revision. Leases and records stay those of the present.</summary>
+    internal StoreSnapshot AsOf(Revision at) => new(_roots, Bytes) { _past = at.Value, _hold = Held };
 
     /// <summary>
     /// Marks the state as held by a reader. False if the writer has already reused it; then there

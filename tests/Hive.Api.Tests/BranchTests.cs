@@ -121,7 +121,8 @@ public sealed class BranchTests : IAsyncLifetime
     /// <summary>These tests do not need the controllers in a branch.</summary>
     private sealed class NoControlPlane : IRehearsals
     {
-        public byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes) => Encoding.UTF8.GetBytes(new JsonObject().ToJsonString());
+        public byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes, Func<string?> limitReached) =>
+            Encoding.UTF8.GetBytes(new JsonObject().ToJsonString());
 
         public byte[]? Explain(StoreSnapshot now, string space, string pod) => null;
     }

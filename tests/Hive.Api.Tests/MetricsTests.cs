@@ -30,6 +30,18 @@ public sealed class MetricsTests(ApiFixture api) : IClassFixture<ApiFixture>
         Assert.DoesNotContain("nonsense", await api.Admin.GetStringAsync("/metrics"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("/history/99999999/api/v1/nonsense", HttpStatusCode.GatewayTimeout)]
+    [InlineData("/history/99999999/apis/nonsense/v1/pods", HttpStatusCode.GatewayTimeout)]
+    [InlineData("/history/30d/api/v1/namespaces/default/pods/p/nonsense", HttpStatusCode.Gone)]
+    public async Task Only_served_resources_become_labels_whatever_the_answer(string path, HttpStatusCode code)
+    {
+        await api.GetAsync(path, code);
+
+        string metrics = await MetricsAsync(api, text => text.Contains($"total{{code=\"{(int)code}\"", StringComparison.Ordinal));
+        Assert.DoesNotContain("nonsense", metrics, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Request_for_an_unknown_resource_creates_no_new_metric_if_the_client_disconnects_before_the_answer()
     {

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
 using Hive.Queen;
+using Hive.Store;
 
 namespace Hive.Api.Branches;
 
@@ -10,8 +11,12 @@ namespace Hive.Api.Branches;
 /// until nothing changes. <c>DELETE /branches/NAME</c> removes it. <c>GET /why/NAMESPACE/POD</c>
 /// explains the placement of a pod.
 /// </summary>
-internal sealed class BranchEndpoint(IQueen queen, BranchTable branches, IRehearsals rehearsals) : IEndpoint
+internal sealed class BranchEndpoint(IQueen queen, BranchTable branches, IRehearsals rehearsals, ApiLimits limits, TimeProvider time)
+    : IEndpoint
 {
+    // A plan and an explanation each decode all objects, so only one of each runs at a time.
+    private readonly SemaphoreSlim _planning = new(1, 1), _explaining = new(1, 1);
+
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
         string[] parts = request.Path.Split('/', StringSplitOptions.RemoveEmptyEntries);
@@ -50,19 +55,52 @@ internal sealed class BranchEndpoint(IQueen queen, BranchTable branches, IRehear
 
     private async ValueTask<StatusError?> RunAsync(ApiRequest request, string name)
     {
-        if (!branches.Find(new ClusterCopy(IsHistory: false, name)).TryGet(out ServedBranch? branch, out StatusError? error)) return error;
-        string[] lost = [.. request.Http.Request.Query["lose"].OfType<string>()];
-        // For a large cluster this takes seconds, so it must not block a shared thread.
-        byte[] forecast = await Task.Run(() => rehearsals.Run(branch.State, lost), request.Cancellation);
-        await request.AnswerJsonAsync(200, forecast);
-        return null;
+        if (!branches.Use(name).TryGet(out ServedBranch? branch, out StatusError? error)) return error;
+        try
+        {
+            string[] lost = [.. request.Http.Request.Query["lose"].OfType<string>()];
+            byte[] forecast = await InTurnAsync(_planning,
+                () => branch.Queen.Alone(state => Plan(state, lost, request.Cancellation)), request.Cancellation);
+            await request.AnswerJsonAsync(200, forecast);
+            return null;
+        }
+        finally
+        {
+            branches.Release(branch);
+        }
+    }
+
+    private byte[] Plan(StoreBranch state, string[] lost, CancellationToken cancellation)
+    {
+        long begun = time.GetTimestamp(), objects = state.Store.Snapshot().KeyCount;
+        return rehearsals.Run(state, lost, () =>
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (time.GetElapsedTime(begun) > limits.PlanTimeout) return $"it took more than {limits.PlanTimeout.TotalSeconds:0} s";
+            if (state.Store.Snapshot().KeyCount - objects > limits.PlanObjects) return $"it made more than {limits.PlanObjects} objects";
+            return branches.HasRoom ? null : "it used all the memory that this queen has for plans";
+        });
+    }
+
+    /// <summary>For a large cluster the work takes seconds, so it gets a thread of its own.</summary>
+    private static async Task<T> InTurnAsync<T>(SemaphoreSlim turn, Func<T> work, CancellationToken cancellation)
+    {
+        await turn.WaitAsync(cancellation);
+        try
+        {
+            return await Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        finally
+        {
+            turn.Release();
+        }
     }
 
     private async ValueTask<StatusError?> ExplainAsync(ApiRequest request, string space, string pod)
     {
         ReadResult read = await queen.ReadAsync(request.Cancellation);
         if (read.Snapshot is not { } now) return StatusErrors.Unavailable($"the state cannot be read now: {read.Code}");
-        byte[]? report = await Task.Run(() => rehearsals.Explain(now, space, pod), request.Cancellation);
+        byte[]? report = await InTurnAsync(_explaining, () => rehearsals.Explain(now, space, pod), request.Cancellation);
         if (report is null) return StatusErrors.NotFound("pods", "", pod);
         await request.AnswerJsonAsync(200, report);
         return null;

@@ -1,65 +1,71 @@
 using System.Security.Cryptography;
 using System.Text;
 using Hive.Api.Http;
+using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;
 
 namespace Hive.Api.Branches;
 
-/// <summary>A copy of the cluster with its own API server.</summary>
-internal sealed class ServedBranch(StoreBranch state, ApiComposition server)
-{
-    public StoreBranch State { get; } = state;
-
-    public IReadOnlyList<IEndpoint> Endpoints { get; } = server.Endpoints;
-
-    public long UsedAt { get; set; }
-
-    public ValueTask CloseAsync() => server.DisposeAsync();
-}
-
 /// <summary>
-/// The copies that this queen serves: read-only past states, and branches that can be changed. They
-/// are in memory. They are removed if they were not used for a while, or if space is needed for
-/// another copy.
+/// The branches of this queen. They are in memory, and together may use as much as the store's
+/// quota. A branch is removed if it was not used for a while. A branch in use is never removed to
+/// make room for another.
 /// </summary>
 internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsyncDisposable
 {
+    private static readonly DecodedKeys Decoded = new(DecodedWeight.Prefix, DecodedWeight.Of);
+
     private readonly Lock _gate = new();
+
+    /// <summary>Only one branch is made at a time, so that each knows the memory of the others.</summary>
+    private readonly Lock _making = new();
     private readonly Dictionary<string, ServedBranch> _branches = new(StringComparer.Ordinal);
 
-    /// <summary>
-    /// Returns the copy for a request. The copy of a past state is created at its first use.
-    /// </summary>
-    public Outcome<ServedBranch> Find(ClusterCopy copy)
+    /// <summary>True while the branches may grow.</summary>
+    public bool HasRoom => HasRoomFor(0);
+
+    private ApiLimits Limits => options.Limits;
+
+    /// <summary>Returns the branch for a request. It is in use until <see cref="Release"/> is called.</summary>
+    public Outcome<ServedBranch> Use(string name)
     {
-        if (!copy.IsHistory)
+        lock (_gate)
         {
-            return Use(copy.Name) is { } known
-                ? known
-                : new StatusError(404, "NotFound",
-                    $"there is no branch \"{copy.Name}\" on this queen: it was deleted, or was not used for {options.Limits.BranchTimeout.TotalMinutes:0} minutes");
+            if (_branches.TryGetValue(name, out ServedBranch? branch))
+            {
+                branch.Requests++;
+                return branch;
+            }
         }
-        if (!Moment.TryParse(copy.Name, options.Time.GetUtcNow(), out Moment moment))
+        return new StatusError(404, "NotFound", $"there is no branch \"{name}\" on this queen: it was deleted, or was not used for long");
+    }
+
+    public void Release(ServedBranch branch)
+    {
+        lock (_gate)
         {
-            return StatusErrors.BadRequest($"\"{copy.Name}\" is not a point in time; use {Moment.Forms}");
+            branch.Requests--;
+            branch.UsedAt = options.Time.GetTimestamp();
         }
-        StoreSnapshot now = queen.Store.Snapshot();
-        if (!RevisionOf(now, moment).TryGet(out Revision? revision, out StatusError? statusError)) return statusError;
-        string name = $"@{revision}";
-        if (Use(name) is { } kept) return kept;
-        return Make(now, revision!.Value).TryGet(out ServedBranch? made, out statusError) ? Keep(name, made) : statusError;
     }
 
     /// <summary>Makes a branch of the current cluster and returns its name.</summary>
     public Outcome<string> Create()
     {
-        string name = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
-        StoreSnapshot now = queen.Store.Snapshot();
-        if (!Make(now, now.Revision).TryGet(out ServedBranch? made, out StatusError? statusError)) return statusError;
-        Keep(name, made);
-        return name;
+        lock (_making)
+        {
+            StoreSnapshot now = queen.Store.Snapshot();
+            ReadOnlyMemory<byte>[] prefixes = [.. options.BranchPrefixes.Select(prefix => Encoding.UTF8.GetBytes(prefix))];
+            if (MakeRoom(prefixes.SelectMany(prefix => now.Scan(prefix, KeySpace.End(prefix.Span)))) is { } refused) return refused;
+            StoreError error = StoreBranch.TryMake(now, now.Revision, prefixes, out StoreBranch? state);
+            Invariant.Check(error == StoreError.None, $"the newest revision cannot be copied: {error}");
+            var branch = new ServedBranch(state!, queen, options, Decoded, () => HasRoom) { UsedAt = options.Time.GetTimestamp() };
+            string name = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
+            lock (_gate) _branches[name] = branch;
+            return name;
+        }
     }
 
     public bool Remove(string name)
@@ -73,6 +79,18 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
         return true;
     }
 
+    /// <summary>Removes the branches that their users have left, until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await Task.Delay(Limits.BranchTimeout / 10, options.Time, cancellation);
+            while (RemoveOneUnusedFor(Limits.BranchTimeout))
+            {
+            }
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         ServedBranch[] all;
@@ -84,69 +102,58 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
         foreach (ServedBranch branch in all) await branch.CloseAsync();
     }
 
-    private ServedBranch? Use(string name)
+    /// <summary>Null if a copy of these pairs fits now.</summary>
+    private StatusError? MakeRoom(IEnumerable<KeyValue> pairs)
+    {
+        long stored = 0, weight = 0;
+        foreach (KeyValue pair in pairs)
+        {
+            stored += pair.Key.Length + pair.Value.Length;
+            weight += StoreMeter.WeightOf(Decoded, pair.Key.Span, pair.Value.Span);
+        }
+        if (stored > Limits.BranchBytes)
+        {
+            return StatusErrors.NoSpace(
+                $"the objects of the cluster have {stored >> 20} MiB, but a branch can have at most {Limits.BranchBytes >> 20} MiB");
+        }
+        if (weight >= Room)
+        {
+            return StatusErrors.NoSpace($"a copy of the cluster needs {weight >> 20} MiB, but branches may use only {Room >> 20} MiB "
+                + "of this queen's memory; delete objects, or give the queens more memory");
+        }
+        while (Count >= Limits.Branches || !HasRoomFor(weight))
+        {
+            if (RemoveOneUnusedFor(Limits.BranchInUse)) continue;
+            return StatusErrors.NoSpace(
+                $"this queen has no room for another branch while its {Count} are in use; delete one, or try again later");
+        }
+        return null;
+    }
+
+    private int Count
+    {
+        get
+        {
+            lock (_gate) return _branches.Count;
+        }
+    }
+
+    private long Room => queen.Status.Space.Quota is > 0 and var quota ? quota : long.MaxValue;
+
+    private bool HasRoomFor(long bytes)
+    {
+        long room = Room;
+        lock (_gate) return _branches.Values.Sum(branch => branch.Bytes) + bytes < room;
+    }
+
+    /// <summary>Removes the branch that was unused for longest. False if none was unused for this long.</summary>
+    private bool RemoveOneUnusedFor(TimeSpan span)
     {
         lock (_gate)
         {
-            if (!_branches.TryGetValue(name, out ServedBranch? branch)) return null;
-            branch.UsedAt = options.Time.GetTimestamp();
-            return branch;
+            string? oldest = _branches.Where(entry => entry.Value.Requests == 0 && options.Time.GetElapsedTime(entry.Value.UsedAt) >= span)
+                .OrderBy(entry => entry.Value.UsedAt).Select(entry => entry.Key).FirstOrDefault();
+            return oldest is not null && Remove(oldest);
         }
-    }
-
-    private ServedBranch Keep(string name, ServedBranch branch)
-    {
-        branch.UsedAt = options.Time.GetTimestamp();
-        lock (_gate) _branches[name] = branch;
-        foreach (string old in Superfluous()) Remove(old);
-        return branch;
-    }
-
-    /// <summary>
-    /// The copies to remove: those that were not used for too long, and, if there are too many,
-    /// those that were not used for longest.
-    /// </summary>
-    private string[] Superfluous()
-    {
-        lock (_gate)
-        {
-            var byUse = _branches.OrderByDescending(branch => branch.Value.UsedAt).ToList();
-            return [.. byUse.Where((branch, place) =>
-                place >= options.Limits.Branches || options.Time.GetElapsedTime(branch.Value.UsedAt) > options.Limits.BranchTimeout)
-                .Select(branch => branch.Key)];
-        }
-    }
-
-    private Outcome<ServedBranch> Make(StoreSnapshot source, Revision at)
-    {
-        if (source.Bytes.LiveBytes > options.Limits.BranchBytes)
-        {
-            return new StatusError(507, "InsufficientStorage",
-                $"the state of the cluster has {source.Bytes.LiveBytes >> 20} MiB, but a branch can have at most {options.Limits.BranchBytes >> 20} MiB");
-        }
-        StoreError error = StoreBranch.TryMake(source, at,
-            [.. options.BranchPrefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix))], out StoreBranch? branch);
-        if (error != StoreError.None) return Forgotten(source);
-        // A copy serves neither drones nor copies of its own. Its revisions are not those of the cluster.
-        var server = new ApiComposition(new BranchQueen(branch!, queen), options with { Rehearsals = null, Objects = null });
-        return new ServedBranch(branch!, server);
-    }
-
-    private static Outcome<Revision?> RevisionOf(StoreSnapshot now, Moment moment)
-    {
-        if (moment.Revision is { } revision)
-        {
-            return revision <= now.Revision.Value ? new Revision(revision) : StatusErrors.TooNew(revision, now.Revision.Value);
-        }
-        var time = new WallTime(moment.Time!.Value.UtcTicks);
-        if (now.StampOf(now.OldestKept.Next) is { } oldest && time.CompareTo(oldest.Wall) < 0) return Forgotten(now);
-        return now.RevisionAt(time, out Revision found) == StoreError.None ? found : Forgotten(now);
-    }
-
-    private static StatusError Forgotten(StoreSnapshot now)
-    {
-        string since = now.StampOf(now.OldestKept.Next) is { } oldest ? $" of {oldest.Wall.ToDateTime():yyyy-MM-ddTHH:mm:ssZ}" : "";
-        return StatusErrors.Expired(
-            $"the cluster's history begins at revision {now.OldestKept}{since}; `hive kv retention` changes how much is kept");
     }
 }

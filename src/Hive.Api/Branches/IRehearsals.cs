@@ -10,7 +10,9 @@ public interface IRehearsals
 {
     /// <summary>Runs a branch until nothing changes, and reports the result for its pods.</summary>
     /// <param name="lostNodes">Nodes that have just failed.</param>
-    byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes);
+    /// <param name="limitReached">Called between steps. Returns why the run must stop early, or null. It throws if the
+    /// caller has gone.</param>
+    byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes, Func<string?> limitReached);
 
     /// <summary>Reports each node's verdict about a pod. Null if there is no such pod.</summary>
     byte[]? Explain(StoreSnapshot now, string space, string pod);

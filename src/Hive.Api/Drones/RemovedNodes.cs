@@ -22,7 +22,7 @@ public sealed class RemovedNodes(ObjectStorage storage, StoreClient store, TimeP
         long now = time.GetUtcNow().ToUnixTimeSeconds();
         var put = new PutOperation(KeySpace.Bytes(HiveKeys.RemovedNode(node)),
             Encoding.ASCII.GetBytes(now.ToString(CultureInfo.InvariantCulture)), LeaseId.None);
-        Outcome<ApplyResult> written = await store.MutateAsync(new MutateCommand(put), cancellation);
+        Outcome<ApplyResult> written = await store.MutateAsync(new MutateCommand(put) { IsEssential = true }, cancellation);
         return written.TryGet(out _, out StatusError? error) ? new RemoveAnswer(node, now) : error;
     }
 

@@ -74,14 +74,15 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         string node, SessionRequest request, Revision expected, CancellationToken cancellation)
     {
         LeaseId lease = store.Identifiers.Lease();
-        Outcome<ApplyResult> granted = await store.GrantAsync(new LeaseGrantCommand(lease, limits.SessionSeconds), cancellation);
+        Outcome<ApplyResult> granted = await store.GrantAsync(
+            new LeaseGrantCommand(lease, limits.SessionSeconds) { IsEssential = true }, cancellation);
         if (!granted.TryGet(out _, out StatusError? error)) return error;
         byte[] key = Key(node);
         byte[] value = EndpointJson.Write(new SessionRecord(request.NodeUid!, request.BootId!, lease.ToString()));
         var put = new TxnOperation(
             [new Comparison(CompareTarget.Mod, CompareResult.Equal, key, Number: expected.Value)],
             [new PutOperation(key, value, lease)], []);
-        Outcome<ApplyResult> applied = await store.MutateAsync(new MutateCommand(put), cancellation);
+        Outcome<ApplyResult> applied = await store.MutateAsync(new MutateCommand(put) { IsEssential = true }, cancellation);
         if (!applied.TryGet(out ApplyResult? result, out error)) return error;
         if (result.Result is TxnResult { Succeeded: true }) return new SessionAnswer(lease.ToString(), limits.SessionSeconds);
         // The lease is not needed after the conflict. It would expire by itself, but ending it now saves space.

@@ -136,6 +136,7 @@ public sealed class StatusBatches(ObjectStorage storage, StoreClient store, ApiL
                 new Comparison(CompareTarget.Lease, CompareResult.Equal, Sessions.Key(node), Number: lease.Value),
             ],
             [write], []);
-        return ObjectWriter.Committed(await store.MutateAsync(new MutateCommand(transaction), cancellation));
+        // A deleted pod goes away only after its drone has reported its end.
+        return ObjectWriter.Committed(await store.MutateAsync(new MutateCommand(transaction) { IsEssential = true }, cancellation));
     }
 }

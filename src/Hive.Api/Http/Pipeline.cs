@@ -30,7 +30,7 @@ public interface IEndpoint
 /// </summary>
 internal sealed class Pipeline(
     Authenticator authenticator, Impersonation impersonation, FairShares shares, Authorizer authorizer, StoreClient store,
-    BranchTable branches, VersionEndpoint versions, IReadOnlyList<IEndpoint> endpoints,
+    CopyEndpoint copies, IReadOnlyList<IEndpoint> endpoints,
     ApiLimits limits,
     RequestMetrics metrics, Auditor? audit, TimeProvider time, ILogger log, CancellationToken stopping)
 {
@@ -91,7 +91,7 @@ internal sealed class Pipeline(
         {
             await endsWithServer.DisposeAsync();
             bool unanswered = (isGone || http.RequestAborted.IsCancellationRequested) && !http.Response.HasStarted;
-            metrics.End(request.Access, unanswered ? RequestMetrics.ClientGone : http.Response.StatusCode, Stopwatch.GetElapsedTime(start));
+            metrics.End(request, unanswered ? RequestMetrics.ClientGone : http.Response.StatusCode, Stopwatch.GetElapsedTime(start));
             audit?.End(request, request.Access ?? Describe(request), received, failed);
         }
     }
@@ -154,42 +154,12 @@ internal sealed class Pipeline(
             { Message = "Unauthorized: credentials are accepted only over TLS" } : access.Forbidden(user.Name, verdict.Why));
             return;
         }
-        if (!RoomsFor(request).TryGet(out IReadOnlyList<IEndpoint>? serving, out StatusError? error))
-        {
-            await request.RefuseAsync(error);
-            return;
-        }
-        foreach (IEndpoint room in serving)
+        if (await copies.TryServeAsync(request)) return;
+        foreach (IEndpoint room in endpoints)
         {
             if (await room.TryServeAsync(request)) return;
         }
         await request.RefuseAsync(StatusErrors.PageNotFound);
-    }
-
-    /// <summary>The endpoints of the cluster, or of the copy that the request addresses.</summary>
-    private Outcome<IReadOnlyList<IEndpoint>> RoomsFor(ApiRequest request)
-    {
-        if (request.Copy is not { } copy) return new Outcome<IReadOnlyList<IEndpoint>>(endpoints);
-        if (copy.IsEveryVersion) return new Outcome<IReadOnlyList<IEndpoint>>([versions]);
-        if (request.Target is null && !request.Path.StartsWith("/openapi", StringComparison.Ordinal) && request.Path != "/version")
-        {
-            return StatusErrors.PageNotFound;
-        }
-        if (request.Target?.Subresource is "log" or "exec" or "attach" or "portforward" or "proxy")
-        {
-            return StatusErrors.BadRequest(
-                "no containers run in the past or in a branch of the cluster, so there is nothing to connect to");
-        }
-        if (copy.IsHistory && !HttpMethods.IsGet(request.Http.Request.Method) && !HttpMethods.IsHead(request.Http.Request.Method))
-        {
-            return StatusErrors.MethodNotAllowed with
-            {
-                Message = "the past cannot be changed: use the address of the cluster without /history, or create a branch",
-            };
-        }
-        return branches.Find(copy).TryGet(out ServedBranch? branch, out StatusError? error)
-            ? new Outcome<IReadOnlyList<IEndpoint>>(branch.Endpoints)
-            : error;
     }
 
     private static async ValueTask EndCancelledAsync(ApiRequest request, bool clientGone)

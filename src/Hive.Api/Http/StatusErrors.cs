@@ -99,6 +99,8 @@ public static class StatusErrors
             Details = new(Causes: [new StatusErrorCause("ResourceVersionTooLarge", "Too large resource version")], RetryAfterSeconds: 1),
         };
 
+    public static StatusError NoSpace(string message) => new(507, "InsufficientStorage", message);
+
     public static StatusError Unavailable(string message, int retryAfterSeconds = 1) =>
         new(503, "ServiceUnavailable", message) { Details = new(RetryAfterSeconds: retryAfterSeconds) };
 

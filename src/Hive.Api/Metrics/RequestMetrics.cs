@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Hive.Api.Authorization;
 using Hive.Api.Http;
+using Hive.Api.Storage;
+using Hive.Objects;
 
 namespace Hive.Api.Metrics;
 
@@ -9,7 +11,7 @@ namespace Hive.Api.Metrics;
 /// Counts requests by type and result, and serves <c>/metrics</c>. Uses the names of Kubernetes'
 /// API server, so that its dashboards and alerts work.
 /// </summary>
-public sealed class RequestMetrics(IReadOnlyList<IMetricsSource> others) : IEndpoint
+public sealed class RequestMetrics(ServedResources served, IReadOnlyList<IMetricsSource> others) : IEndpoint
 {
     /// <summary>The code of a request whose client disconnected before the answer.</summary>
     public const int ClientGone = 499;
@@ -34,11 +36,11 @@ public sealed class RequestMetrics(IReadOnlyList<IMetricsSource> others) : IEndp
 
     public void Begin(AccessRequest request) => Interlocked.Increment(ref KindOf(request));
 
-    /// <param name="request">Null if the request was refused before its content was analysed.</param>
-    public void End(AccessRequest? request, int code, TimeSpan took)
+    public void End(ApiRequest request, int code, TimeSpan took)
     {
-        if (request is not null) Interlocked.Decrement(ref KindOf(request));
-        Subject subject = SubjectOf(request, code);
+        // The access is null if the request was refused before its content was analysed.
+        if (request.Access is not null) Interlocked.Decrement(ref KindOf(request.Access));
+        Subject subject = SubjectOf(request.Access, code, IsServed(request.Target));
         _ended.AddOrUpdate((subject, code), 1, (_, before) => before + 1);
         // Watches are not measured, because the client determines their duration.
         if (subject.Verb != "WATCH")
@@ -91,13 +93,15 @@ public sealed class RequestMetrics(IReadOnlyList<IMetricsSource> others) : IEndp
         return ref _writing;
     }
 
-    /// <summary>
-    /// For a refused or unanswered request, the resource is not included. Otherwise a client could use up memory
-    /// by inventing names.
-    /// </summary>
-    private static Subject SubjectOf(AccessRequest? request, int code)
+    /// <summary>Only served resources become labels. Otherwise a client could use up memory by inventing names.</summary>
+    private bool IsServed(RequestTarget? target) =>
+        target is not null && served.Current.TryFind(target.Group, target.Version, target.Resource, out KindDefinition? kind)
+        && (target.Subresource is "" or "proxy" || kind.FindSubResource(target.Subresource) is not null);
+
+    /// <summary>For a refused or unanswered request, the resource is not included.</summary>
+    private static Subject SubjectOf(AccessRequest? request, int code, bool isServed)
     {
-        if (request is not { IsResource: true } || code is 400 or 401 or 403 or 404 or 405 or ClientGone)
+        if (!isServed || request is not { IsResource: true } || code is 400 or 401 or 403 or 404 or 405 or ClientGone)
         {
             return new Subject(VerbOf(request?.Verb ?? ""), "", "", "", "");
         }

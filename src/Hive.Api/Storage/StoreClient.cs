@@ -40,6 +40,7 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         while (true)
         {
             ProposalResult answer = await TryAsync(command, cancellation);
+            if (maybeDone && answer.Applied?.Error == StoreError.NoSpace) return StatusErrors.UnknownFate("the store has become full");
             if (answer.Code == QueenCode.Ok) return Judge(answer.Applied!);
             maybeDone |= answer.Code is QueenCode.LeaderChanged or QueenCode.TimedOut;
             if (cancellation.IsCancellationRequested) return Refuse(answer.Code, maybeDone);
@@ -85,13 +86,20 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         }
     }
 
-    private static Outcome<ApplyResult> Judge(ApplyResult applied) => applied.Error switch
+    private Outcome<ApplyResult> Judge(ApplyResult applied) => applied.Error switch
     {
         StoreError.None => applied,
         StoreError.LeaseExists => applied,
-        StoreError.NoSpace => new StatusError(507, "InsufficientStorage", "the store is out of space: delete or compact, then try again"),
+        StoreError.NoSpace => StatusErrors.NoSpace(WhyNoSpace()),
         StoreError.LeaseNotFound => StatusErrors.BadRequest("the lease does not exist or has ended"),
         _ => StatusErrors.Internal($"the store rejected the command: {applied.Error}"),
+    };
+
+    private string WhyNoSpace() => queen switch
+    {
+        BranchQueen => "the branches of this queen use all the memory that they may: delete one, then try again",
+        { Status.IsSpaceLow: true } => "database space exceeded: the disk of this queen is nearly full; free some space, then try again",
+        _ => $"database space exceeded: the store uses {queen.Status.Space}; delete objects or keys, or give the queens more memory",
     };
 
     private static StatusError Refuse(QueenCode code, bool maybeDone) => code switch

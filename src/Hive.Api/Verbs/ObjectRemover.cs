@@ -71,7 +71,7 @@ public sealed class ObjectRemover(
         var put = new TxnOperation([ObjectStorage.Unchanged(key, current.ModifiedAt)],
             [new PutOperation(KeySpace.Bytes(key), encoded, current.Kv.Lease)], []);
         var bumps = dying is Node node ? ObjectStorage.Hidden([HiddenKeys.NodeEpoch(node.Metadata.Name)]) : [];
-        Outcome<ApplyResult> outcome = await store.MutateAsync(new MutateCommand(put, Bumps: bumps), cancellation);
+        Outcome<ApplyResult> outcome = await store.MutateAsync(new MutateCommand(put, Bumps: bumps) { IsEssential = true }, cancellation);
         if (!outcome.TryGet(out ApplyResult? applied, out StatusError? error)) return error;
         return new Outcome<Revision?>(applied.Result is TxnResult { Succeeded: true } done ? done.Responses[^1].Revision : null);
     }

@@ -53,7 +53,7 @@ public sealed class ObjectWriter(
                     return unconverted;
                 }
                 Outcome<Revision?> committed = await CommitAsync(call, encoded, at, Revision.Zero,
-                    await leases.ForAsync(kind, cancellation), cancellation);
+                    await leases.ForAsync(kind, cancellation), isEssential: false, cancellation);
                 if (!committed.TryGet(out Revision? revision, out StatusError? failed)) return failed;
                 if (revision is { } created) return Admitted(call, intent, WithRevision(call.New, created));
             }
@@ -115,7 +115,8 @@ public sealed class ObjectWriter(
             if (intent.DryRun) return new WriteAnswer(Admitted(call, intent, WithRevision(call.New, current.ModifiedAt)));
             Outcome<Revision?> committed = removes
                 ? await RemoveAsync(kind, call.New, current, cancellation)
-                : await CommitAsync(call, encoded, at, current.ModifiedAt, current.Kv.Lease, cancellation);
+                : await CommitAsync(call, encoded, at, current.ModifiedAt, current.Kv.Lease,
+                    encoded.Length - current.Kv.Value.Length <= CommandGrowth.SmallUpdateBytes && MakesRoom(call), cancellation);
             if (!committed.TryGet(out Revision? revision, out error)) return error;
             if (revision is { } written) return new WriteAnswer(Admitted(call, intent, WithRevision(call.New, written)), removes);
             if (pinned) return StatusErrors.Modified(kind.Plural, kind.Group, name);
@@ -161,15 +162,23 @@ public sealed class ObjectWriter(
             Time.From(time.GetUtcNow()))
         { IsDelete = isDelete, IsShown = intent.IsShown, DryRun = intent.DryRun };
 
+    /// <summary>True for an update that leads to deletions: it scales down, or removes a finalizer.</summary>
+    private static bool MakesRoom(AdmissionCall call) =>
+        PodDemand.Of(call.New) < PodDemand.Of(call.Old)
+        || (call.IsScale && call.Kind.ScaleOf(call.New).Spec.Replicas < call.Kind.ScaleOf(call.Old!).Spec.Replicas)
+        || (call.New.Metadata.DeletionTimestamp is not null && call.New.Metadata.Finalizers.Count < call.Old!.Metadata.Finalizers.Count);
+
     private async ValueTask<Outcome<Revision?>> CommitAsync(
-        AdmissionCall call, byte[] encoded, StoreSnapshot at, Revision expected, LeaseId lease, CancellationToken cancellation)
+        AdmissionCall call, byte[] encoded, StoreSnapshot at, Revision expected, LeaseId lease, bool isEssential,
+        CancellationToken cancellation)
     {
         string key = ObjectStorage.KeyOf(call.Kind, call.New.Metadata.Namespace, call.New.Metadata.Name);
         var put = new PutOperation(KeySpace.Bytes(key), encoded, lease);
         var reader = new SnapshotReader(storage, at);
         var transaction = new TxnOperation([ObjectStorage.Unchanged(key, expected),
             .. call.Reliances.Select(reliance => reader.Guard(reliance))], [put], []);
-        return Committed(await store.MutateAsync(new MutateCommand(transaction, Bumps: ObjectStorage.Hidden(call.Bumps)), cancellation));
+        var command = new MutateCommand(transaction, Bumps: ObjectStorage.Hidden(call.Bumps)) { IsEssential = isEssential };
+        return Committed(await store.MutateAsync(command, cancellation));
     }
 
     /// <summary>The revision of a successful transaction. Null if a comparison was false.</summary>

@@ -27,14 +27,18 @@ public sealed class WatchVerb(
         if (!WatchOptions.Read(call.Request.Query, limits).TryGet(out WatchOptions? options, out error)) return error;
         if (!Selection.Read(call.Kind, call.Request.Query, call.Name).TryGet(out Selection? selection, out error)) return error;
         if (!ContentNegotiation.ReadInclude(call.Request.Query).TryGet(out IncludeObject include, out error)) return error;
-        StoreSnapshot? present = null;
-        if (options.From is null or 0 || options.SendsPresent)
-        {
-            Outcome<StoreSnapshot> opened = await lister.OpenAsync(StartOf(options), call.Cancellation);
-            if (!opened.TryGet(out present, out error)) return error;
-        }
+        var session = new WatchSession(call, media, include, selection, options);
+        if ((options.From is null or 0 || options.SendsPresent) && await OpenPresentAsync(session) is { } unopened) return unopened;
         if (!call.Request.TryBecomeStream()) return StatusErrors.Overloaded;
-        await ServeAsync(new WatchSession(call, media, include, selection, options), present);
+        await ServeAsync(session);
+        return null;
+    }
+
+    private async ValueTask<StatusError?> OpenPresentAsync(WatchSession session)
+    {
+        Outcome<StoreSnapshot> opened = await lister.OpenAsync(StartOf(session.Options), session.Call.Cancellation);
+        if (!opened.TryGet(out StoreSnapshot? present, out StatusError? error)) return error;
+        session.Present = present;
         return null;
     }
 
@@ -42,7 +46,7 @@ public sealed class WatchVerb(
         new(options.From switch { null => ListFreshness.Newest, 0 => ListFreshness.Any, _ => ListFreshness.NotOlderThan },
             (long)(options.From ?? 0), 0, null);
 
-    private async ValueTask ServeAsync(WatchSession session, StoreSnapshot? present)
+    private async ValueTask ServeAsync(WatchSession session)
     {
         HttpResponse response = session.Call.Request.Http.Response;
         response.StatusCode = 200;
@@ -51,14 +55,17 @@ public sealed class WatchVerb(
         await response.StartAsync(session.Call.Cancellation);
         await response.BodyWriter.FlushAsync(session.Call.Cancellation);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(session.Call.Cancellation);
-        ending.CancelAfter(session.Options.Lasts);
+        ending.CancelAfter(session.Call.Request.Copy is { IsHistory: true }
+            ? Earlier(limits.PastWatch, session.Options.Lasts)
+            : session.Options.Lasts);
         try
         {
-            StatusError? failed = present is not null && session.Options.SendsPresent
-                ? await SendPresentAsync(session, present, response.BodyWriter, ending.Token)
+            long from = session.Present?.Revision.Value ?? (long)session.Options.From!.Value;
+            StatusError? failed = session.Options.SendsPresent
+                ? await SendPresentAsync(session, session.Present!, response.BodyWriter, ending.Token)
                 : null;
-            failed ??= await FollowAsync(session, present?.Revision.Value ?? (long)session.Options.From!.Value,
-                response.BodyWriter, ending.Token);
+            session.Present = null;
+            failed ??= await FollowAsync(session, from, response.BodyWriter, ending.Token);
             if (failed is null) return;
             Put(response.BodyWriter, frames.Error(failed, session.Media));
             await response.BodyWriter.FlushAsync(ending.Token);
@@ -226,6 +233,9 @@ public sealed class WatchVerb(
         public Selection Selection { get; } = selection;
 
         public WatchOptions Options { get; } = options;
+
+        /// <summary>The state at the start. It is dropped once it was sent, because it keeps deleted data in memory.</summary>
+        public StoreSnapshot? Present { get; set; }
 
         public bool ColumnsSent { get; set; }
     }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Hive.Admission;
 using Hive.Objects;
+using Hive.Store;
 
 namespace Hive.Control;
 
@@ -29,6 +30,9 @@ public interface IView
     /// object that was to be written.
     /// </summary>
     IReadOnlyDictionary<ObjectKey, Status> Refusals => ImmutableSortedDictionary<ObjectKey, Status>.Empty;
+
+    /// <summary>How much of its quota the store uses.</summary>
+    SpaceLevel Space => SpaceLevel.Plenty;
 
     Stored? Find(ObjectKey key);
     Stored? FindUid(string uid);
@@ -90,6 +94,8 @@ public sealed class View(ClusterModel model, Term term, AdmissionChain? admissio
     public ApiAnswer? Answer(string path) => answers?.Invoke(path);
 
     public IReadOnlyDictionary<ObjectKey, Status> Refusals { get; init; } = ImmutableSortedDictionary<ObjectKey, Status>.Empty;
+
+    public SpaceLevel Space { get; init; }
 
     public Stored? Find(ObjectKey key) => model.Find(key);
 

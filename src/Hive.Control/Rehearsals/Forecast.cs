@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Control.Controllers;
 using Hive.Objects;
 
@@ -20,7 +21,8 @@ public sealed record PodForecast(string Namespace, string Name, PodFate Fate, st
 
 /// <summary>A workload whose pods the rules of the cluster refuse, such as a quota.</summary>
 /// <param name="Workload">As in <c>replicaset/web-5d8c</c>.</param>
-public sealed record RefusalForecast(string Namespace, string Workload, string Reason);
+/// <param name="HeldBack">The number of its pods that are not created because the others find no node.</param>
+public sealed record RefusalForecast(string Namespace, string Workload, string Reason, int HeldBack);
 
 /// <summary>Computes how a rehearsal has changed the pods.</summary>
 public static class Forecast
@@ -50,9 +52,18 @@ public static class Forecast
             .Where(told => told.ModifiedAt > since && told.Value.Reason == OwnedPods.FailedCreate
                 && view.FindUid(told.Value.InvolvedObject.Uid) is not null)
             .Select(told => new RefusalForecast(told.Key.Namespace,
-                $"{told.Value.InvolvedObject.Kind.ToLowerInvariant()}/{told.Value.InvolvedObject.Name}", told.Value.Message))
+                $"{told.Value.InvolvedObject.Kind.ToLowerInvariant()}/{told.Value.InvolvedObject.Name}", told.Value.Message,
+                HeldBack(view, told.Value)))
             .Distinct(),
     ];
+
+    private static int HeldBack(IView view, Event told)
+    {
+        if (!told.Message.StartsWith(PodBacklog.NoNode, StringComparison.Ordinal)) return 0;
+        string uid = told.InvolvedObject.Uid;
+        int made = view.OwnedBy<Pod>(uid).Count(pod => PodRules.CountsTowardsReplicas(pod.Value));
+        return Math.Max(0, (PodDemand.Of(view.FindUid(uid)?.Object) ?? 0) - made);
+    }
 
     private static PodForecast Of(Pod pod, PodFate fate)
     {

@@ -41,25 +41,35 @@ public sealed class Rehearsal
 
     /// <summary>
     /// Runs until the state is final. False if it still changes after the given time, for example
-    /// because a pod fails again and again.
+    /// because a pod fails again and again. Call it only once.
     /// </summary>
-    public bool Run(TimeSpan atMost)
+    /// <param name="mustStop">Asked before each step. If it is true, the run ends with false.</param>
+    public bool Run(TimeSpan atMost, Func<bool>? mustStop = null)
     {
-        var calm = TimeSpan.Zero;
-        for (var passed = TimeSpan.Zero; passed < atMost; passed += Step)
+        try
         {
-            calm = Settle() ? TimeSpan.Zero : calm + Step;
-            if (calm >= Calm) return true;
-            _nodes.RenewSessions();
-            _branch.Advance(Step);
+            var calm = TimeSpan.Zero;
+            for (var passed = TimeSpan.Zero; passed < atMost; passed += Step)
+            {
+                if (Settle(mustStop) is not { } changed) return false;
+                calm = changed ? TimeSpan.Zero : calm + Step;
+                if (calm >= Calm) return true;
+                _nodes.RenewSessions();
+                _branch.Advance(Step);
+            }
+            return false;
         }
-        return false;
+        finally
+        {
+            _branch.Store.Changed -= _feed.Enqueue;
+        }
     }
 
     /// <summary>
     /// Carries out the control plane's work until there is none left. False if there was none.
+    /// Null if it had to stop.
     /// </summary>
-    private bool Settle()
+    private bool? Settle(Func<bool>? mustStop)
     {
         const int MaxTurns = 10_000;
         var any = false;
@@ -70,6 +80,7 @@ public sealed class Rehearsal
                 _node.Step(new ControlInput.Applied([changes]));
                 _nodes.Observe(changes);
             }
+            if (mustStop?.Invoke() == true) return null;
             _node.Step(new ControlInput.Tick(_branch.Now));
             var ready = _node.TakeReady();
             foreach (var batch in ready.Propose) Decide(batch);

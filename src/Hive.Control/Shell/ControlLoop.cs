@@ -106,6 +106,7 @@ public sealed class ControlLoop : IAsyncDisposable
             if (_feed.Take(_node.Model.At) is { } fed) _node.Step(fed);
             while (_inbox.Reader.TryRead(out var input)) _node.Step(input);
             _node.Step(new ControlInput.Tick(_host.Now));
+            _node.Step(new ControlInput.Measured(_host.Space));
             var ready = _node.TakeReady();
             // The result of each call becomes an input or is stored in _failure, so this loop notices all of them.
             foreach (var batch in ready.Propose) _ = ProposeAsync(batch, cancellation);

@@ -16,6 +16,9 @@ public interface IControlHost
     /// <summary>The log time and wall time that the leader would stamp now.</summary>
     Stamp Now { get; }
 
+    /// <summary>How much of its quota the store uses.</summary>
+    SpaceLevel Space => SpaceLevel.Plenty;
+
     /// <summary>Waits until this member leads and has applied the first entry of its term.</summary>
     ValueTask<ControlScope> WaitForLeadershipAsync(CancellationToken cancellation);
 

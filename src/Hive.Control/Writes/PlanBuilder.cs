@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Hive.Admission;
 using Hive.Objects;
+using Hive.Store;
 
 namespace Hive.Control;
 
@@ -16,6 +17,13 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// service account) without a change that wakes the controller.
     /// </summary>
     internal static readonly TimeSpan RefusedAgainAfter = TimeSpan.FromSeconds(5);
+
+    private static readonly Status StoreFull = new()
+    {
+        Code = 507,
+        Reason = "InsufficientStorage",
+        Message = "database space exceeded: the store is full; see `hive status`",
+    };
 
     private readonly Writer _writer = new("system:kube-controller-manager", ["system:authenticated"]);
     private readonly List<HiveObject> _created = [];
@@ -61,7 +69,8 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         var kind = KindOf<T>.Definition;
         var key = new ObjectKey(kind.QualifiedResource, value.Metadata.Namespace, value.Metadata.Name);
         var call = new AdmissionCall(kind, null, value, "", _writer, new ViewReader(view, _created), NewUid(key), Time);
-        if ((view.Refusals.Values.FirstOrDefault() ?? view.Admission.Admit(call)) is { } refused)
+        Status? noSpace = view.Space == SpaceLevel.Exhausted ? StoreFull : null;
+        if ((noSpace ?? view.Refusals.Values.FirstOrDefault() ?? view.Admission.Admit(call)) is { } refused)
         {
             // If the namespace is being deleted, its objects are deleted, too. So there is nothing to report or to wait for.
             if (view.Find<Namespace>("", key.Namespace) is { IsTerminating: true }) return null;
@@ -88,6 +97,18 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         if (WebhookOrder.IsNeeded(call)) _forWebhooks.Add(key);
         _writes.Add(new Write.Create(key, call.New));
         return (T)call.New;
+    }
+
+    /// <summary>
+    /// Records that the controller itself holds back a creation, and tells users once, even if the
+    /// plan has no other write.
+    /// </summary>
+    public void HoldBack(Stored owner, string reason, string why)
+    {
+        Refusal = new Status { Code = 403, Reason = StatusReason.Forbidden, Message = why };
+        LookAgain(now.Log + RefusedAgainAfter);
+        var (key, told) = EventWriting.Compose(view, owner.Key, owner.Object!, EventWriting.Warning, reason, why, component, now);
+        if (view.Find(key) is null && view.Space != SpaceLevel.Exhausted && _written.Add(key)) _writes.Add(new Write.Put(key, told));
     }
 
     /// <summary>
@@ -185,6 +206,7 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// <inheritdoc cref="Tell(Stored, string, string, string)"/>
     public void Tell(in ObjectKey key, HiveObject about, string type, string reason, string message)
     {
+        if (view.Space == SpaceLevel.Exhausted) return;
         var (eventKey, value) = EventWriting.Compose(view, key, about, type, reason, message, component, now);
         _events[eventKey.Name + "/" + eventKey.Namespace] = (eventKey, value);
     }

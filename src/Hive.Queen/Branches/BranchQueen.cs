@@ -7,7 +7,8 @@ namespace Hive.Queen;
 /// are applied at once and not replicated.
 /// </summary>
 /// <param name="of">The queen whose state the branch was copied from.</param>
-public sealed class BranchQueen(StoreBranch branch, IQueen of) : IQueen
+/// <param name="hasRoom">False while commands that make the branch larger are refused.</param>
+public sealed class BranchQueen(StoreBranch branch, IQueen of, Func<bool> hasRoom) : IQueen
 {
     private readonly Lock _gate = new();
     private readonly QueenStatus _of = of.Status;
@@ -27,7 +28,18 @@ public sealed class BranchQueen(StoreBranch branch, IQueen of) : IQueen
 
     public ValueTask<ProposalResult> ProposeAsync(Command command, CancellationToken cancellation, bool isBrief = false)
     {
+        if (command.Grows && !command.IsEssential && !hasRoom())
+        {
+            return new(new ProposalResult(QueenCode.Ok,
+                new ApplyResult(Store.AppliedIndex, Store.AppliedTerm, Store.Revision, StoreError.NoSpace, null)));
+        }
         lock (_gate) return new(new ProposalResult(QueenCode.Ok, branch.Apply(command)));
+    }
+
+    /// <summary>Works on the branch itself. Proposals wait meanwhile.</summary>
+    public T Alone<T>(Func<StoreBranch, T> work)
+    {
+        lock (_gate) return work(branch);
     }
 
     public ValueTask<ReadResult> ReadAsync(CancellationToken cancellation, bool isBrief = false) =>

@@ -38,8 +38,12 @@ public sealed class StoreMeter
     public bool IsDecoded(ReadOnlySpan<byte> key) => _decoded is not null && key.StartsWith(_decoded.Prefix.Span);
 
     /// <summary>Bytes that a pair adds to <see cref="StoreFootprint.Present"/>.</summary>
-    public long WeightOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        StoreFootprint.KeyBytes + key.Length + value.Length + (IsDecoded(key) ? _decoded!.SizeOf(value) : 0);
+    public long WeightOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => WeightOf(_decoded, key, value);
+
+    /// <inheritdoc cref="WeightOf(ReadOnlySpan{byte}, ReadOnlySpan{byte})"/>
+    public static long WeightOf(DecodedKeys? decoded, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        StoreFootprint.KeyBytes + key.Length + value.Length
+        + (decoded is not null && key.StartsWith(decoded.Prefix.Span) ? decoded.SizeOf(value) : 0);
 
     private void Count(StoreSnapshot state)
     {

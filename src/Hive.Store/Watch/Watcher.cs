@@ -150,7 +150,7 @@ public sealed class Watcher : IWatcher
         var events = ImmutableArray.CreateBuilder<StoreEvent>();
         long bytes = 0;
         var scanned = 0;
-        while (cursor.TryPeek(out var change))
+        while (cursor.TryPeek(out var change) && change.At.Revision <= snapshot.Revision.Value)
         {
             if (scanned >= StoreLimits.CatchUpScan || bytes > maxBytes) return Deliver(taken, out batch);
             var revision = change.At.Revision;

@@ -13,6 +13,9 @@ namespace Hive.Commands;
 /// </summary>
 internal static class PlanCommand
 {
+    /// <summary>Maximum number of rows in each table. <c>--output json</c> has all.</summary>
+    private const int MostRows = 100;
+
     public static Command Create()
     {
         var files = new Option<string[]>("--filename", "-f")
@@ -52,7 +55,8 @@ internal static class PlanCommand
                     KubernetesClient.Json, cancellation);
                 if (!ran.Ok || ran.Body is null) return CommandContext.Complain(ran, "the plan");
                 if (!Output.TryWrite(chosen, ran.Body)) Print(ran.Body);
-                return Pods(ran.Body, "pending").Any() || Refused(ran.Body).Any() ? CommandContext.Failed : 0;
+                bool isIncomplete = $"{ran.Body["stopped"]}".Length > 0;
+                return isIncomplete || Pods(ran.Body, "pending").Any() || Refused(ran.Body).Any() ? CommandContext.Failed : 0;
             }, cancellation);
         }));
         return command;
@@ -103,13 +107,15 @@ internal static class PlanCommand
         Rows("These pods would end:", ["POD", "NODE"], ending, "node");
         Rows("These pods would find no node:", ["POD", "WHY"], pending, "reason");
         Rows("These would not get all their pods:", ["WORKLOAD", "WHY"], refused, "reason");
-        if (!(bool)(plan["settled"] ?? true))
+        long waiting = pending.Length + refused.Sum(workload => (long?)workload["heldBack"] ?? 0);
+        if ($"{plan["stopped"]}" is { Length: > 0 } why) Console.WriteLine($"This plan is incomplete. It was stopped because {why}.");
+        else if (!(bool)(plan["settled"] ?? true))
         {
             Console.WriteLine("After 15 minutes the cluster would still be changing, because pods are created again and again.");
         }
         Console.WriteLine(starting.Length + ending.Length + pending.Length + refused.Length == 0
             ? "No pod would start or end."
-            : $"{starting.Length} would start, {ending.Length} would end, {pending.Length} would stay pending. Nothing was changed.");
+            : $"{starting.Length} would start, {ending.Length} would end, {waiting} would stay pending. Nothing was changed.");
     }
 
     private static void Rows(string title, string[] columns, JsonObject[] pods, string field)
@@ -117,7 +123,8 @@ internal static class PlanCommand
         if (pods.Length == 0) return;
         Console.WriteLine(title);
         Output.Columns(Console.Out, ["NAMESPACE", .. columns],
-            [.. pods.Select(pod => (string[])[$"{pod["namespace"]}", $"{pod["name"]}", $"{pod[field]}"])]);
+            [.. pods.Take(MostRows).Select(pod => (string[])[$"{pod["namespace"]}", $"{pod["name"]}", $"{pod[field]}"])]);
+        if (pods.Length > MostRows) Console.WriteLine($"... and {pods.Length - MostRows} more; --output json lists all");
         Console.WriteLine();
     }
 

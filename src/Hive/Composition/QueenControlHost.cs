@@ -16,6 +16,8 @@ internal sealed class QueenControlHost(IQueen queen, ApiServer server, HttpClien
 
     public Stamp Now => queen.Now;
 
+    public SpaceLevel Space => queen.Status.Space.Level;
+
     public async ValueTask<ControlScope> WaitForLeadershipAsync(CancellationToken cancellation)
     {
         LeadershipScope scope = await queen.WaitForLeadershipAsync(cancellation);

@@ -19,16 +19,18 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
     /// </summary>
     private static readonly TimeSpan AtMost = TimeSpan.FromMinutes(15);
 
-    public byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes)
+    public byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes, Func<string?> limitReached)
     {
         var rehearsal = new Rehearsal(branch, controllers(), ControlLimits.Default, lostNodes);
         List<Pod> before = Pods(rehearsal.View);
         Revision begin = rehearsal.View.At;
-        bool settled = rehearsal.Run(AtMost);
+        string? stopped = null;
+        bool settled = rehearsal.Run(AtMost, () => (stopped = limitReached()) is not null);
         IReadOnlyList<PodForecast> pods = Forecast.Between(before, Pods(rehearsal.View));
         return Bytes(new JsonObject
         {
             ["settled"] = settled,
+            ["stopped"] = stopped ?? "",
             ["pods"] = new JsonArray([.. pods.Select(pod => (JsonNode)new JsonObject
             {
                 ["namespace"] = pod.Namespace,
@@ -42,6 +44,7 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
                 ["namespace"] = refusal.Namespace,
                 ["name"] = refusal.Workload,
                 ["reason"] = refusal.Reason,
+                ["heldBack"] = refusal.HeldBack,
             })]),
         });
     }

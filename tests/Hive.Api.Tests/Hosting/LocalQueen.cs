@@ -41,10 +41,14 @@ public sealed class LocalQueen : IQueen
     /// <summary>Runs once between the decision about the next write and its commit.</summary>
     public Func<Task>? Overtaking { get; set; }
 
+    /// <summary>If it is exhausted, only essential commands may make the state larger.</summary>
+    public StoreSpace Space { get; set; }
+
     public QueenStatus Status => new(
         new MemberId(1), new ClusterId(7), Fault is QueenCode.NoLeader ? MemberId.None : new MemberId(1), Term, new LogIndex(_index),
         new LogIndex(_index), Store.Revision,
-        false, 0, [new QueenMember(new MemberId(1), "q1", [], [], false)], []);
+        false, 0, [new QueenMember(new MemberId(1), "q1", [], [], false)], [])
+    { Space = Space };
 
     public Stamp Now
     {
@@ -78,6 +82,10 @@ public sealed class LocalQueen : IQueen
     private ValueTask<ProposalResult> ApplyAsync(Command command, CancellationToken cancellation)
     {
         if (Fault is { } fault) return new(new ProposalResult(fault, null));
+        if (Space.Level == SpaceLevel.Exhausted && command is { Grows: true, IsEssential: false })
+        {
+            return new(new ProposalResult(QueenCode.Ok, new ApplyResult(default, Term, Store.Revision, StoreError.NoSpace, null)));
+        }
         ApplyResult applied = Apply(Encode(command));
         if (WithholdAnswers) return WaitAsync(cancellation);
         if (LoseAnswers > 0)

@@ -111,11 +111,7 @@ internal sealed class StatefulRollout
 
     private bool Create(int index)
     {
-        if (_plan.IsFull)
-        {
-            _plan.LookAgainNow();
-            return false;
-        }
+        if (!_pods.MayCreate(_set.Spec.Template)) return false;
         bool isOld = index < _partition && CurrentRevision != _revisions.Latest;
         var template = isOld ? _revisions.Find(CurrentRevision)! : _set.Spec.Template;
         int ordinal = _start + index;

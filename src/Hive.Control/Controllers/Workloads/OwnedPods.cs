@@ -15,6 +15,7 @@ public sealed class OwnedPods
     private readonly PlanBuilder _plan;
     private readonly Stored _owner;
     private readonly SortedSet<string> _names = new(StringComparer.Ordinal);
+    private PodBacklog? _backlog;
 
     private OwnedPods(IView view, PlanBuilder plan, Stored owner)
     {
@@ -59,16 +60,29 @@ public sealed class OwnedPods
     }
 
     /// <summary>
-    /// Creates a pod from the template. Without a name, generates an unused one. False if the plan
-    /// is full or admission refuses the pod; the key is then reconciled again.
+    /// False if the plan is full, or too many of the owner's pods do not run (see
+    /// <see cref="PodBacklog"/>). The key is then reconciled again.
     /// </summary>
-    public bool Create(PodTemplateSpec template, string? name = null)
+    public bool MayCreate(PodTemplateSpec template)
     {
         if (_plan.IsFull)
         {
             _plan.LookAgainNow();
             return false;
         }
+        _backlog ??= new PodBacklog(_view, _owner, this, template);
+        if (_backlog.HasRoom(Created.Count, out string? why)) return true;
+        if (why is not null) _plan.HoldBack(_owner, FailedCreate, why);
+        return false;
+    }
+
+    /// <summary>
+    /// Creates a pod from the template. Without a name, generates an unused one. False if
+    /// <see cref="MayCreate"/> is false or admission refuses the pod; the key is then reconciled again.
+    /// </summary>
+    public bool Create(PodTemplateSpec template, string? name = null)
+    {
+        if (!MayCreate(template)) return false;
         var owner = _owner.Object!;
         if (_plan.Create(PodFromTemplate.Make(template, owner,
             name ?? PodFromTemplate.FreshName(_view, owner, Created.Count, _names))) is not { } pod)

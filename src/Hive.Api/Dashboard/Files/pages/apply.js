@@ -34,10 +34,11 @@ async function plan(text, namespace, output) {
   const branch = await send('POST', '/branches', '');
   try {
     await write(text, namespace, branch.path, output);
-    const { pods } = await send('POST', branch.path, '');
+    const { pods, stopped } = await send('POST', branch.path, '');
     const say = { starts: pod => `would start on ${pod.node}`, pending: pod => `would find no node: ${pod.reason}`, ends: pod => `would end on ${pod.node}` };
     output.append(make('dl', {}, pods.flatMap(pod => [make('dt', {}, `${pod.namespace}/${pod.name}`), make('dd', { className: pod.fate === 'pending' ? 'bad' : '' }, say[pod.fate](pod))])));
-    if (!pods.length) output.append(make('p', {}, 'No pod would start or end.'));
+    if (stopped) output.append(make('p', { className: 'bad' }, `This plan is incomplete. It was stopped because ${stopped}.`));
+    else if (!pods.length) output.append(make('p', {}, 'No pod would start or end.'));
   } finally {
     await send('DELETE', branch.path);
   }

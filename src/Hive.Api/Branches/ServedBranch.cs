@@ -1,0 +1,39 @@
+using Hive.Api.Http;
+using Hive.Queen;
+using Hive.Store;
+
+namespace Hive.Api.Branches;
+
+/// <summary>A copy of the cluster with its own API server.</summary>
+internal sealed class ServedBranch
+{
+    /// <summary>A branch keeps only the history that its watchers need.</summary>
+    private static readonly Retention Brief = Retention.Default with { PercentOfLive = 5, FreeBytes = 1 << 20 };
+
+    private readonly StoreMeter _meter;
+    private readonly ApiComposition _server;
+
+    /// <param name="hasRoom">False while the branch must not grow.</param>
+    public ServedBranch(StoreBranch state, IQueen of, ApiServerOptions options, DecodedKeys decoded, Func<bool> hasRoom)
+    {
+        state.Apply(new SetRetentionCommand(Brief));
+        _meter = new StoreMeter(state.Store, decoded);
+        Queen = new BranchQueen(state, of, hasRoom);
+        _server = ApiComposition.OfCopy(Queen, options);
+    }
+
+    public BranchQueen Queen { get; }
+
+    public IReadOnlyList<IEndpoint> Endpoints => _server.Endpoints;
+
+    /// <summary>The estimated memory, including the objects that a plan decodes.</summary>
+    public long Bytes => _meter.Footprint is var now ? now.Present + now.History : 0;
+
+    /// <summary>The number of requests in progress. The table's lock protects it.</summary>
+    public int Requests { get; set; }
+
+    /// <summary>When the last request ended.</summary>
+    public long UsedAt { get; set; }
+
+    public ValueTask CloseAsync() => _server.DisposeAsync();
+}
