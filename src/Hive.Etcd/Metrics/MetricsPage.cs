@@ -69,6 +69,11 @@ internal sealed class MetricsPage(
         text.Gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of the store that are in use.", bytes.InUseBytes);
         text.Gauge("hive_store_live_bytes", "Bytes of the newest versions of all keys.", bytes.LiveBytes);
         text.Gauge("hive_store_history_bytes", "Bytes of the older versions that are kept.", bytes.HistoryBytes);
+        var space = queen.Status.Space;
+        text.Gauge("hive_store_quota_bytes", "The smallest quota of all members. Zero: none.", space.Quota);
+        text.Gauge("hive_store_used_bytes", "Bytes that count against the quota: present keys and their decoded objects.", space.Used);
+        text.Gauge("hive_store_space_level", "0: enough room. 1: 80 % of the quota is used. 2: full. 3: the reserve is used up, too.",
+            (int)space.Level);
         text.Gauge("etcd_debugging_mvcc_current_revision", "The store's revision.", snapshot.Revision.Value);
         text.Gauge("etcd_debugging_mvcc_compact_revision", "History below this revision was compacted.", Math.Max(snapshot.CompactedAt, 0));
         text.Gauge("etcd_debugging_mvcc_keys_total", "Keys in the store.", snapshot.KeyCount);

@@ -29,9 +29,10 @@ internal static class StatusCommand
             JsonArray queens = await WithNewQueensAsync(context.Settings, await QueensAsync(context.Settings, cancellation), cancellation);
             ApiAnswer nodes = await context.Client.GetAsync("/api/v1/nodes", cancellation);
             JsonArray drones = Drones(nodes);
+            StoreReport? store = StoreReport.Of(queens);
             bool healthy =
                 queens.Count(q => (string?)q?["state"] is "leader" or "follower") > queens.Count(
-                    q => (string?)q?["state"] != "learner") / 2 && nodes.Ok;
+                    q => (string?)q?["state"] != "learner") / 2 && nodes.Ok && store is not { IsFull: true };
             OutputForm chosen = GetCommand.ParseForm(parsed.GetValue(form) ?? "table");
             var all = new JsonObject { ["healthy"] = healthy, ["queens"] = queens, ["drones"] = drones };
             if (chosen == OutputForm.Json) Console.WriteLine(Output.Json(all));
@@ -47,6 +48,7 @@ internal static class StatusCommand
                         Console.WriteLine($"{queen!["address"]}: {problem}");
                     }
                 }
+                if (store is { Advice.Length: > 0 }) Console.WriteLine($"Warning: {store.Found}; {store.Advice}");
                 Console.WriteLine();
                 if (drones.Count == 0) Console.WriteLine(nodes.Ok ? "No drones have joined." : $"Cannot list the drones: {nodes.Message}");
                 else
@@ -116,6 +118,7 @@ internal static class StatusCommand
             (JsonObject? status, string? error) = await client.StatusAsync(limit.Token);
             if (status is null || error is not null) return NotAnswering(address, error ?? "the answer is empty");
             string self = $"{status["header"]?["member_id"]}", leader = $"{status["leader"]}";
+            IReadOnlyDictionary<string, double> metrics = await client.MetricsAsync(limit.Token);
             return new JsonObject
             {
                 ["address"] = address,
@@ -126,8 +129,9 @@ internal static class StatusCommand
                 ["applied"] = $"{status["raftAppliedIndex"] ?? status["raft_applied_index"]}",
                 ["revision"] = $"{status["header"]?["revision"]}",
                 ["size"] = $"{status["dbSize"] ?? status["db_size"]}",
-                ["digest"] = Digest(await client.MetricsAsync(limit.Token)),
                 ["version"] = $"{await client.ReleaseAsync(limit.Token)}",
+                ["digest"] = Digest(metrics),
+                ["store"] = StoreReport.FiguresOf(metrics),
                 ["problems"] = new JsonArray([.. (status["errors"] as JsonArray ?? []).Select(e => (JsonNode)$"{e}")]),
             };
         }

@@ -11,7 +11,7 @@ namespace Hive.Etcd.Services.Maintenance;
 /// <summary>
 /// The cluster's alarms. Alarms that a user raised are one side record of the store, so that every
 /// member respects them. In addition, this member's own "no space" alarm is active while its disk
-/// is nearly full.
+/// is nearly full or the store is above its quota.
 /// </summary>
 internal sealed class AlarmBook(IQueen queen)
 {
@@ -26,7 +26,7 @@ internal sealed class AlarmBook(IQueen queen)
         {
             var raised = _record.Current.Record.Alarms;
             var status = queen.Status;
-            if (!status.IsSpaceLow) return raised;
+            if (!status.IsSpaceLow && status.Space.Level < SpaceLevel.Full) return raised;
             var own = new AlarmMember { MemberID = status.Self.Value, Alarm = AlarmType.Nospace };
             return raised.Contains(own) ? raised : [.. raised, own];
         }

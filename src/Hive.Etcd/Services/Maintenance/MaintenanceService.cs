@@ -40,6 +40,7 @@ internal sealed class MaintenanceService(QueenGate gate, AuthGate auth, AlarmBoo
             StorageVersion = VersionPage.StorageVersion(options.EtcdVersion),
             DbSize = status.StoreBytes,
             DbSizeInUse = gate.Queen.Store.Bytes.InUseBytes,
+            DbSizeQuota = status.Space.Quota,
             Leader = status.Leader.Value,
             RaftTerm = status.Term.Value,
             RaftIndex = status.Committed.Value,
