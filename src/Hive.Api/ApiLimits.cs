@@ -20,6 +20,12 @@ public sealed record ApiLimits
     /// </summary>
     public int AnonymousBodyBytes { get; init; } = 64 * 1024;
 
+    /// <summary>
+    /// Maximum size of all bodies in progress that are larger than <see cref="AnonymousBodyBytes"/>.
+    /// More than one caller can have in progress, unless it is an administrator.
+    /// </summary>
+    public long BodiesBytes { get; init; } = 256L * 1024 * 1024;
+
     /// <summary>Time-out for receiving a body. Kubernetes allows the same time for a whole request.</summary>
     public TimeSpan BodyTimeout { get; init; } = TimeSpan.FromMinutes(1);
 

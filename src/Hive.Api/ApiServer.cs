@@ -51,6 +51,7 @@ public sealed class ApiServer : IAsyncDisposable
         builder.Services.AddSingleton<IHostLifetime, EmbeddedLifetime>();
         builder.Services.AddSingleton(options.Log);
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
+        builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = options.Limits.StreamWindowBytes);
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, gate));
         WebApplication application = builder.Build();
         application.Run(composition.Pipeline.HandleAsync);

@@ -17,7 +17,7 @@ public sealed class FullStoreTests : IAsyncLifetime
 
     private static readonly StoreSpace Exhausted = new(Used: 80 << 20, History: 0, Quota: 64 << 20);
 
-    private readonly ApiFixture _api = new();
+    private readonly ApiFixture _api = new() { Limits = new ApiLimits { BodiesBytes = 300_000 } };
 
     public Task InitializeAsync() => _api.InitializeAsync();
 
@@ -64,6 +64,20 @@ public sealed class FullStoreTests : IAsyncLifetime
         _api.Queen.Store.Changed += _ => _api.Queen.Space = Exhausted;
         await _api.PostAsync(Maps, """{"metadata":{"name":"m"}}""", HttpStatusCode.GatewayTimeout);
         await _api.GetAsync(Maps + "/m");
+    }
+
+    [Fact]
+    public async Task Large_bodies_in_progress_are_bounded_and_small_ones_go_on()
+    {
+        string data = $$""" "data":{"k":"{{new string('x', 200_000)}}"} """;
+        _api.Queen.Overtaking = async () =>
+        {
+            await _api.PostAsync(Maps, $$"""{"metadata":{"name":"b"},{{data}}}""", HttpStatusCode.TooManyRequests);
+            await _api.PostAsync(Maps, """{"metadata":{"name":"small"}}""");
+        };
+        await _api.PostAsync(Maps, $$"""{"metadata":{"name":"a"},{{data}}}""");
+        await _api.GetAsync(Maps + "/small");
+        await _api.PostAsync(Maps, $$"""{"metadata":{"name":"b"},{{data}}}""");
     }
 
     [Theory]

@@ -52,6 +52,20 @@ public sealed class BudgetTests : ServerFixture
     }
 
     [Fact]
+    public async Task Gateway_request_counts_before_its_body_has_arrived()
+    {
+        using (var slow = new System.Net.Sockets.TcpClient())
+        {
+            await slow.ConnectAsync(Http.BaseAddress!.Host, Http.BaseAddress.Port);
+            await slow.GetStream().WriteAsync("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 9000\r\n\r\n{"u8.ToArray());
+            await PutAsync("k", "v");
+            await UntilAsync(async () => (await MetricAsync("hive_client_request_bytes_in_flight")) == 9000);
+            Assert.Equal(RpcCode.ResourceExhausted, (await PutAsync("l", new string('x', RequestBytes / 2))).Code);
+        }
+        await UntilAsync(async () => (await MetricAsync("hive_client_request_bytes_in_flight")) == 0);
+    }
+
+    [Fact]
     public async Task Ended_streams_and_failed_calls_free_their_budget()
     {
         await PutAsync("", "");

@@ -68,6 +68,12 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     /// <summary>The request's slot. Null for health checks, which are always answered.</summary>
     internal RequestPlace? Place { get; set; }
 
+    /// <summary>The budget for large bodies. Null: there is no limit.</summary>
+    internal BodyBudget? Bodies { get; init; }
+
+    /// <summary>Bytes that the request has taken from <see cref="Bodies"/>.</summary>
+    internal long Reserved { get; private set; }
+
     /// <summary>The access that authorization checked. Null until it is known.</summary>
     public AccessRequest? Access { get; set; }
 
@@ -104,10 +110,21 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
 
     public async ValueTask<Outcome<byte[]>> ReadBodyAsync()
     {
-        Outcome<byte[]> read = await RequestBody.ReadAsync(Http, User.IsAuthenticated ? Limits.BodyBytes : Limits.AnonymousBodyBytes,
-            Limits.BodyTimeout, Cancellation);
-        if (read.Error is null) Body = read.Value;
+        int most = User.IsAuthenticated ? Limits.BodyBytes : Limits.AnonymousBodyBytes;
+        long? announced = Http.Request.ContentLength;
+        if (announced <= most && !TryReserve(announced.Value)) return StatusErrors.Overloaded;
+        Outcome<byte[]> read = await RequestBody.ReadAsync(Http, most, Limits.BodyTimeout, Cancellation);
+        if (read.Error is not null) return read;
+        if (announced is null && !TryReserve(read.Value.Length)) return StatusErrors.Overloaded;
+        Body = read.Value;
         return read;
+    }
+
+    private bool TryReserve(long bytes)
+    {
+        long? taken = Bodies is null ? 0 : Bodies.TryTake(bytes);
+        Reserved += taken ?? 0;
+        return taken is not null;
     }
 
     /// <summary>

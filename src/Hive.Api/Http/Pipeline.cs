@@ -34,6 +34,8 @@ internal sealed class Pipeline(
     ApiLimits limits,
     RequestMetrics metrics, Auditor? audit, TimeProvider time, ILogger log, CancellationToken stopping)
 {
+    private readonly BodyBudget _bodies = new(limits);
+
     public async Task HandleAsync(HttpContext http)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
@@ -46,6 +48,7 @@ internal sealed class Pipeline(
         var request = new ApiRequest(http, path.Length == 0 ? "/" : path, limits, ending.Token)
         {
             Copy = copy,
+            Bodies = _bodies,
             // A stopping server finishes other requests.
             OnStream = () =>
             {
@@ -89,6 +92,7 @@ internal sealed class Pipeline(
         }
         finally
         {
+            _bodies.Release(request.Reserved);
             await endsWithServer.DisposeAsync();
             bool unanswered = (isGone || http.RequestAborted.IsCancellationRequested) && !http.Response.HasStarted;
             metrics.End(request, unanswered ? RequestMetrics.ClientGone : http.Response.StatusCode, Stopwatch.GetElapsedTime(start));

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Google.Protobuf;
+using Hive.Etcd.Budgets;
 using Hive.Etcd.Rpc;
 using Microsoft.AspNetCore.Http;
 
@@ -12,7 +13,7 @@ namespace Hive.Etcd.Gateway;
 /// for a client stream. A unary call returns one object. A stream returns one line
 /// <c>{"result":...}</c> for each answer.
 /// </summary>
-internal sealed class GatewayTransport(HttpContext http, EtcdLimits limits, RpcKind kind) : IRpcTransport
+internal sealed class GatewayTransport(HttpContext http, EtcdLimits limits, RpcKind kind, ClientBudget client) : IRpcTransport
 {
     /// <summary>
     /// Maximum JSON text per byte of a message. Base64 makes four characters of three bytes, and
@@ -25,11 +26,44 @@ internal sealed class GatewayTransport(HttpContext http, EtcdLimits limits, RpcK
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
     private bool _any;
 
+    /// <summary>Bytes of the client's budget for the message that is being received.</summary>
+    private long _charged;
+
     public long ReceivedBytes { get; private set; }
 
     public long SentBytes { get; private set; }
 
+    /// <summary>The size of a unary call's message from its header, up to the limit. Otherwise zero.</summary>
+    private long Announced =>
+        kind == RpcKind.Unary ? Math.Min(http.Request.ContentLength ?? 0, (long)limits.ReceiveBytes * TextPerByte) : 0;
+
     public async ValueTask<TRequest?> ReadAsync<TRequest>(MessageParser<TRequest> parser, CancellationToken cancellation)
+        where TRequest : class, IMessage<TRequest>
+    {
+        try
+        {
+            Charge(Announced);
+            return await ReceiveAsync(parser, cancellation);
+        }
+        finally
+        {
+            client.Release(_charged);
+            _charged = 0;
+        }
+    }
+
+    /// <summary>
+    /// Counts a message against the client's budget before it is in memory. The HTTP/2 server does
+    /// this itself.
+    /// </summary>
+    private void Charge(long bytes)
+    {
+        if (bytes <= _charged || HttpProtocol.IsHttp2(http.Request.Protocol)) return;
+        if (!client.TryCharge(bytes - _charged)) throw new RpcAbort(EtcdErrors.TooManyRequests);
+        _charged = bytes;
+    }
+
+    private async ValueTask<TRequest?> ReceiveAsync<TRequest>(MessageParser<TRequest> parser, CancellationToken cancellation)
         where TRequest : class, IMessage<TRequest>
     {
         var input = http.Request.BodyReader;
@@ -37,14 +71,18 @@ internal sealed class GatewayTransport(HttpContext http, EtcdLimits limits, RpcK
         {
             var read = await input.ReadAsync(cancellation);
             var buffer = read.Buffer;
-            if (TryTake(buffer, read.IsCompleted, out var text, out var rest))
+            // Parsing the incomplete message after each read would take quadratic time.
+            var isIncomplete = !read.IsCompleted && buffer.Length < Announced;
+            if (!isIncomplete && TryTake(buffer, read.IsCompleted, out var text, out var rest))
             {
                 input.AdvanceTo(rest);
                 _any = true;
                 ReceivedBytes += text.Length;
                 return Parse(parser, text);
             }
+            long received = buffer.Length;
             input.AdvanceTo(buffer.Start, buffer.End);
+            Charge(received);
             if (!read.IsCompleted) continue;
 
             // An empty body is an empty message, as in etcd's gateway. For a client stream it means that there is no message.

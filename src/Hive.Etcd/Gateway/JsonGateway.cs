@@ -29,8 +29,9 @@ internal sealed class JsonGateway(IEnumerable<RpcMethod> methods, RpcRunner runn
             await http.Response.WriteTextAsync(StatusCodes.Status405MethodNotAllowed, "Method Not Allowed\n");
             return;
         }
-        var transport = new GatewayTransport(http, limits, method.Kind);
-        var status = await runner.RunAsync(method, new HttpCaller(http, budgets), transport, timeout: null);
+        var caller = new HttpCaller(http, budgets);
+        var transport = new GatewayTransport(http, limits, method.Kind, caller.Client);
+        var status = await runner.RunAsync(method, caller, transport, timeout: null);
         if (status is { IsOk: false } refused) WriteError(http.Response, refused, method.Kind);
         // The stream ended without an answer.
         else if (!http.Response.HasStarted) http.Response.ContentType = "application/json";

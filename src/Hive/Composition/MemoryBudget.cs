@@ -55,6 +55,7 @@ internal sealed record MemoryBudget(long Bytes)
 
     public ApiLimits Fit(ApiLimits limits) => limits with
     {
+        BodiesBytes = Math.Clamp(Bytes / 32, SmallestQueue, limits.BodiesBytes),
         DecodedBytes = Share(limits.DecodedBytes),
         EncodedBytes = Share(limits.EncodedBytes),
     };
