@@ -124,6 +124,8 @@ public sealed class KeyValueStore
     /// lease is left because of this, the command is left out too.</param>
     /// <param name="answersBatch">False for a <see cref="BatchCommand"/> of another member. Its results are
     /// then not created, because no caller waits for them here.</param>
+    /// <exception cref="UnknownFormatException">A later version wrote the command. Readers see nothing of this entry, and the
+    /// store cannot be used any more.</exception>
     public ApplyResult Apply(
         LogIndex index, Term term, Stamp stamp, ReadOnlyMemory<byte> command, Revision? last = null, bool answersBatch = true)
     {
@@ -154,8 +156,8 @@ public sealed class KeyValueStore
         if (CommandCodec.TryReadPlainPut(command, out var put)) outcome = _executor.Execute(put);
         else if (!command.IsEmpty)
         {
-            if (CommandCodec.TryDecode(command, out var decoded)) outcome = _executor.Execute(decoded!);
-            else outcome = new CommandExecutor.Outcome(StoreError.Malformed);
+            var decoded = CommandCodec.DecodeCommitted(command, index);
+            outcome = decoded is null ? new CommandExecutor.Outcome(StoreError.Malformed) : _executor.Execute(decoded);
             idle = decoded is TickCommand;
             if (decoded is BatchCommand batch) commands = batch.Commands.Length;
         }

@@ -76,7 +76,7 @@ public sealed class BatchTests
     {
         var store = new StoreDriver();
         var put = Encode(new MutateCommand(new PutOperation(B("a"), B("1"))));
-        var results = Results(store.Apply(new BatchCommand([(byte[])[200], Encode(new BatchCommand([put])), put])));
+        var results = Results(store.Apply(new BatchCommand([(byte[])[6, 200], Encode(new BatchCommand([put])), put])));
         Assert.Equal([StoreError.Malformed, StoreError.Malformed, StoreError.None], results.Select(r => r.Error));
         Assert.Equal("1", store.Value("a"));
     }

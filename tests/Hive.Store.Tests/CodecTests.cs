@@ -77,7 +77,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void Random_commands_never_throw()
+    public void Random_commands_are_applied_or_stop_the_store_as_unknown()
     {
         var noise = new Random(3);
         var random = new RandomCommands(3);
@@ -96,7 +96,8 @@ public sealed class CodecTests
                 bytes = Encode(random.AnyCommand());
                 if (bytes.Length < 3_000) bytes[noise.Next(bytes.Length)] ^= (byte)(1 << noise.Next(8));
             }
-            store.ApplyBytes(bytes);
+            if (CommandCodec.LevelOf(bytes) is not null) store.ApplyBytes(bytes);
+            else Assert.Throws<UnknownFormatException>(() => new StoreDriver().ApplyBytes(bytes));
         }
         Assert.Equal(store.Store.Digest, StoreDriver.CopyOf(store.Store.Snapshot()).Digest);
     }

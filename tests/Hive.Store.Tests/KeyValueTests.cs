@@ -81,7 +81,7 @@ public sealed class KeyValueTests
     public void Malformed_entry_changes_only_the_applied_index()
     {
         _store.Put("a", "1");
-        var applied = _store.ApplyBytes([0xEE, 1, 2]);
+        var applied = _store.ApplyBytes([6, 1, 2]);
         Assert.Equal(StoreError.Malformed, applied.Error);
         Assert.Equal(new Revision(2), applied.Revision);
         Assert.Equal(new LogIndex(2), _store.Store.AppliedIndex);

@@ -85,8 +85,8 @@ internal sealed class CommandExecutor(StateWriter writer)
             if (CommandCodec.TryReadPlainPut(encoded, out var put)) outcome = Execute(put);
             else
             {
-                var known = CommandCodec.TryDecode(encoded, out var command) && command is not BatchCommand;
-                outcome = known ? Execute(command!) : new Outcome(StoreError.Malformed);
+                var command = CommandCodec.DecodeCommitted(encoded, writer.Roots.AppliedIndex);
+                outcome = command is null or BatchCommand ? new Outcome(StoreError.Malformed) : Execute(command);
             }
             results?.Add(Answer(outcome));
         }

@@ -160,14 +160,49 @@ public static class CommandCodec
     public static bool TryDecode(ReadOnlyMemory<byte> input, out Command? command)
     {
         var reader = new WireReader(input);
-        command = reader.Byte() switch
+        command = ReadWhole(ref reader);
+        return command is not null;
+    }
+
+    /// <summary>
+    /// Decodes a committed command. Null if it is malformed, which every version finds alike.
+    /// </summary>
+    /// <exception cref="UnknownFormatException">It contains a kind of a later version.</exception>
+    internal static Command? DecodeCommitted(ReadOnlyMemory<byte> input, LogIndex index)
+    {
+        var reader = new WireReader(input);
+        Command? command = ReadWhole(ref reader);
+        return reader.Unknown is var (family, kind)
+            ? throw new UnknownFormatException($"entry {index} of the log ({family} of kind {kind})")
+            : command;
+    }
+
+    /// <summary>The lowest level that can read an encoded command. Null if this program cannot.</summary>
+    public static FormatLevel? LevelOf(ReadOnlyMemory<byte> input)
+    {
+        var reader = new WireReader(input);
+        Command? command = ReadWhole(ref reader);
+        if (reader.Unknown is not null) return null;
+        FormatLevel level = reader.Level;
+        foreach (var one in (command as BatchCommand)?.Commands ?? [])
+        {
+            // A batch in a batch is malformed, and its commands are never read.
+            if (IsBatch(one.Span)) continue;
+            if (LevelOf(one) is not { } inner) return null;
+            if (inner > level) level = inner;
+        }
+        return level;
+    }
+
+    private static Command? ReadWhole(ref WireReader reader)
+    {
+        Command? command = reader.Kind(FormatFamily.Command) switch
         {
             Guarded => ReadGuarded(ref reader),
             Batch => ReadCommands(ref reader),
             var kind => Read(ref reader, kind),
         };
-        if (!reader.IsDone) command = null;
-        return command is not null;
+        return reader.IsDone ? command : null;
     }
 
     private static Command? Read(ref WireReader reader, byte kind) =>
@@ -189,7 +224,9 @@ public static class CommandCodec
         };
 
     private static GuardedCommand? ReadGuarded(ref WireReader reader) =>
-        ReadGuard(ref reader) is { } guard && Read(ref reader, reader.Byte()) is { } inner ? new GuardedCommand(guard, inner) : null;
+        ReadGuard(ref reader) is { } guard && Read(ref reader, reader.Kind(FormatFamily.Command)) is { } inner
+            ? new GuardedCommand(guard, inner)
+            : null;
 
     private static readonly TickCommand TickOnly = new();
 
@@ -314,7 +351,7 @@ public static class CommandCodec
         }
     }
 
-    private static Guard? ReadGuard(ref WireReader reader) => reader.Byte() switch
+    private static Guard? ReadGuard(ref WireReader reader) => reader.Kind(FormatFamily.Guard) switch
     {
         GuardUnchanged => new Guard.Unchanged(reader.Bytes(), new Revision(reader.Signed())),
         GuardIncarnation => new Guard.SameIncarnation(reader.Bytes(), new Revision(reader.Signed())),

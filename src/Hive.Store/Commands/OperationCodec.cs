@@ -59,7 +59,7 @@ internal static class OperationCodec
 
     public static Operation? Read(ref WireReader reader, int depth)
     {
-        switch (reader.Byte())
+        switch (reader.Kind(FormatFamily.Operation))
         {
             case Put:
                 var flags = reader.Byte();

@@ -48,7 +48,7 @@ public sealed class StateImport
         var reader = new WireReader(chunk);
         while (!reader.IsAtEnd && !_failed && !IsComplete)
         {
-            var tag = reader.Byte();
+            var tag = reader.Kind(FormatFamily.StateItem);
             _failed = _started == (tag == StateFormat.Header) || !AddItem(tag, ref reader) || reader.Failed;
         }
         if (!reader.IsDone) _failed = true;

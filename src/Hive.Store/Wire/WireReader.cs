@@ -25,6 +25,26 @@ internal ref struct WireReader(ReadOnlyMemory<byte> input)
         return 0;
     }
 
+    /// <summary>The highest level of the kinds that were read.</summary>
+    public FormatLevel Level { get; private set; } = FormatLevel.First;
+
+    /// <summary>The kind that made the reader fail because it has no level. Null if there was none.</summary>
+    public (FormatFamily Family, byte Kind)? Unknown { get; private set; }
+
+    /// <summary>Reads the byte that tells the kind. Returns zero and fails if <see cref="FormatTable"/> does not have it.</summary>
+    public byte Kind(FormatFamily family)
+    {
+        var kind = Byte();
+        if (Failed) return 0;
+        if (FormatTable.LevelOf(family, kind) is not { } level)
+        {
+            (Failed, Unknown) = (true, (family, kind));
+            return 0;
+        }
+        if (level > Level) Level = level;
+        return kind;
+    }
+
     public bool Flag()
     {
         var value = Byte();

@@ -36,8 +36,17 @@ internal static class LogParsers
         return output.WrittenSpan.ToArray();
     }
 
-    private static void Apply(byte[] bytes) =>
-        new KeyValueStore().Apply(new LogIndex(1), new Term(1), new Stamp(new LogTime(1), new WallTime(1)), bytes);
+    private static void Apply(byte[] bytes)
+    {
+        try
+        {
+            new KeyValueStore().Apply(new LogIndex(1), new Term(1), new Stamp(new LogTime(1), new WallTime(1)), bytes);
+        }
+        catch (UnknownFormatException) when (CommandCodec.LevelOf(bytes) is null)
+        {
+            // The store must stop before a kind that it does not know.
+        }
+    }
 
     private static KeyValueStore Filled()
     {

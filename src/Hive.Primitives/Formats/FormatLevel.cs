@@ -1,0 +1,17 @@
+namespace Hive;
+
+/// <summary>
+/// A generation of Hive's stored and transmitted formats. A program reads its own level and all
+/// lower ones. The numbers are stored, so never reuse one.
+/// </summary>
+public enum FormatLevel : byte
+{
+    /// <summary>Release e9952d6.</summary>
+    First = 1,
+
+    /// <summary>Release 3b485d8f: batches of commands, guards that compare, encrypted Secrets.</summary>
+    Batches = 2,
+
+    /// <summary>Version 0.2.0: files state their level, and a member that lost data rebuilds itself.</summary>
+    Rebuild = 3,
+}
