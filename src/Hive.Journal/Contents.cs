@@ -68,4 +68,11 @@ public enum JournalOpenCode : byte
 /// never acknowledged.</param>
 /// <param name="Damage">Not null if durable content is lost; see <see cref="JournalDamage"/>.</param>
 public sealed record JournalOpening(
-    JournalOpenCode Code, Journal? Journal, bool Existed, long TornBytes, JournalDamage? Damage, string Detail);
+    JournalOpenCode Code, Journal? Journal, bool Existed, long TornBytes, JournalDamage? Damage, string Detail)
+{
+    /// <summary>True if the journal ends before its <see cref="EndMark"/>: its end is lost, or it is an old copy.</summary>
+    public bool EndsBeforeMark { get; init; }
+
+    /// <summary>True if a record states that its writer kept a mark.</summary>
+    public bool WasMarked { get; init; }
+}

@@ -16,6 +16,7 @@ public sealed class Journal : IDisposable
     private readonly JournalLimits _limits;
     private readonly JournalIdentity _identity;
     private readonly JournalState _state;
+    private readonly EndMark? _mark;
     private readonly SortedDictionary<ulong, Segment> _segments;
     private readonly JournalBatch _sealing = new();
     private EntryCopies? _copies;
@@ -25,14 +26,16 @@ public sealed class Journal : IDisposable
     private ulong _lastBatch;
     private bool _sealed = true;
 
-    internal Journal(IDisk disk, IFaultPoints faults, JournalLimits limits, JournalIdentity identity, Replay replay)
+    internal Journal(IDisk disk, IFaultPoints faults, JournalLimits limits, JournalIdentity identity, Replay replay, EndMark? mark)
     {
         (_disk, _faults, _limits, _identity) = (disk, faults, limits, identity);
         _state = replay.State;
         _segments = replay.Segments;
         _current = replay.Current;
         _lastSegment = replay.LastSegment;
-        _lastBatch = replay.LastBatch;
+        _mark = mark;
+        // Numbers are never used twice, so that an old copy of the journal always ends before the mark.
+        _lastBatch = Math.Max(replay.LastBatch, mark?.Batch ?? 0);
     }
 
     /// <summary>The newest durable term and vote.</summary>
@@ -94,8 +97,14 @@ public sealed class Journal : IDisposable
     /// Opens the journal below the disk's root, or creates an empty one. Removes an unfinished
     /// write at the end and checks for damage.
     /// </summary>
-    public static JournalOpening Open(IDisk disk, JournalIdentity identity, JournalLimits limits, IFaultPoints faults) =>
-        new JournalRecovery(disk, identity, limits, faults).Run();
+    /// <param name="mark">Follows each batch. It is set to "lost" if the journal ends before it.</param>
+    public static JournalOpening Open(
+        IDisk disk, JournalIdentity identity, JournalLimits limits, IFaultPoints faults, EndMark? mark = null) =>
+        new JournalRecovery(disk, identity, limits, faults, mark).Run();
+
+    /// <summary>The paths of the journal's segments.</summary>
+    public static IEnumerable<string> Files(IDisk disk) =>
+        disk.List(Segment.Directory).Where(name => Segment.TryParse(name, out _)).Select(name => $"{Segment.Directory}/{name}");
 
     /// <summary>Term of an entry in the log or of <see cref="LogStart"/>. Null for any other index.</summary>
     public Term? TermAt(LogIndex index)
@@ -155,6 +164,7 @@ public sealed class Journal : IDisposable
     /// last batch is already confirmed.</remarks>
     public void Seal()
     {
+        _mark?.Sync();
         if (_sealed || _current is null) return;
         _sealing.Clear();
         _sealing.Complete(_state);
@@ -184,6 +194,19 @@ public sealed class Journal : IDisposable
                 if (bytes > limitBytes && index > from) return;
                 into.Add(ReadEntry(index, location));
             }
+        }
+    }
+
+    /// <summary>Reads the whole log, a few megabytes at a time. No other thread may write meanwhile.</summary>
+    public IEnumerable<JournalEntry> ReadAll()
+    {
+        const int ReadBytes = 4 << 20;
+        var read = new List<JournalEntry>();
+        for (LogIndex from = LogStart.Index.Next; from <= LastIndex; from = read[^1].Index.Next)
+        {
+            read.Clear();
+            Read(from, LastIndex, ReadBytes, EntryRecord.FixedBytes, read);
+            foreach (JournalEntry entry in read) yield return entry;
         }
     }
 
@@ -233,6 +256,9 @@ public sealed class Journal : IDisposable
     {
         _sealed = false;
         Seal();
+        // A power cut may have left the mark behind. If the segment is full, the confirmation starts a new one.
+        if (_sealed) _mark?.Advance(_lastBatch, _limits.BatchesPerMarkSync);
+        else if (_mark is not null && _current is not null) WriteBatch(_sealing);
     }
 
     /// <summary>
@@ -267,6 +293,7 @@ public sealed class Journal : IDisposable
         _faults.Reach(FaultPoint.BeforeBatchSync);
         target.File.SyncData();
         _faults.Reach(FaultPoint.AfterBatchSync);
+        _mark?.Advance(_lastBatch, _limits.BatchesPerMarkSync);
         Batches++;
         _sealed = false;
         Learn(batch, target);
@@ -281,7 +308,7 @@ public sealed class Journal : IDisposable
         {
             JournalBatch.Pending record = batch.Records[i];
             uint remaining = (uint)(batch.Records.Count - 1 - i);
-            new RecordFrame(record.Kind, record.PayloadBytes, remaining, number)
+            new RecordFrame(record.Kind, record.PayloadBytes, remaining, number) { IsMarked = _mark?.Memory is not null }
                 .Write(bytes[record.Start..], target.Number, target.End + record.Start);
         }
         DiskStatus written = target.File.Write(target.End, bytes);

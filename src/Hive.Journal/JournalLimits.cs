@@ -34,6 +34,12 @@ public sealed record JournalLimits
     /// </summary>
     public int SnapshotsKept { get; init; } = 2;
 
+    /// <summary>
+    /// Maximum batches between two syncs of the <see cref="EndMark"/>. After a power cut, the loss of
+    /// these last batches cannot be told from an unfinished write.
+    /// </summary>
+    public int BatchesPerMarkSync { get; init; } = 256;
+
     /// <summary>A known bug to switch on. For tests only.</summary>
     internal JournalMutant Mutant { get; init; }
 }

@@ -13,4 +13,7 @@ internal enum JournalMutant : byte
 
     /// <summary>Removes every unreadable record as if it were an unfinished write.</summary>
     CorruptRecordCut,
+
+    /// <summary>Accepts a journal that ends before its mark.</summary>
+    EndMarkIgnored,
 }

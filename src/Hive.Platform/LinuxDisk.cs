@@ -61,8 +61,11 @@ public sealed class LinuxDisk : IDisk
         lock (_gate)
         {
             if (!File.Exists(full)) return null;
-            return Opened(File.OpenHandle(full, FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read,
-                FileShare.ReadWrite | FileShare.Delete), full, writable ? long.MaxValue : null);
+            SafeFileHandle handle = File.OpenHandle(full, FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read,
+                FileShare.ReadWrite | FileShare.Delete);
+            // A file smaller than a page is no segment. Its writes stay in the page cache until they are synced.
+            bool direct = writable && RandomAccess.GetLength(handle) >= Environment.SystemPageSize;
+            return Opened(handle, full, direct ? long.MaxValue : null);
         }
     }
 

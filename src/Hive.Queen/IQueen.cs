@@ -79,6 +79,15 @@ public sealed record QueenStatus(
     /// <summary>The result of comparing this member's state with the others.</summary>
     public DigestAgreement Digest { get; init; }
 
+    /// <summary>The number of members whose state differed from this member's at their latest comparison.</summary>
+    public int DifferingMembers { get; init; }
+
+    /// <summary>The lowest format level that the members have announced.</summary>
+    public FormatLevel Level { get; init; } = FormatTable.Newest;
+
+    /// <summary><inheritdoc cref="IQueen.IsRebuilding"/></summary>
+    public bool IsRebuilding { get; init; }
+
     /// <summary>
     /// True if the disk is nearly full. Commands that make the state larger are then refused until
     /// there is space again.
@@ -119,6 +128,12 @@ public sealed record LeadershipScope(Term Term, Revision FirstOfTerm, Cancellati
 public interface IQueen
 {
     QueenStatus Status { get; }
+
+    /// <summary>
+    /// True while this member is new or has lost data, and has not yet copied the cluster's state. Its
+    /// <see cref="Store"/> must not be served, because it lacks keys and the rules that protect them.
+    /// </summary>
+    bool IsRebuilding => false;
 
     /// <summary>Counters and durations of this member since it started.</summary>
     QueenMetrics Metrics => QueenMetrics.None;

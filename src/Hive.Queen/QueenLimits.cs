@@ -246,4 +246,19 @@ public sealed record QueenLimits
 
     /// <summary>How long an orderly stop waits for another member to become leader.</summary>
     public TimeSpan HandOver { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// How long a member without data waits for silent or unknown members before it founds a cluster.
+    /// Several times <see cref="PeerRetryLongest"/>, so that a running member has connected by then.
+    /// </summary>
+    public int FoundingWaitTicks { get; init; } = 150;
+
+    /// <summary>Pause between two log lines about the progress of a rebuild.</summary>
+    public TimeSpan RebuildReport { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>After a start, the member sends its digest at this interval until its state has been compared.</summary>
+    public TimeSpan FirstComparison { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A known bug to switch on. For tests only.</summary>
+    internal QueenMutant Mutant { get; init; }
 }

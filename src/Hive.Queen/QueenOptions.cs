@@ -13,6 +13,12 @@ public sealed record QueenOptions
     /// <summary>The directory of journal and snapshots. Each member needs its own.</summary>
     public required IDisk Disk { get; init; }
 
+    /// <summary>
+    /// The place of the member's <see cref="EndMark"/>. Outside <see cref="Disk"/>, it also reveals an
+    /// emptied directory and an old copy. Null: in that directory.
+    /// </summary>
+    public MarkPlace? Mark { get; init; }
+
     public required ClusterId Cluster { get; init; }
 
     /// <summary>The id of this member.</summary>
@@ -93,6 +99,10 @@ public sealed record QueenOptions
 
     public IFaultPoints Faults { get; init; } = FaultPoint.None;
 
+    internal JournalIdentity Identity => new(Cluster, Self);
+
+    internal string MarkPath => Mark?.Shown ?? "the file `mark` in it";
+
     /// <summary>The membership of a new cluster with <see cref="InitialMembers"/>.</summary>
     /// <exception cref="QueenStartException">They do not form a valid group.</exception>
     internal Raft.Membership Genesis()
@@ -130,6 +140,10 @@ public sealed record QueenOptions
         };
     }
 }
+
+/// <summary>A file in the root of a disk.</summary>
+/// <param name="Shown">Its path, for messages.</param>
+public sealed record MarkPlace(IDisk Disk, string Name, string Shown);
 
 /// <summary>Severity of a log line.</summary>
 public enum QueenLogLevel : byte { Information, Warning, Error }

@@ -63,15 +63,17 @@ public static class QueenRecovery
             RevisionAdvance.Encode(options.Self, plan.GoesOnAt)));
         batch.SetHardState(new Journal.HardState(term, options.Self));
         if (journal.Damage is not null) batch.MarkRepaired();
-        if (journal.Write(batch) != DiskStatus.Ok) throw new QueenStartException("no space on the disk for the recovery");
+        bool written = journal.Write(batch) == DiskStatus.Ok && storage.Mark.SetCondemned(false) == DiskStatus.Ok
+            && storage.Mark.Set(MemberMemory.Intact) == DiskStatus.Ok;
+        if (!written) throw new QueenStartException("no space on the disk for the recovery");
         return plan;
     }
 
     private static QueenStorage Open(QueenOptions options)
     {
         options = options.FitToDisk();
-        if (options.Disk.List("journal").Count == 0) throw new QueenStartException("this directory contains no data of a queen");
-        return QueenStorage.Open(options, Raft.Membership.Empty);
+        if (options.Disk.List("snapshots").Count == 0) throw new QueenStartException("this directory contains no data of a queen");
+        return QueenStorage.OpenRemains(options);
     }
 
     private static (RecoveryPlan Plan, Member Self, Stamp Last) Survey(QueenStorage storage, QueenOptions options, WallTime now)
@@ -79,7 +81,7 @@ public static class QueenRecovery
         Journal.Journal journal = storage.Journal;
         Raft.Membership newest = storage.Metadata.Membership;
         Stamp last = storage.Store.LastStamp;
-        foreach (JournalEntry entry in ReadAll(journal))
+        foreach (JournalEntry entry in journal.ReadAll())
         {
             if (entry.Kind == (byte)EntryKind.Membership && RaftCodec.TryReadMembership(entry.Data, out Raft.Membership? membership))
             {
@@ -92,7 +94,8 @@ public static class QueenRecovery
         Member self = newest.Find(options.Self) ?? new Member(options.Self, MemberKind.Voter, false, default);
         string? damage = journal.Damage is { } hole
             ? $"entries {hole.From} to {hole.To} of its log are damaged and cannot be restored"
-            : null;
+            : storage.Mark.IsCondemned ? "its state differed from that of the other members"
+            : storage.Memory == MemberMemory.Lost ? "it has lost data, so its log may lack writes that it had acknowledged" : null;
         Term lastTerm = journal.TermAt(journal.LastIndex) ?? storage.Metadata.Term;
         var plan = new RecoveryPlan(
             journal.LastIndex, lastTerm, last.Wall, revision, RevisionAdvance.Past(revision, last.Wall, now),
@@ -108,17 +111,5 @@ public static class QueenRecovery
     {
         if (entry.Index <= store.AppliedIndex) return;
         store.Apply(entry.Index, entry.Term, entry.Stamp, AppliedEntry.CommandOf((EntryKind)entry.Kind, entry.Data, out _));
-    }
-
-    private static IEnumerable<JournalEntry> ReadAll(Journal.Journal journal)
-    {
-        const int ReadBytes = 4 << 20;
-        var read = new List<JournalEntry>();
-        for (LogIndex from = journal.LogStart.Index.Next; from <= journal.LastIndex; from = read[^1].Index.Next)
-        {
-            read.Clear();
-            journal.Read(from, journal.LastIndex, ReadBytes, Entry.OverheadBytes, read);
-            foreach (JournalEntry entry in read) yield return entry;
-        }
     }
 }

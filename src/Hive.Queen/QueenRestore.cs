@@ -54,5 +54,12 @@ public static class QueenRestore
             }
             if (writer.Finish() is null) throw new QueenStartException("no space on the disk for the restored data");
         }
+        // A snapshot without a journal would look like a member that has lost its log.
+        options = options.FitToDisk();
+        using Journal.Journal? journal = Journal.Journal.Open(options.Disk, options.Identity, options.JournalLimits, options.Faults).Journal;
+        var start = new JournalBatch();
+        start.Reset(position);
+        start.SetHardState(new Journal.HardState(position.Term, MemberId.None));
+        if (journal?.Write(start) != DiskStatus.Ok) throw new QueenStartException("no space on the disk for the restored data");
     }
 }

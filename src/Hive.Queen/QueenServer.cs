@@ -41,6 +41,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     private readonly MemberList _members = new();
     private Task? _stopped;
     private Task _publication = Task.CompletedTask;
+    private Task _comparing = Task.CompletedTask;
     private Task _spaceKeeping = Task.CompletedTask;
     private Task _rehearsal = Task.CompletedTask;
     private readonly Action _runForCallers;
@@ -55,11 +56,11 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         _incarnation = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
         _snapshots = new SnapshotTask(storage.Snapshots, options, Report, Fail, _stopping.Token);
         _peers = new PeerNetwork(options, Metrics.Peers, storage.Snapshots, FileOf, Report, Add, TakeTurns) { Serve = ChangeHereAsync };
-        _comparison = new StateComparison(options, () => _loop?.View.Membership.Voters.Length ?? int.MaxValue, _peers.SendDigest, Fail);
+        _comparison = new StateComparison(options, storage.Store, MembershipToCompare, _peers.SendDigest, Condemn);
         _peers.TakeDigest = _comparison.Take;
         _space = new SpaceGuard(options, storage.Store, () => _members.Of(_loop!.View.Membership), () => _callers.Count,
             (command, isBrief, cancellation) => ProposeAsync(command, leaderOnly: false, isBrief, cancellation));
-        _journal = new JournalWorker(storage.Journal, options, Metrics, _peers, Add, () => TakeTurns(LoopRunner.Loop), _stopping.Token);
+        _journal = new JournalWorker(storage, options, Metrics, _peers, Add, () => TakeTurns(LoopRunner.Loop), _stopping.Token);
         _apply = new ApplyWorker(storage.Store, storage.Snapshots, options, _incarnation, _comparison, Add,
             () => TakeTurns(LoopRunner.Loop), _stopping.Token);
         _watches = new WatchThread(storage.Store.Watches);
@@ -103,6 +104,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     public Stamp Now => _loop.View.Now;
 
+    public bool IsRebuilding => _loop.View.Rebuild is not null;
+
     public QueenStatus Status
     {
         get
@@ -114,15 +117,21 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
             {
                 errors.Add($"journal entries {damage.From} to {damage.To} are damaged and not yet repaired");
             }
-            if (_comparison.Difference is { } difference) errors.Add(difference);
+            ImmutableArray<QueenMember> members = _members.Of(view.Membership);
+            if (view.Rebuild is { } rebuild) errors.Add(RebuildText.Progress(rebuild, !view.Leader.IsNone, members, _options));
+            string[] differences = _comparison.Differences;
+            errors.AddRange(differences);
             if (_space.IsLow) errors.Add("the disk is nearly full: writes that need more space are rejected");
             return new QueenStatus(
                 _options.Self, _options.Cluster, view.Leader, view.Term, view.Committed, store.AppliedIndex, store.Revision,
-                view.Membership.IsLearner(_options.Self), store.Bytes.TotalBytes, _members.Of(view.Membership), errors.ToImmutable())
+                view.Membership.IsLearner(_options.Self), store.Bytes.TotalBytes, members, errors.ToImmutable())
             {
                 Elections = view.Elections,
                 LeaseReads = view.LeaseReads,
                 Digest = _comparison.Agreement,
+                DifferingMembers = differences.Length,
+                Level = view.Level,
+                IsRebuilding = view.Rebuild is not null,
                 IsSpaceLow = _space.IsLow,
                 Space = _space.Space,
             };
@@ -136,9 +145,10 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     public ValueTask<ProposalResult> ProposeControlAsync(ControlBatchCommand batch, CancellationToken cancellation) =>
 #if HIVE_FAULTS
-        ProposeAsync(batch, leaderOnly: !KnownFault.Is(KnownFault.ControlWithoutFence), isBrief: false, cancellation);
+        ProposeAsync(batch.Within(_loop.View.Level), leaderOnly: !KnownFault.Is(KnownFault.ControlWithoutFence),
+            isBrief: false, cancellation);
 #else
-        ProposeAsync(batch, leaderOnly: true, isBrief: false, cancellation);
+        ProposeAsync(batch.Within(_loop.View.Level), leaderOnly: true, isBrief: false, cancellation);
 #endif
 
     public async ValueTask<ReadResult> ReadAsync(CancellationToken cancellation, bool isBrief = false)
@@ -251,6 +261,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         VoterLease = _options.ReadsByLease ? _options.Limits.VoterLease : TimeSpan.Zero,
         // This member may have used read leases before the restart.
         VoterLeaseBefore = _options.Limits.VoterLease,
+        FoundingWaitTicks = _options.Limits.FoundingWaitTicks,
         Limits = _options.RaftLimits,
     });
 
@@ -262,6 +273,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         Start("hive-queen-watch", _watches.Run);
         Start("hive-queen-loop", _loop.Run);
         _publication = Publication.RunAsync(this, _options, _stopping.Token);
+        _comparing = _comparison.RunAsync(_stopping.Token);
         _spaceKeeping = _space.RunAsync(_stopping.Token);
     }
 
@@ -362,12 +374,29 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     {
         if (_stopping.IsCancellationRequested && error is OperationCanceledException) return;
         if (Interlocked.Exchange(ref _failed, 1) != 0) return;
-        _options.Log(QueenLogLevel.Error, $"this member cannot continue: {error}");
+        bool isExpected = error is UnknownFormatException or StateDivergedException;
+        _options.Log(QueenLogLevel.Error, $"this member cannot continue: {(isExpected ? error.Message : error)}");
         _ = Task.Run(async () =>
         {
             await KillAsync();
             _options.Failed(error);
         });
+    }
+
+    /// <summary>Null while the member replays old memberships, whose majorities say nothing about today's.</summary>
+    private Raft.Membership? MembershipToCompare() => _loop?.View is { Rebuild: null } view ? view.Membership : null;
+
+    private void Condemn(StateDivergedException difference)
+    {
+        try
+        {
+            if (_storage.Mark.SetCondemned(true) != DiskStatus.Ok) throw new IOException("the disk is full");
+        }
+        catch (IOException error)
+        {
+            _options.Log(QueenLogLevel.Error, $"the mark cannot be written ({error.Message}): empty this member's folder before it starts");
+        }
+        Fail(difference);
     }
 
     private async Task EndAsync()
@@ -384,6 +413,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         _callers.Stop();
         await _publication;
         await _spaceKeeping;
+        await _comparing;
         await _rehearsal;
         _storage.Dispose();
         _stopping.Dispose();

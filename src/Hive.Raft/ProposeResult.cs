@@ -43,7 +43,8 @@ public readonly record struct ProposeResult(
     ProposeOutcome Outcome, Term Term = default, LogIndex Index = default, MembershipError Error = default);
 
 /// <summary>The state of one follower's log, as the leader sees it.</summary>
-public readonly record struct PeerStatus(MemberId Member, LogIndex Match, LogIndex Next, ReplicationState State, bool RecentlyActive);
+public readonly record struct PeerStatus(
+    MemberId Member, LogIndex Match, LogIndex Next, ReplicationState State, bool RecentlyActive, bool IsRebuilding = false);
 
 /// <summary>How a leader sends entries to a follower.</summary>
 public enum ReplicationState : byte

@@ -18,6 +18,7 @@ internal sealed class RaftCore
         // of the stored term. This member has not voted in that newer term.
         if (Term < Log.LastTerm) (Term, Vote) = (Log.LastTerm, MemberId.None);
         if (options.PromisedEnd.Index > LogIndex.Zero) Repair = new LogRepair(this, options.PromisedEnd);
+        if (options.Memory != MemberMemory.Intact) Rebuild = new Rebuild(this);
     }
 
     public RaftOptions Options { get; }
@@ -55,11 +56,11 @@ internal sealed class RaftCore
     /// </summary>
     public bool IsIncomplete => Repair is { IsOpen: true };
 
-    /// <summary>
-    /// True while the end of the log is lost and possibly acknowledged entries have not all been
-    /// restored.
-    /// </summary>
-    public bool VotesWithheld => Log.Commit < Options.WithholdVotesUntil || Log.Persisted < Options.WithholdVotesUntil;
+    /// <summary>Null unless this member may have forgotten something and has not yet got it back.</summary>
+    public Rebuild? Rebuild { get; private set; }
+
+    /// <summary>True while this member must not vote, acknowledge uncommitted entries or confirm reads.</summary>
+    public bool IsOutOfQuorums => Rebuild is { Floor: null };
 
     /// <summary>
     /// True if this member may start an election. It must be a voter, or a member whose removal is
@@ -67,7 +68,7 @@ internal sealed class RaftCore
     /// follow. It must then lead until its removal is committed, without counting itself (thesis
     /// §4.2.2).
     /// </summary>
-    public bool Promotable => Log.Memberships.IsVoterSince(Log.Commit, Self) && !Log.IsInstalling && !VotesWithheld && !IsIncomplete;
+    public bool Promotable => Log.Memberships.IsVoterSince(Log.Commit, Self) && !Log.IsInstalling && Rebuild is null && !IsIncomplete;
 
     /// <summary>
     /// True while the leader is believed to be alive. Voters then refuse to depose it (thesis
@@ -86,7 +87,7 @@ internal sealed class RaftCore
     /// This member is the only voter. A damaged log cannot say so: the membership that is left may be the founding one, from before the others joined. A log that is whole can,
     /// because its only voter must acknowledge the entry that gives it company.
     /// </summary>
-    private bool VotesAlone => !IsIncomplete && !VotesWithheld && Membership.IsSoleVoter(Self);
+    private bool VotesAlone => !IsIncomplete && Rebuild is null && Membership.IsSoleVoter(Self);
 
     /// <summary>True if the promise currently prevents this member from starting an election.</summary>
     public bool StandsByLeader => KeepsPromise && !Is(RaftMutant.StandsDespitePromise);
@@ -101,6 +102,14 @@ internal sealed class RaftCore
     {
         Role.Tick();
         Repair?.Tick();
+        Rebuild?.Tick();
+    }
+
+    /// <summary>Makes this a full member again. The only voter need not wait for an election time-out.</summary>
+    public void EndRebuild()
+    {
+        Rebuild = null;
+        if (Membership.IsSoleVoter(Self) && Leader.IsNone) Timer.Expire();
     }
 
     public void BecomeFollower(Term term, MemberId leader)

@@ -33,4 +33,12 @@ internal enum RaftMutant : byte
     PromiseForgottenAtStart,
     PromiseEndsWithTerm,
     StandsDespitePromise,
+    FollowerAloneConfirmsRead,
+    ForwardedProposalOutlivesTerm,
+    RebuildingMemberVotes,
+    RebuildingMemberAcknowledges,
+    RebuildingMemberConfirmsReads,
+    RebuiltBeforeCommit,
+    RecallSparesOneMember,
+    RecallForgetsFloor,
 }

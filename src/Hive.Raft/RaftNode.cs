@@ -23,6 +23,7 @@ public sealed class RaftNode
     public RaftNode(RaftOptions options, HardState hardState, ILogView log, IElectionJitter jitter)
     {
         Invariant.Check(!options.Self.IsNone && options.HeartbeatTicks > 0 && options.ElectionTimeoutTicks > options.HeartbeatTicks);
+        Invariant.Check(options.Memory == MemberMemory.Intact || !options.Marker.IsEmpty);
         _core = new RaftCore(options, hardState, log, jitter);
         _handedHardState = hardState;
         _toldSoftState = CurrentSoftState;
@@ -58,24 +59,31 @@ public sealed class RaftNode
     /// <summary>Whether a membership change is under way (as far as this member knows).</summary>
     public bool MembershipChangePending => _core.Log.Memberships.CurrentIndex > _core.Log.Commit || _core.Membership.IsJoint;
 
-    /// <summary>
-    /// True while lost durable entries are not all restored. This member does not vote then
-    /// (<see cref="RaftOptions.WithholdVotesUntil"/>).
-    /// </summary>
-    public bool VotesWithheld => _core.VotesWithheld;
+    /// <summary>True while this member may have forgotten something (<see cref="RaftOptions.Memory"/>).</summary>
+    public bool IsRebuilding => _core.Rebuild is not null;
+
+    /// <summary>How far the rebuild is. Null if there is none.</summary>
+    public RebuildProgress? RebuildProgress => _core.Rebuild?.Progress;
 
     /// <summary>
     /// True once everything that damage removed has been restored, or was replaced by a newer
     /// leader's log. The shell may then mark the damage as repaired
-    /// (<see cref="RaftOptions.PromisedEnd"/>, <see cref="RaftOptions.WithholdVotesUntil"/>).
+    /// (<see cref="RaftOptions.PromisedEnd"/>, <see cref="RaftOptions.Memory"/>).
     /// </summary>
-    public bool IsWhole => !_core.VotesWithheld && !_core.IsIncomplete;
+    public bool IsWhole => _core.Rebuild is null && !_core.IsIncomplete;
 
     /// <summary>
     /// The members to which the shell must keep connections. During a repair, this includes others
     /// that may have copies of missing entries (<see cref="RaftOptions.Acquaintances"/>).
     /// </summary>
-    public ImmutableArray<Member> Reach => _core.IsIncomplete ? _core.Repair!.Known : _core.Membership.Members;
+    public ImmutableArray<Member> Reach
+    {
+        get
+        {
+            ImmutableArray<Member> own = _core.IsIncomplete ? _core.Repair!.Known : _core.Membership.Members;
+            return _core.Rebuild is { } rebuild ? [.. rebuild.Known.UnionBy(own, member => member.Id).OrderBy(member => member.Id)] : own;
+        }
+    }
 
     /// <summary>
     /// The stamp that a leader would give now. On other members an estimate: the last entry's stamp
@@ -104,7 +112,9 @@ public sealed class RaftNode
     /// <summary>Takes a message from another member. Drops it if it is addressed to someone else.</summary>
     public void Step(RaftMessage message)
     {
-        if (message.To != Self || message.From == Self || !TermRules.Admit(_core, message)) return;
+        if (message.To != Self || message.From == Self) return;
+        _core.Rebuild?.Hear(message);
+        if (!TermRules.Admit(_core, message)) return;
         switch (message)
         {
             case AppendRequest m: _core.Role.OnAppend(m); break;
@@ -124,6 +134,8 @@ public sealed class RaftNode
             case TimeoutNow m: _core.Role.OnTimeoutNow(m); break;
             case LineageRequest m: RepairAnswers.Answer(_core, m); break;
             case CopyRequest m: RepairAnswers.Answer(_core, m); break;
+            case RecallRequest m: _core.Outbox.Send(Recall.Describe(_core, m.From, m.Incarnation)); break;
+            case RecallResponse: break;
             case LineageResponse m: _core.Repair?.OnLineage(m); break;
             case CopyResponse m: _core.Repair?.OnCopies(m); break;
             case TransferRequest m: if (_core.Role is LeaderRole) _core.Role.TransferLeadership(m.Target); break;
@@ -191,6 +203,7 @@ public sealed class RaftNode
         _core.Log.PersistedTo(durable.LastIndex);
         _core.Role.OnPersisted();
         _core.Repair?.OnPersisted();
+        _core.Rebuild?.Decide();
     }
 
     /// <summary>

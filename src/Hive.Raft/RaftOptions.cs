@@ -77,12 +77,22 @@ public sealed record RaftOptions
     public ImmutableArray<Member> Acquaintances { get; init; } = [];
 
     /// <summary>
-    /// Above zero if damage removed the end of the durable log and that end is not known. This is
-    /// the last index that the member may have acknowledged. It neither votes nor starts elections
-    /// until it has received everything up to there and knows that it is committed, because it may
-    /// have made promises that it has forgotten.
+    /// What this member remembers of its past. Unless it is intact, the member counts in no quorum
+    /// until it has rebuilt itself from the others (<see cref="Rebuild"/>).
     /// </summary>
-    public LogIndex WithholdVotesUntil { get; init; }
+    public MemberMemory Memory { get; init; }
+
+    /// <summary>
+    /// Used with <see cref="Memory"/>: a command without effect that only this start of this member
+    /// proposes. The member has caught up when the others have committed it.
+    /// </summary>
+    public ReadOnlyMemory<byte> Marker { get; init; }
+
+    /// <summary>
+    /// How long a member without data waits for members that have not answered, or that it does not
+    /// know, before it founds a cluster with a majority of the initial voters.
+    /// </summary>
+    public int FoundingWaitTicks { get; init; } = 60;
 
     /// <summary>The limits of the core.</summary>
     public RaftLimits Limits { get; init; } = new();

@@ -64,8 +64,9 @@ internal static class VoteRules
 {
     public static void Answer(RaftCore core, VoteRequest request)
     {
+        if (Abstains(core)) return;
         bool free = core.Vote == request.From || (core.Vote.IsNone && core.Leader.IsNone) || core.Is(RaftMutant.VoteTwice);
-        bool granted = free && IsComplete(core, new EntryId(request.LastIndex, request.LastTerm)) && !core.VotesWithheld;
+        bool granted = free && IsComplete(core, new EntryId(request.LastIndex, request.LastTerm));
         if (granted) core.VoteFor(request.From);
         core.Outbox.Send(new VoteResponse(core.Self, request.From, core.Term, granted));
     }
@@ -76,8 +77,9 @@ internal static class VoteRules
     /// </summary>
     public static void Answer(RaftCore core, PreVoteRequest request)
     {
+        if (Abstains(core)) return;
         bool free = request.Term > core.Term || core.Vote == request.From || (core.Vote.IsNone && core.Leader.IsNone);
-        bool granted = free && IsComplete(core, new EntryId(request.LastIndex, request.LastTerm)) && !core.VotesWithheld;
+        bool granted = free && IsComplete(core, new EntryId(request.LastIndex, request.LastTerm));
         core.Outbox.Send(new PreVoteResponse(core.Self, request.From, granted ? request.Term : core.Term, granted));
     }
 
@@ -88,6 +90,10 @@ internal static class VoteRules
     private static bool IsComplete(RaftCore core, EntryId end)
     {
         bool keepsPromise = !core.IsIncomplete || !core.Repair!.Promised.IsBeyond(end) || core.Is(RaftMutant.VoteForgetsPromise);
-        return (core.Log.IsUpToDate(end.Index, end.Term) || core.Is(RaftMutant.VoteForShorterLog)) && keepsPromise;
+        bool reachesFloor = core.Rebuild?.Floor is not { } floor || !floor.IsBeyond(end);
+        return (core.Log.IsUpToDate(end.Index, end.Term) || core.Is(RaftMutant.VoteForShorterLog)) && keepsPromise && reachesFloor;
     }
+
+    /// <summary>A member that is out of all quorums does not answer, so that the candidate asks it again.</summary>
+    private static bool Abstains(RaftCore core) => core.IsOutOfQuorums && !core.Is(RaftMutant.RebuildingMemberVotes);
 }

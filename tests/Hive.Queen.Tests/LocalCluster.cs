@@ -53,14 +53,20 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     public string DirectoryOf(int at) => Path.Combine(_directory, $"member-{at + 1}");
 
+    public string[] SegmentsOf(int at) =>
+        [.. Journal.Journal.Files(new LinuxDisk(DirectoryOf(at))).Select(file => Path.Combine(DirectoryOf(at), file))];
+
     public IPEndPoint EndPointOf(int at) => _endPoints[at];
 
     /// <param name="later">The number of members that the test adds later.</param>
     public static async Task<LocalCluster> StartAsync(
-        int size, QueenLimits? limits = null, TlsIdentity? tls = null, long cacheBytes = 1 << 20, int later = 0, bool readsByLease = false)
+        int size, QueenLimits? limits = null, TlsIdentity? tls = null, long cacheBytes = 1 << 20, int later = 0, bool readsByLease = false,
+        bool start = true)
     {
         var cluster = new LocalCluster(size + later, limits ?? new QueenLimits(), tls, cacheBytes, readsByLease) { _founders = size };
-        for (int i = 0; i < size; i++) await cluster.StartMemberAsync(i);
+        for (int i = 0; i < size && start; i++) await cluster.StartMemberAsync(i);
+        // A founder that is still asking when a test stops another one would wait for that one.
+        await cluster.Eventually(() => !cluster.Running.Any(member => member.IsRebuilding), "a founded cluster");
         return cluster;
     }
 

@@ -58,7 +58,7 @@ public sealed class OwnProposalsTests : IDisposable
     [Fact]
     public void Refused_renewals_are_answered_and_later_ones_are_proposed()
     {
-        _core.Take(new QueenInput.Propose(1, new byte[10], LeaderOnly: true));
+        _core.Take(new QueenInput.Propose(1, default(ProposalHeader).Encode(new TickCommand()), LeaderOnly: true));
         _core.Take(new QueenInput.Renew(2, new LeaseId(7)));
         Turn();
         Assert.Equal(new CoreAnswer(2, QueenCode.TooManyRequests), Assert.Single(_answers));
@@ -73,7 +73,7 @@ public sealed class OwnProposalsTests : IDisposable
     [Fact]
     public void A_refused_tick_is_proposed_again()
     {
-        _core.Take(new QueenInput.Propose(1, new byte[10], LeaderOnly: true));
+        _core.Take(new QueenInput.Propose(1, default(ProposalHeader).Encode(new TickCommand()), LeaderOnly: true));
         Turn();
         LogIndex before = _raft.LastIndex;
         Apply(0, isFirstOfTerm: true, nextDeadline: default(LogTime));

@@ -15,8 +15,12 @@ public class PendingProposalsTests
     {
         var options = new RaftOptions { Self = new MemberId(1), Incarnation = 1 };
         _raft = new RaftNode(options, default, new BlankLog(SnapshotMetadata.Genesis(Raft.Membership.Of(1))), new SeededJitter(7));
-        _proposals = new PendingProposals(_raft, new QueenLimits(), _ => true, _answers.Add);
+        _proposals = new PendingProposals(_raft, new QueenLimits(), new ClusterLevel(_raft), _answers.Add);
     }
+
+    private static byte[] Tick => default(ProposalHeader).Encode(new TickCommand());
+
+    private static byte[] Put(int bytes) => default(ProposalHeader).Encode(new MutateCommand(new PutOperation(new byte[1], new byte[bytes])));
 
     private void Lead()
     {
@@ -32,7 +36,7 @@ public class PendingProposalsTests
     [Fact]
     public void Proposal_waits_for_a_leader()
     {
-        _proposals.Propose(5, new byte[10], leaderOnly: false, TimeSpan.Zero);
+        _proposals.Propose(5, Tick, leaderOnly: false, TimeSpan.Zero);
         Assert.Empty(_answers);
         Lead();
         LogIndex before = _raft.LastIndex;
@@ -46,11 +50,11 @@ public class PendingProposalsTests
     public void Timeout_distinguishes_not_proposed_from_unknown()
     {
         var limits = new QueenLimits();
-        _proposals.Propose(5, new byte[10], leaderOnly: false, TimeSpan.Zero);
+        _proposals.Propose(5, Tick, leaderOnly: false, TimeSpan.Zero);
         _proposals.Expire(limits.RequestTimeout);
         Assert.Equal(new CoreAnswer(5, QueenCode.NoLeader), Assert.Single(_answers));
         Lead();
-        _proposals.Propose(6, new byte[10], leaderOnly: false, TimeSpan.Zero);
+        _proposals.Propose(6, Tick, leaderOnly: false, TimeSpan.Zero);
         _proposals.Expire(limits.RequestTimeout);
         Assert.Equal(new CoreAnswer(6, QueenCode.TimedOut), _answers[1]);
     }
@@ -59,7 +63,7 @@ public class PendingProposalsTests
     public void Proposal_lost_to_a_newer_term_is_repeated_unless_a_snapshot_hides_its_fate()
     {
         Lead();
-        _proposals.Propose(5, new byte[10], leaderOnly: false, TimeSpan.Zero);
+        _proposals.Propose(5, Tick, leaderOnly: false, TimeSpan.Zero);
         LogIndex first = _raft.LastIndex;
         _proposals.FirstOfTermApplied(_raft.Term.Next);
         Assert.Empty(_answers);
@@ -82,8 +86,8 @@ public class PendingProposalsTests
             new BlankLog(SnapshotMetadata.Genesis(members)), new SeededJitter(7));
         follower.Observe(default);
         follower.Step(new Heartbeat(new MemberId(2), new MemberId(1), new Term(1), LogIndex.Zero, 1));
-        var proposals = new PendingProposals(follower, new QueenLimits(), _ => true, _answers.Add);
-        proposals.Propose(5, new byte[10], leaderOnly: false, TimeSpan.Zero);
+        var proposals = new PendingProposals(follower, new QueenLimits(), new ClusterLevel(follower), _answers.Add);
+        proposals.Propose(5, Tick, leaderOnly: false, TimeSpan.Zero);
 
         var upgrade = new Entry(new Term(2), new LogIndex(1), EntryKind.Membership, default, RaftCodec.Encode(TwoMembers(later)));
         follower.Step(new AppendRequest(new MemberId(2), new MemberId(1), new Term(2), LogIndex.Zero, Term.Zero, [upgrade], LogIndex.Zero));
@@ -102,11 +106,21 @@ public class PendingProposalsTests
     }
 
     [Fact]
+    public void Command_above_the_level_of_the_cluster_is_not_proposed()
+    {
+        Lead();
+        LogIndex before = _raft.LastIndex;
+        var guard = new Guard.Holds(new Comparison(CompareTarget.Mod, CompareResult.Less, new byte[1]));
+        _proposals.Propose(5, default(ProposalHeader).Encode(new GuardedCommand(guard, new TickCommand())), false, TimeSpan.Zero);
+        Assert.Equal((before, true), (_raft.LastIndex, Assert.Single(_answers).IsUnknownToMembers));
+    }
+
+    [Fact]
     public void Waiting_proposals_are_limited_in_bytes()
     {
-        var proposals = new PendingProposals(_raft, new QueenLimits { WaiterBytes = 100 }, _ => true, _answers.Add);
-        proposals.Propose(1, new byte[90], leaderOnly: false, TimeSpan.Zero);
-        proposals.Propose(2, new byte[20], leaderOnly: false, TimeSpan.Zero);
+        var proposals = new PendingProposals(_raft, new QueenLimits { WaiterBytes = 100 }, new ClusterLevel(_raft), _answers.Add);
+        proposals.Propose(1, Put(60), leaderOnly: false, TimeSpan.Zero);
+        proposals.Propose(2, Tick, leaderOnly: false, TimeSpan.Zero);
         Assert.Equal(new CoreAnswer(2, QueenCode.TooManyRequests), Assert.Single(_answers));
     }
 }

@@ -26,11 +26,11 @@ public class ProposalBatchesTests
         _raft = new RaftNode(new RaftOptions { Self = Self, Incarnation = 1 }, default,
             new BlankLog(SnapshotMetadata.Genesis(Alone(KnowsBatches))), new SeededJitter(7));
         _proposals = new PendingProposals(_raft, new QueenLimits(),
-            payload => !ProposalBatches.IsBatch(payload) || _batches!.AllKnow, answer =>
+            new ClusterLevel(_raft), answer =>
             {
                 if (!_batches!.TryTake(answer)) _answers.Add(answer);
             });
-        _batches = new ProposalBatches(_raft, new QueenLimits(), Self, 1, _proposals, () => ++_lastNumber, _answers.Add);
+        _batches = new ProposalBatches(new ClusterLevel(_raft), new QueenLimits(), Self, 1, _proposals, () => ++_lastNumber, _answers.Add);
     }
 
     private static Raft.Membership Alone(ReadOnlyMemory<byte> attributes)
@@ -111,7 +111,7 @@ public class ProposalBatchesTests
         _batches.Flush(TimeSpan.Zero);
         Settle();
         Assert.Equal(3, _entries.Count);
-        Assert.All(_entries, entry => Assert.False(ProposalBatches.IsBatch(entry.Payload)));
+        Assert.All(_entries, entry => Assert.False(CommandCodec.IsBatch(entry.Payload.Span[ProposalHeader.Bytes..])));
         Assert.Empty(_answers);
     }
 

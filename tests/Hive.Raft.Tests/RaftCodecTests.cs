@@ -55,6 +55,9 @@ public class RaftCodecTests
             [new EntryId(new LogIndex(500), new Term(9)), new EntryId(new LogIndex(1), new Term(3)), default]);
         yield return new CopyRequest(One, Two, id, index + 7, true);
         yield return new CopyResponse(One, Two, entries);
+        yield return new RecallRequest(One, Two, ulong.MaxValue);
+        yield return new RecallResponse(One, Two, 7, MemberMemory.Blank, Term.Zero, MemberId.None, default, default, Membership.Empty);
+        yield return new RecallResponse(One, Two, 7, MemberMemory.Intact, new Term(9), Two, id, id, Membership.Of(1, 2, 3));
     }
 
     private static byte[] Bytes(RaftMessage message)

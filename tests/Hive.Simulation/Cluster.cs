@@ -27,7 +27,12 @@ internal sealed class Cluster : IMemberWatcher
         (_random, _plan, _committed) = (random, plan, committed);
         _consensus = new ConsensusChecker(committed);
         Network = new SimNetwork(timeline, trace, random.Fork(), Find) { Encodes = plan.Encodes, Faults = plan.Network, Mutant = mutant };
-        var limits = new QueenLimits { SnapshotEntries = plan.SnapshotEntries, TrailingEntries = plan.TrailingEntries };
+        var limits = new QueenLimits
+        {
+            SnapshotEntries = plan.SnapshotEntries,
+            TrailingEntries = plan.TrailingEntries,
+            Mutant = Mutations.InQueen(mutant),
+        };
         var journal = new JournalLimits { SegmentBytes = 16 * 1024, SnapshotChunkBytes = 4 * 1024, Mutant = Mutations.InJournal(mutant) };
         var raft = new RaftLimits
         {
@@ -37,7 +42,7 @@ internal sealed class Cluster : IMemberWatcher
         };
         _world = new MemberWorld(timeline, trace, Network.Send, this, limits, journal, raft, mutant);
         _genesis = Genesis(plan);
-        for (int i = 0; i < plan.Members + plan.Learners; i++) Add(_genesis);
+        for (int i = 0; i < plan.Members + plan.Learners; i++) Add(_genesis, isKnownToBeNew: false);
     }
 
     public SimNetwork Network { get; }
@@ -71,7 +76,8 @@ internal sealed class Cluster : IMemberWatcher
     public SimMember? Find(MemberId id) => _byId.GetValueOrDefault(id);
 
     /// <summary>Creates a machine for a new member, which has no data yet.</summary>
-    public MemberId AddMember() => Add(Membership.Empty).Id;
+    /// <param name="isKnownToBeNew">The machine need not find out whether it has had data before.</param>
+    public MemberId AddMember(bool isKnownToBeNew) => Add(Membership.Empty, isKnownToBeNew).Id;
 
     /// <summary>Whether this entry was applied on any member.</summary>
     public bool IsCommitted(EntryId id) => id.Index <= _committed.LastIndex && id.Index.Value > 0
@@ -128,7 +134,7 @@ internal sealed class Cluster : IMemberWatcher
         return Membership.TryCreate(members, out var genesis) ? genesis : throw Invariant.Fail($"{plan} is no membership");
     }
 
-    private SimMember Add(Membership genesis)
+    private SimMember Add(Membership genesis, bool isKnownToBeNew)
     {
         var id = new MemberId((ulong)_members.Count + 1);
         int clock = _plan.Faults.HasFlag(Faults.Drift) ? _random.Between(MemberClock.Slowest, MemberClock.Fastest + 1) : MemberClock.Right;
@@ -137,8 +143,13 @@ internal sealed class Cluster : IMemberWatcher
             CrashPointsPerMille = _plan.CrashPointsPerMille,
             Leases = _plan.Leases,
             HeldUpOnceIn = _plan.Faults.HasFlag(Faults.Pause) ? 5000 : 0,
-            KnowsBatches = _plan.Versions == Versions.New
-                || (_plan.Versions == Versions.Mixed && (genesis.Members.IsEmpty || _random.OneIn(2))),
+            IsKnownToBeNew = isKnownToBeNew,
+            Level = _plan.Versions switch
+            {
+                Versions.Old => FormatLevel.First,
+                Versions.Mixed when !genesis.Members.IsEmpty => _random.Pick(Enum.GetValues<FormatLevel>()),
+                _ => FormatTable.Newest,
+            },
             IsUpgraded = _plan.Versions == Versions.Mixed,
         };
         _byId.Add(id, member);

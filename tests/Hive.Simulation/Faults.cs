@@ -63,8 +63,14 @@ internal enum Faults : long
     /// </summary>
     Usurp = 1 << 22,
 
+    /// <summary>
+    /// One member loses files or parts of them, or gets an old copy of its folder. Often another member
+    /// lags and a third is down at that moment.
+    /// </summary>
+    Amnesia = 1L << 43,
+
     /// <summary>All faults of the scenario "queens".</summary>
-    OfQueens = (1 << 23) - 1,
+    OfQueens = (1 << 23) - 1 + Amnesia,
 
     // Faults of the scenario "pods".
 
@@ -134,22 +140,22 @@ internal enum Faults : long
     Prune = 1L << 42,
 
     /// <summary>All faults of the scenario "pods".</summary>
-    OfPods = (1L << 43) - 1 - OfQueens,
+    OfPods = (1L << 44) - 1 - OfQueens,
 }
 
 /// <summary>Which members answer reads by lease and make the necessary promises.</summary>
 internal enum Leases { Off, Everywhere, Some }
 
-/// <summary>Which members can apply entries of many commands.</summary>
+/// <summary>The format levels of the members.</summary>
 internal enum Versions
 {
-    /// <summary>All can, and say so.</summary>
+    /// <summary>All have the newest level, and say so.</summary>
     New,
 
-    /// <summary>None can.</summary>
+    /// <summary>All have the first level.</summary>
     Old,
 
-    /// <summary>Some can from the start, the others once they were started again: a rolling upgrade.</summary>
+    /// <summary>Each has some level, and may start again with a higher one: a rolling upgrade.</summary>
     Mixed,
 }
 
@@ -187,7 +193,7 @@ internal sealed record QueensPlan(
         var faults = Faults.None;
         int rarity = random.Pick([2, 2, 4]);
         for (long bit = 1; bit < (long)Faults.OfQueens; bit <<= 1)
-            if (random.OneIn(rarity)) faults |= (Faults)bit;
+            if (Faults.OfQueens.HasFlag((Faults)bit) && random.OneIn(rarity)) faults |= (Faults)bit;
         if (random.OneIn(2)) faults |= Faults.Late;
         // Late answers are most dangerous after restarts, so these faults are combined.
         if (faults.HasFlag(Faults.Late) && random.OneIn(2)) faults |= Faults.Crash | Faults.Flapping;

@@ -1,4 +1,5 @@
 using Hive.Journal;
+using Hive.Queen;
 using Hive.Raft;
 using Hive.Store;
 
@@ -70,6 +71,20 @@ internal enum Mutant
     PromiseEndsWithTerm,
     StandsDespitePromise,
 
+    // In the shortcuts of reads and proposals, and in the rebuild of a member.
+    FollowerAloneConfirmsRead,
+    ForwardedProposalOutlivesTerm,
+    RebuildingMemberVotes,
+    RebuildingMemberAcknowledges,
+    RebuildingMemberConfirmsReads,
+    RebuiltBeforeCommit,
+    RecallSparesOneMember,
+    RecallForgetsFloor,
+    EmptyFolderFounds,
+    EndMarkIgnored,
+    MissingMarkTrusted,
+    OnlyBatchesHaveLevels,
+
     // In the control plane.
     ScopeOpensBeforeOwnTerm,
     DecidesKeysInFlight,
@@ -119,6 +134,8 @@ internal static class Mutations
     public static RaftMutant InConsensus(Mutant mutant) => Of<RaftMutant>(mutant);
 
     public static StoreMutant InStore(Mutant mutant) => Of<StoreMutant>(mutant);
+
+    public static QueenMutant InQueen(Mutant mutant) => Of<QueenMutant>(mutant);
 
     public static JournalMutant InJournal(Mutant mutant) => Of<JournalMutant>(mutant);
 

@@ -3,6 +3,7 @@ using Hive.Queen.Core;
 using Hive.Raft;
 using Hive.Simulation.Machines;
 using Hive.Simulation.World;
+using Hive.Store;
 
 namespace Hive.Simulation;
 
@@ -22,12 +23,17 @@ internal sealed class Nemesis
     private static readonly TimeSpan LongestLease = TimeSpan.FromMilliseconds(250);
     private static readonly (TimeSpan, TimeSpan) HealthyDisk = (TimeSpan.FromMicroseconds(80), TimeSpan.FromMicroseconds(800));
 
+    /// <summary>A command without effect that members of the first level cannot read.</summary>
+    private static readonly GuardedCommand OfSecondLevel =
+        new(new Guard.Holds(new Comparison(CompareTarget.Mod, CompareResult.Less, "k"u8.ToArray())), new TickCommand());
+
     private readonly Timeline _timeline;
     private readonly Trace _trace;
     private readonly SimRandom _random;
     private readonly QueensPlan _plan;
     private readonly Cluster _cluster;
     private readonly NetworkNemesis _network;
+    private readonly AmnesiaNemesis _amnesia;
     private readonly List<Action> _choices = [];
     private readonly bool _rotsEverywhere;
     private MemberId _rotten;
@@ -37,7 +43,9 @@ internal sealed class Nemesis
     {
         (_timeline, _trace, _random, _plan, _cluster) = (timeline, trace, random, plan, cluster);
         _network = new NetworkNemesis(timeline, trace, random.Fork(), cluster);
-        _rotsEverywhere = random.OneIn(2);
+        // Damage on every member together with a lost disk can destroy the last copy of an entry.
+        _rotsEverywhere = random.OneIn(2) && !plan.Faults.HasFlag(Faults.Amnesia);
+        _amnesia = new AmnesiaNemesis(timeline, trace, random.Fork(), cluster, _network) { Rotten = () => _rotten };
     }
 
     public int Strikes { get; private set; }
@@ -62,6 +70,7 @@ internal sealed class Nemesis
         Choose(Faults.Transfer, Transfer);
         Choose(Faults.Membership, ChangeMembership);
         Choose(Faults.Rot, _rotsEverywhere ? RotEverywhere : Rot);
+        Choose(Faults.Amnesia, _amnesia.Strike);
         if (_plan.Faults.HasFlag(Faults.Ambush))
         {
             _cluster.Elected += leader => { if (_random.OneIn(2)) Ambush(leader, _plan.AmbushWithin); };
@@ -84,7 +93,7 @@ internal sealed class Nemesis
     /// <summary>Ends all faults and starts all members.</summary>
     public void Heal()
     {
-        _over = true;
+        _over = _amnesia.IsOver = true;
         _trace.Event("heal", 0, 0, 0);
         _network.Heal();
         _cluster.Network.Faults = SimNetwork.Healthy;
@@ -113,6 +122,7 @@ internal sealed class Nemesis
         foreach (var member in _cluster.Members)
             if (!member.IsUp && _random.OneIn(2)) StartAgain(member);
         _cluster.MakeVersionsKnown();
+        if (_plan.Versions != Versions.New && _random.OneIn(4)) AnyUp()?.Propose(OfSecondLevel, _ => { });
         KeepStarting();
     });
 
@@ -302,7 +312,8 @@ internal sealed class Nemesis
     /// <summary>A new machine joins, of the newest version there is. Half of them are added without saying what they can apply, as `member add` does.</summary>
     private SetMember Adding(MemberKind kind)
     {
-        var id = _cluster.AddMember();
+        // Hive itself adds a member as a learner first. One that votes at once could not wait until the others have vouched for it.
+        var id = _cluster.AddMember(isKnownToBeNew: kind == MemberKind.Voter);
         return new SetMember(id, kind, _random.OneIn(2) ? _cluster.Find(id)!.Attributes : null);
     }
 
@@ -335,7 +346,7 @@ internal sealed class Nemesis
         if (inForce.All(m => m.Find(_rotten) is null)) _rotten = _random.Pick(_cluster.Members).Id;
         if (inForce.Any(m => m.Quorum.Tally(id => id != _rotten) != VoteOutcome.Won)) return;
         var member = _cluster.Find(_rotten)!;
-        if (member.IsRetired) return;
+        if (member.IsRetired || _cluster.Members.Any(m => m != member && !m.Remembers && inForce.Any(f => f.IsVoter(m.Id)))) return;
         member.Crash();
         bool rotted = _random.OneIn(3) ? member.Disk.Misdirect("journal") : member.Disk.Rot("journal");
         _trace.Event("rot", member.Id.Value, rotted ? 1u : 0, 0);

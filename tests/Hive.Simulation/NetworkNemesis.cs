@@ -122,6 +122,24 @@ internal sealed class NetworkNemesis(Timeline timeline, Trace trace, SimRandom r
         timeline.After(length, () => { if (isolation == _isolations) LetBackIn(); });
     }
 
+    /// <summary>Cuts all connections between two groups for some time. Other connections work again.</summary>
+    public void Part(IReadOnlyList<MemberId> some, IReadOnlyList<MemberId> others, TimeSpan length)
+    {
+        LetBackIn();
+        if (_over) return;
+        foreach (MemberId one in some)
+        {
+            foreach (MemberId other in others.Except(some))
+            {
+                trace.Event("part", one.Value, other.Value, 0);
+                cluster.Network.Cut(one, other);
+                cluster.Network.Cut(other, one);
+            }
+        }
+        long isolation = ++_isolations;
+        timeline.After(length, () => { if (isolation == _isolations) LetBackIn(); });
+    }
+
     public void LetBackIn()
     {
         if (!_over) cluster.Network.Heal();

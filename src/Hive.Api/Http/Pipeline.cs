@@ -102,6 +102,12 @@ internal sealed class Pipeline(
 
     private async ValueTask ServeAsync(ApiRequest request, DateTimeOffset received)
     {
+        bool needsState = store.IsRebuilding && !HealthEndpoint.Handles(request.Path) && request.Path is not ("/version" or "/metrics");
+        if (needsState && !(await store.FreshAsync(request.Cancellation)).TryGet(out _, out StatusError? unready))
+        {
+            await request.RefuseAsync(unready);
+            return;
+        }
         Outcome<Caller> who = await authenticator.AuthenticateAsync(request);
         if (!who.TryGet(out Caller? user, out StatusError? error))
         {

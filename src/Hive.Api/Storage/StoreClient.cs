@@ -86,6 +86,9 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         }
     }
 
+    /// <inheritdoc cref="IQueen.IsRebuilding"/>
+    public bool IsRebuilding => queen.IsRebuilding;
+
     private Outcome<ApplyResult> Judge(ApplyResult applied) => applied.Error switch
     {
         StoreError.None => applied,

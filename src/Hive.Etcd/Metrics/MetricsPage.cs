@@ -44,6 +44,11 @@ internal sealed class MetricsPage(
         text.Gauge("hive_state_equal_members", "Members with an equal state at that entry, including this one.", status.Digest.Members);
         text.Counter("hive_state_differences_total", "Comparisons in which the state of this member differed from that of another member.",
             status.Digest.Differences);
+        text.Gauge("hive_state_differing_members", "Members whose state differed from this member's at their latest comparison.",
+            status.DifferingMembers);
+        text.Gauge("hive_member_rebuilding", "1 while this member copies the cluster's state and counts in no majority.",
+            status.IsRebuilding ? 1 : 0);
+        text.Gauge("hive_format_level", "The lowest format level that the members have announced.", (int)status.Level);
         text.Counter("etcd_server_proposals_committed_total", "Index of the last committed entry.", status.Committed.Value);
         text.Counter("etcd_server_proposals_applied_total", "Index of the last applied entry.", status.Applied.Value);
         text.Gauge("etcd_server_proposals_pending", "Proposals of this member's clients that are not decided yet.",

@@ -25,6 +25,13 @@ internal sealed class LeaderPresence : IDisposable
 
     public bool IsPresent => !_queen.Status.Leader.IsNone;
 
+    /// <inheritdoc cref="IQueen.IsRebuilding"/>
+    public bool IsRebuilding => _queen.IsRebuilding;
+
+    /// <summary>Waits until this member has the cluster's state, or for the time-out of a read.</summary>
+    public async ValueTask<RpcStatus> WaitForStateAsync(CancellationToken cancellation) =>
+        (await _queen.ReadAsync(cancellation)).Code is not QueenCode.Ok and var code ? EtcdErrors.Of(code) : RpcStatus.Ok;
+
     /// <summary>
     /// Cancelled when the leader is lost, if the call requires a leader. Never cancelled for other
     /// calls.

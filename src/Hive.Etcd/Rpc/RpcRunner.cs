@@ -68,6 +68,10 @@ internal sealed partial class RpcRunner(
         if (context.RequiresLeader && !leader.IsPresent) return EtcdErrors.NoLeader;
         try
         {
+            if (leader.IsRebuilding && !DescribesMember(method) && await leader.WaitForStateAsync(cancellation) is { IsOk: false } waited)
+            {
+                return waited;
+            }
             await auth.CatchUpAsync(context, cancellation);
             RpcStatus admitted = auth.Admit(context);
             if (!admitted.IsOk) return admitted;
@@ -93,6 +97,10 @@ internal sealed partial class RpcRunner(
             return InternalError;
         }
     }
+
+    /// <summary>True for the calls that a member answers without the cluster's state.</summary>
+    private static bool DescribesMember(RpcMethod method) =>
+        method.Path is "/etcdserverpb.Maintenance/Status" or "/etcdserverpb.Cluster/MemberList";
 
     private RpcStatus? Cancelled(IRpcCaller caller, CancellationToken deadline)
     {

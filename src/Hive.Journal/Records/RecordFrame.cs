@@ -30,7 +30,7 @@ internal enum RecordKind : byte
 /// <code>
 ///  0 u32 CRC-32C of bytes 4.. and the payload, seeded with segment number and offset: a misdirected write does not verify
 ///  4 u32 payload length
-///  8 u8  kind      9 u8 version     10 u16 zero
+///  8 u8  kind      9 u8 version     10 u8 1 if the writer kept an EndMark     11 u8 zero
 /// 12 u32 remaining: records that follow in the same batch
 /// 16 u64 batch: number of the write that carried it, without gaps
 /// </code>
@@ -40,6 +40,9 @@ internal readonly record struct RecordFrame(RecordKind Kind, int PayloadBytes, u
     public const int HeaderBytes = 24;
     public const int Alignment = 8;
     public const byte Version = 2;
+
+    /// <summary>True if the writer kept an <see cref="EndMark"/>. Earlier releases write zero here, and do not read it.</summary>
+    public bool IsMarked { get; init; }
 
     /// <summary>Size of a record with this payload, including padding.</summary>
     public static int SizeOf(int payloadBytes) => (HeaderBytes + payloadBytes + Alignment - 1) & -Alignment;
@@ -54,7 +57,7 @@ internal readonly record struct RecordFrame(RecordKind Kind, int PayloadBytes, u
         BinaryPrimitives.WriteUInt32LittleEndian(record[4..], (uint)PayloadBytes);
         record[8] = (byte)Kind;
         record[9] = Version;
-        record[10] = 0;
+        record[10] = IsMarked ? (byte)1 : (byte)0;
         record[11] = 0;
         BinaryPrimitives.WriteUInt32LittleEndian(record[12..], Remaining);
         BinaryPrimitives.WriteUInt64LittleEndian(record[16..], Batch);
@@ -81,14 +84,27 @@ internal readonly record struct RecordFrame(RecordKind Kind, int PayloadBytes, u
         frame = default;
         if (bytes.Length < HeaderBytes) return false;
         byte kind = bytes[8];
-        if (kind is < (byte)RecordKind.SegmentStart or > (byte)RecordKind.Repaired || bytes[9] != Version) return false;
+        if (!IsKnown(bytes)) return false;
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]);
         if (length > (uint)payloadLimit || length > bytes.Length - HeaderBytes) return false;
         frame = new RecordFrame(
             (RecordKind)kind, (int)length,
-            BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]), BinaryPrimitives.ReadUInt64LittleEndian(bytes[16..]));
+            BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]), BinaryPrimitives.ReadUInt64LittleEndian(bytes[16..]))
+        { IsMarked = bytes[10] != 0 };
         return true;
     }
+
+    /// <summary>True if <paramref name="bytes"/> begin with an intact record of a kind or version that this program does not know.</summary>
+    public static bool IsOfLaterVersion(ReadOnlySpan<byte> bytes, ulong segment, long offset, int payloadLimit)
+    {
+        if (bytes.Length < HeaderBytes || bytes[8] == 0 || IsKnown(bytes)) return false;
+        uint length = BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]);
+        return length <= (uint)payloadLimit && length <= bytes.Length - HeaderBytes
+            && Checksum(bytes[4..(HeaderBytes + (int)length)], segment, offset) == BinaryPrimitives.ReadUInt32LittleEndian(bytes);
+    }
+
+    private static bool IsKnown(ReadOnlySpan<byte> header) =>
+        header[9] == Version && FormatTable.Knows(FormatFamily.JournalRecord, header[8]);
 
     private static uint Checksum(ReadOnlySpan<byte> bytes, ulong segment, long offset)
     {

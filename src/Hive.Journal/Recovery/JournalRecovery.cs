@@ -8,11 +8,13 @@ namespace Hive.Journal.Recovery;
 /// damage. <see cref="Replay.IsTorn"/> distinguishes the two. If a segment has a successor, the
 /// successor states where the segment ended, and everything before that was durable.
 /// </summary>
-internal sealed class JournalRecovery(IDisk disk, JournalIdentity identity, JournalLimits limits, IFaultPoints faults)
+internal sealed class JournalRecovery(IDisk disk, JournalIdentity identity, JournalLimits limits, IFaultPoints faults, EndMark? mark)
 {
     private readonly Replay _replay = new();
     private readonly List<Segment> _segments = [];
     private long _tornBytes;
+    private string? _laterRecord;
+    private bool _searchedForLater;
 
     public JournalOpening Run()
     {
@@ -25,15 +27,21 @@ internal sealed class JournalRecovery(IDisk disk, JournalIdentity identity, Jour
         {
             if (!ReplaySegment(i)) break;
         }
+        if (_laterRecord is not null) return Refused(JournalOpenCode.UnknownVersion, new UnknownFormatException(_laterRecord).Message);
         if (_replay.Identity is { } found && found != identity)
         {
-            foreach (Segment segment in _segments) segment.Dispose();
             return Refused(JournalOpenCode.WrongIdentity,
                 $"the journal belongs to member {found.Member} of cluster {found.Cluster}, not to member {identity.Member} of cluster {identity.Cluster}");
         }
+        bool endsBeforeMark = EndsBeforeMark();
+        // The loss must be durable before the next batch hides it.
+        if (endsBeforeMark && mark!.Set(MemberMemory.Lost) != DiskStatus.Ok)
+        {
+            return Refused(JournalOpenCode.NoSpace, "no space on the disk to record that the end of the journal is lost");
+        }
         bool existed = _replay.Segments.Count > 0;
         JournalDamage? damage = FindDamage();
-        var journal = new Journal(disk, faults, limits, identity, _replay);
+        var journal = new Journal(disk, faults, limits, identity, _replay, mark);
         if (damage is not null && !journal.RecordDamage(damage))
         {
             journal.Dispose();
@@ -43,7 +51,30 @@ internal sealed class JournalRecovery(IDisk disk, JournalIdentity identity, Jour
         // recorded damage starts a new segment, which has the same effect.
         if (existed && damage is null) journal.ConfirmTail();
         if (journal.Damage is not null) journal.Keep(FindCopies());
-        return new JournalOpening(JournalOpenCode.Ok, journal, existed, _tornBytes, damage ?? journal.Damage, "");
+        return new JournalOpening(JournalOpenCode.Ok, journal, existed, _tornBytes, damage ?? journal.Damage, "")
+        {
+            EndsBeforeMark = endsBeforeMark,
+            WasMarked = _replay.WasMarked,
+        };
+    }
+
+    private bool EndsBeforeMark() =>
+        mark is not null && limits.Mutant != JournalMutant.EndMarkIgnored
+        && (_replay.LastBatch < mark.Batch || (_replay.LastBatch == mark.Batch && _replay.Remaining > 0));
+
+    /// <summary>Searches the rest of the journal once, from the first place that cannot be read.</summary>
+    private bool HasLaterRecord(int at, ReadOnlySpan<byte> bytes, int position)
+    {
+        for (int i = at; i < _segments.Count && !_searchedForLater && _laterRecord is null; i++)
+        {
+            Segment segment = _segments[i];
+            if (LaterRecords.Find(i == at ? bytes : Load(segment), segment.Number, i == at ? position : 0, limits.RecordBytes) is { } offset)
+            {
+                _laterRecord = $"the record at byte {offset} of {Segment.PathOf(segment.Number)}";
+            }
+        }
+        _searchedForLater = true;
+        return _laterRecord is not null;
     }
 
     private EntryCopies FindCopies()
@@ -57,7 +88,11 @@ internal sealed class JournalRecovery(IDisk disk, JournalIdentity identity, Jour
         return copies;
     }
 
-    private static JournalOpening Refused(JournalOpenCode code, string detail) => new(code, null, true, 0, null, detail);
+    private JournalOpening Refused(JournalOpenCode code, string detail)
+    {
+        foreach (Segment segment in _segments) segment.Dispose();
+        return new JournalOpening(code, null, true, 0, null, detail);
+    }
 
     private void OpenSegments()
     {
@@ -85,6 +120,7 @@ internal sealed class JournalRecovery(IDisk disk, JournalIdentity identity, Jour
                 position += size;
                 continue;
             }
+            if (HasLaterRecord(at, bytes, position) || (_replay.Identity is { } owner && owner != identity)) return false;
             if (limits.Mutant == JournalMutant.CorruptRecordCut)
             {
                 CutTail(at, position, bytes);

@@ -18,6 +18,8 @@ internal sealed class Replay
     public ulong LastSegment { get; set; }
     public ulong LastBatch { get; private set; }
 
+    public bool WasMarked { get; private set; }
+
     /// <summary>Number of records that should follow the last valid one in its batch.</summary>
     public uint Remaining { get; private set; }
 
@@ -85,6 +87,7 @@ internal sealed class Replay
             Highest = State.Damage.To;
         }
         if (frame.Kind == RecordKind.Entry && State.Entries.Last > Highest) Highest = State.Entries.Last;
+        WasMarked |= frame.IsMarked;
         LastBatch = frame.Batch;
         Remaining = frame.Remaining;
         return true;

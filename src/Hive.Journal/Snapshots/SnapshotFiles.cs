@@ -17,6 +17,10 @@ public sealed class SnapshotFiles(IDisk disk, JournalIdentity identity, JournalL
     private const string Unfinished = ".part";
     private long _unfinishedNumber;
 
+    /// <summary>The paths of all finished snapshots, valid or not.</summary>
+    public IEnumerable<string> Files =>
+        disk.List(Directory).Where(name => name.EndsWith(Extension, StringComparison.Ordinal)).Select(name => $"{Directory}/{name}");
+
     /// <summary>Creates the directory and deletes unfinished files.</summary>
     public DiskStatus Prepare()
     {

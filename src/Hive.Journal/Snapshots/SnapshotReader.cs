@@ -37,9 +37,14 @@ public sealed class SnapshotReader : IDisposable
     {
         var reader = new SnapshotReader(file, cluster, limits);
         if (reader.ReadChunk(out uint kind, out byte[]? payload) && kind == SnapshotChunk.Head && payload.Length >= HeadFixedBytes
-            && BinaryPrimitives.ReadUInt64LittleEndian(payload) == Magic
             && BinaryPrimitives.ReadUInt64LittleEndian(payload.AsSpan(8)) == cluster.Value)
         {
+            // The checksum is right, so another name is no damage. Its last character is the format level.
+            if (BinaryPrimitives.ReadUInt64LittleEndian(payload) != Magic)
+            {
+                file.Dispose();
+                throw new UnknownFormatException(path);
+            }
             var position = new LogPosition(
                 new LogIndex(BinaryPrimitives.ReadUInt64LittleEndian(payload.AsSpan(16))),
                 new Term(BinaryPrimitives.ReadUInt64LittleEndian(payload.AsSpan(24))));

@@ -14,12 +14,15 @@ public readonly record struct AppliedEntry(LogIndex Index, Term Term, Stamp Stam
 {
     /// <summary>Returns the part of a log entry that the state machine applies.</summary>
     /// <param name="header">Identifies the proposer. Default if the entry has none.</param>
+    /// <exception cref="UnknownFormatException">A later version wrote the entry.</exception>
     public static ReadOnlyMemory<byte> CommandOf(EntryKind kind, ReadOnlyMemory<byte> payload, out ProposalHeader header)
     {
         header = default;
-        if (kind != EntryKind.Normal) return default;
-        ProposalHeader.TryRead(payload, out header, out ReadOnlyMemory<byte> command);
-        return command;
+        if (!FormatTable.Knows(FormatFamily.Entry, (byte)kind)) throw new UnknownFormatException($"a log entry of kind {(byte)kind}");
+        if (kind != EntryKind.Normal || payload.IsEmpty) return default;
+        return ProposalHeader.TryRead(payload, out header, out ReadOnlyMemory<byte> command)
+            ? command
+            : throw new UnknownFormatException($"a log entry with a header of form {payload.Span[0]}");
     }
 
     /// <summary>Applies only what led to revisions up to <paramref name="last"/>.</summary>

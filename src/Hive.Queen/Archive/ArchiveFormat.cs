@@ -9,7 +9,7 @@ namespace Hive.Queen.Archive;
 public readonly record struct ArchiveHeader(ClusterId Cluster, LogPosition After);
 
 /// <summary>
-/// Format of the files in a log archive, little endian. The header has 36 bytes: "HIVELOG1"; u64
+/// Format of the files in a log archive, little endian. The header has 36 bytes: "HIVELOG" and a digit, the format level; u64
 /// cluster; u64 index and u64 term of the entry before the first one; u32 CRC-32C of these fields.
 /// Records follow: u32 CRC-32C of the rest; u32 length of the command; u64 index; u64 term; i64 log
 /// time; i64 wall time; the command. Indexes are consecutive, so a missing, repeated or moved
@@ -28,12 +28,14 @@ public static class ArchiveFormat
     /// </summary>
     public const int MaxCommandBytes = 16 << 20;
 
-    private static ReadOnlySpan<byte> Name => "HIVELOG1"u8;
+    private static ReadOnlySpan<byte> Name => "HIVELOG"u8;
 
     public static byte[] Encode(in ArchiveHeader header)
     {
         byte[] bytes = new byte[HeaderBytes];
         Name.CopyTo(bytes);
+        // Entries are appended as they come, so the file may get any kind that this program knows.
+        bytes[Name.Length] = '0' + (byte)FormatTable.Newest;
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(8), header.Cluster.Value);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(16), header.After.Index.Value);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(24), header.After.Term.Value);
@@ -41,11 +43,13 @@ public static class ArchiveFormat
         return bytes;
     }
 
+    /// <exception cref="UnknownFormatException">A later version wrote the file.</exception>
     public static bool TryReadHeader(ReadOnlySpan<byte> bytes, out ArchiveHeader header)
     {
         header = default;
-        if (bytes.Length < HeaderBytes || !bytes[..8].SequenceEqual(Name)) return false;
+        if (bytes.Length < HeaderBytes || !bytes.StartsWith(Name)) return false;
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[32..]) != Checksum(bytes[..32], default)) return false;
+        UnknownFormatException.ThrowIfAbove(bytes[Name.Length] - '0', "the archive");
         var after = new LogPosition(new LogIndex(BinaryPrimitives.ReadUInt64LittleEndian(bytes[16..])),
             new Term(BinaryPrimitives.ReadUInt64LittleEndian(bytes[24..])));
         header = new ArchiveHeader(new ClusterId(BinaryPrimitives.ReadUInt64LittleEndian(bytes[8..])), after);

@@ -19,6 +19,7 @@ internal sealed class DigestWatch
     /// </summary>
     private const int Remembered = 256;
     private readonly SortedDictionary<LogIndex, SortedDictionary<MemberId, ulong>> _seen = [];
+    private readonly SortedDictionary<MemberId, (LogIndex At, bool Differs)> _latest = [];
     private readonly MemberId _self;
 
     public DigestWatch(MemberId self) => _self = self;
@@ -28,6 +29,17 @@ internal sealed class DigestWatch
     /// number of differences found.
     /// </summary>
     public DigestAgreement Agreement { get; private set; }
+
+    /// <summary>The members whose state differed from this member's at their latest comparison, and after which entry.</summary>
+    public IEnumerable<(MemberId Member, LogIndex At)> Differing =>
+        _latest.Where(pair => pair.Value.Differs).Select(pair => (pair.Key, pair.Value.At));
+
+    /// <summary>The number of other members whose state has been compared with this member's.</summary>
+    public int Compared => _latest.Count;
+
+    /// <summary>A member's digest after an entry. Null if it is not known.</summary>
+    public ulong? Find(MemberId member, LogIndex index) =>
+        _seen.TryGetValue(index, out var at) && at.TryGetValue(member, out ulong value) ? value : null;
 
     /// <summary>
     /// Records a member's digest after an entry. Returns a difference if it shows one that was not
@@ -44,13 +56,17 @@ internal sealed class DigestWatch
             }
             _seen.Add(digest.Index, at = []);
         }
-        if (!at.TryAdd(member, digest.Value) || !at.TryGetValue(_self, out ulong own)) return null;
+        // A member that has rebuilt itself sends another digest of the same entry.
+        bool isNew = !at.TryGetValue(member, out ulong before) || before != digest.Value;
+        at[member] = digest.Value;
+        if (!isNew || !at.TryGetValue(_self, out ulong own)) return null;
         MemberId other = MemberId.None;
         var votes = new SortedDictionary<ulong, int>();
         foreach (var (peer, value) in at)
         {
             votes[value] = votes.GetValueOrDefault(value) + 1;
             if (value != own) other = peer;
+            if (peer != _self && digest.Index >= _latest.GetValueOrDefault(peer).At) _latest[peer] = (digest.Index, value != own);
         }
         if (other.IsNone)
         {

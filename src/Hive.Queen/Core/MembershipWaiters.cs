@@ -43,7 +43,8 @@ internal sealed class MembershipWaiters(RaftNode raft, QueenLimits limits, Actio
             if (step is not SetMember { Kind: MemberKind.Voter } || !raft.Membership.IsLearner(step.Member)) continue;
             foreach (PeerStatus peer in raft.Peers)
             {
-                if (peer.Member == step.Member && peer.Match + (ulong)limits.PromotionLagEntries < raft.LastIndex) return false;
+                bool lags = peer.Match == LogIndex.Zero || peer.Match + (ulong)limits.PromotionLagEntries < raft.LastIndex;
+                if (peer.Member == step.Member && (lags || peer.IsRebuilding)) return false;
             }
         }
         return true;

@@ -9,9 +9,7 @@ namespace Hive.Queen.Core;
 /// attempt was certainly not appended and never will be. If this cannot be known, the caller gets
 /// the answer "unknown".
 /// </summary>
-/// <param name="isKnown">Whether every member can apply this payload.</param>
-internal sealed class PendingProposals(
-    RaftNode raft, QueenLimits limits, Func<ReadOnlyMemory<byte>, bool> isKnown, Action<CoreAnswer> answer)
+internal sealed class PendingProposals(RaftNode raft, QueenLimits limits, ClusterLevel cluster, Action<CoreAnswer> answer)
 {
     private enum Place : byte { Parked, Appended, Forwarded, Done }
 
@@ -39,7 +37,6 @@ internal sealed class PendingProposals(
         public bool EndsWithTerm { get; set; }
     }
 
-    private readonly MembershipCheck _allRefuseLate = new(raft, MemberAttributes.AllRefuseLateProposals);
     private readonly Queue<Proposal> _byAge = new();
     private readonly Dictionary<ulong, Proposal> _byNumber = [];
     private readonly Dictionary<ulong, Proposal> _byTag = [];
@@ -148,7 +145,7 @@ internal sealed class PendingProposals(
             Finish(proposal, new CoreAnswer(proposal.Number, QueenCode.NoLeader));
             return;
         }
-        if (!isKnown(proposal.Payload))
+        if (!cluster.Allows(proposal.Payload))
         {
             Finish(proposal, new CoreAnswer(proposal.Number, QueenCode.NoLeader) { IsUnknownToMembers = true });
             return;
@@ -161,7 +158,8 @@ internal sealed class PendingProposals(
                 Leave(proposal, Place.Appended, result.Term, endsWithTerm: true);
                 break;
             case ProposeOutcome.Forwarded:
-                Leave(proposal, Place.Forwarded, raft.Term, _allRefuseLate.Holds);
+                // A leader of the first level also appends proposals that were forwarded in an earlier term.
+                Leave(proposal, Place.Forwarded, raft.Term, endsWithTerm: cluster.Level >= FormatLevel.Batches);
                 proposal.Tag = tag;
                 _byTag.Add(tag, proposal);
                 break;

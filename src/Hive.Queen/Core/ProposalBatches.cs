@@ -1,5 +1,4 @@
 using System.Buffers;
-using Hive.Raft;
 using Hive.Store;
 
 namespace Hive.Queen.Core;
@@ -10,23 +9,19 @@ namespace Hive.Queen.Core;
 /// a whole. It is proposed only while every member can apply batches.
 /// </summary>
 internal sealed class ProposalBatches(
-    RaftNode raft, QueenLimits limits, MemberId self, ulong incarnation, PendingProposals proposals, Func<ulong> nextNumber,
+    ClusterLevel cluster, QueenLimits limits, MemberId self, ulong incarnation, PendingProposals proposals, Func<ulong> nextNumber,
     Action<CoreAnswer> answer)
 {
     private readonly List<(ulong Number, ReadOnlyMemory<byte> Payload)> _gathered = [];
     private readonly List<(ulong Number, ReadOnlyMemory<byte> Payload)> _alone = [];
     private readonly Dictionary<ulong, (ulong Number, ReadOnlyMemory<byte> Payload)[]> _underWay = [];
-    private readonly MembershipCheck _allKnow = new(raft, MemberAttributes.AllKnowBatches);
     private int _callers;
 
     /// <summary>Called with the number of each new batch and the numbers of its proposals. For tests.</summary>
     public Action<ulong, IReadOnlyList<ulong>>? Made { get; set; }
 
     /// <summary>Whether every member has published that it can apply batches.</summary>
-    public bool AllKnow => _allKnow.Holds;
-
-    public static bool IsBatch(ReadOnlyMemory<byte> payload) =>
-        payload.Length > ProposalHeader.Bytes && CommandCodec.IsBatch(payload.Span[ProposalHeader.Bytes..]);
+    public bool AllKnow => cluster.Level >= FormatLevel.Batches;
 
     /// <summary>Adds a proposal to the next batch. False if it is too large, or if a member cannot apply batches.</summary>
     public bool TryGather(ulong number, ReadOnlyMemory<byte> payload)

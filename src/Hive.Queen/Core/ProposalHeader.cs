@@ -43,8 +43,7 @@ public readonly record struct ProposalHeader(MemberId Origin, ulong Incarnation,
     }
 
     /// <summary>
-    /// Splits an entry's payload. False if this version does not know the header; the entry is then
-    /// applied as an unknown command.
+    /// Splits an entry's payload. False if this version does not know the header.
     /// </summary>
     public static bool TryRead(ReadOnlyMemory<byte> payload, out ProposalHeader header, out ReadOnlyMemory<byte> command)
     {

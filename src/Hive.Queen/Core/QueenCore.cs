@@ -21,6 +21,7 @@ public sealed class QueenCore
     private readonly QueenLimits _limits;
     private readonly MemberId _self;
     private readonly ulong _incarnation;
+    private readonly ClusterLevel _cluster;
     private readonly PendingProposals _proposals;
     private readonly ProposalBatches _batches;
     private readonly ReadBarrier _reads;
@@ -51,8 +52,9 @@ public sealed class QueenCore
         (_raft, _log, _limits, _incarnation) = (raft, log, limits, incarnation);
         _self = raft.Self;
         _nextDeadline = nextDeadline;
-        _proposals = new PendingProposals(raft, limits, payload => !ProposalBatches.IsBatch(payload) || _batches!.AllKnow, Answered);
-        _batches = new ProposalBatches(raft, limits, _self, incarnation, _proposals, () => ++_lastOwnNumber, _answers.Add);
+        _cluster = new ClusterLevel(raft, limits.Mutant);
+        _proposals = new PendingProposals(raft, limits, _cluster, Answered);
+        _batches = new ProposalBatches(_cluster, limits, _self, incarnation, _proposals, () => ++_lastOwnNumber, _answers.Add);
         _reads = new ReadBarrier(raft, limits, _answers.Add);
         _renewals = new LeaseRenewals(limits, () => ++_lastOwnNumber,
             (number, command, now) => ProposeOwn(number, command, now, leaderOnly: false), _answers.Add);
@@ -61,6 +63,9 @@ public sealed class QueenCore
     }
 
     public RaftNode Raft => _raft;
+
+    /// <summary>The lowest format level that the members have announced.</summary>
+    public FormatLevel Level => _cluster.Level;
 
     /// <summary>The inside, for checkers that only watch.</summary>
     internal ProposalBatches Batches => _batches;
@@ -119,7 +124,7 @@ public sealed class QueenCore
                 _deadLeader.Heard(message.Content.From);
                 // The sender does not know yet that a member has joined. The leader's own membership decides, because the entry will
                 // come after it in the log.
-                if (message.Content is ProposeRequest request && ProposalBatches.IsBatch(request.Payload) && !_batches.AllKnow)
+                if (message.Content is ProposeRequest request && !_cluster.Allows(request.Payload))
                 {
                     _raft.Refuse(request);
                 }

@@ -17,14 +17,14 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
     private const int UrlCount = 64;
 
     /// <summary>The value of <see cref="Entries"/> for a member of this version.</summary>
-    public const byte NewestEntries = 2;
+    public const byte NewestEntries = (byte)FormatTable.Newest;
 
     public static MemberAttributes None { get; } = new("", [], []);
 
     /// <summary>
-    /// What the member can do with entries. 1: apply batches of commands. 2: also refuse proposals
-    /// that were forwarded in an earlier term. 0: older versions. It is a trailing field, which older
-    /// versions ignore.
+    /// The <see cref="FormatLevel"/> that the member has announced. Zero, which the first release and
+    /// a member that has not run yet show, counts as the first level. It is a trailing field, which
+    /// older versions ignore.
     /// </summary>
     public byte Entries { get; init; }
 
@@ -34,11 +34,12 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
     /// </summary>
     public long Quota { get; init; }
 
-    /// <summary>Whether each member can apply batches of commands. A member that knows of no other yet cannot say.</summary>
-    public static bool AllKnowBatches(Raft.Membership membership) => AllHave(membership, entries: 1);
+    /// <summary>The cluster's level: the lowest that its members have announced.</summary>
+    public static FormatLevel LevelOf(Raft.Membership membership) =>
+        membership.Members.IsEmpty ? FormatLevel.First : membership.Members.Min(member => LevelOf(Decode(member.Attributes).Entries));
 
-    /// <summary>Whether each member, as the leader, refuses proposals that were forwarded in an earlier term.</summary>
-    public static bool AllRefuseLateProposals(Raft.Membership membership) => AllHave(membership, entries: 2);
+    /// <summary>The level for a value of <see cref="Entries"/>. This program uses nothing above its own level.</summary>
+    public static FormatLevel LevelOf(byte announced) => (FormatLevel)Math.Clamp(announced, (byte)FormatLevel.First, NewestEntries);
 
     public ReadOnlyMemory<byte> Encode()
     {
@@ -89,9 +90,6 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
         }
         return members.MoveToImmutable();
     }
-
-    private static bool AllHave(Raft.Membership membership, byte entries) =>
-        membership.Members.Length > 0 && membership.Members.All(m => Decode(m.Attributes).Entries >= entries);
 
     private static void WriteAll(ArrayBufferWriter<byte> output, ImmutableArray<string> texts)
     {

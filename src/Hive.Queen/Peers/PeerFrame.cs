@@ -70,7 +70,7 @@ internal static class PeerFrame
         arrived.Slice(0, HeaderBytes).CopyTo(header);
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(header);
         kind = (PeerFrameKind)header[4];
-        if (kind is < PeerFrameKind.Hello or > PeerFrameKind.Digest || header[5] != 0 || header[6] != 0 || header[7] != 0)
+        if (!FormatTable.Knows(FormatFamily.PeerFrame, header[4]) || header[5] != 0 || header[6] != 0 || header[7] != 0)
         {
             error = "a frame of an unknown type";
             return false;

@@ -68,15 +68,18 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     public IPEndPoint? EndPoint => _listener?.EndPoint;
 
     /// <summary>Connects to exactly these members, at their current addresses.</summary>
-    public void Update(ImmutableArray<Member> members)
+    /// <param name="onlyAdds">Keeps all open links, and opens those that are missing.</param>
+    public void Update(ImmutableArray<Member> members, bool onlyAdds = false)
     {
         if (_stopped) return;
         foreach (Member member in members)
         {
             MemberAttributes attributes = MemberAttributes.Decode(member.Attributes);
-            if (member.Id != _options.Self && attributes.PeerUrls.Length > 0) _peers.Connect(member.Id, attributes.PeerUrls[0]);
+            if (member.Id == _options.Self || attributes.PeerUrls.IsEmpty) continue;
+            if (onlyAdds) _peers.ConnectIfUnknown(member.Id, attributes.PeerUrls[0]);
+            else _peers.Connect(member.Id, attributes.PeerUrls[0]);
         }
-        if (members.IsEmpty) return;
+        if (members.IsEmpty || onlyAdds) return;
         foreach (MemberId known in _peers.Members())
         {
             bool stays = members.Any(m => m.Id == known);
@@ -169,13 +172,13 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     /// </summary>
     public Action<MemberId, StateDigest> TakeDigest { get; set; } = (_, _) => { };
 
-    /// <summary>Sends the digest of this member's state to all members.</summary>
-    public void SendDigest(StateDigest digest)
+    /// <summary>Sends the digest of this member's state to one member, or to all if <paramref name="to"/> is none.</summary>
+    public void SendDigest(MemberId to, StateDigest digest)
     {
         byte[] content = new byte[16];
         BinaryPrimitives.WriteUInt64LittleEndian(content, digest.Index.Value);
         BinaryPrimitives.WriteUInt64LittleEndian(content.AsSpan(8), digest.Value);
-        foreach (MemberId peer in _peers.Members()) PutCall(peer, PeerFrameKind.Digest, content);
+        foreach (MemberId peer in to.IsNone ? _peers.Members() : [to]) PutCall(peer, PeerFrameKind.Digest, content);
     }
 
     private bool PutCall(MemberId to, PeerFrameKind kind, byte[] content)

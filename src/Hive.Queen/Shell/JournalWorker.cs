@@ -14,7 +14,7 @@ namespace Hive.Queen.Shell;
 /// </summary>
 /// <param name="report">Adds an input to the loop. The thread that ran the work then runs the loop.</param>
 internal sealed class JournalWorker(
-    Journal.Journal journal, QueenOptions options, QueenMetrics metrics, PeerNetwork peers, Action<QueenInput> report, Action turn,
+    QueenStorage storage, QueenOptions options, QueenMetrics metrics, PeerNetwork peers, Action<QueenInput> report, Action turn,
     CancellationToken stopping)
 {
     /// <summary>Data that one round of the core needs on the disk.</summary>
@@ -23,6 +23,7 @@ internal sealed class JournalWorker(
     /// <param name="Repaired">True if damage has been repaired.</param>
     public sealed record Order(Ready? Ready, ReceivedSnapshot? Received, LogPosition? Compact, bool Repaired);
 
+    private readonly Journal.Journal _journal = storage.Journal;
     private readonly JournalBatch _batch = new();
     private readonly Inbox<Order> _inbox = new();
     private bool _saidFull;
@@ -39,7 +40,7 @@ internal sealed class JournalWorker(
     {
         while (_inbox.Take(options.Limits.JournalIdle, out List<Order> orders))
         {
-            if (orders.Count == 0 && Stopwatch.GetElapsedTime(_lastWrite) >= options.Limits.JournalIdle) journal.Seal();
+            if (orders.Count == 0 && Stopwatch.GetElapsedTime(_lastWrite) >= options.Limits.JournalIdle) _journal.Seal();
             Write(orders);
             _inbox.Release();
             turn();
@@ -89,8 +90,8 @@ internal sealed class JournalWorker(
             stopping.WaitHandle.WaitOne(TimeSpan.FromMilliseconds(300));
         }
 #endif
-        if (!WriteWhenThereIsRoom()) return orders.Count;
-        if (compacts) journal.DeleteObsoleteSegments();
+        if (!WriteWhenThereIsRoom(orders, from, next)) return orders.Count;
+        if (compacts) _journal.DeleteObsoleteSegments();
 #if HIVE_FAULTS
         if (early) return next;
 #endif
@@ -131,9 +132,9 @@ internal sealed class JournalWorker(
     /// Waits while the disk is full. Nothing is acknowledged until there is space. False if the
     /// member is stopping.
     /// </summary>
-    private bool WriteWhenThereIsRoom()
+    private bool WriteWhenThereIsRoom(List<Order> orders, int from, int next)
     {
-        while (WriteOnce() != DiskStatus.Ok)
+        while (WriteOnce(orders, from, next) != DiskStatus.Ok)
         {
             if (!_saidFull)
             {
@@ -147,10 +148,14 @@ internal sealed class JournalWorker(
         return true;
     }
 
-    private DiskStatus WriteOnce()
+    private DiskStatus WriteOnce(List<Order> orders, int from, int next)
     {
+        for (int i = from; i < next; i++)
+        {
+            if (storage.Prepare(orders[i].Ready, orders[i].Repaired) != DiskStatus.Ok) return DiskStatus.NoSpace;
+        }
         long start = Stopwatch.GetTimestamp();
-        DiskStatus status = journal.Write(_batch);
+        DiskStatus status = _journal.Write(_batch);
         _lastWrite = Stopwatch.GetTimestamp();
         metrics.LogWrites.Observe(Stopwatch.GetElapsedTime(start, _lastWrite));
         return status;

@@ -9,7 +9,7 @@ namespace Hive.Queen.Shell;
 /// <summary>State of the loop for readers on other threads, as last published.</summary>
 internal sealed record LoopView(
     MemberId Leader, Term Term, RaftRole Role, LogIndex Committed, Stamp Now, Raft.Membership Membership,
-    ElectionCounts Elections, long LeaseReads);
+    ElectionCounts Elections, long LeaseReads, FormatLevel Level, RebuildProgress? Rebuild);
 
 /// <summary>
 /// The kind of thread that runs the loop. It determines what that thread may do afterwards.
@@ -47,11 +47,12 @@ internal sealed class LoopWorker(
     private readonly Inbox<QueenInput> _inbox = new(held: true);
     private readonly long _started = Stopwatch.GetTimestamp();
     private TimeSpan _nextTick;
-    private bool _repairOrdered;
+    private bool _repairOrdered = journal.Damage is null && !core.Raft.IsRebuilding;
     private bool _wasMember = core.Raft.Membership.Find(options.Self) is not null;
     private LogIndex? _removedAt;
     private LoopView _view = new(default, core.Raft.Term, core.Raft.Role, core.Raft.CommitIndex, core.Raft.Now,
-        core.Raft.Membership, default, 0);
+        core.Raft.Membership, default, 0, core.Level, core.Raft.RebuildProgress);
+    private readonly RebuildWatch _rebuild = new(core.Raft, options);
     private (MemberId Leader, Term Term) _lastLeader;
     private ElectionCounts _elections;
     private int _handOversSaid;
@@ -70,7 +71,7 @@ internal sealed class LoopWorker(
 
     public void Run()
     {
-        peers.Update(core.Raft.Reach);
+        UpdatePeers();
         core.Observe(ReadClock());
         core.Start();
         _inbox.Release();
@@ -120,8 +121,10 @@ internal sealed class LoopWorker(
         // leader is silent.
         foreach (QueenInput input in inputs) core.Take(input);
         PassTime();
-        while (core.TakeReady() is { } ready) CarryOut(ready);
+        // The mark must be durable before anything that this member does as a full member.
         OrderRepairMark();
+        while (core.TakeReady() is { } ready) CarryOut(ready);
+        if (_rebuild.Look(Stopwatch.GetElapsedTime(_started))) UpdatePeers();
         TellRemoval();
         SayHandOver();
         Publish();
@@ -209,9 +212,12 @@ internal sealed class LoopWorker(
         if (ready.SoftState is { } soft) Say(soft);
     }
 
+    /// <summary>The memberships in the log of a rebuilding member are old, so it only adds links.</summary>
+    private void UpdatePeers() => peers.Update(core.Raft.Reach, onlyAdds: core.Raft.IsRebuilding);
+
     private void TakeMembership(Raft.Membership membership)
     {
-        peers.Update(core.Raft.Reach);
+        UpdatePeers();
         bool isMember = membership.Find(options.Self) is not null;
         if (_wasMember && !isMember)
         {
@@ -256,11 +262,12 @@ internal sealed class LoopWorker(
     /// </summary>
     private void OrderRepairMark()
     {
-        if (_repairOrdered || journal.Damage is not { } damage) return;
-        if (!core.Raft.IsWhole) return;
+        if (_repairOrdered || !core.Raft.IsWhole) return;
         _repairOrdered = true;
-        peers.Update(core.Raft.Reach);
+        UpdatePeers();
+        JournalDamage? found = journal.Damage;
         journalWorker.Add(new JournalWorker.Order(null, null, null, true));
+        if (found is not { } damage) return;
         options.Log(QueenLogLevel.Information,
             $"journal: entries {damage.From} to {damage.To} were repaired with copies from other members");
     }
@@ -270,6 +277,6 @@ internal sealed class LoopWorker(
         RaftNode raft = core.Raft;
         Volatile.Write(ref _view, new LoopView(raft.Leader, raft.Term, raft.Role, raft.CommitIndex, raft.Now, raft.Membership, _elections
             with
-        { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads));
+        { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads, core.Level, _rebuild.Progress));
     }
 }

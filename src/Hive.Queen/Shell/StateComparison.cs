@@ -12,13 +12,25 @@ public sealed class StateDivergedException(string message) : Exception(message);
 /// Passes digests from apply and from other members to <see cref="DigestWatch"/>, and acts on the
 /// result.
 /// </summary>
-internal sealed class StateComparison(QueenOptions options, Func<int> voters, Action<StateDigest> tellPeers, Action<Exception> fail)
+/// <param name="tell">Sends a digest to one member, or to all.</param>
+/// <param name="condemn">Makes sure that this member's state is never used again, and stops the member.</param>
+internal sealed class StateComparison(
+    QueenOptions options, KeyValueStore store, Func<Raft.Membership?> membership, Action<MemberId, StateDigest> tell,
+    Action<StateDivergedException> condemn)
 {
     private readonly Lock _gate = new();
     private readonly DigestWatch _watch = new(options.Self);
+    private readonly Dictionary<MemberId, long> _nextAnswer = [];
 
-    /// <summary>Describes the last difference. Null if there was none.</summary>
-    public string? Difference { get; private set; }
+    /// <summary>Describes each member whose state differed from this member's at the latest comparison.</summary>
+    public string[] Differences
+    {
+        get
+        {
+            Raft.Membership? members = membership();
+            lock (_gate) return [.. _watch.Differing.Where(one => members?.Find(one.Member) is not null).Select(Describe)];
+        }
+    }
 
     public DigestAgreement Agreement
     {
@@ -29,25 +41,70 @@ internal sealed class StateComparison(QueenOptions options, Func<int> voters, Ac
     }
 
     /// <summary>Called on the apply thread after each entry.</summary>
-    public void Applied(KeyValueStore store, LogIndex index)
+    public void Applied(LogIndex index)
     {
-        if (index.Value % (ulong)options.Limits.DigestEveryEntries != 0) return;
-        StateDigest own = store.Digest;
-        tellPeers(own);
-        Take(options.Self, own);
+        if (index.Value % (ulong)options.Limits.DigestEveryEntries == 0) TellAll(store.Digest);
     }
 
-    public void Take(MemberId member, StateDigest digest)
+    /// <summary>
+    /// Compares the state soon after a start, also in a cluster with few writes. Sends the digest until
+    /// a majority has been at the same entry and has answered.
+    /// </summary>
+    public async Task RunAsync(CancellationToken stopping)
     {
-        DigestVerdict? verdict;
-        lock (_gate) verdict = _watch.Seen(member, digest, voters());
-        if (verdict is not { } found) return;
-        Difference = $"after entry {found.At} the state of this member and that of member {found.Other} differ";
-        options.Log(QueenLogLevel.Error, Difference);
-        if (found.SelfDiffers)
+        while (!stopping.IsCancellationRequested)
         {
-            fail(new StateDivergedException(
-                $"{Difference}, and a majority agrees with the other member: this member stops; remove it from the cluster and add it again"));
+            await Task.Delay(options.Limits.FirstComparison, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            int voters = membership()?.Voters.Length ?? 0;
+            lock (_gate)
+            {
+                if (_watch.Compared > 0 && _watch.Compared >= Math.Min(voters - 1, voters / 2 + 1) && !_watch.Differing.Any()) continue;
+            }
+            if (voters > 1 && store.Digest is { Index.Value: > 0 } own && !stopping.IsCancellationRequested) TellAll(own);
         }
     }
+
+    /// <summary>Takes another member's digest. Answers with this member's digest of the same entry, if it is known.</summary>
+    public void Take(MemberId member, StateDigest digest)
+    {
+        if (store.Digest is var present && present.Index == digest.Index) Record(options.Self, present);
+        ulong? own;
+        lock (_gate) own = _watch.Find(options.Self, digest.Index);
+        Record(member, digest);
+        if (own is { } value && MayAnswer(member)) tell(member, new StateDigest(digest.Index, value));
+    }
+
+    /// <summary>An answer looks like a question. The pause keeps two members from answering each other for ever.</summary>
+    private bool MayAnswer(MemberId member)
+    {
+        long now = Environment.TickCount64;
+        lock (_gate)
+        {
+            if (now < _nextAnswer.GetValueOrDefault(member)) return false;
+            _nextAnswer[member] = now + (long)options.Limits.FirstComparison.TotalMilliseconds;
+            return true;
+        }
+    }
+
+    private void TellAll(StateDigest own)
+    {
+        tell(MemberId.None, own);
+        Record(options.Self, own);
+    }
+
+    private void Record(MemberId member, StateDigest digest)
+    {
+        DigestVerdict? verdict;
+        int voters = membership()?.Voters.Length ?? int.MaxValue;
+        lock (_gate) verdict = _watch.Seen(member, digest, voters);
+        if (verdict is not { } found) return;
+        string difference = Describe((found.Other, found.At));
+        options.Log(QueenLogLevel.Error, difference);
+        if (!found.SelfDiffers) return;
+        condemn(new StateDivergedException(
+            $"{difference}, and a majority agrees with the other member: this member stops, and rebuilds itself at its next start"));
+    }
+
+    private static string Describe((MemberId Member, LogIndex At) other) =>
+        $"after entry {other.At} the state of this member and that of member {other.Member} differ";
 }

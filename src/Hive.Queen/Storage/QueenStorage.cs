@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using Hive.Journal;
+using Hive.Queen.Core;
 using Hive.Raft;
 using Hive.Store;
 using Hive.Store.Transfer;
@@ -13,10 +14,15 @@ namespace Hive.Queen.Storage;
 /// </summary>
 internal sealed class QueenStorage : IDisposable
 {
-    private QueenStorage(
-        Journal.Journal journal, SnapshotFiles snapshots, SnapshotInfo newest, SnapshotMetadata metadata, KeyValueStore store)
+    /// <summary>The name of the mark if the options give it no place outside the folder.</summary>
+    private const string OwnMark = "mark";
+
+    private readonly FolderLevel _level;
+
+    private QueenStorage(FoundFiles files, SnapshotFiles snapshots, EndMark mark, FolderLevel level, MemberMemory memory)
     {
-        (Journal, Snapshots, Newest, Metadata, Store) = (journal, snapshots, newest, metadata, store);
+        (Journal, Newest, Metadata, Store) = (files.Journal, files.Newest!, files.Metadata!, files.Store);
+        (Snapshots, Mark, _level, Memory) = (snapshots, mark, level, memory);
     }
 
     public Journal.Journal Journal { get; }
@@ -24,61 +30,102 @@ internal sealed class QueenStorage : IDisposable
     public SnapshotInfo Newest { get; }
     public SnapshotMetadata Metadata { get; }
     public KeyValueStore Store { get; }
+    public EndMark Mark { get; }
 
-    /// <exception cref="QueenStartException">The state belongs to another member, or its damage
-    /// cannot be repaired from the log.</exception>
-    public static QueenStorage Open(QueenOptions options, Raft.Membership genesis)
+    /// <summary>What the member remembered at its start.</summary>
+    public MemberMemory Memory { get; }
+
+    /// <summary>Opens the files, or creates them, as <see cref="StartDecision"/> says.</summary>
+    /// <exception cref="QueenStartException">The state belongs to another member or a later version,
+    /// or something is lost that no other member can have.</exception>
+    public static QueenStorage Open(QueenOptions options, Raft.Membership genesis) =>
+        Open(options, genesis, facts => StartDecision.Of(facts, options.Limits.Mutant));
+
+    /// <summary>Opens whatever is left, for an operator who accepts the loss. Discards nothing.</summary>
+    public static QueenStorage OpenRemains(QueenOptions options) => Open(options, Raft.Membership.Empty, facts => facts.HasBase
+        ? StartDecision.Of(facts with { IsCondemned = false, CanHavePeers = true })
+        : throw new QueenStartException("no complete snapshot reaches the start of its log: recover another queen, or restore a backup"));
+
+    /// <summary>Adds to the options what consensus must know about lost or damaged data.</summary>
+    public RaftOptions WithDamage(RaftOptions options)
     {
-        var identity = new JournalIdentity(options.Cluster, options.Self);
-        var snapshots = new SnapshotFiles(options.Disk, identity, options.JournalLimits, options.Faults);
-        if (snapshots.Prepare() != DiskStatus.Ok) throw new QueenStartException("no space on the disk to start", isForNow: true);
-        JournalOpening opening = Hive.Journal.Journal.Open(options.Disk, identity, options.JournalLimits, options.Faults);
-        if (opening.Journal is not { } journal)
+        byte[] marker = new ProposalHeader(options.Self, options.Incarnation, Number: 0).Encode(new TickCommand());
+        options = options with { Memory = Memory, Marker = marker };
+        return Journal.Damage is { Promise: { IsKnown: true, End: var end } }
+            ? options with { PromisedEnd = new EntryId(end.Index, end.Term), Acquaintances = FindAcquaintances() }
+            : options;
+    }
+
+    /// <summary>
+    /// Makes durable what must be so before a batch: that the member has got everything back, and
+    /// the format level of the entries that may follow a new membership.
+    /// </summary>
+    public DiskStatus Prepare(Ready? ready, bool isRepaired)
+    {
+        if (isRepaired && Mark.Memory != MemberMemory.Intact && Mark.Set(MemberMemory.Intact) != DiskStatus.Ok) return DiskStatus.NoSpace;
+        if (ready is null) return DiskStatus.Ok;
+        if (ready.Snapshot is { } snapshot && Allow(snapshot.Membership) != DiskStatus.Ok) return DiskStatus.NoSpace;
+        foreach (Entry entry in ready.Entries)
         {
-            throw new QueenStartException($"the journal cannot be opened ({opening.Code}): {opening.Detail}",
-                isForNow: opening.Code == JournalOpenCode.NoSpace);
+            if (entry.Kind != EntryKind.Membership || !RaftCodec.TryReadMembership(entry.Payload, out Raft.Membership members)) continue;
+            if (Allow(members) != DiskStatus.Ok) return DiskStatus.NoSpace;
         }
+        return DiskStatus.Ok;
+    }
+
+    private DiskStatus Allow(Raft.Membership membership) => _level.Raise(MemberAttributes.LevelOf(membership));
+
+    private static QueenStorage Open(QueenOptions options, Raft.Membership genesis, Func<StartFacts, StartDecision> decide)
+    {
+        EndMark? mark = null;
+        FoundFiles? files = null;
         try
         {
-            Report(options, opening);
-            var damaged = new List<string>();
-            SnapshotInfo? newest = snapshots.FindNewest(damaged);
-            foreach (string name in damaged) options.Log(QueenLogLevel.Error, $"snapshot {name} is damaged and is not used");
-            if (newest is null && !opening.Existed && damaged.Count == 0) newest = WriteBirth(snapshots, genesis);
-            if (newest is null)
+            var level = FolderLevel.Read(options.Disk);
+            mark = EndMark.Open(options.Mark?.Disk ?? options.Disk, options.Mark?.Name ?? OwnMark, options.Identity);
+            var snapshots = new SnapshotFiles(options.Disk, options.Identity, options.JournalLimits, options.Faults);
+            files = FoundFiles.Open(options, snapshots, mark);
+            var facts = new StartFacts(files.Opening.Existed, snapshots.Files.Any(), files.HasBase,
+                HadMark: mark.Exists || level.IsStated || files.Opening.WasMarked, mark.Memory, files.IsEndLost, mark.IsCondemned,
+                CanHavePeers: options.PeerListen is not null);
+            StartDecision decision = decide(facts);
+            if (decision.Action == StartAction.Refuse) throw new QueenStartException(RebuildText.Refusal(facts, options));
+            Need(snapshots.Prepare());
+            if (decision.Action != StartAction.Resume)
             {
-                throw new QueenStartException(
-                    "there is a journal, but no complete snapshot for its start: remove this member from the cluster and add it again");
+                files.Journal.Dispose();
+                Begin(options, genesis, decision, snapshots, mark);
+                files = FoundFiles.Open(options, snapshots, mark);
             }
-            if (!RaftCodec.TryReadSnapshotMetadata(newest.Header, out SnapshotMetadata? metadata))
-            {
-                throw new QueenStartException($"this version cannot read the header of {newest.Path}");
-            }
-            if (journal.LogStart.Index > newest.Position.Index)
-            {
-                throw new QueenStartException(
-                    $"the log begins after {journal.LogStart.Index}, the newest complete snapshot ends at {newest.Position.Index}: the entries between them are lost; remove this member from the cluster and add it again");
-            }
-            var store = new KeyValueStore();
-            if (newest.Position.Index > LogIndex.Zero) Load(snapshots, newest, store);
-            FinishInstall(journal, newest.Position);
-            return new QueenStorage(journal, snapshots, newest, metadata!, store);
+            if (mark.Memory != decision.Memory) Need(mark.Set(decision.Memory));
+            if (decision.Memory != MemberMemory.Intact) RebuildText.Start(facts, decision, options);
+            Need(level.Raise(level.Level ?? MemberAttributes.LevelOf(files.ReadMembership())));
+            Need(level.Raise(MemberAttributes.LevelOf(files.Metadata!.Membership)));
+            FinishInstall(files.Journal, files.Newest!.Position);
+            return new QueenStorage(files, snapshots, mark, level, decision.Memory);
         }
-        catch
+        catch (Exception failure)
         {
-            journal.Dispose();
+            files?.Journal.Dispose();
+            mark?.Dispose();
+            if (failure is UnknownFormatException) throw new QueenStartException(failure.Message);
             throw;
         }
     }
 
-    /// <summary>
-    /// Adds to the options what consensus must know about damage to the log, if there is any.
-    /// </summary>
-    public RaftOptions WithDamage(RaftOptions options) => Journal.Damage is not { } damage ? options
-        : damage.Promise.IsKnown ? options
-            with
-        { PromisedEnd = new EntryId(damage.Promise.End.Index, damage.Promise.End.Term), Acquaintances = FindAcquaintances() }
-        : options with { WithholdVotesUntil = damage.To };
+    /// <summary>The mark comes first. Otherwise a crash would leave files that seem to hold the member's whole past.</summary>
+    private static void Begin(QueenOptions options, Raft.Membership genesis, StartDecision decision, SnapshotFiles snapshots, EndMark mark)
+    {
+        if (decision.Action == StartAction.Discard) Need(SetAside.Move(options.Disk, snapshots, mark));
+        else if (decision.Memory == MemberMemory.Lost) Need(mark.SetCondemned(false));
+        else Need(mark.Set(MemberMemory.Blank));
+        WriteBirth(snapshots, genesis);
+    }
+
+    private static void Need(DiskStatus status)
+    {
+        if (status != DiskStatus.Ok) throw new QueenStartException("no space on the disk to start", isForNow: true);
+    }
 
     /// <summary>All members that any readable record names. Each has the data of the newest record.</summary>
     private ImmutableArray<Member> FindAcquaintances()
@@ -92,7 +139,11 @@ internal sealed class QueenStorage : IDisposable
         return [.. found.Values];
     }
 
-    public void Dispose() => Journal.Dispose();
+    public void Dispose()
+    {
+        Journal.Dispose();
+        Mark.Dispose();
+    }
 
     /// <summary>
     /// Reads a snapshot file into a state that a store can install. Null if the file is invalid.
@@ -116,13 +167,6 @@ internal sealed class QueenStorage : IDisposable
         return header.WrittenSpan.ToArray();
     }
 
-    private static void Load(SnapshotFiles snapshots, SnapshotInfo newest, KeyValueStore store)
-    {
-        StateImport import = Read(snapshots, newest)
-            ?? throw new QueenStartException($"{newest.Path} does not contain a state that this version can load");
-        store.Install(import);
-    }
-
     /// <summary>
     /// Finishes an interrupted installation. A received snapshot becomes durable before the journal
     /// records it, and there may have been a crash in between.
@@ -144,20 +188,5 @@ internal sealed class QueenStorage : IDisposable
         using SnapshotWriter writer = snapshots.Begin(default, EncodeHeader(SnapshotMetadata.Genesis(genesis)))
             ?? throw new QueenStartException("no space on the disk to start", isForNow: true);
         return writer.Finish() ?? throw new QueenStartException("no space on the disk to start", isForNow: true);
-    }
-
-    private static void Report(QueenOptions options, JournalOpening opening)
-    {
-        if (opening.TornBytes > 0)
-        {
-            options.Log(QueenLogLevel.Information, $"journal: {opening.TornBytes} bytes of an unfinished write were removed from the end");
-        }
-        if (opening.Damage is { } damage)
-        {
-            options.Log(QueenLogLevel.Error,
-                $"journal: entries {damage.From} to {damage.To} are damaged ({damage.Where}); " + (damage.Promise.IsKnown
-                    ? "this member does not become leader until other members have sent them again"
-                    : "the position of the end of the log is lost too, so this member does not vote until a leader has sent all entries again"));
-        }
     }
 }

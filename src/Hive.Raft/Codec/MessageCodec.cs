@@ -17,6 +17,7 @@ internal static class MessageCodec
         // Heartbeat responses with a lease promise have their own kind. Responses without a promise keep the old format, so
         // that members of an earlier version can read them.
         HeartbeatPromise,
+        RecallRequest, RecallResponse,
     }
 
     public static void Write(RaftMessage message, ByteWriter writer)
@@ -74,6 +75,8 @@ internal static class MessageCodec
                 writer.Flag(m.OrSnapshot);
                 break;
             case CopyResponse m: WriteCopies(m, writer); break;
+            case RecallRequest m: writer.Number(m.Incarnation); break;
+            case RecallResponse m: WriteRecall(m, writer); break;
         }
     }
 
@@ -87,6 +90,7 @@ internal static class MessageCodec
         var from = reader.Member();
         var to = reader.Member();
         var term = IsTermless(kind) ? Term.Zero : reader.Term();
+        if (!FormatTable.Knows(FormatFamily.Message, (byte)kind)) return null;
         if (from.IsNone || to.IsNone || (term == Term.Zero && !IsTermless(kind) && kind != Kind.InstallSnapshot)) reader.Fail();
         return kind switch
         {
@@ -111,6 +115,8 @@ internal static class MessageCodec
             Kind.LineageResponse => ReadLineage(ref reader, from, to),
             Kind.CopyRequest => new CopyRequest(from, to, ReadId(ref reader), reader.Index(), reader.Flag()),
             Kind.CopyResponse => ReadCopies(ref reader, from, to),
+            Kind.RecallRequest => new RecallRequest(from, to, reader.Number()),
+            Kind.RecallResponse => ReadRecall(ref reader, from, to),
             _ => null,
         };
     }
@@ -122,7 +128,8 @@ internal static class MessageCodec
         return promise;
     }
 
-    private static bool IsTermless(Kind kind) => kind is >= Kind.ProposeRequest and <= Kind.CopyResponse;
+    private static bool IsTermless(Kind kind) =>
+        kind is (>= Kind.ProposeRequest and <= Kind.CopyResponse) or Kind.RecallRequest or Kind.RecallResponse;
 
     private static Kind KindOf(RaftMessage message) => message switch
     {
@@ -146,6 +153,8 @@ internal static class MessageCodec
         LineageResponse => Kind.LineageResponse,
         CopyRequest => Kind.CopyRequest,
         CopyResponse => Kind.CopyResponse,
+        RecallRequest => Kind.RecallRequest,
+        RecallResponse => Kind.RecallResponse,
         _ => throw Invariant.Fail($"no wire format for message: {message}"),
     };
 
@@ -250,6 +259,25 @@ internal static class MessageCodec
         var entries = ImmutableArray.CreateBuilder<Entry>();
         for (ulong i = 0; i < count && !reader.Failed; i++) entries.Add(RaftCodec.ReadBody(ref reader, first + i));
         return new CopyResponse(from, to, entries.ToImmutable());
+    }
+
+    private static void WriteRecall(RecallResponse response, ByteWriter writer)
+    {
+        writer.Number(response.Incarnation);
+        writer.Byte((byte)response.Memory);
+        writer.Number(response.MemberTerm.Value);
+        writer.Number(response.Leader.Value);
+        WriteId(response.LogEnd, writer);
+        WriteId(response.Promised, writer);
+        RaftCodec.WriteMembership(response.Membership, writer);
+    }
+
+    private static RecallResponse ReadRecall(ref ByteReader reader, MemberId from, MemberId to)
+    {
+        var response = new RecallResponse(from, to, reader.Number(), (MemberMemory)reader.Byte(), reader.Term(), reader.Member(),
+            ReadId(ref reader), ReadId(ref reader), RaftCodec.ReadMembership(ref reader));
+        if (response.Memory > MemberMemory.Blank) reader.Fail();
+        return response;
     }
 
     private static void WriteContext(ReadContext context, ByteWriter writer)

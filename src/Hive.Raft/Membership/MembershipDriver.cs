@@ -44,7 +44,7 @@ internal sealed class MembershipDriver(RaftCore core, Replicator replicator)
     /// </summary>
     private bool HasCaughtUp(MemberId learner)
     {
-        if (replicator.Find(learner) is not { State: ReplicationState.Replicate } peer) return false;
+        if (replicator.Find(learner) is not { State: ReplicationState.Replicate, IsRebuilding: false } peer) return false;
         if (!_rounds.TryGetValue(learner, out var round))
         {
             _rounds.Add(learner, new CatchUp(core.Log.LastIndex, _ticks));

@@ -60,6 +60,17 @@ internal sealed class MembershipHistory
         return false;
     }
 
+    /// <summary>Whether the membership in force at <paramref name="index"/> and all later ones meet a condition.</summary>
+    public bool AllSince(LogIndex index, Predicate<Membership> condition)
+    {
+        for (int i = _known.Count - 1; i >= 0; i--)
+        {
+            if (!condition(_known[i].Membership)) return false;
+            if (_known[i].Index <= index) break;
+        }
+        return true;
+    }
+
     /// <summary>
     /// Forgets memberships that are no longer needed once the log begins after
     /// <paramref name="index"/>.

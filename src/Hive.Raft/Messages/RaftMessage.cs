@@ -132,5 +132,19 @@ public sealed record CopyRequest(MemberId From, MemberId To, EntryId First, LogI
 /// </summary>
 public sealed record CopyResponse(MemberId From, MemberId To, ImmutableArray<Entry> Entries) : RaftMessage(From, To, Term.Zero);
 
+/// <summary>
+/// Asks a member for its term and the end of its log. Sent by a member that may have forgotten its
+/// own (<see cref="Rebuild"/>). Term is zero.
+/// </summary>
+public sealed record RecallRequest(MemberId From, MemberId To, ulong Incarnation) : RaftMessage(From, To, Term.Zero);
+
+/// <summary>Answer to <see cref="RecallRequest"/>. Term is zero.</summary>
+/// <param name="Incarnation">The start of the asking member to which this answer belongs.</param>
+/// <param name="Promised">The most up-to-date end that the sender may have acknowledged. Beyond
+/// <paramref name="LogEnd"/> while its own log is repaired.</param>
+public sealed record RecallResponse(
+    MemberId From, MemberId To, ulong Incarnation, MemberMemory Memory, Term MemberTerm, MemberId Leader, EntryId LogEnd, EntryId Promised,
+    Membership Membership) : RaftMessage(From, To, Term.Zero);
+
 /// <summary>A request for leadership transfer, forwarded to the leader. Term is zero.</summary>
 public sealed record TransferRequest(MemberId From, MemberId To, MemberId Target) : RaftMessage(From, To, Term.Zero);

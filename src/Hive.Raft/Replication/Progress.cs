@@ -25,6 +25,9 @@ internal sealed class Progress(MemberId member, LogIndex next, RaftLimits limits
     /// <summary>True if the member has answered since the last quorum check.</summary>
     public bool RecentlyActive { get; set; }
 
+    /// <summary>True if the member's last answer said that it lost data. It must not be promoted or made leader.</summary>
+    public bool IsRebuilding { get; set; }
+
     /// <summary>Highest confirmation round that the member has answered.</summary>
     public ulong ConfirmedRound { get; set; }
 

@@ -17,6 +17,7 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
     public override void OnAppend(AppendRequest request)
     {
         Core.Follow(request.From);
+        Core.Rebuild?.LeaderCommitted(request.Commit);
         var log = Core.Log;
         if (request.PreviousIndex < log.Commit)
         {
@@ -37,17 +38,20 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         if (request.Entries.Length > 0) Core.Clock.Anchor(log.LastStamp);
         var agreed = request.PreviousIndex + (ulong)request.Entries.Length;
         log.CommitTo(request.Commit < agreed ? request.Commit : agreed);
-        Accept(request.From, agreed);
+        Core.Rebuild?.Appended(request);
+        Accept(request.From, agreed > log.Commit && !CountsFor(request.From) ? log.Commit : agreed);
     }
 
     public override void OnHeartbeat(Heartbeat heartbeat)
     {
         Core.Follow(heartbeat.From);
-        Core.Log.CommitTo(heartbeat.Commit < Core.Log.LastIndex ? heartbeat.Commit : Core.Log.LastIndex);
-        if (heartbeat.Round != Heartbeat.NoRound)
-        {
-            Core.Outbox.Send(new HeartbeatResponse(Core.Self, heartbeat.From, Core.Term, heartbeat.Round, Core.Promise.Length));
-        }
+        // The commit index of a heartbeat relies on earlier acknowledgements, whose entries a rebuilding member may have lost.
+        if (Core.Rebuild is null) Core.Log.CommitTo(heartbeat.Commit < Core.Log.LastIndex ? heartbeat.Commit : Core.Log.LastIndex);
+        if (heartbeat.Round == Heartbeat.NoRound) return;
+        // An answer without a round confirms nothing. It only tells the leader to send entries.
+        Core.Outbox.Send(ConfirmsReads
+            ? new HeartbeatResponse(Core.Self, heartbeat.From, Core.Term, heartbeat.Round, Core.Promise.Length)
+            : new HeartbeatResponse(Core.Self, heartbeat.From, Core.Term, Heartbeat.NoRound));
     }
 
     public override void OnSnapshot(InstallSnapshot install)
@@ -68,7 +72,8 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
 
     public override bool ReadIndex(ulong number)
     {
-        if (Core.Leader.IsNone) return false;
+        // The request itself confirms the leader.
+        if (Core.Leader.IsNone || !ConfirmsReads) return false;
         Core.Outbox.Send(new ReadIndexRequest(Core.Self, Core.Leader, new ReadContext(Core.Options.Incarnation, number)));
         return true;
     }
@@ -80,8 +85,13 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         return true;
     }
 
-    private void Accept(MemberId leader, LogIndex index) =>
-        Core.Outbox.Send(new AppendResponse(Core.Self, leader, Core.Term, index, false, LogIndex.Zero, Term.Zero, false));
+    private bool ConfirmsReads => !Core.IsOutOfQuorums || Core.Is(RaftMutant.RebuildingMemberConfirmsReads);
+
+    private bool CountsFor(MemberId leader) =>
+        !Core.IsOutOfQuorums || Core.Rebuild!.IsOnlyPartnerOf(leader) || Core.Is(RaftMutant.RebuildingMemberAcknowledges);
+
+    private void Accept(MemberId leader, LogIndex index) => Core.Outbox.Send(
+        new AppendResponse(Core.Self, leader, Core.Term, index, false, LogIndex.Zero, Term.Zero, Core.Rebuild is not null));
 
     private void Reject(AppendRequest request)
     {
@@ -89,6 +99,6 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         var at = request.PreviousIndex < log.LastIndex ? request.PreviousIndex : log.LastIndex;
         var (hint, hintTerm) = log.LastNotAbove(at, request.PreviousTerm);
         Core.Outbox.Send(new AppendResponse(Core.Self, request.From, Core.Term, request.PreviousIndex, true, hint, hintTerm,
-            Core.VotesWithheld || Core.IsIncomplete));
+            Core.Rebuild is not null || Core.IsIncomplete));
     }
 }

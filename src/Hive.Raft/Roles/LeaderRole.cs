@@ -39,7 +39,7 @@ internal sealed class LeaderRole : Role
 
     /// <summary>The state of all followers, by id.</summary>
     public ImmutableArray<PeerStatus> Peers =>
-        [.. _replicator.Peers.Select(p => new PeerStatus(p.Member, p.Match, p.Next, p.State, p.RecentlyActive))];
+        [.. _replicator.Peers.Select(p => new PeerStatus(p.Member, p.Match, p.Next, p.State, p.RecentlyActive, p.IsRebuilding))];
 
     /// <summary>
     /// True once an entry of this leader's own term is committed. Before that, the leader does not
@@ -91,7 +91,7 @@ internal sealed class LeaderRole : Role
 
     public override void OnProposeRequest(ProposeRequest request)
     {
-        bool isOfThisTerm = ProposalTag.MayBeOf(Core.Term, request.Tag);
+        bool isOfThisTerm = ProposalTag.MayBeOf(Core.Term, request.Tag) || Core.Is(RaftMutant.ForwardedProposalOutlivesTerm);
         if (!isOfThisTerm || Propose(request.Payload, request.Tag).Outcome != ProposeOutcome.Appended) base.OnProposeRequest(request);
         else if (_replicator.Find(request.From) is { } peer) peer.Proposed = Core.Log.LastIndex;
     }
@@ -114,6 +114,7 @@ internal sealed class LeaderRole : Role
     {
         if (_replicator.Find(response.From) is not { } peer) return;
         peer.RecentlyActive = true;
+        peer.IsRebuilding = response.LostLog;
         if (response.Rejected)
         {
             OnRejected(peer, response);
@@ -139,7 +140,7 @@ internal sealed class LeaderRole : Role
         {
             peer.PromisedRound = Math.Min(response.Round, _reads.Newest);
         }
-        if (peer.Match < Core.Log.LastIndex || peer.State == ReplicationState.Probe) _replicator.Nudge(peer);
+        if (peer.Match < Core.Log.LastIndex || peer.State == ReplicationState.Probe || peer.IsRebuilding) _replicator.Nudge(peer);
         ConfirmReads();
     }
 
@@ -324,7 +325,9 @@ internal sealed class LeaderRole : Role
     /// sent it, it had not voted for a later leader. If the two of them are a quorum, there was none.
     /// </summary>
     private bool ConfirmsItself(PendingRead read) =>
-        read.From != Core.Self && KnowsCommit && Core.Membership.Quorum.Tally(id => id == Core.Self || id == read.From) == VoteOutcome.Won;
+        read.From != Core.Self && KnowsCommit
+        && (Core.Membership.Quorum.Tally(id => id == Core.Self || id == read.From) == VoteOutcome.Won
+            || Core.Is(RaftMutant.FollowerAloneConfirmsRead));
 
     private void AnswerRead(PendingRead read, LogIndex index, bool refused)
     {
@@ -351,7 +354,8 @@ internal sealed class LeaderRole : Role
     {
         Progress? best = null;
         foreach (var peer in _replicator.Peers)
-            if (peer.RecentlyActive && Core.Membership.Voters.Contains(peer.Member) && (best is null || peer.Match > best.Match))
+            if (peer is { RecentlyActive: true, IsRebuilding: false } && Core.Membership.Voters.Contains(peer.Member)
+                && (best is null || peer.Match > best.Match))
             {
                 best = peer;
             }

@@ -20,6 +20,8 @@ internal static class StatusCommand
     /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
+    private const string Differs = "DIFFERS";
+
     public static Command Create()
     {
         var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
@@ -32,7 +34,8 @@ internal static class StatusCommand
             StoreReport? store = StoreReport.Of(queens);
             bool healthy =
                 queens.Count(q => (string?)q?["state"] is "leader" or "follower") > queens.Count(
-                    q => (string?)q?["state"] != "learner") / 2 && nodes.Ok && store is not { IsFull: true };
+                    q => (string?)q?["state"] != "learner") / 2 && nodes.Ok && store is not { IsFull: true }
+                && !queens.Any(q => (string?)q?["digest"] == Differs);
             OutputForm chosen = GetCommand.ParseForm(parsed.GetValue(form) ?? "table");
             var all = new JsonObject { ["healthy"] = healthy, ["queens"] = queens, ["drones"] = drones };
             if (chosen == OutputForm.Json) Console.WriteLine(Output.Json(all));
@@ -92,7 +95,10 @@ internal static class StatusCommand
     /// <summary>Adds the queens that joined after the client profile was written.</summary>
     private static async Task<JsonArray> WithNewQueensAsync(ClientProfile profile, JsonArray known, CancellationToken cancellation)
     {
-        if (known.FirstOrDefault(queen => queen?["id"] is not null) is not { } serving) return known;
+        if (known.FirstOrDefault(queen => queen?["id"] is not null && (string?)queen["state"] != "rebuilding") is not { } serving)
+        {
+            return known;
+        }
         using var client = new EtcdClient(new QueenPool([new Uri((string)serving["address"]!)], profile.LoadCredentials(),
             timeout: TimeSpan.Zero));
         EtcdMembersAnswer answer = await client.MembersAsync(cancellation);
@@ -119,12 +125,13 @@ internal static class StatusCommand
             if (status is null || error is not null) return NotAnswering(address, error ?? "the answer is empty");
             string self = $"{status["header"]?["member_id"]}", leader = $"{status["leader"]}";
             IReadOnlyDictionary<string, double> metrics = await client.MetricsAsync(limit.Token);
+            bool isLearner = (bool?)status["isLearner"] == true;
             return new JsonObject
             {
                 ["address"] = address,
                 ["id"] = self,
-                ["state"] = leader is "" or "0" ? "no leader" : leader == self ? "leader"
-                    : (bool?)status["isLearner"] == true ? "learner" : "follower",
+                ["state"] = !isLearner && metrics.GetValueOrDefault("hive_member_rebuilding") > 0 ? "rebuilding"
+                    : leader is "" or "0" ? "no leader" : leader == self ? "leader" : isLearner ? "learner" : "follower",
                 ["term"] = $"{status["raftTerm"] ?? status["raft_term"]}",
                 ["applied"] = $"{status["raftAppliedIndex"] ?? status["raft_applied_index"]}",
                 ["revision"] = $"{status["header"]?["revision"]}",
@@ -153,7 +160,9 @@ internal static class StatusCommand
     private static string Digest(IReadOnlyDictionary<string, double> metrics)
     {
         double members = metrics.GetValueOrDefault("hive_state_equal_members");
-        if (metrics.GetValueOrDefault("hive_state_differences_total") > 0) return "DIFFERS";
+        // Earlier releases only count the differences since their start.
+        double differences = metrics.GetValueOrDefault("hive_state_differences_total");
+        if (metrics.GetValueOrDefault("hive_state_differing_members", differences) > 0) return Differs;
         return members < 2 ? "not compared yet" : $"equal on {members} at {metrics.GetValueOrDefault("hive_state_equal_index"):0}";
     }
 

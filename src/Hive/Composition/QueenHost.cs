@@ -240,6 +240,7 @@ internal sealed class QueenHost : IAsyncDisposable
         return new QueenOptions
         {
             Disk = new LinuxDisk(dataFolder),
+            Mark = QueenMark.PlaceOf(cluster, self, line => log.LogWarning("{Line}", line)),
             Cluster = cluster.Id,
             Self = self.Id,
             Name = self.Name,

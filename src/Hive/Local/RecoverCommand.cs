@@ -46,6 +46,7 @@ internal static class RecoverCommand
         var options = new QueenOptions
         {
             Disk = new LinuxDisk(data),
+            Mark = QueenMark.PlaceOf(cluster, self, Console.Error.WriteLine),
             Cluster = cluster.Id,
             Self = self.Id,
             Log = (_, line) => Console.Error.WriteLine(line),
@@ -60,7 +61,7 @@ internal static class RecoverCommand
             }
             QueenRecovery.KeepOnly(options, now);
         }
-        catch (QueenStartException refused)
+        catch (Exception refused) when (refused is QueenStartException or UnknownFormatException)
         {
             throw new UsageException($"{self.Name} cannot be recovered: {refused.Message}");
         }

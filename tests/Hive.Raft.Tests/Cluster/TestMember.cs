@@ -20,7 +20,7 @@ internal sealed class TestMember
         Start();
     }
 
-    public MemberDisk Disk { get; }
+    public MemberDisk Disk { get; private set; }
     public RaftNode Node { get; private set; } = null!;
     public bool IsUp { get; private set; }
     public LogIndex Applied { get; private set; }
@@ -41,6 +41,17 @@ internal sealed class TestMember
         Applied = Disk.Snapshot.Index;
         IsUp = true;
     }
+
+    /// <summary>Starts as a member that may have forgotten something.</summary>
+    public void Start(MemberMemory memory)
+    {
+        Adjust = o => o with { Memory = memory, Marker = System.Text.Encoding.UTF8.GetBytes($"marker-{o.Self}.{o.Incarnation}") };
+        Start();
+        Adjust = o => o;
+    }
+
+    /// <summary>Replaces the disk by an empty one while the member is down.</summary>
+    public void Wipe(Membership genesis) => Disk = new MemberDisk(SnapshotMetadata.Genesis(genesis));
 
     /// <summary>
     /// Loses everything that is not on the disk. Of the unfinished writes, the first

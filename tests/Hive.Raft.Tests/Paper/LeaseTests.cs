@@ -172,8 +172,9 @@ public class LeaseTests
         cluster.Settle();
         cluster[1].Crash(0);
         var end = cluster[1].Disk.Rot(1);
-        cluster[1].Adjust = o => endIsKnown ? o with { PromisedEnd = end } : o with { WithholdVotesUntil = end.Index };
-        cluster[1].Start();
+        cluster[1].Adjust = o => o with { PromisedEnd = end };
+        if (endIsKnown) cluster[1].Start();
+        else cluster[1].Start(MemberMemory.Lost);
         cluster.Tick(1);
         cluster.Step(1, new VoteRequest(Three, new MemberId(1), new Term(9), end.Index, end.Term, false));
         // Neither the vote nor the term: a newer term would depose the leader that holds the lease.

@@ -248,14 +248,15 @@ public class ReplicationTests
         cluster.Settle();
         cluster[3].Crash(0);
         cluster[3].Disk.LoseFrom(new LogIndex(3));
-        cluster[3].Adjust = o => o with { WithholdVotesUntil = new LogIndex(6) };
-        cluster[3].Start();
-        Assert.True(cluster[3].Node.VotesWithheld);
+        cluster[3].Start(MemberMemory.Lost);
+        Assert.True(cluster[3].Node.IsRebuilding);
         cluster.Do(1, node => node.Propose(new byte[1], 9));
         cluster.Settle();
         cluster.Tick(1);
         cluster.Settle();
         Assert.Equal(new LogIndex(7), cluster[3].Applied);
-        Assert.False(cluster[3].Node.VotesWithheld);
+        cluster.Tick(3);
+        cluster.Settle();
+        Assert.False(cluster[3].Node.IsRebuilding);
     }
 }

@@ -186,12 +186,12 @@ internal sealed class TranscriptWorld
         member.Adjust = o => o with { PromisedEnd = end };
     }
 
-    /// <summary>start 1 [withhold=n]</summary>
+    /// <summary>start 1 [Lost]</summary>
     private void Start(string[] words)
     {
         var member = Member(words[1]);
-        if (words.Length > 2) member.Adjust = o => o with { WithholdVotesUntil = new LogIndex(ulong.Parse(words[2].Split('=')[1])) };
-        member.Start();
+        if (words.Length > 2) member.Start(Enum.Parse<MemberMemory>(words[2]));
+        else member.Start();
         member.Drain();
     }
 

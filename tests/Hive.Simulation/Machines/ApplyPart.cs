@@ -12,9 +12,6 @@ internal sealed class ApplyPart(SimMember member, QueenStorage storage)
 {
     internal sealed record Order(ImmutableArray<Entry> Entries = default, ReceivedFile? Install = null, bool Capture = false);
 
-    /// <summary>What a command is to a version that does not know it.</summary>
-    private static readonly byte[] UnknownCommand = [byte.MaxValue];
-
     private readonly Queue<Order> _queue = new();
     private StoreSnapshot? _captured;
     private StoreSnapshot? _beforeLast;
@@ -83,15 +80,13 @@ internal sealed class ApplyPart(SimMember member, QueenStorage storage)
             ProposalHeader header = default;
             ReadOnlyMemory<byte> command = default;
             if (entry.Kind == EntryKind.Normal) ProposalHeader.TryRead(entry.Payload, out header, out command);
-            if (!member.KnowsBatches && CommandCodec.IsBatch(command.Span))
+            if (member.Level < FormatTable.Newest && !command.IsEmpty && CommandCodec.LevelOf(command) > member.Level)
             {
                 // It was removed before there were any, and its process ends when it learns of that.
-                if (member.Membership.Find(member.Id) is null)
-                {
-                    member.IsRetired = true;
-                    throw new SimulatedCrash("an entry of a later version");
-                }
-                command = UnknownCommand;
+                Violation.Unless(member.Membership.Find(member.Id) is null, "every-member-reads-every-entry",
+                    () => $"member {member.Id} of level {member.Level} cannot apply {entry}");
+                member.IsRetired = true;
+                throw new SimulatedCrash("an entry of a later version");
             }
             if (member.World.Mutant == Mutant.SkipOneEntryOnOneMember && member.Id.Value == 2 && entry.Index.Value % 50 == 49)
             {

@@ -1,5 +1,6 @@
 using Hive.Journal;
 using Hive.Queen.Core;
+using Hive.Queen.Storage;
 using Hive.Raft;
 
 namespace Hive.Simulation.Machines;
@@ -8,8 +9,10 @@ namespace Hive.Simulation.Machines;
 /// Replaces the journal thread of a member, in simulated time. All requests that are waiting when
 /// the disk is free become one write.
 /// </summary>
-internal sealed class JournalPart(SimMember member, Journal.Journal journal)
+internal sealed class JournalPart(SimMember member, QueenStorage storage)
 {
+    private readonly Journal.Journal _journal = storage.Journal;
+
     private sealed record Order(Ready? Ready, ReceivedFile? Received, LogPosition? Compact, bool Repaired);
 
     private readonly List<Order> _queue = [];
@@ -25,7 +28,7 @@ internal sealed class JournalPart(SimMember member, Journal.Journal journal)
 
     public void Compact(LogIndex through)
     {
-        var term = journal.TermAt(through) ?? throw Invariant.Fail($"compaction through {through}, which the journal does not hold");
+        var term = _journal.TermAt(through) ?? throw Invariant.Fail($"compaction through {through}, which the journal does not hold");
         Put(new Order(null, null, new LogPosition(through, term), false));
     }
 
@@ -54,19 +57,20 @@ internal sealed class JournalPart(SimMember member, Journal.Journal journal)
             Encode(order);
             compacts |= order.Compact is not null || order.Received is not null;
         }
-        if (journal.Write(_batch) != DiskStatus.Ok)
+        if (orders.Any(order => storage.Prepare(order.Ready, order.Repaired) != DiskStatus.Ok) || _journal.Write(_batch) != DiskStatus.Ok)
         {
             member.World.Trace.Event("disk-full", member.Id.Value, 0, 0);
             member.Later(member.World.Limits.DiskFullRetry, Write);
             return;
         }
         _queue.RemoveRange(0, orders.Length);
-        if (compacts) journal.DeleteObsoleteSegments();
+        if (orders.Any(order => order.Repaired)) member.Remembers = true;
+        if (compacts) _journal.DeleteObsoleteSegments();
         Complete(orders);
         _busy = false;
         long writes = ++_writes;
         PlanWrite();
-        if (!_busy) member.Later(member.World.Limits.JournalIdle, () => { if (writes == _writes && !_busy) journal.Seal(); });
+        if (!_busy) member.Later(member.World.Limits.JournalIdle, () => { if (writes == _writes && !_busy) _journal.Seal(); });
     }
 
     private void Encode(Order order)

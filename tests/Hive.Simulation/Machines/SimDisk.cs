@@ -11,6 +11,9 @@ namespace Hive.Simulation.Machines;
 /// </summary>
 internal sealed class SimDisk(SimRandom random) : IDisk
 {
+    /// <summary>The member's mark, which lies outside its folder.</summary>
+    public const string MarkFile = "pki/mark";
+
     private SortedDictionary<string, SimFile> _names = new(StringComparer.Ordinal);
     private SortedDictionary<string, SimFile> _durableNames = new(StringComparer.Ordinal);
     private readonly List<(string Directory, string Name, SimFile? File)> _unsynced = [];
@@ -49,8 +52,9 @@ internal sealed class SimDisk(SimRandom random) : IDisk
     public void Rename(string from, string to)
     {
         var file = _names[from];
-        Name(from, null);
+        // A rename is atomic, so the file has its new name if it has lost the old one.
         Name(to, file);
+        Name(from, null);
     }
 
     public void Delete(string path)
@@ -111,6 +115,36 @@ internal sealed class SimDisk(SimRandom random) : IDisk
         return candidates.Count > 0 && random.Pick(candidates).MoveTo(random.Pick(candidates), random);
     }
 
+    /// <summary>The names of all files. The methods from here to <see cref="Restore"/> are for a machine that is off.</summary>
+    public IReadOnlyList<string> Files => [.. _names.Keys];
+
+    public SimFile this[string name] => _names[name];
+
+    public void Lose(string name)
+    {
+        Set(_names, name, null);
+        Set(_durableNames, name, null);
+    }
+
+    /// <summary>A copy of the member's folder as a program sees it now, without the mark.</summary>
+    public IReadOnlyList<(string Name, SimFile File)> CopyFolder() =>
+        [.. _names.Where(pair => pair.Key != MarkFile).Select(pair => (pair.Key, pair.Value.Copy()))];
+
+    /// <summary>Replaces the member's folder.</summary>
+    public void Restore(IReadOnlyList<(string Name, SimFile File)> copy)
+    {
+        foreach (string name in Files.Where(name => name != MarkFile)) Lose(name);
+        foreach (var (name, file) in copy) _names[name] = _durableNames[name] = file.Copy();
+    }
+
+    /// <summary>The process ends, but the machine stays on. So the kernel writes what was not synced.</summary>
+    public void WriteBack()
+    {
+        foreach (var (_, name, file) in _unsynced) Set(_durableNames, name, file);
+        _unsynced.Clear();
+        foreach (SimFile file in _durableNames.Values) file.Sync();
+    }
+
     /// <summary>All readable entries in the journal, with their positions.</summary>
     public List<(EntryId Id, SimFile File, int At, int Size)> JournalEntries()
     {
@@ -130,7 +164,7 @@ internal sealed class SimDisk(SimRandom random) : IDisk
     private void Name(string path, SimFile? file)
     {
         Set(_names, path, file);
-        _unsynced.Add((path[..path.LastIndexOf('/')], path, file));
+        _unsynced.Add((path[..Math.Max(0, path.LastIndexOf('/'))], path, file));
     }
 
     private static void Set(SortedDictionary<string, SimFile> names, string name, SimFile? file)

@@ -66,6 +66,36 @@ internal sealed class SimFile(int length)
         _durable.AsSpan(Length).Clear();
     }
 
+    /// <summary>The end of the bytes that are not zero.</summary>
+    public int Used => _seen.AsSpan(0, Length).LastIndexOfAnyExcept((byte)0) + 1;
+
+    public SimFile Copy()
+    {
+        var copy = new SimFile(0);
+        copy.Write(0, _seen.AsSpan(0, Length));
+        copy.Sync();
+        return copy;
+    }
+
+    /// <summary>Overwrites bytes at any position with random ones or with zeros.</summary>
+    public void Spoil(SimRandom random, int at, int count)
+    {
+        Grow();
+        byte[] bytes = new byte[Math.Min(count, Length - at)];
+        if (random.OneIn(2))
+        {
+            for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)random.Below(256);
+        }
+        Hold(at, bytes);
+    }
+
+    public void Truncate(int length)
+    {
+        Grow();
+        Hold(length, new byte[Length - length]);
+        Length = _durableLength = length;
+    }
+
     /// <summary>Index, term and position of each entry that is readable on the device.</summary>
     public IEnumerable<(EntryId Id, int At, int Size)> Entries(ulong segment)
     {
@@ -102,9 +132,8 @@ internal sealed class SimFile(int length)
     }
 
     /// <summary>
-    /// Flips bits at one used position before the last synced write. Damage to the last write
-    /// cannot be distinguished from a torn write until the journal has sealed it. No protocol can
-    /// tolerate this on a member whose acknowledgement counted.
+    /// Flips bits at one used position before the last synced write. Damage to the last
+    /// write can be found only if the mark has reached the device: see <see cref="AmnesiaNemesis"/>.
     /// </summary>
     public bool Rot(SimRandom random)
     {

@@ -36,6 +36,8 @@ internal sealed class SimMember : IFaultPoints
 {
     private static readonly TimeSpan LongestHeldUp = TimeSpan.FromMilliseconds(400);
 
+    private static readonly System.Net.IPEndPoint AnyPort = new(0, 0);
+
     private readonly MemberWorld _world;
     private readonly Membership _genesis;
     private readonly SimRandom _random;
@@ -84,7 +86,7 @@ internal sealed class SimMember : IFaultPoints
     /// <summary>The membership that it uses, or that it used when it stopped.</summary>
     public Membership Membership { get; private set; }
 
-    public bool HasDamage => _storage?.Journal.Damage is not null;
+    public bool HasDamage => _storage?.Journal.Damage is not null || Core?.Raft.IsRebuilding == true;
 
     /// <summary>A description of the damage in its journal.</summary>
     public string Damage => _storage?.Journal.Damage is { } damage ? $" damaged {damage.From}-{damage.To} ({damage.Where})" : "";
@@ -106,8 +108,17 @@ internal sealed class SimMember : IFaultPoints
     /// </summary>
     public Leases Leases { get; init; }
 
-    /// <summary>Its version can apply entries of many commands.</summary>
-    public bool KnowsBatches { get; set; }
+    /// <summary>The format level of its version.</summary>
+    public FormatLevel Level { get; set; }
+
+    /// <summary>Its first start creates an intact, empty state, as that of a queen without a peer port does.</summary>
+    public bool IsKnownToBeNew { get; set; }
+
+    /// <summary>
+    /// False from its birth, and from each fault that takes data away, until it has stored that it is
+    /// intact. The faults take data only from one member at a time.
+    /// </summary>
+    public bool Remembers { get; set; }
 
     /// <summary>Comes up with a newer version some day.</summary>
     public bool IsUpgraded { get; init; }
@@ -116,7 +127,8 @@ internal sealed class SimMember : IFaultPoints
     public ReadOnlyMemory<byte> Attributes =>
         (MemberAttributes.None with
         {
-            Entries = KnowsBatches || _world.Mutant == Mutant.OldMembersClaimBatches ? MemberAttributes.NewestEntries : (byte)0,
+            Entries = _world.Mutant == Mutant.OldMembersClaimBatches ? MemberAttributes.NewestEntries
+                : Level == FormatLevel.First ? (byte)0 : (byte)Level,
         }).Encode();
 
     /// <summary>
@@ -130,7 +142,7 @@ internal sealed class SimMember : IFaultPoints
     public void Start()
     {
         if (IsUp || IsRetired) return;
-        if (IsUpgraded && Life > 0 && _random.OneIn(3)) KnowsBatches = true;
+        if (IsUpgraded && Life > 0 && _random.OneIn(3)) Level = (FormatLevel)_random.Between((int)Level, (int)FormatTable.Newest + 1);
         Life++;
         Clock.Restart();
         Incarnation = _random.Next() | 1;
@@ -226,6 +238,8 @@ internal sealed class SimMember : IFaultPoints
         var options = new QueenOptions
         {
             Disk = Disk,
+            Mark = new MarkPlace(Disk, SimDisk.MarkFile, SimDisk.MarkFile),
+            PeerListen = IsKnownToBeNew ? null : AnyPort,
             Cluster = new ClusterId(0x51),
             Self = Id,
             Limits = _world.Limits,
@@ -242,6 +256,8 @@ internal sealed class SimMember : IFaultPoints
             Refuse(refused);
             return;
         }
+        IsKnownToBeNew = false;
+        Remembers = _storage.Memory == MemberMemory.Intact;
         _storage.Store.Mutant = Mutations.InStore(_world.Mutant);
         var log = new LogView(_storage.Journal, _storage.Metadata);
         var hard = Mutations.HardStateAtStart(_world.Mutant,
@@ -254,6 +270,7 @@ internal sealed class SimMember : IFaultPoints
             ElectionTimeoutTicks = _world.Limits.ElectionTicks,
             HeartbeatTicks = _world.Limits.HeartbeatTicks,
             DiskStallTicks = _world.Limits.DiskStallTicks,
+            FoundingWaitTicks = _world.Limits.FoundingWaitTicks,
             Limits = _world.RaftLimits,
             VoterLease = readsByLease ? _world.Limits.VoterLease : TimeSpan.Zero,
             VoterLeaseBefore = _world.Limits.VoterLease,
@@ -269,10 +286,10 @@ internal sealed class SimMember : IFaultPoints
         Membership = raft.Membership;
         Core.Observe(Clock.Read());
         Core.Start();
-        _journal = new JournalPart(this, _storage.Journal);
+        _journal = new JournalPart(this, _storage);
         _apply = new ApplyPart(this, _storage);
         _snapshots = new SnapshotPart(this, _storage.Snapshots);
-        _repairOrdered = false;
+        _repairOrdered = _storage.Journal.Damage is null && _storage.Memory == MemberMemory.Intact;
         _everLed = false;
         _nextTick = default;
     }
@@ -365,8 +382,8 @@ internal sealed class SimMember : IFaultPoints
         _turn.Clear();
         PassTime(core);
         if (_world.Mutant == Mutant.DeposedLeaderRevokesLeases) RevokeWhatSeemsOver(core);
-        while (core.TakeReady() is { } ready) CarryOut(ready);
         OrderRepairMark(core);
+        while (core.TakeReady() is { } ready) CarryOut(ready);
     }
 
     /// <summary>
@@ -427,8 +444,7 @@ internal sealed class SimMember : IFaultPoints
 
     private void OrderRepairMark(QueenCore core)
     {
-        if (_repairOrdered || _storage!.Journal.Damage is null) return;
-        if (!core.Raft.IsWhole) return;
+        if (_repairOrdered || !core.Raft.IsWhole) return;
         _repairOrdered = true;
         _journal!.MarkRepaired();
     }

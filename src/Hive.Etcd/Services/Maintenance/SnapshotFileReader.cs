@@ -35,6 +35,12 @@ public static class SnapshotFileReader
         Span<byte> name = stackalloc byte[SnapshotFile.Name.Length];
         if (!source.TryRead(name) || !name.SequenceEqual(SnapshotFile.Name))
         {
+            // The last character of the name is the lowest format level that can read the file.
+            int level = name[^1] - '0';
+            if (name[..^1].SequenceEqual(SnapshotFile.Name.AsSpan(..^1)) && level > (int)FormatTable.Newest)
+            {
+                return Wrong(new UnknownFormatException($"needs format level {level}, and").Message);
+            }
             return Wrong(
                 "is not a snapshot of Hive: it does not begin with HIVESNP1 (a file of etcd's own cannot be restored; etcdctl make-mirror copies a running etcd)");
         }

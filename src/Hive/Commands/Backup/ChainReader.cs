@@ -35,8 +35,20 @@ internal sealed class ChainReader(ArchiveChain chain)
     /// <summary>Replays the chain from its base until <paramref name="wants"/> returns false.</summary>
     /// <param name="wants">Called before each entry is applied.</param>
     /// <param name="applied">Called after each entry, with its result.</param>
-    /// <exception cref="UsageException">The base cannot be read.</exception>
+    /// <exception cref="UsageException">The base cannot be read, or a later version wrote a part of the chain.</exception>
     public ChainEnd Replay(Func<AppliedEntry, bool> wants, Action<AppliedEntry, ApplyResult>? applied = null)
+    {
+        try
+        {
+            return ReplayLogs(wants, applied);
+        }
+        catch (UnknownFormatException later)
+        {
+            throw new UsageException($"{chain.Folder}: {later.Message}");
+        }
+    }
+
+    private ChainEnd ReplayLogs(Func<AppliedEntry, bool> wants, Action<AppliedEntry, ApplyResult>? applied)
     {
         State = SnapshotCommands.Read(chain.Base);
         var last = new LogPosition(State.AppliedIndex, State.AppliedTerm);

@@ -63,6 +63,10 @@ internal sealed class ChainWriter : IDisposable
             file.Seek(0, SeekOrigin.End);
             return opened = new ChainWriter(chain, cluster, file, reader.Last);
         }
+        catch (UnknownFormatException later)
+        {
+            throw new UsageException($"{name}: {later.Message}");
+        }
         finally
         {
             if (opened is null) file.Dispose();

@@ -1,0 +1,143 @@
+using System.Buffers.Binary;
+using Hive.Journal.Records;
+
+namespace Hive.Journal;
+
+/// <summary>
+/// A small file outside the journal. It states that the member has run, the number of its last
+/// durable batch, and whether it has lost data. A journal that ends before that batch is damaged or
+/// an old copy. Thread-safe.
+/// </summary>
+/// <remarks>
+/// 40 bytes, little endian: "HiveMrk3"; u64 cluster; u64 member; u64 batch; u8 <see cref="MemberMemory"/>;
+/// u8 1 if the member's state must be discarded; two zeros; u32 CRC-32C of these fields. The digit is
+/// the format level.
+/// </remarks>
+public sealed class EndMark : IDisposable
+{
+    private const int Bytes = 40, LevelAt = 7, ChecksumAt = 36;
+
+    private readonly Lock _gate = new();
+    private readonly IDisk _disk;
+    private readonly string _path;
+    private readonly JournalIdentity _identity;
+    private IDiskFile? _file;
+    private int _unsyncedBatches;
+
+    private EndMark(IDisk disk, string path, JournalIdentity identity) => (_disk, _path, _identity) = (disk, path, identity);
+
+    /// <summary>True if there is a file, even a damaged one. False for the mark of another member or cluster.</summary>
+    public bool Exists { get; private set; }
+
+    /// <summary>Null if the file is missing or damaged.</summary>
+    public MemberMemory? Memory { get; private set; }
+
+    /// <summary>True if the member's state must never be used again.</summary>
+    public bool IsCondemned { get; private set; }
+
+    /// <summary>The journal had this batch durably. It may have had later ones.</summary>
+    public ulong Batch { get; private set; }
+
+    private static ReadOnlySpan<byte> Name => "HiveMrk3"u8;
+
+    /// <summary>Reads the mark, and changes nothing.</summary>
+    /// <exception cref="UnknownFormatException">A later version wrote it.</exception>
+    public static EndMark Open(IDisk disk, string path, JournalIdentity identity)
+    {
+        var mark = new EndMark(disk, path, identity);
+        using (IDiskFile? file = disk.Open(path, writable: false))
+        {
+            if (file is not null) mark.Read(file);
+        }
+        if (mark.Memory is not null) mark._file = disk.Open(path, writable: true);
+        return mark;
+    }
+
+    /// <summary>Stores what the member remembers, durably. Creates the file if necessary.</summary>
+    public DiskStatus Set(MemberMemory memory)
+    {
+        lock (_gate) return Store(memory, IsCondemned);
+    }
+
+    /// <summary>States durably that the member's files must be discarded at its next start, or that this is done.</summary>
+    public DiskStatus SetCondemned(bool isCondemned)
+    {
+        lock (_gate) return Store(MemberMemory.Lost, isCondemned);
+    }
+
+    /// <summary>
+    /// Notes a durable batch. The note survives the end of the process at once, and a power cut after
+    /// the next sync. If there is no space, the older number stays, which is still true.
+    /// </summary>
+    internal void Advance(ulong batch, int batchesPerSync)
+    {
+        lock (_gate)
+        {
+            Batch = batch;
+            if (_file is null || Write(_file, Memory!.Value, IsCondemned) != DiskStatus.Ok) return;
+            if (++_unsyncedBatches >= batchesPerSync) Sync();
+        }
+    }
+
+    internal void Sync()
+    {
+        lock (_gate)
+        {
+            if (_unsyncedBatches > 0) _file?.SyncData();
+            _unsyncedBatches = 0;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _file?.Dispose();
+            _file = null;
+        }
+    }
+
+    private void Read(IDiskFile file)
+    {
+        Exists = true;
+        Span<byte> bytes = stackalloc byte[Bytes];
+        if (file.Read(0, bytes) < Bytes || !bytes.StartsWith(Name[..LevelAt])) return;
+        if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumAt..]) != Checksums.Extend(uint.MaxValue, bytes[..ChecksumAt])) return;
+        UnknownFormatException.ThrowIfAbove(bytes[LevelAt] - '0', _path);
+        var owner = new JournalIdentity(new ClusterId(U64(bytes, 8)), new MemberId(U64(bytes, 16)));
+        Exists = owner == _identity;
+        if (Exists) (Batch, Memory, IsCondemned) = (U64(bytes, 24), (MemberMemory)bytes[32], bytes[33] != 0);
+    }
+
+    private DiskStatus Store(MemberMemory memory, bool isCondemned)
+    {
+        if (_file is null)
+        {
+            if (_disk.Replace(_path, Encode(new byte[Bytes], memory, isCondemned)) != DiskStatus.Ok) return DiskStatus.NoSpace;
+            _file = _disk.Open(_path, writable: true);
+        }
+        else
+        {
+            if (Write(_file, memory, isCondemned) != DiskStatus.Ok) return DiskStatus.NoSpace;
+            _file.SyncData();
+        }
+        (Exists, Memory, IsCondemned, _unsyncedBatches) = (true, memory, isCondemned, 0);
+        return DiskStatus.Ok;
+    }
+
+    private DiskStatus Write(IDiskFile file, MemberMemory memory, bool isCondemned) =>
+        file.Write(0, Encode(stackalloc byte[Bytes], memory, isCondemned));
+
+    private Span<byte> Encode(Span<byte> bytes, MemberMemory memory, bool isCondemned)
+    {
+        Name.CopyTo(bytes);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[8..], _identity.Cluster.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[16..], _identity.Member.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[24..], Batch);
+        (bytes[32], bytes[33], bytes[34], bytes[35]) = ((byte)memory, isCondemned ? (byte)1 : (byte)0, 0, 0);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], Checksums.Extend(uint.MaxValue, bytes[..ChecksumAt]));
+        return bytes;
+    }
+
+    private static ulong U64(ReadOnlySpan<byte> bytes, int at) => BinaryPrimitives.ReadUInt64LittleEndian(bytes[at..]);
+}

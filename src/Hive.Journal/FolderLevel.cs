@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Text;
+using Hive.Journal.Records;
+
+namespace Hive.Journal;
+
+/// <summary>The lowest format level that can open a member's folder, as the file <c>format</c> states it.</summary>
+public sealed class FolderLevel
+{
+    private const string Path = "format";
+    private const string Prefix = "Hive format level ";
+
+    private readonly IDisk _disk;
+
+    private FolderLevel(IDisk disk) => _disk = disk;
+
+    /// <summary>False in an empty folder, and in one that only releases below level 3 have used.</summary>
+    public bool IsStated { get; private set; }
+
+    /// <summary>Null if the file is missing or damaged.</summary>
+    public FormatLevel? Level { get; private set; }
+
+    /// <summary>Reads the level, and changes nothing.</summary>
+    /// <exception cref="UnknownFormatException">This program cannot open the folder.</exception>
+    public static FolderLevel Read(IDisk disk)
+    {
+        var folder = new FolderLevel(disk) { IsStated = disk.ReadSmall(Segment.PathOf(Segment.Fence)) is not null };
+        if (disk.ReadSmall(Path) is not { } content) return folder;
+        folder.IsStated = true;
+        string line = Encoding.UTF8.GetString(content).Split('\n')[0];
+        if (line.StartsWith(Prefix, StringComparison.Ordinal)
+            && int.TryParse(line.AsSpan(Prefix.Length), CultureInfo.InvariantCulture, out int level) && content.SequenceEqual(Encode(level)))
+        {
+            UnknownFormatException.ThrowIfAbove(level, "the data folder");
+            folder.Level = (FormatLevel)level;
+        }
+        return folder;
+    }
+
+    /// <summary>States a level durably, unless a higher one is stated. Call it before data of that level is written.</summary>
+    public DiskStatus Raise(FormatLevel level)
+    {
+        if (Level > level) level = Level.Value;
+        if (level >= FormatLevel.Rebuild && PlaceFence() != DiskStatus.Ok) return DiskStatus.NoSpace;
+        if (Level != level && _disk.Replace(Path, Encode((int)level)) != DiskStatus.Ok) return DiskStatus.NoSpace;
+        (IsStated, Level) = (true, level);
+        return DiskStatus.Ok;
+    }
+
+    /// <summary>The content of the file. The checksum tells damage from a higher level.</summary>
+    public static byte[] Encode(int level)
+    {
+        string line = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{level}\n");
+        uint checksum = Checksums.Extend(uint.MaxValue, Encoding.UTF8.GetBytes(line));
+        return Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{line}checksum {checksum:x8}\n"));
+    }
+
+    /// <summary>
+    /// Releases below level 3 do not read the file. They do refuse a journal whose first segment
+    /// belongs to another member, so such a segment keeps them out.
+    /// </summary>
+    private DiskStatus PlaceFence()
+    {
+        byte[] record = new byte[RecordFrame.SizeOf(SegmentStart.PayloadBytes)];
+        var stranger = new JournalIdentity(new ClusterId(0), new MemberId((ulong)FormatLevel.Rebuild));
+        new SegmentStart(stranger, Segment.Fence, default, default, 0, 0).Write(record.AsSpan(RecordFrame.HeaderBytes));
+        new RecordFrame(RecordKind.SegmentStart, SegmentStart.PayloadBytes, 0, 0).Write(record, Segment.Fence, 0);
+        string path = Segment.PathOf(Segment.Fence);
+        return _disk.ReadSmall(path) is { } present && present.SequenceEqual(record) ? DiskStatus.Ok : _disk.Replace(path, record);
+    }
+}

@@ -1,0 +1,19 @@
+namespace Hive.Queen;
+
+/// <summary>
+/// Known bugs, for tests only. The simulation must detect each of them when it is switched on.
+/// <see cref="QueenLimits.Mutant"/> cannot be set outside the tests.
+/// </summary>
+internal enum QueenMutant : byte
+{
+    None = 0,
+
+    /// <summary>Takes an empty folder for a new cluster.</summary>
+    EmptyFolderFounds,
+
+    /// <summary>Trusts a folder whose mark is missing.</summary>
+    MissingMarkTrusted,
+
+    /// <summary>Proposes everything but batches without asking whether all members can apply it.</summary>
+    OnlyBatchesHaveLevels,
+}

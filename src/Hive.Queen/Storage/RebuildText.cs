@@ -1,0 +1,54 @@
+using Hive.Raft;
+
+namespace Hive.Queen.Storage;
+
+/// <summary>What an operator reads about a member that has lost data, or may have.</summary>
+internal static class RebuildText
+{
+    private const string Recover = "stop the queen with the most data and run `hive recover` there, or restore a backup with `hive restore`";
+
+    /// <summary>Why a member without peers cannot start.</summary>
+    public static string Refusal(in StartFacts facts, QueenOptions options) =>
+        $"{Cause(facts)}, and it is the only queen. " + (facts.HasBase && !facts.IsEmpty
+            ? "`hive recover` continues with what is left, and `hive restore` with a backup"
+            : $"Restore a backup with `hive restore`. To begin an empty cluster instead, delete its folder and {options.MarkPath}");
+
+    public static void Start(in StartFacts facts, StartDecision decision, QueenOptions options)
+    {
+        if (decision.Memory == MemberMemory.Blank)
+        {
+            options.Log(QueenLogLevel.Information, "this member has no data yet: it asks the other members whether the cluster is new");
+            return;
+        }
+        string moved = decision.Action == StartAction.Discard ? $"; its files are now in {SetAside.Directory}/ and can be deleted later" : "";
+        options.Log(decision.Memory == MemberMemory.Lost ? QueenLogLevel.Error : QueenLogLevel.Warning,
+            $"{Cause(facts)}{moved}. It rebuilds itself from the other members, and counts in no majority until then");
+    }
+
+    /// <param name="names">The members that it knows.</param>
+    public static string Progress(RebuildProgress progress, bool hasLeader, IEnumerable<QueenMember> names, QueenOptions options)
+    {
+        string done = progress.Needs > LogIndex.Zero ? $"it has {progress.Has} of {progress.Needs} log entries" : "it has copied nothing yet";
+        if (hasLeader && progress.Has < progress.Needs) return $"rebuilding: {done}";
+        if (!progress.IsMember && !hasLeader) return "rebuilding: the other queens do not list this one; add it with `hive member add`";
+        if (!progress.Silent.IsEmpty)
+        {
+            IEnumerable<string> silent = progress.Silent.Select(
+                id => names.FirstOrDefault(member => member.Id == id && member.Name.Length > 0)?.Name ?? $"member {id}");
+            return $"rebuilding: {done}, and waits for {string.Join(", ", silent)}. If a majority is gone for good, {Recover}";
+        }
+        if (!progress.IsMajorityLost) return $"rebuilding: {done}, and waits for {(hasLeader ? "the leader" : "another queen to lead")}";
+        return $"rebuilding: no majority of the known queens has the cluster's data. Start the other queens. If there are none, {Recover}. "
+            + $"To begin an empty cluster instead, delete the folder and the mark ({options.MarkPath}) of every queen";
+    }
+
+    private static string Cause(in StartFacts facts) => facts switch
+    {
+        { IsCondemned: true } => "the state of this member must not be used again",
+        { IsEmpty: true } => "this member has run before, but its data folder is empty",
+        { HasBase: false } => "no complete snapshot of this member reaches the start of its log",
+        { IsEndLost: true } => "this member has lost the end of its log",
+        { Marked: null } => "the mark of this member is missing or damaged, so its log may be incomplete",
+        _ => "this member has not yet got back what it lost",
+    };
+}

@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+
+namespace Hive.Raft;
+
+/// <summary>
+/// The answers of other members to a member that may have forgotten something, and what follows from
+/// them. Every answer was given after this member's start. So the answers of all members together
+/// contain each term in which it voted and each entry that was committed with its acknowledgement.
+/// </summary>
+internal sealed class Recall(RaftCore core)
+{
+    private readonly SortedDictionary<MemberId, RecallResponse> _answers = [];
+    private readonly SortedSet<MemberId> _heard = [];
+    private bool _sawHistory;
+
+    /// <summary>The membership of the most up-to-date log.</summary>
+    public Membership Newest => All.Aggregate((best, next) => next.LogEnd.IsBeyond(best.LogEnd) ? next : best).Membership;
+
+    /// <summary>
+    /// The members whose answer is missing. Learners count, because one may have become a voter.
+    /// A leader counts also if it is being removed.
+    /// </summary>
+    public ImmutableArray<MemberId> Silent =>
+        [.. Needed.Where(id => !_answers.ContainsKey(id))];
+
+    /// <summary>True if no other member is known.</summary>
+    public bool IsAlone => !Needed.Any() && _heard.Count == 0;
+
+    /// <summary>True if the members that lost data could have committed an entry without any other member.</summary>
+    public bool IsMajorityLost => Newest.Quorum is var quorum && (IsLost(quorum.Incoming) || IsLost(quorum.Outgoing));
+
+    /// <summary>True if no member that was heard has ever taken part in an election.</summary>
+    public bool IsPristine => !_sawHistory && All.All(answer => answer is { MemberTerm.Value: 0, Memory: not MemberMemory.Lost });
+
+    /// <summary>True if a majority of the initial voters has answered.</summary>
+    public bool HasFounders => core.Membership.Members.Length > 0
+        && core.Membership.Quorum.Tally(id => id == core.Self || _answers.ContainsKey(id)) == VoteOutcome.Won;
+
+    public Term HighestTerm => All.Max(answer => answer.MemberTerm);
+
+    /// <summary>The most up-to-date end that a voter or a leader has acknowledged.</summary>
+    public EntryId Floor
+    {
+        get
+        {
+            Membership newest = Newest;
+            return All.Where(answer => newest.IsVoter(answer.From) || answer.Leader == answer.From)
+                .Aggregate(default(EntryId), (floor, answer) => answer.Promised.IsBeyond(floor) ? answer.Promised : floor);
+        }
+    }
+
+    /// <summary>This member's answer to another one.</summary>
+    public static RecallResponse Describe(RaftCore core, MemberId to, ulong incarnation)
+    {
+        var end = new EntryId(core.Log.LastIndex, core.Log.LastTerm);
+        EntryId promised = core.IsIncomplete && core.Repair!.Promised.IsBeyond(end) ? core.Repair.Promised : end;
+        if (core.Rebuild?.Floor is { } floor && floor.IsBeyond(promised)) promised = floor;
+        MemberMemory memory = core.IsOutOfQuorums ? core.Options.Memory : MemberMemory.Intact;
+        return new RecallResponse(core.Self, to, incarnation, memory, core.Term, core.Leader, end, promised, core.Membership);
+    }
+
+    public void Hear(RaftMessage message)
+    {
+        _heard.Add(message.From);
+        // The first pre-vote of a new cluster asks for term 1, and shows no history.
+        _sawHistory |= message.Term.Value > (message is PreVoteRequest ? 1UL : 0UL);
+        if (message is RecallResponse answer && answer.Incarnation == core.Options.Incarnation) _answers[answer.From] = answer;
+    }
+
+    /// <summary>Asks all known members, also those that have answered, because their leader may have changed.</summary>
+    public void Ask()
+    {
+        foreach (MemberId member in Needed.Union(_heard)) core.Outbox.Send(new RecallRequest(core.Self, member, core.Options.Incarnation));
+    }
+
+    private IEnumerable<RecallResponse> All => _answers.Values.Prepend(Describe(core, core.Self, core.Options.Incarnation));
+
+    private IEnumerable<MemberId> Needed =>
+        Newest.Members.Select(member => member.Id).Union(All.Select(answer => answer.Leader))
+            // A member that writes to one without any known peers shows that the known membership is outdated.
+            .Union(_answers.Count == 0 ? _heard : [])
+            .Where(id => !id.IsNone && id != core.Self).Order();
+
+    private bool IsLost(MajorityQuorum half) =>
+        !half.Voters.IsEmpty
+        && All.Count(answer => answer.Memory is MemberMemory.Lost or MemberMemory.Blank && half.Voters.Contains(answer.From)) >= half.Size;
+}

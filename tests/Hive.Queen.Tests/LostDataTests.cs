@@ -1,0 +1,182 @@
+using Hive.Platform;
+using Hive.Store;
+using Xunit;
+
+namespace Hive.Queen.Tests;
+
+/// <summary>Members with real disks and connections that lose their files.</summary>
+public sealed class LostDataTests
+{
+    private const int Keys = 20;
+    private static readonly QueenLimits Limits = new() { FoundingWaitTicks = 300, SnapshotEntries = 15, TrailingEntries = 2 };
+
+    public enum Loss { Folder, WholeDisk, LastBlock, LastBlockAndMark, Journal, Snapshots, OldCopy }
+
+    private static string MarkOf(LocalCluster cluster, int at) => cluster.DirectoryOf(at) + ".mark";
+
+    private static async Task<LocalCluster> StartAsync(int founders, int later = 0)
+    {
+        LocalCluster cluster = await LocalCluster.StartAsync(founders, Limits, later: later, start: false);
+        cluster.OptionsOf = (at, options) => options with
+        {
+            Mark = new MarkPlace(new LinuxDisk(Path.GetDirectoryName(MarkOf(cluster, at))!), Path.GetFileName(MarkOf(cluster, at)), "mark"),
+            JournalLimits = new Journal.JournalLimits { SegmentBytes = 64 * 1024 },
+        };
+        for (int i = 0; i < founders; i++) await cluster.StartMemberAsync(i);
+        await Rebuilt(cluster);
+        return cluster;
+    }
+
+    private static Task Rebuilt(LocalCluster cluster) =>
+        cluster.Eventually(() => cluster.Running.All(member => !member.IsRebuilding && member.Status.Level == FormatTable.Newest), "rebuilt");
+
+    private static void Copy(string from, string to)
+    {
+        foreach (string file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
+        {
+            string target = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.Copy(file, target);
+        }
+    }
+
+    private static void Lose(LocalCluster cluster, int at, Loss loss)
+    {
+        string folder = cluster.DirectoryOf(at);
+        if (loss is Loss.WholeDisk or Loss.LastBlockAndMark) File.Delete(MarkOf(cluster, at));
+        if (loss is Loss.LastBlock or Loss.LastBlockAndMark)
+        {
+            string segment = cluster.SegmentsOf(at)[^1];
+            byte[] bytes = File.ReadAllBytes(segment);
+            new Random(1).NextBytes(bytes.AsSpan(bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / 4096 * 4096, 4096));
+            File.WriteAllBytes(segment, bytes);
+            return;
+        }
+        Directory.Delete(Path.Combine(folder, loss switch { Loss.Journal => "journal", Loss.Snapshots => "snapshots", _ => "" }), true);
+        if (loss == Loss.OldCopy) Directory.Move(folder + ".old", folder);
+    }
+
+    private static async Task AllKeysAreThere(LocalCluster cluster)
+    {
+        await cluster.LeaderAsync();
+        await Rebuilt(cluster);
+        await cluster.MustPutAsync(0, "after", "v");
+        await ClusterTests.SameStateEverywhere(cluster);
+        foreach (QueenServer member in cluster.Running)
+        {
+            for (int i = 0; i < Keys; i++) Assert.Equal("v", LocalCluster.Value(member.Store.Snapshot(), $"k{i}"));
+        }
+    }
+
+    [Theory]
+    [InlineData(Loss.Folder)]
+    [InlineData(Loss.WholeDisk)]
+    [InlineData(Loss.LastBlock)]
+    [InlineData(Loss.LastBlockAndMark)]
+    [InlineData(Loss.Journal)]
+    [InlineData(Loss.Snapshots)]
+    [InlineData(Loss.OldCopy)]
+    public async Task Member_that_lost_data_waits_with_a_lagging_one_for_the_third(Loss loss)
+    {
+        await using LocalCluster cluster = await StartAsync(3);
+        await cluster.KillAsync(1);
+        Copy(cluster.DirectoryOf(1), cluster.DirectoryOf(1) + ".old");
+        await cluster.StartMemberAsync(1);
+        await cluster.KillAsync(2);
+        for (int i = 0; i < Keys; i++) await cluster.MustPutAsync(0, $"k{i}", "v");
+        await cluster.KillAsync(0);
+        await cluster.KillAsync(1);
+        Lose(cluster, 1, loss);
+
+        await cluster.StartMemberAsync(1);
+        await cluster.StartMemberAsync(2);
+        await cluster.Eventually(() => cluster[2].Status.Elections.Campaigns > 0
+            && cluster[1].Status.Errors.Any(error => error.Contains("waits for queen-1.", StringComparison.Ordinal)), "the reason");
+        Assert.All(cluster.Running, member => Assert.True(member.Status.Leader.IsNone));
+
+        await cluster.StartMemberAsync(0);
+        await AllKeysAreThere(cluster);
+    }
+
+    [Theory]
+    [InlineData(Loss.Folder)]
+    [InlineData(Loss.WholeDisk)]
+    public async Task First_member_of_a_grown_cluster_does_not_found_it_again(Loss loss)
+    {
+        await using LocalCluster cluster = await StartAsync(1, later: 2);
+        for (int i = 0; i < Keys; i++) await cluster.MustPutAsync(0, $"k{i}", "v");
+        for (int at = 1; at <= 2; at++)
+        {
+            await cluster[0].AddMemberAsync(LocalCluster.IdOf(at), [$"tcp://{cluster.EndPointOf(at)}"], learner: false, default);
+            await cluster.StartMemberAsync(at, joins: true);
+            await cluster.Eventually(() => cluster[at].Status.Members.Count(member => !member.IsLearner) == at + 1, "a new voter");
+        }
+        await Rebuilt(cluster);
+        await cluster.KillAsync(0);
+        Lose(cluster, 0, loss);
+        await cluster.StartMemberAsync(0);
+        await cluster.MustPutAsync(0, "at once", "v");
+        await AllKeysAreThere(cluster);
+        Assert.Equal("v", await cluster.ReadAsync(1, "at once"));
+    }
+
+    [Fact]
+    public async Task Member_whose_state_differs_stops_and_rebuilds_at_its_next_start()
+    {
+        await using LocalCluster cluster = await StartAsync(3);
+        for (int i = 0; i < Keys; i++) await cluster.MustPutAsync(0, $"k{i}", "v");
+        await ClusterTests.SameStateEverywhere(cluster);
+        await cluster.KillAsync(2);
+        await cluster.MustPutAsync(0, "while it is down", "v");
+        StoreSnapshot right = cluster[0].Store.Snapshot();
+        PlaceWrongSnapshot(cluster, 2, right);
+
+        await cluster.StartMemberAsync(2);
+        await cluster.Eventually(() => cluster.Lines.Any(line => line.StartsWith("3 FAILED", StringComparison.Ordinal)), "its stop");
+        Assert.Equal(1, cluster[0].Status.DifferingMembers);
+        await cluster.KillAsync(2);
+        await cluster.StartMemberAsync(2);
+        await AllKeysAreThere(cluster);
+        Assert.NotEmpty(Directory.GetFiles(Path.Combine(cluster.DirectoryOf(2), "set-aside")));
+        await cluster.Eventually(() => cluster.Running.All(member => member.Status.DifferingMembers == 0), "equal states");
+    }
+
+    /// <summary>Gives a member a valid snapshot of a state without keys, at the position of the right state.</summary>
+    private static void PlaceWrongSnapshot(LocalCluster cluster, int at, StoreSnapshot right)
+    {
+        var wrong = new KeyValueStore();
+        wrong.Apply(right.AppliedIndex, right.AppliedTerm, right.Stamp, default);
+        string made = cluster.DirectoryOf(at) + ".wrong";
+        QueenRestore.Place(new QueenOptions
+        {
+            Disk = new LinuxDisk(made),
+            Cluster = cluster[0].Status.Cluster,
+            Self = LocalCluster.IdOf(at),
+            InitialMembers = cluster[0].Status.Members,
+        }, wrong.Snapshot());
+        string snapshot = Directory.GetFiles(Path.Combine(made, "snapshots")).Single();
+        File.Move(snapshot, Path.Combine(cluster.DirectoryOf(at), "snapshots", Path.GetFileName(snapshot)), overwrite: true);
+    }
+
+    [Fact]
+    public async Task Only_member_that_lost_the_end_of_its_log_continues_after_a_recovery()
+    {
+        await using LocalCluster cluster = await StartAsync(1);
+        for (int i = 0; i < 5; i++) await cluster.MustPutAsync(0, $"k{i}", "v");
+        await cluster.KillAsync(0);
+        Lose(cluster, 0, Loss.LastBlock);
+        await cluster.StartMemberAsync(0);
+        await cluster.Eventually(() => cluster[0].Status.Errors.Any(error => error.Contains("hive recover", StringComparison.Ordinal)), "advice");
+        await cluster.KillAsync(0);
+
+        QueenOptions options = cluster.OptionsOf(0, new QueenOptions
+        {
+            Disk = new LinuxDisk(cluster.DirectoryOf(0)),
+            Cluster = new ClusterId(0xBEE),
+            Self = LocalCluster.IdOf(0),
+        });
+        Assert.Contains("lost", QueenRecovery.KeepOnly(options, new WallTime(DateTime.UtcNow.Ticks)).Damage, StringComparison.Ordinal);
+        await cluster.StartMemberAsync(0);
+        await cluster.MustPutAsync(0, "after", "v");
+    }
+}

@@ -1,0 +1,194 @@
+using Hive.Raft.Tests.Cluster;
+
+namespace Hive.Raft.Tests;
+
+/// <summary>A member that may have forgotten something counts in no quorum until it can do no harm.</summary>
+public class RebuildTests
+{
+    private static readonly byte[] Precious = "precious"u8.ToArray();
+
+    private static Membership Founders(int size) => Membership.Of([.. Enumerable.Range(1, size).Select(id => (ulong)id)]);
+
+    private static void Run(StillCluster cluster, int ticks, params ulong[] members)
+    {
+        for (; ticks > 0; ticks--)
+        {
+            foreach (ulong member in members) cluster.Tick(member);
+            cluster.Settle();
+        }
+    }
+
+    private static void Wipe(StillCluster cluster, ulong member, int size, MemberMemory memory)
+    {
+        cluster[member].Crash(0);
+        cluster[member].Wipe(Founders(size));
+        cluster[member].Start(memory);
+    }
+
+    /// <summary>Member 1 leads, and entry 2 is committed without the members that lag.</summary>
+    private static StillCluster Committed(int size, params ulong[] lagging)
+    {
+        var cluster = new StillCluster(size);
+        cluster.Elect(1);
+        cluster.Isolated.UnionWith(lagging);
+        cluster.Do(1, node => node.Propose(Precious, 1));
+        cluster.Settle();
+        Assert.Equal(new LogIndex(2), cluster[1].Node.CommitIndex);
+        cluster.Isolated.Clear();
+        return cluster;
+    }
+
+    private static StillCluster Blank(int size)
+    {
+        var cluster = new StillCluster(size);
+        for (ulong id = 1; id <= (ulong)size; id++) Wipe(cluster, id, size, MemberMemory.Blank);
+        return cluster;
+    }
+
+    private static bool HasLeader(StillCluster cluster, params ulong[] members) => members.Any(id => cluster[id].Node.Role == RaftRole.Leader);
+
+    [Theory]
+    [InlineData(MemberMemory.Lost)]
+    [InlineData(MemberMemory.Blank)]
+    [InlineData(MemberMemory.Unconfirmed)]
+    public void Emptied_member_and_lagging_member_wait_for_the_third(MemberMemory memory)
+    {
+        StillCluster cluster = Committed(3, lagging: 3);
+        cluster[1].Crash(0);
+        Wipe(cluster, 2, 3, memory);
+        Run(cluster, 200, 2, 3);
+        Assert.False(HasLeader(cluster, 2, 3));
+        Assert.Equal([new MemberId(1)], cluster[2].Node.RebuildProgress!.Silent.ToArray());
+
+        cluster[1].Start();
+        Run(cluster, 100, 1, 2, 3);
+        Assert.False(cluster[2].Node.IsRebuilding);
+        Assert.All(new ulong[] { 1, 2, 3 }, id => Assert.Equal(Precious, cluster.EntryOf(id, 2).Payload.ToArray()));
+    }
+
+    [Fact]
+    public void Rebuilding_member_gives_a_leader_no_majority_for_writes_or_reads()
+    {
+        StillCluster cluster = Committed(3);
+        cluster[3].Crash(0);
+        Wipe(cluster, 2, 3, MemberMemory.Lost);
+        cluster.Do(1, node => node.Propose(new byte[1], 2));
+        cluster.Do(1, node => node.ReadIndex(77));
+        Run(cluster, 100, 1, 2);
+        Assert.Equal(new LogIndex(2), cluster[1].Node.CommitIndex);
+        Assert.Equal(new LogIndex(2), cluster[2].Applied);
+        Assert.DoesNotContain(cluster.Taken.SelectMany(taken => taken.Ready.ReadStates), read => !read.Refused);
+        Assert.False(cluster[2].Node.ReadIndex(78));
+    }
+
+    [Fact]
+    public void One_of_five_rebuilds_while_another_is_down()
+    {
+        StillCluster cluster = Committed(5);
+        cluster[5].Crash(0);
+        Wipe(cluster, 2, 5, MemberMemory.Lost);
+        Run(cluster, 10, 1, 2, 3, 4);
+        Assert.False(cluster[2].Node.IsRebuilding);
+        cluster[4].Crash(0);
+        cluster.Do(1, node => node.Propose(new byte[1], 2));
+        cluster.Settle();
+        Assert.Equal(cluster[1].Node.LastIndex, cluster[1].Node.CommitIndex);
+    }
+
+    [Theory]
+    [InlineData(1UL)]
+    [InlineData(2UL)]
+    public void Either_of_two_members_rebuilds_from_the_other(ulong emptied)
+    {
+        StillCluster cluster = Committed(2);
+        Wipe(cluster, emptied, 2, MemberMemory.Lost);
+        Run(cluster, 150, 1, 2);
+        Assert.True(HasLeader(cluster, 1, 2) && !cluster[emptied].Node.IsRebuilding);
+        Assert.Equal(Precious, cluster.EntryOf(emptied, 2).Payload.ToArray());
+    }
+
+    [Fact]
+    public void Member_that_has_all_answers_votes_only_for_the_most_complete_log()
+    {
+        StillCluster cluster = Committed(3, lagging: 3);
+        Wipe(cluster, 2, 3, MemberMemory.Blank);
+        Run(cluster, 1, 2);
+        Assert.Empty(cluster[2].Node.RebuildProgress!.Silent);
+        cluster[1].Crash(0);
+        Run(cluster, 200, 2, 3);
+        Assert.False(HasLeader(cluster, 2, 3));
+    }
+
+    [Fact]
+    public void Members_that_all_lack_their_marks_continue_when_all_have_answered()
+    {
+        StillCluster cluster = Committed(3, lagging: 3);
+        foreach (ulong id in new ulong[] { 1, 2, 3 }) cluster[id].Crash(0);
+        foreach (ulong id in new ulong[] { 1, 2, 3 }) cluster[id].Start(MemberMemory.Unconfirmed);
+        Run(cluster, 100, 1, 2, 3);
+        Assert.All(new ulong[] { 1, 2, 3 }, id => Assert.True(cluster[id].Applied > new LogIndex(2) && !cluster[id].Node.IsRebuilding));
+    }
+
+    [Fact]
+    public void Majority_that_lost_its_data_does_not_continue_from_a_survivor()
+    {
+        StillCluster cluster = Committed(3, lagging: 3);
+        Wipe(cluster, 1, 3, MemberMemory.Blank);
+        Wipe(cluster, 2, 3, MemberMemory.Blank);
+        Run(cluster, 200, 1, 2, 3);
+        Assert.False(HasLeader(cluster, 1, 2, 3));
+        Assert.True(cluster[1].Node.RebuildProgress!.IsMajorityLost);
+    }
+
+    [Fact]
+    public void Founders_that_all_answer_found_the_cluster_at_once()
+    {
+        StillCluster cluster = Blank(3);
+        Run(cluster, 1, 1, 2, 3);
+        Assert.All(new ulong[] { 1, 2, 3 }, id => Assert.False(cluster[id].Node.IsRebuilding));
+    }
+
+    [Fact]
+    public void Majority_of_founders_waits_for_the_last_one_and_then_founds_without_it()
+    {
+        StillCluster cluster = Blank(3);
+        cluster[3].Crash(0);
+        Run(cluster, 50, 1, 2);
+        Assert.True(cluster[1].Node.IsRebuilding);
+        Run(cluster, 80, 1, 2);
+        Assert.True(HasLeader(cluster, 1, 2));
+        cluster[3].Start(MemberMemory.Blank);
+        Run(cluster, 10, 1, 2, 3);
+        Assert.False(cluster[3].Node.IsRebuilding);
+    }
+
+    [Fact]
+    public void Only_founder_on_a_new_disk_founds_nothing_when_a_later_member_calls()
+    {
+        StillCluster cluster = Committed(3);
+        cluster[3].Crash(0);
+        Wipe(cluster, 1, 1, MemberMemory.Blank);
+        Run(cluster, 200, 1, 2);
+        Assert.False(HasLeader(cluster, 1, 2));
+        Assert.Equal(LogIndex.Zero, cluster[1].Node.LastIndex);
+    }
+
+    [Fact]
+    public void Only_founder_that_has_run_before_never_founds_again()
+    {
+        StillCluster cluster = Committed(1);
+        Wipe(cluster, 1, 1, MemberMemory.Lost);
+        Run(cluster, 200, 1);
+        Assert.True(cluster[1].Node.RebuildProgress!.IsMajorityLost);
+    }
+
+    [Fact]
+    public void Answer_to_an_earlier_start_is_ignored()
+    {
+        StillCluster cluster = Committed(2);
+        Wipe(cluster, 2, 2, MemberMemory.Lost);
+        cluster.Step(2, new RecallResponse(new MemberId(1), new MemberId(2), Incarnation: 1, MemberMemory.Intact, Term.Zero, MemberId.None,
+            default, default, Founders(2)));
+        Assert.Single(cluster[2].Node.RebuildProgress!.Silent);
+    }
+}

@@ -1,0 +1,113 @@
+using Hive.Raft;
+using Hive.Simulation.Machines;
+using Hive.Simulation.World;
+
+namespace Hive.Simulation;
+
+/// <summary>
+/// Takes data from one member: any of its files, any part of them, its whole folder or its whole
+/// disk. It may also get an old copy of its folder. The README lists what no cluster can survive, and
+/// what is therefore not injected.
+/// </summary>
+internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom random, Cluster cluster, NetworkNemesis network)
+{
+    private const int BlockBytes = 4096;
+    private static readonly TimeSpan LongestLag = TimeSpan.FromSeconds(1), LongestAway = TimeSpan.FromSeconds(3);
+
+    private readonly SortedDictionary<MemberId, IReadOnlyList<(string, SimFile)>> _copies = [];
+
+    /// <summary>Set when the faults end.</summary>
+    public bool IsOver { get; set; }
+
+    /// <summary>A member that another fault damages. It counts as one that has lost data.</summary>
+    public Func<MemberId> Rotten { get; init; } = () => MemberId.None;
+
+    public void Strike()
+    {
+        SimMember member = random.OneIn(3) && cluster.Leader is { } leader ? leader : random.Pick(cluster.Members);
+        if (random.OneIn(4)) _copies[member.Id] = member.Disk.CopyFolder();
+        else if (random.OneIn(3)) Forget(member);
+        else ForgetWhatOthersLack(member);
+    }
+
+    /// <summary>
+    /// Some members lag, so that the victim belongs to a bare majority. When it has lost its data, the
+    /// rest of that majority is away, and the members that lagged are back.
+    /// </summary>
+    private void ForgetWhatOthersLack(SimMember victim)
+    {
+        if (cluster.Leader is not { } leader) return;
+        var voters = leader.Membership.Voters;
+        List<MemberId> others = [.. voters.Where(id => id != victim.Id && id != leader.Id)];
+        while (others.Count > (voters.Length - 1) / 2) others.RemoveAt(random.Below(others.Count));
+        MemberId[] holders = [.. voters.Except(others)];
+        TimeSpan lag = random.Between(TimeSpan.FromMilliseconds(20), LongestLag);
+        network.Part(holders, others, lag);
+        timeline.After(lag, () =>
+        {
+            if (!Forget(victim)) return;
+            MemberId[] away = [.. holders.Where(id => id != victim.Id)];
+            // Either side may be the one that the victim meets first.
+            network.Part(random.OneIn(4) ? others : away, [.. voters], random.Between(TimeSpan.Zero, LongestAway));
+            victim.Start();
+        });
+    }
+
+    private bool Forget(SimMember member)
+    {
+        if (IsOver || member.IsRetired || !IsOnlyLoss(member)) return false;
+        // The process is killed. After a power cut the mark may lack the last writes, and only the loss of all can be found.
+        bool isAll = random.OneIn(3) || !member.IsUp;
+        if (!isAll) member.Disk.WriteBack();
+        member.Crash();
+        member.Remembers = false;
+        bool losesMark = random.OneIn(3);
+        if (isAll) LoseFolder(member.Disk);
+        else if (!losesMark && random.OneIn(3) && _copies.TryGetValue(member.Id, out var copy)) member.Disk.Restore(copy);
+        else for (int files = random.Between(1, 4); files > 0; files--) Damage(member.Disk);
+        if (losesMark && member.Disk.Files.Contains(SimDisk.MarkFile)) Damage(member.Disk, SimDisk.MarkFile);
+        trace.Event("amnesia", member.Id.Value, isAll ? 1u : 0, losesMark ? 1u : 0);
+        return true;
+    }
+
+    /// <summary>True if every other member has its data, and every membership has a majority without this one.</summary>
+    private bool IsOnlyLoss(SimMember member)
+    {
+        List<Membership> inForce = cluster.MembershipsInForce();
+        bool IsHurt(SimMember other) => !other.Remembers || other.HasDamage || other.Id == Rotten();
+        return !cluster.Members.Any(other => other != member && IsHurt(other) && inForce.Any(m => m.Find(other.Id) is not null))
+            && inForce.All(m => m.Quorum.Tally(id => id != member.Id) == VoteOutcome.Won);
+    }
+
+    private static void LoseFolder(SimDisk disk) => disk.Restore([]);
+
+    /// <summary>Prefers the last segment, whose end is the most dangerous place.</summary>
+    private void Damage(SimDisk disk)
+    {
+        string[] files = [.. disk.Files.Where(name => name != SimDisk.MarkFile)];
+        if (files.Length == 0) return;
+        string? last = files.LastOrDefault(name => name.StartsWith("journal/", StringComparison.Ordinal));
+        Damage(disk, last is not null && random.OneIn(2) ? last : random.Pick(files));
+    }
+
+    private void Damage(SimDisk disk, string name)
+    {
+        SimFile file = disk[name];
+        int used = file.Used;
+        switch (used == 0 ? 0 : random.Below(4))
+        {
+            case 0:
+                disk.Lose(name);
+                break;
+            case 1:
+                file.Truncate(random.Below(used));
+                break;
+            case 2:
+                file.Spoil(random, random.Below(used), random.Between(1, BlockBytes));
+                break;
+            default:
+                file.Spoil(random, (used - 1) / BlockBytes * BlockBytes, BlockBytes);
+                break;
+        }
+    }
+}
