@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using Hive.Journal.Records;
@@ -11,8 +12,9 @@ public sealed class FolderLevel
     private const string Prefix = "Hive format level ";
 
     private readonly IDisk _disk;
+    private readonly ClusterId _cluster;
 
-    private FolderLevel(IDisk disk) => _disk = disk;
+    private FolderLevel(IDisk disk, ClusterId cluster) => (_disk, _cluster) = (disk, cluster);
 
     /// <summary>False in an empty folder, and in one that only releases below level 3 have used.</summary>
     public bool IsStated { get; private set; }
@@ -22,9 +24,9 @@ public sealed class FolderLevel
 
     /// <summary>Reads the level, and changes nothing.</summary>
     /// <exception cref="UnknownFormatException">This program cannot open the folder.</exception>
-    public static FolderLevel Read(IDisk disk)
+    public static FolderLevel Read(IDisk disk, ClusterId cluster)
     {
-        var folder = new FolderLevel(disk) { IsStated = disk.ReadSmall(Segment.PathOf(Segment.Fence)) is not null };
+        var folder = new FolderLevel(disk, cluster);
         if (disk.ReadSmall(Path) is not { } content) return folder;
         folder.IsStated = true;
         string line = Encoding.UTF8.GetString(content).Split('\n')[0];
@@ -56,16 +58,18 @@ public sealed class FolderLevel
     }
 
     /// <summary>
-    /// Releases below level 3 do not read the file. They do refuse a journal whose first segment
-    /// belongs to another member, so such a segment keeps them out.
+    /// Releases below level 3 do not read the file. They do stop at a newest snapshot whose header
+    /// they cannot read, and print its name. So an empty snapshot keeps them out.
     /// </summary>
     private DiskStatus PlaceFence()
     {
-        byte[] record = new byte[RecordFrame.SizeOf(SegmentStart.PayloadBytes)];
-        var stranger = new JournalIdentity(new ClusterId(0), new MemberId((ulong)FormatLevel.Rebuild));
-        new SegmentStart(stranger, Segment.Fence, default, default, 0, 0).Write(record.AsSpan(RecordFrame.HeaderBytes));
-        new RecordFrame(RecordKind.SegmentStart, SegmentStart.PayloadBytes, 0, 0).Write(record, Segment.Fence, 0);
-        string path = Segment.PathOf(Segment.Fence);
-        return _disk.ReadSmall(path) is { } present && present.SequenceEqual(record) ? DiskStatus.Ok : _disk.Replace(path, record);
+        const int HeadBytes = SnapshotChunk.HeaderBytes + SnapshotReader.HeadFixedBytes;
+        byte[] fence = new byte[HeadBytes + SnapshotChunk.HeaderBytes + sizeof(long)];
+        BinaryPrimitives.WriteUInt64LittleEndian(fence.AsSpan(SnapshotChunk.HeaderBytes), SnapshotReader.Magic);
+        BinaryPrimitives.WriteUInt64LittleEndian(fence.AsSpan(SnapshotChunk.HeaderBytes + sizeof(ulong)), _cluster.Value);
+        SnapshotChunk.Write(fence.AsSpan(..HeadBytes), SnapshotChunk.Head, 0, _cluster);
+        SnapshotChunk.Write(fence.AsSpan(HeadBytes..), SnapshotChunk.End, 1, _cluster);
+        bool isThere = _disk.ReadSmall(SnapshotFiles.Fence) is { } present && present.SequenceEqual(fence);
+        return isThere ? DiskStatus.Ok : _disk.Replace(SnapshotFiles.Fence, fence);
     }
 }

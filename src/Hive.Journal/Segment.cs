@@ -6,10 +6,6 @@ namespace Hive.Journal;
 internal sealed class Segment(ulong number, IDiskFile file) : IDisposable
 {
     public const string Directory = "journal";
-
-    /// <summary>The number of a file that holds no part of the log (<see cref="FolderLevel"/>).</summary>
-    public const ulong Fence = 0;
-
     private const string Extension = ".seg";
 
     public ulong Number { get; } = number;
@@ -25,8 +21,7 @@ internal sealed class Segment(ulong number, IDiskFile file) : IDisposable
     {
         number = 0;
         return name.Length == 16 + Extension.Length && name.EndsWith(Extension, StringComparison.Ordinal)
-            && ulong.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number)
-            && number != Fence;
+            && ulong.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number);
     }
 
     public void Dispose() => File.Dispose();

@@ -88,7 +88,7 @@ public sealed class DiskFaultTests
     private static void FlipBytes(TestCluster cluster, string queen, double at)
     {
         string segment = Directory.EnumerateFiles(Path.Combine(cluster.Folder, queen, "journal"), "*.seg")
-            .Order(StringComparer.Ordinal).First(file => Path.GetFileName(file) != "0000000000000000.seg");
+            .Order(StringComparer.Ordinal).First();
         byte[] bytes = File.ReadAllBytes(segment);
         int start = (int)(Array.FindLastIndex(bytes, b => b != 0) * at);
         for (int i = start; i < start + 64; i++) bytes[i] ^= 0x5A;

@@ -32,7 +32,7 @@ public class CatchUpTests
         for (int i = 0; i < 100; i++) await cluster.MustPutAsync(leader, $"k{i}", $"v{i}");
         int rotten = (leader + 1) % 3;
         await cluster.KillAsync(rotten);
-        string segment = cluster.SegmentsOf(rotten)[0];
+        string segment = Directory.GetFiles(Path.Combine(cluster.DirectoryOf(rotten), "journal")).Order(StringComparer.Ordinal).First();
         byte[] bytes = await File.ReadAllBytesAsync(segment);
         int used = bytes.AsSpan().LastIndexOfAnyExcept((byte)0);
         bytes[used / 2] ^= 0x10;
@@ -84,7 +84,7 @@ public class CatchUpTests
 
     private static void Corrupt(LocalCluster cluster, int at, Place place)
     {
-        string segment = cluster.SegmentsOf(at)[0];
+        string segment = Directory.GetFiles(Path.Combine(cluster.DirectoryOf(at), "journal")).Order(StringComparer.Ordinal).First();
         byte[] bytes = File.ReadAllBytes(segment);
         (int from, int to) = place(bytes);
         Assert.InRange(from, 1, to - 1);

@@ -74,7 +74,7 @@ public sealed class StartTests : IDisposable
         await RunOnceAsync();
         Directory.Delete(Path.Combine(_folder, "queen"), recursive: true);
         QueenStartException refused = await Assert.ThrowsAsync<QueenStartException>(() => QueenServer.StartAsync(Options));
-        Assert.Matches("data folder is empty.*hive restore.*pki/queen.founded", refused.Message);
+        Assert.Matches("data folder is empty.*hive snapshot restore.*pki/queen.founded", refused.Message);
         File.Delete(Path.Combine(_folder, "queen.founded"));
         await RunOnceAsync();
     }

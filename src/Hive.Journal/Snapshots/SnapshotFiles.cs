@@ -17,9 +17,11 @@ public sealed class SnapshotFiles(IDisk disk, JournalIdentity identity, JournalL
     private const string Unfinished = ".part";
     private long _unfinishedNumber;
 
+    /// <summary>A file that holds no state (<see cref="FolderLevel"/>).</summary>
+    internal const string Fence = $"{Directory}/needs-hive-0.2.0-or-later{Extension}";
+
     /// <summary>The paths of all finished snapshots, valid or not.</summary>
-    public IEnumerable<string> Files =>
-        disk.List(Directory).Where(name => name.EndsWith(Extension, StringComparison.Ordinal)).Select(name => $"{Directory}/{name}");
+    public IEnumerable<string> Files => disk.List(Directory).Where(IsSnapshot).Select(name => $"{Directory}/{name}");
 
     /// <summary>Creates the directory and deletes unfinished files.</summary>
     public DiskStatus Prepare()
@@ -42,7 +44,7 @@ public sealed class SnapshotFiles(IDisk disk, JournalIdentity identity, JournalL
         IReadOnlyList<string> names = disk.List(Directory);
         for (int i = names.Count - 1; i >= 0; i--)
         {
-            if (!names[i].EndsWith(Extension, StringComparison.Ordinal)) continue;
+            if (!IsSnapshot(names[i])) continue;
             using SnapshotReader? reader = Open($"{Directory}/{names[i]}");
             if (reader is not null && reader.VerifyAll()) return reader.Info;
             damaged.Add(names[i]);
@@ -110,6 +112,8 @@ public sealed class SnapshotFiles(IDisk disk, JournalIdentity identity, JournalL
         faults.Reach(FaultPoint.AfterSnapshotDurable);
         return path;
     }
+
+    private static bool IsSnapshot(string name) => name.EndsWith(Extension, StringComparison.Ordinal) && $"{Directory}/{name}" != Fence;
 
     private static string Name(LogPosition position) => string.Create(
         CultureInfo.InvariantCulture, $"{position.Index.Value:x16}-{position.Term.Value:x16}");

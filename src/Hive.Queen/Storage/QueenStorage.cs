@@ -81,7 +81,7 @@ internal sealed class QueenStorage : IDisposable
         FoundFiles? files = null;
         try
         {
-            var level = FolderLevel.Read(options.Disk);
+            var level = FolderLevel.Read(options.Disk, options.Cluster);
             mark = EndMark.Open(options.Mark?.Disk ?? options.Disk, options.Mark?.Name ?? OwnMark, options.Identity);
             var snapshots = new SnapshotFiles(options.Disk, options.Identity, options.JournalLimits, options.Faults);
             files = FoundFiles.Open(options, snapshots, mark);

@@ -5,13 +5,13 @@ namespace Hive.Queen.Storage;
 /// <summary>What an operator reads about a member that has lost data, or may have.</summary>
 internal static class RebuildText
 {
-    private const string Recover = "stop the queen with the most data and run `hive recover` there, or restore a backup with `hive restore`";
+    private const string Recover = "stop the queen with the most data and run `hive recover` there, or restore a backup with `hive snapshot restore`";
 
     /// <summary>Why a member without peers cannot start.</summary>
     public static string Refusal(in StartFacts facts, QueenOptions options) =>
         $"{Cause(facts)}, and it is the only queen. " + (facts.HasBase && !facts.IsEmpty
-            ? "`hive recover` continues with what is left, and `hive restore` with a backup"
-            : $"Restore a backup with `hive restore`. To begin an empty cluster instead, delete its folder and {options.MarkPath}");
+            ? "`hive recover` continues with what is left, and `hive snapshot restore` with a backup"
+            : $"Restore a backup with `hive snapshot restore`. To begin an empty cluster instead, delete its folder and {options.MarkPath}");
 
     public static void Start(in StartFacts facts, StartDecision decision, QueenOptions options)
     {
