@@ -72,8 +72,11 @@ internal static class RestoreCommand
         foreach (QueenEntry queen in restored.Queens)
         {
             string folder = FolderOf(restored, queen);
-            if (Directory.Exists(folder)) Directory.Delete(folder);
-            Directory.Move(Unfinished(folder), folder);
+            foreach (string part in Directory.GetDirectories(Unfinished(folder)))
+            {
+                Directory.Move(part, Path.Combine(folder, Path.GetFileName(part)));
+            }
+            Directory.Delete(Unfinished(folder));
         }
         string names = string.Join(", ", restored.Queens.Select(q => q.Name));
         Console.WriteLine($"""
@@ -126,7 +129,8 @@ internal static class RestoreCommand
 
     private static void CheckEmpty(string folder)
     {
-        if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
+        if (Directory.Exists(folder)
+            && Directory.EnumerateFileSystemEntries(folder).Any(entry => entry != Unfinished(folder) && Path.GetFileName(entry) != "lost+found"))
         {
             throw new UsageException(
                 $"{folder} is not empty, and existing data is not overwritten: stop the cluster, move the folder away, and try again. Nothing was changed");
@@ -156,5 +160,6 @@ internal static class RestoreCommand
 
     private static string FolderOf(ClusterFile cluster, QueenEntry queen) => Path.Combine(cluster.DataFolder, queen.Name);
 
-    private static string Unfinished(string folder) => folder + ".restoring";
+    /// <summary>Inside the folder, because the folder may be a link or a disk of its own.</summary>
+    private static string Unfinished(string folder) => Path.Combine(folder, ".restoring");
 }
