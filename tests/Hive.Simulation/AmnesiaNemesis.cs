@@ -13,6 +13,7 @@ internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom r
 {
     private const int BlockBytes = 4096;
     private static readonly TimeSpan LongestLag = TimeSpan.FromSeconds(1), LongestAway = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LongestAnswers = TimeSpan.FromMilliseconds(400);
 
     private readonly SortedDictionary<MemberId, IReadOnlyList<(string, SimFile)>> _copies = [];
 
@@ -26,7 +27,8 @@ internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom r
     {
         SimMember member = random.OneIn(3) && cluster.Leader is { } leader ? leader : random.Pick(cluster.Members);
         if (random.OneIn(4)) _copies[member.Id] = member.Disk.CopyFolder();
-        else if (random.OneIn(3)) Forget(member);
+        else if (random.OneIn(4)) Forget(member);
+        else if (random.OneIn(3)) ForgetNewTerm();
         else ForgetWhatOthersLack(member);
     }
 
@@ -47,10 +49,53 @@ internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom r
         {
             if (!Forget(victim)) return;
             MemberId[] away = [.. holders.Where(id => id != victim.Id)];
-            // Either side may be the one that the victim meets first.
-            network.Part(random.OneIn(4) ? others : away, [.. voters], random.Between(TimeSpan.Zero, LongestAway));
             victim.Start();
+            // Either side may be the one that the victim meets first, or all may answer it before they go away.
+            void Leave() => network.Part(random.OneIn(4) ? others : away, [.. voters], random.Between(TimeSpan.Zero, LongestAway));
+            if (random.OneIn(2))
+            {
+                Leave();
+                return;
+            }
+            network.LetBackIn();
+            foreach (SimMember restarted in away.Select(id => cluster.Find(id)!))
+            {
+                restarted.Crash();
+                restarted.Start();
+            }
+            timeline.After(random.Between(TimeSpan.Zero, LongestAnswers), Leave);
         });
+    }
+
+    /// <summary>
+    /// The leader is paused, and the others go on in a new term. One of them forgets that term, and
+    /// then meets only the old leader and as many others as that needs for a majority.
+    /// </summary>
+    private void ForgetNewTerm()
+    {
+        if (cluster.Leader is not { } leader) return;
+        var voters = leader.Membership.Voters;
+        List<MemberId> others = [.. voters.Where(id => id != leader.Id)];
+        if (others.Count < 2) return;
+        List<MemberId> old = [leader.Id];
+        while (old.Count < voters.Length / 2) old.Add(TakeAny(others));
+        SimMember victim = cluster.Find(TakeAny(others))!;
+        TimeSpan pause = random.Between(LongestAnswers, LongestLag);
+        network.Part(old, [.. voters], pause);
+        foreach (MemberId id in old) cluster.Find(id)!.Pause(pause);
+        timeline.After(pause, () =>
+        {
+            if (!Forget(victim)) return;
+            victim.Start();
+            network.Part(others, [.. voters], random.Between(LongestLag, LongestAway));
+        });
+    }
+
+    private MemberId TakeAny(List<MemberId> members)
+    {
+        MemberId taken = random.Pick(members);
+        members.Remove(taken);
+        return taken;
     }
 
     private bool Forget(SimMember member)
