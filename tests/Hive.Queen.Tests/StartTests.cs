@@ -91,6 +91,16 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
+    public async Task File_that_cannot_be_opened_is_refused_with_the_remedy()
+    {
+        await RunOnceAsync();
+        string journal = Path.Combine(_folder, "queen", "journal");
+        Directory.Move(journal, journal + ".moved");
+        await File.WriteAllTextAsync(journal, "no folder");
+        Assert.Contains("start the queen with an empty folder", await RefusalAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Damaged_statement_of_the_level_is_written_again()
     {
         await RunOnceAsync();

@@ -18,7 +18,7 @@ internal static class Publication
             {
                 QueenStatus status = queen.Status;
                 QueenMember? known = status.Members.FirstOrDefault(m => m.Id == options.Self);
-                if (known is not null && !status.Leader.IsNone)
+                if (known is not null && !status.Leader.IsNone && !status.IsRebuilding)
                 {
                     var wanted = new MemberAttributes(
                         options.Name, options.PeerUrls.IsDefaultOrEmpty ? known.PeerUrls : options.PeerUrls,

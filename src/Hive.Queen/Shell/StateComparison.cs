@@ -27,6 +27,7 @@ internal sealed class StateComparison(
     {
         get
         {
+            if (Agreement.Differences == 0) return [];
             Raft.Membership? members = membership();
             lock (_gate) return [.. _watch.Differing.Where(one => members?.Find(one.Member) is not null).Select(Describe)];
         }

@@ -33,7 +33,8 @@ internal sealed record FoundFiles(SnapshotInfo? Newest, SnapshotMetadata? Metada
         JournalOpening opening = Hive.Journal.Journal.Open(options.Disk, options.Identity, options.JournalLimits, options.Faults, mark);
         if (opening.Journal is null)
         {
-            throw new QueenStartException($"the journal cannot be opened ({opening.Code}): {opening.Detail}",
+            string problem = $"the journal cannot be opened ({opening.Code}): {opening.Detail}";
+            throw new QueenStartException(opening.Code == JournalOpenCode.WrongIdentity ? RebuildText.Unusable(problem) : problem,
                 isForNow: opening.Code == JournalOpenCode.NoSpace);
         }
         foreach (string name in damaged) options.Log(QueenLogLevel.Error, $"snapshot {name} is damaged and is not used");

@@ -99,7 +99,7 @@ internal sealed class QueenStorage : IDisposable
             }
             if (mark.Memory != decision.Memory) Need(mark.Set(decision.Memory));
             if (decision.Memory != MemberMemory.Intact) RebuildText.Start(facts, decision, options);
-            Need(level.Raise(level.Level ?? MemberAttributes.LevelOf(files.ReadMembership())));
+            Need(level.Raise(level.Level ?? FirstLevelOf(files)));
             Need(level.Raise(MemberAttributes.LevelOf(files.Metadata!.Membership)));
             FinishInstall(files.Journal, files.Newest!.Position);
             return new QueenStorage(files, snapshots, mark, level, decision.Memory);
@@ -109,9 +109,17 @@ internal sealed class QueenStorage : IDisposable
             files?.Journal.Dispose();
             mark?.Dispose();
             if (failure is UnknownFormatException) throw new QueenStartException(failure.Message);
+            if (failure is IOException or UnauthorizedAccessException) throw new QueenStartException(RebuildText.Unusable(failure.Message));
             throw;
         }
     }
+
+    /// <summary>
+    /// The level of a folder that states none. The first release must not open it again: it would
+    /// leave this member's announced level standing, and skip the entries that this allows.
+    /// </summary>
+    private static FormatLevel FirstLevelOf(FoundFiles files) =>
+        MemberAttributes.LevelOf(files.ReadMembership()) is > FormatLevel.First and var level ? level : FormatLevel.Rebuild;
 
     /// <summary>The mark comes first. Otherwise a crash would leave files that seem to hold the member's whole past.</summary>
     private static void Begin(QueenOptions options, Raft.Membership genesis, StartDecision decision, SnapshotFiles snapshots, EndMark mark)

@@ -13,6 +13,11 @@ internal static class RebuildText
             ? "`hive recover` continues with what is left, and `hive snapshot restore` with a backup"
             : $"Restore a backup with `hive snapshot restore`. To begin an empty cluster instead, delete its folder and {options.MarkPath}");
 
+    /// <summary>Why a member cannot start with files that are not its own, or that the disk does not deliver.</summary>
+    public static string Unusable(string problem) =>
+        $"{problem.TrimEnd('.')}. Put the right files there, or correct their owner. If they are lost, start the queen with an empty folder: "
+        + "it then rebuilds itself from the other queens";
+
     public static void Start(in StartFacts facts, StartDecision decision, QueenOptions options)
     {
         if (decision.Memory == MemberMemory.Blank)
