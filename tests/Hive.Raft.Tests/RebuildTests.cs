@@ -183,6 +183,15 @@ public class RebuildTests
     }
 
     [Fact]
+    public void Only_voter_ignores_a_leader_that_is_not_a_member()
+    {
+        StillCluster cluster = Committed(1);
+        cluster.Step(1, new AppendRequest(new MemberId(3), new MemberId(1), new Term(9), LogIndex.Zero, Term.Zero, [], LogIndex.Zero));
+        Assert.Equal((RaftRole.Leader, new Term(1)), (cluster[1].Node.Role, cluster[1].Node.Term));
+        Assert.Empty(cluster.Wire);
+    }
+
+    [Fact]
     public void Answer_to_an_earlier_start_is_ignored()
     {
         StillCluster cluster = Committed(2);

@@ -141,6 +141,7 @@ public class SimulationTests
     [InlineData(nameof(Mutant.ReadWithoutQuorum))]
     [InlineData(nameof(Mutant.MatchByIndexOnly))]
     [InlineData(nameof(Mutant.FollowerCommitsUnchecked))]
+    [InlineData(nameof(Mutant.OnlyBatchesHaveLevels))]
     [InlineData(nameof(Mutant.PutOnDeadLease))]
     [InlineData(nameof(Mutant.WatchLosesOneRevision))]
     [InlineData(nameof(Mutant.DecidesKeysInFlight))]
