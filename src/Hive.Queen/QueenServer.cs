@@ -115,7 +115,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
             var errors = ImmutableArray.CreateBuilder<string>();
             if (_storage.Journal.Damage is { } damage)
             {
-                errors.Add($"journal entries {damage.From} to {damage.To} are damaged and not yet repaired");
+                errors.Add($"journal entries {damage.From} to {damage.To} are damaged and not yet repaired. {RebuildText.WithoutCopy}");
             }
             ImmutableArray<QueenMember> members = _members.Of(view.Membership);
             if (view.Rebuild is { } rebuild) errors.Add(RebuildText.Progress(rebuild, !view.Leader.IsNone, members, _options));

@@ -71,7 +71,7 @@ internal sealed record FoundFiles(SnapshotInfo? Newest, SnapshotMetadata? Metada
         if (opening.Damage is not { } damage) return;
         options.Log(QueenLogLevel.Error,
             $"journal: entries {damage.From} to {damage.To} are damaged ({damage.Where}); " + (damage.Promise.IsKnown
-                ? "this member does not become leader until other members have sent them again"
+                ? $"this member does not become leader until other members have sent them again. {RebuildText.WithoutCopy}"
                 : "the position of the end of the log is lost too"));
     }
 }

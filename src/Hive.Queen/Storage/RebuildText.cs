@@ -7,6 +7,9 @@ internal static class RebuildText
 {
     private const string Recover = "stop the queen with the most data and run `hive recover` there, or restore a backup with `hive snapshot restore`";
 
+    /// <summary>The remedy for damaged entries that are not repaired.</summary>
+    public const string WithoutCopy = $"If no other queen has them, {Recover}";
+
     /// <summary>Why a member without peers cannot start.</summary>
     public static string Refusal(in StartFacts facts, QueenOptions options) =>
         $"{Cause(facts)}, and it is the only queen. " + (facts.HasBase && !facts.IsEmpty
