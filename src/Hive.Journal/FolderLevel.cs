@@ -31,7 +31,8 @@ public sealed class FolderLevel
         folder.IsStated = true;
         string line = Encoding.UTF8.GetString(content).Split('\n')[0];
         if (line.StartsWith(Prefix, StringComparison.Ordinal)
-            && int.TryParse(line.AsSpan(Prefix.Length), CultureInfo.InvariantCulture, out int level) && content.SequenceEqual(Encode(level)))
+            && int.TryParse(line.AsSpan(Prefix.Length), CultureInfo.InvariantCulture, out int level)
+            && content.SequenceEqual(Encode(level)))
         {
             UnknownFormatException.ThrowIfAbove(level, "the data folder");
             folder.Level = (FormatLevel)level;

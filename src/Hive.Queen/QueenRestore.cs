@@ -56,7 +56,8 @@ public static class QueenRestore
         }
         // A snapshot without a journal would look like a member that has lost its log.
         options = options.FitToDisk();
-        using Journal.Journal? journal = Journal.Journal.Open(options.Disk, options.Identity, options.JournalLimits, options.Faults).Journal;
+        using Journal.Journal? journal =
+            Journal.Journal.Open(options.Disk, options.Identity, options.JournalLimits, options.Faults).Journal;
         var start = new JournalBatch();
         start.Reset(position);
         start.SetHardState(new Journal.HardState(position.Term, MemberId.None));

@@ -28,7 +28,8 @@ public sealed class LostDataTests
     }
 
     private static Task Rebuilt(LocalCluster cluster) =>
-        cluster.Eventually(() => cluster.Running.All(member => !member.IsRebuilding && member.Status.Level == FormatTable.Newest), "rebuilt");
+        cluster.Eventually(() => cluster.Running.All(member => !member.IsRebuilding && member.Status.Level == FormatTable.Newest),
+            "rebuilt");
 
     private static void Copy(string from, string to)
     {
@@ -166,7 +167,8 @@ public sealed class LostDataTests
         await cluster.KillAsync(0);
         Lose(cluster, 0, Loss.LastBlock);
         await cluster.StartMemberAsync(0);
-        await cluster.Eventually(() => cluster[0].Status.Errors.Any(error => error.Contains("hive recover", StringComparison.Ordinal)), "advice");
+        await cluster.Eventually(() => cluster[0].Status.Errors.Any(error => error.Contains("hive recover", StringComparison.Ordinal)),
+            "advice");
         await cluster.KillAsync(0);
 
         QueenOptions options = cluster.OptionsOf(0, new QueenOptions

@@ -20,7 +20,8 @@ public class PendingProposalsTests
 
     private static byte[] Tick => default(ProposalHeader).Encode(new TickCommand());
 
-    private static byte[] Put(int bytes) => default(ProposalHeader).Encode(new MutateCommand(new PutOperation(new byte[1], new byte[bytes])));
+    private static byte[] Put(int bytes) =>
+        default(ProposalHeader).Encode(new MutateCommand(new PutOperation(new byte[1], new byte[bytes])));
 
     private void Lead()
     {

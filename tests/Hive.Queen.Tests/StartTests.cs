@@ -28,7 +28,8 @@ public sealed class StartTests : IDisposable
         from marked in Enum.GetValues<MemberMemory>().Cast<MemberMemory?>().Append(null)
         let facts = new StartFacts((bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0, (bits & 8) != 0, marked, (bits & 16) != 0,
             (bits & 32) != 0, (bits & 64) != 0)
-        where (facts.HasSnapshots || !facts.HasBase) && (facts.HadMark || marked is null) && (marked == MemberMemory.Lost || !facts.IsCondemned)
+        where (facts.HasSnapshots || !facts.HasBase) && (facts.HadMark || marked is null)
+            && (marked == MemberMemory.Lost || !facts.IsCondemned)
         select facts;
 
     private async Task RunOnceAsync()

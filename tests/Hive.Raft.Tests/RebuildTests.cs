@@ -45,7 +45,8 @@ public class RebuildTests
         return cluster;
     }
 
-    private static bool HasLeader(StillCluster cluster, params ulong[] members) => members.Any(id => cluster[id].Node.Role == RaftRole.Leader);
+    private static bool HasLeader(StillCluster cluster, params ulong[] members) =>
+        members.Any(id => cluster[id].Node.Role == RaftRole.Leader);
 
     [Theory]
     [InlineData(MemberMemory.Lost)]

@@ -170,7 +170,9 @@ internal sealed class QueensRun : IRun
 
     private string Describe() => string.Join('\n', _cluster.Members.Select(m => m.Core is not { } core ? $"{m.Id}: down {m.BrokenBecause}" :
         $"{m.Id}: {core.Raft.Role} term {core.Raft.Term} leader {core.Raft.Leader} last {core.Raft.LastIndex} persisted {core.Raft.PersistedIndex} " +
-        $"commit {core.Raft.CommitIndex} applied {m.Store!.AppliedIndex} {core.Raft.Membership}{(core.Raft.RebuildProgress is { } rebuild ? $" {rebuild} silent {string.Join(' ', rebuild.Silent)}" : "")}{m.Damage} [{string.Join(' ', core.Raft.Peers)}]"));
+        $"commit {core.Raft.CommitIndex} applied {m.Store!.AppliedIndex} {core.Raft.Membership}" +
+        (core.Raft.RebuildProgress is { } rebuild ? $" {rebuild} silent {string.Join(' ', rebuild.Silent)}" : "") +
+        $"{m.Damage} [{string.Join(' ', core.Raft.Peers)}]"));
 
     public RunResult Result(string? broken, string? detail) => new(
         _options with { Trace = null }, _plan, broken, detail, _trace.Digest, _timeline.Now, _timeline.Steps,

@@ -94,7 +94,7 @@ internal readonly record struct RecordFrame(RecordKind Kind, int PayloadBytes, u
         return true;
     }
 
-    /// <summary>True if <paramref name="bytes"/> begin with an intact record of a kind or version that this program does not know.</summary>
+    /// <summary>True if the bytes begin with an intact record of a kind or version that this program does not know.</summary>
     public static bool IsOfLaterVersion(ReadOnlySpan<byte> bytes, ulong segment, long offset, int payloadLimit)
     {
         if (bytes.Length < HeaderBytes || bytes[8] == 0 || IsKnown(bytes)) return false;

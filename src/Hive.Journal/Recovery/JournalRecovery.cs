@@ -68,10 +68,8 @@ internal sealed class JournalRecovery(IDisk disk, JournalIdentity identity, Jour
         for (int i = at; i < _segments.Count && !_searchedForLater && _laterRecord is null; i++)
         {
             Segment segment = _segments[i];
-            if (LaterRecords.Find(i == at ? bytes : Load(segment), segment.Number, i == at ? position : 0, limits.RecordBytes) is { } offset)
-            {
-                _laterRecord = $"the record at byte {offset} of {Segment.PathOf(segment.Number)}";
-            }
+            int? offset = LaterRecords.Find(i == at ? bytes : Load(segment), segment.Number, i == at ? position : 0, limits.RecordBytes);
+            if (offset is not null) _laterRecord = $"the record at byte {offset} of {Segment.PathOf(segment.Number)}";
         }
         _searchedForLater = true;
         return _laterRecord is not null;

@@ -5,7 +5,8 @@ namespace Hive.Queen.Storage;
 /// <summary>What an operator reads about a member that has lost data, or may have.</summary>
 internal static class RebuildText
 {
-    private const string Recover = "stop the queen with the most data and run `hive recover` there, or restore a backup with `hive snapshot restore`";
+    private const string Recover =
+        "stop the queen with the most data and run `hive recover` there, or restore a backup with `hive snapshot restore`";
 
     /// <summary>The remedy for damaged entries that are not repaired.</summary>
     public const string WithoutCopy = $"If no other queen has them, {Recover}";
@@ -14,12 +15,13 @@ internal static class RebuildText
     public static string Refusal(in StartFacts facts, QueenOptions options) =>
         $"{Cause(facts)}, and it is the only queen. " + (facts.HasBase && !facts.IsEmpty
             ? "`hive recover` continues with what is left, and `hive snapshot restore` with a backup"
-            : $"Restore a backup with `hive snapshot restore`. To begin an empty cluster instead, delete its folder and {options.MarkPath}");
+            : "Restore a backup with `hive snapshot restore`. "
+                + $"To begin an empty cluster instead, delete its folder and {options.MarkPath}");
 
     /// <summary>Why a member cannot start with files that are not its own, or that the disk does not deliver.</summary>
     public static string Unusable(string problem) =>
-        $"{problem.TrimEnd('.')}. Put the right files there, or correct their owner. If they are lost, start the queen with an empty folder: "
-        + "it then rebuilds itself from the other queens";
+        $"{problem.TrimEnd('.')}. Put the right files there, or correct their owner. "
+        + "If they are lost, start the queen with an empty folder: it then rebuilds itself from the other queens";
 
     public static void Start(in StartFacts facts, StartDecision decision, QueenOptions options)
     {
@@ -28,7 +30,9 @@ internal static class RebuildText
             options.Log(QueenLogLevel.Information, "this member has no data yet: it asks the other members whether the cluster is new");
             return;
         }
-        string moved = decision.Action == StartAction.Discard ? $"; its files are now in {SetAside.Directory}/ and can be deleted later" : "";
+        string moved = decision.Action == StartAction.Discard
+            ? $"; its files are now in {SetAside.Directory}/ and can be deleted later"
+            : "";
         options.Log(decision.Memory == MemberMemory.Lost ? QueenLogLevel.Error : QueenLogLevel.Warning,
             $"{Cause(facts)}{moved}. It rebuilds itself from the other members, and counts in no majority until then");
     }
@@ -36,7 +40,9 @@ internal static class RebuildText
     /// <param name="names">The members that it knows.</param>
     public static string Progress(RebuildProgress progress, bool hasLeader, IEnumerable<QueenMember> names, QueenOptions options)
     {
-        string done = progress.Needs > LogIndex.Zero ? $"it has {progress.Has} of {progress.Needs} log entries" : "it has copied nothing yet";
+        string done = progress.Needs > LogIndex.Zero
+            ? $"it has {progress.Has} of {progress.Needs} log entries"
+            : "it has copied nothing yet";
         if (hasLeader && progress.Has < progress.Needs) return $"rebuilding: {done}";
         if (!progress.IsMember && !hasLeader) return "rebuilding: the other queens do not list this one; add it with `hive member add`";
         if (!progress.Silent.IsEmpty)

@@ -129,8 +129,8 @@ internal static class RestoreCommand
 
     private static void CheckEmpty(string folder)
     {
-        if (Directory.Exists(folder)
-            && Directory.EnumerateFileSystemEntries(folder).Any(entry => entry != Unfinished(folder) && Path.GetFileName(entry) != "lost+found"))
+        bool IsData(string entry) => entry != Unfinished(folder) && Path.GetFileName(entry) != "lost+found";
+        if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any(IsData))
         {
             throw new UsageException(
                 $"{folder} is not empty, and existing data is not overwritten: stop the cluster, move the folder away, and try again. Nothing was changed");
