@@ -5,10 +5,14 @@ namespace Hive.Jepsen.Members;
 /// <param name="FoundingMark">The file outside the folder that shows that the queen has run before.</param>
 public sealed record QueenFiles(string Folder, string FoundingMark)
 {
-    /// <summary>Every file in the folder, sorted by path.</summary>
+    /// <summary>The folder to which a queen moves files that it cannot use. It never reads them again.</summary>
+    private const string SetAside = "set-aside";
+
+    /// <summary>Every file that the queen uses, sorted by path.</summary>
     public string[] All() => Directory.Exists(Folder)
         ? [.. Directory.EnumerateFiles(Folder, "*", SearchOption.AllDirectories)
-            .Where(file => Path.GetFileName(file) != SmallDisk.BallastName).Order(StringComparer.Ordinal)]
+            .Where(file => Path.GetRelativePath(Folder, file).Split('/')[0] is not (SetAside or SmallDisk.BallastName))
+            .Order(StringComparer.Ordinal)]
         : [];
 
     /// <summary>Keeps the folder itself, because it may be the root of its own file system.</summary>

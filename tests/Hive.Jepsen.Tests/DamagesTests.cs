@@ -37,6 +37,7 @@ public sealed class DamagesTests : IDisposable
     public void Last_block_is_the_one_with_the_end_of_the_newest_segment()
     {
         Fill();
+        File.WriteAllBytes(Path.Combine(Directory.CreateDirectory(Path.Combine(Files.Folder, "set-aside")).FullName, "3.seg"), Content);
         Damages.LastBlock(Files, new Random(1));
         Assert.Equal(["journal/2.seg"], Changed());
         Assert.Equal(8192, File.ReadAllBytes(Path.Combine(Files.Folder, "journal/2.seg")).AsSpan().CommonPrefixLength(Content));

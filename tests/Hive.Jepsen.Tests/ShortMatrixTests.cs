@@ -17,6 +17,7 @@ public sealed class ShortMatrixTests(ITestOutputHelper output)
     [InlineData("append", "data-loss", 5)]
     [InlineData("set", "churn", 7)]
     [InlineData("deployments", "drone-kill", 6)]
+    [InlineData("set", "lagging-wipe", 10)]
     [InlineData("register", "partition", 8)]
     [InlineData("register", "partition", 9, 5)]
     public async Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed, int members = 3)
