@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -22,9 +23,7 @@ internal sealed class QueenClient(TestCluster cluster, string queen) : IDisposab
     {
         bool isEtcd = path.StartsWith(EtcdPaths, StringComparison.Ordinal);
         Uri server = isEtcd ? new("https://" + cluster.EtcdAddress(queen)) : cluster.Api(queen);
-        using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, new Uri(server, path));
-        if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
-        using HttpResponseMessage response = await _http.SendAsync(request);
+        using HttpResponseMessage response = await SendAsync(new Uri(server, path), body);
         string text = await response.Content.ReadAsStringAsync();
         if (!response.IsSuccessStatusCode)
         {
@@ -77,4 +76,23 @@ internal sealed class QueenClient(TestCluster cluster, string queen) : IDisposab
     public static string Text(JsonNode? base64) => Encoding.UTF8.GetString(Convert.FromBase64String($"{base64}"));
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>Repeats a request whose connection was not made in time, as on a busy machine. Nothing was sent then.</summary>
+    private async Task<HttpResponseMessage> SendAsync(Uri address, JsonNode? body)
+    {
+        for (long start = Stopwatch.GetTimestamp(); ;)
+        {
+            using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, address);
+            if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
+            try
+            {
+                return await _http.SendAsync(request);
+            }
+            catch (OperationCanceledException) when (Stopwatch.GetElapsedTime(start) < Tool.Timeout)
+            {
+                // The time-out of a request that was sent is as long as this loop's, so only that of a connection comes here.
+                continue;
+            }
+        }
+    }
 }

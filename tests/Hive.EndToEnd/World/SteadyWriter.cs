@@ -18,10 +18,10 @@ public sealed class SteadyWriter : IAsyncDisposable
 
     private int _unanswered;
 
-    private SteadyWriter(TestCluster cluster, string prefix, string? queen)
+    private SteadyWriter(TestCluster cluster, string prefix, string? queen, TimeSpan pause)
     {
         Prefix = prefix;
-        _running = Task.Run(() => WriteAsync(queen is null ? cluster.Etcd() : cluster.EtcdFrom(queen)));
+        _running = Task.Run(() => WriteAsync(queen is null ? cluster.Etcd() : cluster.EtcdFrom(queen), pause));
     }
 
     public string Prefix { get; }
@@ -40,7 +40,9 @@ public sealed class SteadyWriter : IAsyncDisposable
 
     /// <summary>Starts to write keys with a unique prefix, with fail-over between the queens.</summary>
     /// <param name="queen">The first queen to use; null for any.</param>
-    public static SteadyWriter Start(TestCluster cluster, string prefix, string? queen = null) => new(cluster, prefix, queen);
+    /// <param name="pause">The pause before each write, so that a long test does not fill the store.</param>
+    public static SteadyWriter Start(TestCluster cluster, string prefix, string? queen = null, TimeSpan pause = default) =>
+        new(cluster, prefix, queen, pause);
 
     /// <summary>
     /// The longest time in milliseconds between two acknowledgements, without the first
@@ -100,12 +102,13 @@ public sealed class SteadyWriter : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task WriteAsync(EtcdClient connected)
+    private async Task WriteAsync(EtcdClient connected, TimeSpan pause)
     {
         using EtcdClient client = connected;
         long last = Stopwatch.GetTimestamp();
         for (int i = 0; !_stop.IsCancellationRequested; i++)
         {
+            await Task.Delay(pause);
             string key = $"{Prefix}{i}";
             // The write is not cancelled at the stop, because it could take effect while the queens are compared.
             EtcdAnswer answer = await client.PutAsync(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes($"v{i}"), CancellationToken.None);

@@ -11,15 +11,16 @@ namespace Hive.Releases.Upgrades;
 /// </summary>
 internal static class RollingUpgrade
 {
-    /// <summary>More than the entries between two comparisons of the queens' states.</summary>
-    private const int WritesOfOneRound = 300;
+    /// <summary>Of each writer. Together they are more than the entries between two comparisons of the queens' states.</summary>
+    private const int WritesOfOneRound = 100;
     private const int Replicas = 2, WritersOfOneQueen = 2;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     public static async Task RunAsync(TestCluster cluster)
     {
         IReadOnlyList<string> queens = cluster.Queens;
         SteadyWriter[] writers = [.. Enumerable.Range(0, WritersOfOneQueen * queens.Count)
-            .Select(i => SteadyWriter.Start(cluster, $"writer-{i}/", queens[i % queens.Count]))];
+            .Select(i => SteadyWriter.Start(cluster, $"writer-{i}/", queens[i % queens.Count], Pause))];
         await using var counter = new ConditionalWriters(cluster);
         int rounds = 0;
         try
@@ -50,7 +51,7 @@ internal static class RollingUpgrade
             await Steps.MakeLeaderAsync(cluster, leader);
             await Steps.MustAgreeAsync(cluster);
             foreach (string queen in queens) await CreateObjectsAsync(cluster, queen, $"round-{rounds}-{queen}");
-            await Task.WhenAll(counter.MoreAsync(), writers[0].MoreAsync(WritesOfOneRound, what));
+            await Task.WhenAll([counter.MoreAsync(), .. writers.Select(writer => writer.MoreAsync(WritesOfOneRound, what))]);
             await Steps.MustAgreeAsync(cluster);
             rounds++;
         }

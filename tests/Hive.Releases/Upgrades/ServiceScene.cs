@@ -20,7 +20,7 @@ internal static class ServiceScene
         using var http = new HttpClient(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.Zero, UseProxy = false });
         http.BaseAddress = await DeployAsync(cluster);
         await Tool.EventuallyAsync(async () => await FailureAsync(http) is null, "the Service answers");
-        await using SteadyWriter writer = SteadyWriter.Start(cluster, "written/");
+        await using SteadyWriter writer = SteadyWriter.Start(cluster, "written/", pause: Pause / 4);
         Task steps = UpgradeAndEmptyAsync(cluster, writer);
         var failures = new List<string>();
         int requests = 0;
