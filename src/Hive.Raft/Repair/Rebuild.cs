@@ -27,10 +27,13 @@ public sealed record RebuildProgress(
 internal sealed class Rebuild(RaftCore core)
 {
     /// <summary>
-    /// Election time-outs between two questions while a leader is known. A member of an older level
-    /// closes the connection when it is asked, and acknowledgements must get through in between.
+    /// Election time-outs between two questions. A member of an older level closes the connection when
+    /// it is asked, and acknowledgements must get through in between.
     /// </summary>
-    private const int PauseWithLeaderTimeouts = 4;
+    private const int PauseTimeouts = 4;
+
+    /// <summary>Without a leader, this many questions are asked quickly after a member is first heard.</summary>
+    private const int QuickQuestions = 12;
 
     private readonly Recall _recall = new(core);
     private EntryId? _marker;
@@ -38,6 +41,7 @@ internal sealed class Rebuild(RaftCore core)
     private (Term Term, long Tick)? _proposed;
     private (MemberId Leader, LogIndex Commit) _seen;
     private long _ticks;
+    private int _quickQuestions = QuickQuestions;
     private long _nextQuestion = core.Options.Memory == MemberMemory.Blank ? 0 : core.Timer.TimeoutTicks;
 
     /// <summary>The end that its log must reach. Null until all members have answered.</summary>
@@ -67,7 +71,10 @@ internal sealed class Rebuild(RaftCore core)
     /// <summary>Called for every message, before its term is compared.</summary>
     public void Hear(RaftMessage message)
     {
-        _recall.Hear(message);
+        if (_recall.Hear(message) && core.Leader.IsNone)
+        {
+            (_quickQuestions, _nextQuestion) = (QuickQuestions, Math.Min(_nextQuestion, _ticks + core.Options.HeartbeatTicks));
+        }
         if (message is RecallResponse) Decide();
     }
 
@@ -147,7 +154,8 @@ internal sealed class Rebuild(RaftCore core)
 
     private void AskWhenStalled()
     {
-        long pause = core.Leader.IsNone ? core.Options.HeartbeatTicks : PauseWithLeaderTimeouts * core.Timer.TimeoutTicks;
+        bool isQuick = core.Leader.IsNone && _quickQuestions > 0;
+        long pause = isQuick ? core.Options.HeartbeatTicks : PauseTimeouts * core.Timer.TimeoutTicks;
         if (_seen != (core.Leader, core.Log.Commit))
         {
             _seen = (core.Leader, core.Log.Commit);
@@ -155,6 +163,7 @@ internal sealed class Rebuild(RaftCore core)
         }
         if (_ticks < _nextQuestion) return;
         _nextQuestion = _ticks + pause;
+        if (isQuick) _quickQuestions--;
         _recall.Ask();
     }
 }

@@ -20,8 +20,7 @@ internal sealed class Recall(RaftCore core)
     /// The members whose answer is missing. Learners count, because one may have become a voter.
     /// A leader counts also if it is being removed.
     /// </summary>
-    public ImmutableArray<MemberId> Silent =>
-        [.. Needed.Where(id => !_answers.ContainsKey(id))];
+    public ImmutableArray<MemberId> Silent => [.. Needed.Where(id => !_answers.ContainsKey(id))];
 
     /// <summary>True if no other member is known.</summary>
     public bool IsAlone => !Needed.Any() && _heard.Count == 0;
@@ -59,12 +58,13 @@ internal sealed class Recall(RaftCore core)
         return new RecallResponse(core.Self, to, incarnation, memory, core.Term, core.Leader, end, promised, core.Membership);
     }
 
-    public void Hear(RaftMessage message)
+    /// <summary>Returns true for the first message of a member.</summary>
+    public bool Hear(RaftMessage message)
     {
-        _heard.Add(message.From);
         // The first pre-vote of a new cluster asks for term 1, and shows no history.
         _sawHistory |= message.Term.Value > (message is PreVoteRequest ? 1UL : 0UL);
         if (message is RecallResponse answer && answer.Incarnation == core.Options.Incarnation) _answers[answer.From] = answer;
+        return _heard.Add(message.From);
     }
 
     /// <summary>Asks all known members, also those that have answered, because their leader may have changed.</summary>
