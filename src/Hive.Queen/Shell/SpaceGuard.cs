@@ -121,6 +121,7 @@ internal sealed class SpaceGuard(
         {
             StoreFootprint now = _meter.Footprint;
             StoreSpace space = Measure(now);
+            _reserveFrom = space.ReserveFrom;
             long room = space.Quota - space.Used;
             if (room <= 0 && (room = RoomAboveQuota(command, space)) <= 0) return Verdict.Refuse;
             if (now.CanShrink && space.History > space.HistoryAllowed)
@@ -155,9 +156,11 @@ internal sealed class SpaceGuard(
         Volatile.Write(ref _quota, quota);
         long plenty = quota / 2 - now.Present - now.History;
         Volatile.Write(ref _freePuts, plenty / _members / SmallPutWeight - waiting());
-        // The reserve begins at the lowest use since the store became full.
-        _reserveFrom = now.Present < quota ? 0 : _reserveFrom == 0 ? now.Present : Math.Min(_reserveFrom, now.Present);
-        return new StoreSpace(now.Present, now.History, quota) { ReserveFrom = _reserveFrom };
+        // The reserve begins at the lowest use since the first write that found the store full. An earlier start would
+        // be a size that the store only passed while it replayed its log.
+        _reserveFrom = now.Present < quota ? 0 : Math.Min(_reserveFrom, now.Present);
+        long reserveFrom = _reserveFrom == 0 && now.Present >= quota ? now.Present : _reserveFrom;
+        return new StoreSpace(now.Present, now.History, quota) { ReserveFrom = reserveFrom };
     }
 
     /// <summary>
