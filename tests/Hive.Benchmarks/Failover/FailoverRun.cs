@@ -20,6 +20,8 @@ internal static class FailoverRun
                  --graceful   SIGTERM the leader so many times, likewise
                  --restarts   SIGKILL all queens so many times: from the start of the processes to the next acknowledged write
                  --steady     full load by --writers clients (64) for so many minutes: elections that happened
+               Hive.Benchmarks failover --kills N --against PROGRAM
+                 kills the leader of this build and of another one by turns
         """;
 
     /// <summary>
@@ -36,6 +38,11 @@ internal static class FailoverRun
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
+        if (args is ["--kills", var count, "--against", var other] && int.TryParse(count, CultureInfo.InvariantCulture, out int turns))
+        {
+            await ByTurnsAsync([Tool.Hive, Path.GetFullPath(other)], turns, cancellation);
+            return 0;
+        }
         if (!TryParse(args, out SortedDictionary<string, double> options))
         {
             await Console.Error.WriteLineAsync(Usage);
@@ -82,20 +89,50 @@ internal static class FailoverRun
         var usual = new List<double>();
         for (int i = 0; i < times && !cancellation.IsCancellationRequested; i++)
         {
-            string leader = await cluster.LeaderAsync();
-            int calm = await writer.MoreAsync(Before, "before");
-            usual.Add(writer.WorstGapSince(calm));
-            int before = writer.Count;
-            await end(leader);
-            await writer.MoreAsync(After, $"after {leader} was gone");
-            gaps.Add(writer.WorstGapSince(before));
-            cluster.Start(leader);
-            await cluster.UntilServingAsync(leader);
+            (double calm, double gap) = await GapAsync(cluster, writer, end);
+            usual.Add(calm);
+            gaps.Add(gap);
         }
         Print(what, gaps);
         Print($"  the same without: worst of {Before} writes", usual);
         await writer.MustAllBeThereAsync(cluster);
         Console.WriteLine($"  all {writer.Count} acknowledged writes are there on every queen");
+    }
+
+    /// <summary>Ends the leader once and starts it again. Returns the longest gaps before and after its end.</summary>
+    private static async Task<(double Calm, double Gap)> GapAsync(TestCluster cluster, SteadyWriter writer, Func<string, Task> end)
+    {
+        string leader = await cluster.LeaderAsync();
+        double calm = writer.WorstGapSince(await writer.MoreAsync(Before, "before"));
+        int before = writer.Count;
+        await end(leader);
+        await writer.MoreAsync(After, $"after {leader} was gone");
+        double gap = writer.WorstGapSince(before);
+        cluster.Start(leader);
+        await cluster.UntilServingAsync(leader);
+        return (calm, gap);
+    }
+
+    /// <summary>Each program has a cluster of its own. Only the one whose turn it is gets writes.</summary>
+    private static async Task ByTurnsAsync(string[] programs, int times, CancellationToken cancellation)
+    {
+        await using TestCluster own = await TestCluster.CreateAsync(programs[0], [], queens: 3, drones: 0);
+        await using TestCluster other = await TestCluster.CreateAsync(programs[1], [], queens: 3, drones: 0);
+        (TestCluster Cluster, List<double> Gaps)[] sides = [(own, []), (other, [])];
+        foreach ((TestCluster cluster, _) in sides)
+        {
+            await cluster.StartAllAsync();
+            await PrepareClientAsync(cluster, cancellation);
+        }
+        for (int i = 0; i < times && !cancellation.IsCancellationRequested; i++)
+        {
+            foreach ((TestCluster cluster, List<double> gaps) in sides)
+            {
+                await using SteadyWriter writer = SteadyWriter.Start(cluster, $"turn/{i}/");
+                gaps.Add((await GapAsync(cluster, writer, name => cluster.KillAsync(name))).Gap);
+            }
+        }
+        foreach ((TestCluster cluster, List<double> gaps) in sides) Print($"leader killed (SIGKILL), {cluster.Program}", gaps);
     }
 
     private static async Task RestartsAsync(TestCluster cluster, int times, CancellationToken cancellation)
