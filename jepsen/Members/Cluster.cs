@@ -113,6 +113,7 @@ public sealed class Cluster : IAsyncDisposable
             for (int member = cluster.Founders.Length; member < members; member++) await cluster.Membership.JoinAsync(member);
             foreach (Hosted drone in cluster._drones) drone.Start();
             for (int member = 0; member < members; member++) await cluster.UntilServingAsync(member, cancellation);
+            for (int member = 0; member < members; member++) await cluster.UntilApiAnswersAsync(member, cancellation);
             return cluster;
         }
         catch
@@ -213,6 +214,18 @@ public sealed class Cluster : IAsyncDisposable
             await Task.Delay(PollPause, cancellation);
         }
         throw new TimeoutException($"{Name(member)} does not serve within {StartTimeout.TotalSeconds} s: {problem}");
+    }
+
+    /// <summary>A queen opens its Kubernetes port after its etcd port.</summary>
+    private async Task UntilApiAnswersAsync(int member, CancellationToken cancellation)
+    {
+        using MemberClient client = Connect(member);
+        long start = Stopwatch.GetTimestamp();
+        while (await client.Kubernetes.GetAsync("/version", cancellation) is { Ok: false } answer)
+        {
+            if (Stopwatch.GetElapsedTime(start) > StartTimeout) throw new TimeoutException($"{Name(member)}: {answer.Message}");
+            await Task.Delay(PollPause, cancellation);
+        }
     }
 
     /// <summary>Waits a limited time for a member to serve, because another fault may prevent it.</summary>
