@@ -33,6 +33,24 @@ public sealed class QueenPoolTests
     }
 
     [Fact]
+    public async Task Put_whose_answer_is_cut_off_has_an_unknown_outcome()
+    {
+        var network = new Network(_ =>
+        {
+            var body = new Pipe();
+            body.Writer.Complete(new IOException("the queen was killed"));
+            return new HttpResponseMessage(HttpStatusCode.OK) { Content = new StreamContent(body.Reader.AsStream()) };
+        });
+        using var client = new EtcdClient(new QueenPool(Queens, network));
+
+        EtcdAnswer answer = await client.PutAsync([1], [2], CancellationToken.None);
+
+        Assert.Contains("may or may not have taken effect", answer.Error, StringComparison.Ordinal);
+        Assert.Single(network.Asked);
+        Assert.Empty(await client.MetricsAsync(CancellationToken.None));
+    }
+
+    [Fact]
     public void Addresses_of_queens_that_joined_later_are_learnt_and_the_number_of_old_ones_is_bounded()
     {
         var addresses = new QueenAddresses([Queens[0]]);

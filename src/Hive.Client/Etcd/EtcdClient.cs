@@ -163,7 +163,7 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
         PoolResult result = await pool.SendAsync(q => new HttpRequestMessage(HttpMethod.Get, new Uri(q, "/metrics")), true, cancellation);
         if (result.Response is null) return found;
         using HttpResponseMessage response = result.Response;
-        foreach (string line in (await response.Content.ReadAsStringAsync(cancellation)).Split('\n'))
+        foreach (string line in (await TryReadAsync(response, cancellation) ?? "").Split('\n'))
         {
             if (line.StartsWith('#') || line.Split(' ') is not [var name, var value]) continue;
             if (double.TryParse(value, CultureInfo.InvariantCulture, out double number)) found[name] = number;
@@ -267,10 +267,26 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
             return (null, $"no answer, {fate} ({result.Problem})", result.Fate == Fate.NotDone);
         }
         using HttpResponseMessage response = result.Response;
-        string text = await response.Content.ReadAsStringAsync(cancellation);
+        if (await TryReadAsync(response, cancellation) is not { } text)
+        {
+            return (null, "no answer, the request may or may not have taken effect (the connection ended within the answer)", false);
+        }
         JsonObject? answer = TryParse(text);
         if (response.IsSuccessStatusCode && answer is not null) return (answer, null, false);
         return (answer, (string?)answer?["message"] ?? (string?)answer?["error"] ?? $"{(int)response.StatusCode} {text.Trim()}", false);
+    }
+
+    /// <summary>Null if the connection ends within the answer.</summary>
+    private static async Task<string?> TryReadAsync(HttpResponseMessage response, CancellationToken cancellation)
+    {
+        try
+        {
+            return await response.Content.ReadAsStringAsync(cancellation);
+        }
+        catch (Exception cut) when (cut is HttpRequestException or IOException)
+        {
+            return null;
+        }
     }
 
     /// <summary>
