@@ -328,7 +328,7 @@ internal sealed partial class Gateway(string address) : IDisposable
     [GeneratedRegex("\"(members)\":\\[.*\\]")]
     private static partial Regex Members();
 
-    [GeneratedRegex(",\"(storageVersion|hash_revision)\":\"[^\"]*\"|,\"downgradeInfo\":\\{\\}")]
+    [GeneratedRegex(",\"(storageVersion|dbSizeQuota|hash_revision)\":\"[^\"]*\"|,\"downgradeInfo\":\\{\\}")]
     private static partial Regex Later();
 
     [GeneratedRegex("\"header\":\\{[^}]*\\},?")]
