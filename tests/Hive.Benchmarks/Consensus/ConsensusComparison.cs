@@ -10,12 +10,13 @@ internal static class ConsensusComparison
     public const string Usage =
         """
                Hive.Benchmarks consensus [--rounds N] [--seconds N] [--kills N] [--losses N]
-                 Hive.Queen beside DotNext.Net.Cluster: rate of puts at the leader, write gap after its death, and acknowledged writes lost when all members are killed
+                 Hive.Queen beside DotNext.Net.Cluster, with its defaults and with a log that flushes on followers: rate of puts at the
+                 leader, write gap after its death, and acknowledged writes lost when all members are killed and the old leader stays away
         """;
 
-    public const string Hive = "Hive.Queen", DotNext = "DotNext.Net.Cluster";
+    public const string Hive = "Hive.Queen", DotNext = "DotNext, defaults", FlushingDotNext = "DotNext, flushing";
 
-    private static readonly string[] Kinds = [Hive, DotNext];
+    private static readonly string[] Kinds = [Hive, DotNext, FlushingDotNext];
     private static readonly int[] Clients = [1, 64, 1_000];
 
     /// <summary>A member that was started again has compiled what it needs by then.</summary>
@@ -36,10 +37,11 @@ internal static class ConsensusComparison
     private static async Task RatesAsync(int rounds, int seconds, CancellationToken cancellation)
     {
         await using ConsensusCluster hive = await ConsensusCluster.StartAsync(Hive), dotNext = await ConsensusCluster.StartAsync(DotNext);
-        ConsensusCluster[] clusters = [hive, dotNext];
+        await using ConsensusCluster flushing = await ConsensusCluster.StartAsync(FlushingDotNext);
+        ConsensusCluster[] clusters = [hive, dotNext, flushing];
         foreach (int clients in Clients)
         {
-            List<double[]>[] runs = [[], []];
+            List<double[]>[] runs = [[], [], []];
             // The first round compiles and fills caches.
             for (int round = 0; round <= rounds; round++)
             {
@@ -118,7 +120,8 @@ internal static class ConsensusComparison
                 lost += missing;
                 if (missing > 0) runs++;
             }
-            Console.WriteLine($"all killed {times} times: {kind,-20} acknowledged writes lost in {runs} runs: {lost} of {acknowledged}");
+            Console.WriteLine($"all killed {times} times, old leader away: {kind,-20} "
+                + $"acknowledged writes lost in {runs} runs: {lost} of {acknowledged}");
         }
     }
 }

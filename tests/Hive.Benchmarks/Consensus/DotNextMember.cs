@@ -15,7 +15,8 @@ internal sealed class DotNextMember(RaftCluster cluster, DotNextMember.Pairs pai
 
     public bool IsLeader => !cluster.LeadershipToken.IsCancellationRequested;
 
-    public static async Task<IConsensusMember> StartAsync(int number, int[] ports, string folder)
+    /// <param name="flushes">Whether a follower flushes its log before it acknowledges. The package's own log does not.</param>
+    public static async Task<IConsensusMember> StartAsync(int number, int[] ports, string folder, bool flushes)
     {
         // Null stands for the package's default: the list of members lies in memory.
         var options = new RaftCluster.TcpConfiguration(new IPEndPoint(IPAddress.Loopback, ports[number]))
@@ -28,13 +29,13 @@ internal sealed class DotNextMember(RaftCluster cluster, DotNextMember.Pairs pai
         initial.Build();
         var pairs = new Pairs(Path.Combine(folder, "snapshots"));
         await pairs.RestoreAsync();
-        var log = new WriteAheadLog(
-            new WriteAheadLog.Options
-            {
-                Location = Path.Combine(folder, "log"),
-                ChunkSize = LogChunkBytes,
-                HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.Crc32,
-            }, pairs);
+        var logOptions = new WriteAheadLog.Options
+        {
+            Location = Path.Combine(folder, "log"),
+            ChunkSize = LogChunkBytes,
+            HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.Crc32,
+        };
+        WriteAheadLog log = flushes ? new FlushingLog(logOptions, pairs) : new WriteAheadLog(logOptions, pairs);
         await log.InitializeAsync();
         var cluster = new RaftCluster(options) { AuditTrail = log };
         await cluster.StartAsync();
@@ -59,6 +60,18 @@ internal sealed class DotNextMember(RaftCluster cluster, DotNextMember.Pairs pai
     {
         await cluster.ApplyReadBarrierAsync();
         return pairs.Find(key);
+    }
+
+    /// <summary>A follower acknowledges entries only after they are on its disk, as Raft requires.</summary>
+    private sealed class FlushingLog(WriteAheadLog.Options options, IStateMachine machine)
+        : WriteAheadLog(options, machine), IAuditTrail<IRaftLogEntry>
+    {
+        async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
+            ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
+        {
+            await AppendAsync(entries, startIndex, skipCommitted, token);
+            await FlushAsync(token);
+        }
     }
 
     /// <summary>The state machine: keys and values, with a snapshot after 100,000 entries.</summary>

@@ -24,7 +24,7 @@ internal static class MemberProgram
         using var book = new AcknowledgementBook(args[3] + ".acknowledged");
         IConsensusMember member = args[0] == ConsensusComparison.Hive
             ? await HiveMember.StartAsync(number, ports, args[3])
-            : await DotNextMember.StartAsync(number, ports, args[3]);
+            : await DotNextMember.StartAsync(number, ports, args[3], flushes: args[0] == ConsensusComparison.FlushingDotNext);
         new Thread(() => WatchLeadership(member, book)) { IsBackground = true }.Start();
         Console.WriteLine(Ready);
         while (await Console.In.ReadLineAsync() is { } order)
