@@ -1,3 +1,5 @@
+using DotNext.IO;
+
 namespace Hive.Api.Aggregation;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace Hive.Api.Aggregation;
 /// them as one value: a user with two groups would seem to be in one group with a comma in its
 /// name. Use it for connections with a single request.
 /// </summary>
-internal sealed class RequestHeadStream(Stream connection) : Stream
+internal sealed class RequestHeadStream(Stream connection) : ModernStream
 {
     /// <summary>Marks the end of a line. The name of the next header must follow.</summary>
     public const char Separator = '\u0001';
@@ -25,18 +27,12 @@ internal sealed class RequestHeadStream(Stream connection) : Stream
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
         connection.WriteAsync(Lines(buffer), cancellationToken);
 
-    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override void Write(byte[] buffer, int offset, int count) => connection.Write(Lines(buffer.AsMemory(offset, count)).Span);
+    public override void Write(ReadOnlySpan<byte> buffer) => connection.Write(Lines(buffer.ToArray()).Span);
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         connection.ReadAsync(buffer, cancellationToken);
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        connection.ReadAsync(buffer, offset, count, cancellationToken);
-
-    public override int Read(byte[] buffer, int offset, int count) => connection.Read(buffer, offset, count);
+    public override int Read(Span<byte> buffer) => connection.Read(buffer);
 
     public override Task FlushAsync(CancellationToken cancellationToken) => connection.FlushAsync(cancellationToken);
 

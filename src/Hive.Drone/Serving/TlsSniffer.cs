@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using DotNext.IO.Pipelines;
 using Hive.Platform.Certificates;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -41,7 +41,7 @@ internal sealed class TlsSniffer(OwnCertificate own)
             return;
         }
         IDuplexPipe plain = connection.Transport;
-        await using var stream = new SslStream(new PipeStream(plain), leaveInnerStreamOpen: true);
+        await using var stream = new SslStream(plain.AsStream(leaveInputOpen: true, leaveOutputOpen: true), leaveInnerStreamOpen: true);
         try
         {
             var handshake = new SslServerAuthenticationOptions
@@ -82,42 +82,5 @@ internal sealed class TlsSniffer(OwnCertificate own)
     {
         public PipeReader Input { get; } = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true));
         public PipeWriter Output { get; } = PipeWriter.Create(stream, new StreamPipeWriterOptions(leaveOpen: true));
-    }
-
-    /// <summary>Combines a pair of pipes into a stream for TLS.</summary>
-    private sealed class PipeStream(IDuplexPipe pipe) : Stream
-    {
-        public override bool CanRead => true;
-        public override bool CanSeek => false;
-        public override bool CanWrite => true;
-        public override long Length => throw new NotSupportedException();
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
-        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            ReadResult result = await pipe.Input.ReadAsync(cancellationToken);
-            int count = (int)Math.Min(buffer.Length, result.Buffer.Length);
-            result.Buffer.Slice(0, count).CopyTo(buffer.Span);
-            pipe.Input.AdvanceTo(result.Buffer.GetPosition(count));
-            return count;
-        }
-
-        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-            await pipe.Output.WriteAsync(buffer, cancellationToken);
-
-        public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-            ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-        public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-            WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-        public override async Task FlushAsync(CancellationToken cancellationToken) => await pipe.Output.FlushAsync(cancellationToken);
-        public override void Flush() => throw new NotSupportedException("only the asynchronous methods are supported");
-        public override int Read(byte[] buffer, int offset, int count) =>
-            throw new NotSupportedException("only the asynchronous methods are supported");
-        public override void Write(byte[] buffer, int offset, int count) =>
-            throw new NotSupportedException("only the asynchronous methods are supported");
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
+using DotNext.IO;
 using Hive.Etcd.Budgets;
 using Hive.Etcd.Http;
 using Microsoft.AspNetCore.Http;
@@ -56,7 +57,7 @@ internal sealed class PageStream(
             Finish(_made, []);
             return;
         }
-        var body = new StreamResponseBodyFeature(new ResponseStream(this));
+        var body = new StreamResponseBodyFeature(OpenResponse());
         var features = new FeatureCollection();
         features.Set<IHttpRequestFeature>(MakeRequest());
         features.Set<IHttpResponseFeature>(_response);
@@ -121,41 +122,8 @@ internal sealed class PageStream(
         }
     }
 
-    /// <summary>The response's body.</summary>
-    private sealed class ResponseStream(PageStream stream) : Stream
-    {
-        public override bool CanRead => false;
-        public override bool CanSeek => false;
-        public override bool CanWrite => true;
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
-
-        public override void Write(byte[] buffer, int offset, int count) => stream._made.Append(buffer.AsSpan(offset, count));
-
-        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            stream._made.Append(buffer.Span);
-            return default;
-        }
-
-        public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-            WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-        public override void Flush()
-        {
-        }
-
-        public override Task FlushAsync(CancellationToken cancellationToken) => stream.SendAsync(stream._made, cancellationToken).AsTask();
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-    }
+    /// <summary>The response's body. Only an asynchronous flush sends what was written.</summary>
+    private Stream OpenResponse() => Stream.CreateWritable(
+        static (ReadOnlySpan<byte> bytes, PageStream page) => page._made.Append(bytes), this,
+        flush: static _ => { }, flushAsync: static (page, cancellation) => page.SendAsync(page._made, cancellation).AsTask());
 }

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using DotNext.IO;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -17,6 +18,8 @@ internal static class ImageArchive
 
     /// <summary>Files below this size may be the manifest, and are remembered.</summary>
     private const int LargestManifest = 4 << 20;
+
+    private static ReadOnlySpan<byte> GzipMagic => [0x1f, 0x8b];
 
     /// <summary>Puts the blobs into a store as they come.</summary>
     /// <exception cref="InvalidDataException">This is no such archive.</exception>
@@ -42,9 +45,11 @@ internal static class ImageArchive
                 await data.ReadExactlyAsync(manifest, cancellation);
                 continue;
             }
-            var head = new PeekedStream(data, entry.Length);
-            blobs[name] = await store.WriteAsync(await head.IsCompressedAsync(cancellation) ? LayerType + ".gzip" : LayerType, head, [],
-                cancellation);
+            byte[] head = new byte[Math.Min(GzipMagic.Length, entry.Length)];
+            await data.ReadExactlyAsync(head, cancellation);
+            await using Stream content = Stream.Combine([new MemoryStream(head), Rest(data)]);
+            string type = GzipMagic.SequenceEqual(head) ? LayerType + ".gzip" : LayerType;
+            blobs[name] = await store.WriteAsync(type, content, [], cancellation);
         }
         if (manifest is null) throw new InvalidDataException("this is no archive of images: it has no manifest.json");
         try
@@ -129,6 +134,14 @@ internal static class ImageArchive
         archive.Position = 0;
         return archive;
     }
+
+    /// <summary>
+    /// The unread part of an entry. At the end of an entry, the tar reader would request zero bytes,
+    /// which the connection to a Docker engine treats as the end of the stream.
+    /// </summary>
+    private static Stream Rest(Stream entry) => Stream.CreateAsyncReadOnly(
+        static (buffer, data, cancellation) => data.Position < data.Length ? data.ReadAsync(buffer, cancellation) : ValueTask.FromResult(0),
+        entry);
 
     private static string FileOf(Blob blob) => $"blobs/{blob.Digest.Replace(':', '/')}";
 
