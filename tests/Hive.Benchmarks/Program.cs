@@ -4,6 +4,7 @@ using Hive.Benchmarks.Etcd;
 using Hive.Benchmarks.Failover;
 using Hive.Benchmarks.Kubernetes;
 using Hive.Benchmarks.Member;
+using Hive.Benchmarks.Patience;
 using Hive.Benchmarks.Pods;
 using Hive.Benchmarks.Scale;
 using Hive.Benchmarks.Scheduling;
@@ -27,6 +28,7 @@ try
         ["scheduler", .. var rest] => await SchedulerRates.RunAsync(rest, stop.Token),
         ["pods", .. var rest] => await PodStarts.RunAsync(rest, stop.Token),
         ["scale", .. var rest] => await ScaleRun.RunAsync(rest, stop.Token),
+        ["patience", .. var rest] => await PatienceRun.RunAsync(rest, stop.Token),
         _ => Usage(),
     };
 }
@@ -58,6 +60,7 @@ static int Usage()
         {SchedulerRates.Usage}
         {PodStarts.Usage}
         {ScaleRun.Usage}
+        {PatienceRun.Usage}
         """);
     return 2;
 }

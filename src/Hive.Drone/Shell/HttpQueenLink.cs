@@ -19,8 +19,8 @@ public sealed class HttpQueenLink(KubernetesClient client, TimeProvider clock, b
 {
     private static readonly TimeSpan RenewTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Half of <see cref="RenewTimeout"/>, so that a second queen can be asked if the first one hangs.</summary>
-    private static readonly TimeSpan RenewPatience = RenewTimeout / 2;
+    /// <summary>Decides when a renewal is sent to the next queen, because the first one is silent.</summary>
+    public QueenPatience Patience { get; init; } = new();
 
     public async Task<LinkAnswer<Node>> RegisterAsync(Node node, CancellationToken cancellation)
     {
@@ -76,13 +76,14 @@ public sealed class HttpQueenLink(KubernetesClient client, TimeProvider clock, b
         // A slower renewal is useless, because the next one is already due.
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(RenewTimeout);
+        long sent = clock.GetTimestamp();
         try
         {
             ApiAnswer answer = await client.RepeatAsync($"/hive/v1/drones/{node}/renew", new JsonObject
             {
                 ["lease"] = lease.ToString(),
                 ["sequence"] = sequence,
-            }, RenewPatience, limit.Token);
+            }, Patience.Limit, limit.Token);
             return answer.Ok
                 ? LinkAnswer<TimeSpan>.Of(TimeSpan.FromSeconds((long?)answer.Body?["ttlSeconds"] ?? 0))
                 : Fail<TimeSpan>(answer);
@@ -90,6 +91,10 @@ public sealed class HttpQueenLink(KubernetesClient client, TimeProvider clock, b
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return LinkAnswer<TimeSpan>.Failed(LinkFate.Unreachable, "no answer in time");
+        }
+        finally
+        {
+            Patience.Observe(clock.GetElapsedTime(sent));
         }
     }
 
