@@ -29,9 +29,11 @@ public static class FreePorts
         return ports;
     }
 
-    private static bool TryReserve(int port)
+    /// <summary>Reserves this port, unless it is reserved or in use.</summary>
+    public static bool TryReserve(int port)
     {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ExclusiveAddressUse = true };
+        // For ProtocolType.Tcp, .NET allows reuse just before it binds, so that two reservations of one port would both succeed.
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
             socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
