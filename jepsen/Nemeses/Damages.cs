@@ -55,14 +55,14 @@ public static class Damages
     }
 
     /// <summary>Empties the folder. The founding mark stays.</summary>
-    public static string EmptyFolder(QueenFiles files, Random random)
+    public static string EmptyFolder(QueenFiles files, Random _)
     {
         files.Empty();
         return "folder emptied";
     }
 
     /// <summary>Empties the folder and deletes the founding mark.</summary>
-    public static string NewDisk(QueenFiles files, Random random)
+    public static string NewDisk(QueenFiles files, Random _)
     {
         files.Empty();
         File.Delete(files.FoundingMark);

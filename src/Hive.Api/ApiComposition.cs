@@ -177,7 +177,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         TimeProvider time = options.Time;
         var remover = new ObjectRemover(storage, objects, store, writer, limits, time);
         var patches = new PatchApplication();
-        var creation = new CreatePermission(authorizer);
+        var creation = new CreationCheck(authorizer);
         var update = new UpdateVerb(writer, creation, negotiation);
         var pods = new PodLocator(storage, store);
         var tunnel = new DroneTunnel(_dialer, limits);

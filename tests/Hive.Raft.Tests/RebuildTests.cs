@@ -59,7 +59,7 @@ public class RebuildTests
         Wipe(cluster, 2, 3, memory);
         Run(cluster, 200, 2, 3);
         Assert.False(HasLeader(cluster, 2, 3));
-        Assert.Equal([new MemberId(1)], cluster[2].Node.RebuildProgress!.Silent.ToArray());
+        Assert.Equal(new MemberId(1), Assert.Single(cluster[2].Node.RebuildProgress!.Silent));
 
         cluster[1].Start();
         Run(cluster, 100, 1, 2, 3);

@@ -10,7 +10,7 @@ namespace Hive.Api.Verbs;
 /// not exist.
 /// </summary>
 public sealed class ApplyVerb(
-    ObjectWriter writer, CreatePermission creation, ContentNegotiation negotiation, TimeProvider time, ApiLimits limits)
+    ObjectWriter writer, CreationCheck creation, ContentNegotiation negotiation, TimeProvider time, ApiLimits limits)
 {
     public async ValueTask<StatusError?> RunAsync(ResourceCall call)
     {

@@ -5,7 +5,7 @@ using Hive.Objects;
 namespace Hive.Api.Verbs;
 
 /// <summary>PUT on an object or its status.</summary>
-public sealed class UpdateVerb(ObjectWriter writer, CreatePermission creation, ContentNegotiation negotiation)
+public sealed class UpdateVerb(ObjectWriter writer, CreationCheck creation, ContentNegotiation negotiation)
 {
     public async ValueTask<StatusError?> RunAsync(ResourceCall call)
     {

@@ -10,15 +10,14 @@ namespace Hive.Queen.Core;
 internal sealed class ClusterLevel(RaftNode raft, QueenMutant mutant = QueenMutant.None)
 {
     private Raft.Membership? _membership;
-    private FormatLevel _level;
 
     public FormatLevel Level
     {
         get
         {
-            if (ReferenceEquals(_membership, raft.Membership)) return _level;
+            if (ReferenceEquals(_membership, raft.Membership)) return field;
             _membership = raft.Membership;
-            return _level = MemberAttributes.LevelOf(_membership);
+            return field = MemberAttributes.LevelOf(_membership);
         }
     }
 

@@ -7,7 +7,7 @@ namespace Hive.Api.Authorization;
 /// A PUT or PATCH is authorized as a change. If it turns out to create its object, the caller also
 /// needs the verb <c>create</c>.
 /// </summary>
-public sealed class CreatePermission(Authorizer authorizer)
+public sealed class CreationCheck(Authorizer authorizer)
 {
     /// <summary>Null if the caller may create the object that the call names.</summary>
     public StatusError? Check(ResourceCall call)
