@@ -30,6 +30,7 @@ public sealed class ClientLibraryTests(ClientLibraryTests.ThreeQueens world) : I
     public async Task The_python_client_of_debian_works(string queen, bool tls)
     {
         string[] address = world.Cluster.EtcdAddress(queen, plain: !tls).Split(':');
+        Needs.Installed("/usr/lib/python3/dist-packages/etcd3");
         // Debian's own Python, because another one would not find Debian's library.
         await MustAsync("/usr/bin/python3", [Path.Combine(Scripts, "python_client.py"), .. address, .. tls ? Certificates : []]);
     }
@@ -40,15 +41,19 @@ public sealed class ClientLibraryTests(ClientLibraryTests.ThreeQueens world) : I
     public async Task The_javascript_client_of_npm_works(string queen, bool tls)
     {
         string url = (tls ? "https://" : "http://") + world.Cluster.EtcdAddress(queen, plain: !tls);
+        Needs.Installed(Path.Combine(Tool.Installed, "node_modules", "etcd3"));
         await MustAsync("node", [Path.Combine(Scripts, "javascript_client.js"), url, .. tls ? Certificates : []]);
     }
 
     [Theory]
     [InlineData("queen-3", false)]
     [InlineData("queen-1", true)]
-    public async Task The_go_client_of_debian_works(string queen, bool tls) =>
+    public async Task The_go_client_of_debian_works(string queen, bool tls)
+    {
+        Needs.Installed("/usr/share/gocode/src/go.etcd.io/etcd/clientv3");
         await MustAsync("go", ["run", Path.Combine(Scripts, "go_client.go"), world.Cluster.EtcdAddress(queen, plain: !tls),
             .. tls ? Certificates : []]);
+    }
 
     private static async Task MustAsync(string program, string[] arguments)
     {

@@ -85,6 +85,7 @@ public sealed class ForecastTests(ForecastTests.World world) : IClassFixture<For
     [Fact]
     public async Task Every_dashboard_page_works_in_a_real_browser()
     {
+        Needs.Installed("chromium", Path.Combine(Tool.Installed, "node_modules", "playwright-core"));
         string pictures = Path.Combine(Tool.Repository, "artifacts", "dashboard");
         Directory.CreateDirectory(pictures);
         var environment = new Dictionary<string, string> { ["NODE_PATH"] = Path.Combine(Tool.Installed, "node_modules") };

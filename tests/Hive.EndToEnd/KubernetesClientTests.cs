@@ -56,6 +56,7 @@ public sealed class KubernetesClientTests(KubernetesClientTests.World world) : I
     [Fact]
     public async Task Javascript_client_patches_runs_commands_and_watches_through_the_death_of_the_leader()
     {
+        Needs.Installed(Path.Combine(Tool.Installed, "node_modules", "@kubernetes"));
         var environment = new Dictionary<string, string> { ["NODE_PATH"] = Path.Combine(Tool.Installed, "node_modules") };
         using Process process = Tool.Start("node",
             [Path.Combine(Scripts, "kubernetes.js"), world.KubeconfigOf(await world.FollowerAsync())], environment);
@@ -74,6 +75,7 @@ public sealed class KubernetesClientTests(KubernetesClientTests.World world) : I
     [Fact]
     public async Task Ruby_client_of_Debian_works()
     {
+        Needs.Installed("/usr/share/doc/ruby-kubeclient");
         ToolResult result = await Tool.RunAsync("/usr/bin/ruby", [Path.Combine(Scripts, "kubernetes.rb"), world.KubeconfigOf("queen-2")]);
         Assert.True(result.Output.EndsWith("ok\n", StringComparison.Ordinal), result.All);
     }
@@ -125,6 +127,7 @@ public sealed class KubernetesClientTests(KubernetesClientTests.World world) : I
             """, "apply", "-f", "-")).Must();
         (await world.Cluster.KubectlAsync("wait", "--for=condition=Established", "crd/sites.example.com")).Must();
         string[] queens = [.. world.Cluster.Queens.Select(world.KubeconfigOf)];
+        Needs.Installed("/usr/lib/python3/dist-packages/kubernetes");
         // A supervisor that starts an operator again when it gave up its lock.
         Process Operator(string name) => Tool.Start("sh",
             ["-c", "while :; do /usr/bin/python3 \"$@\"; sleep 0.2; done", "sh",

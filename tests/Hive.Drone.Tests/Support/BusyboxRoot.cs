@@ -9,7 +9,9 @@ public static class BusyboxRoot
 
     public static async Task WriteAsync(string tar)
     {
-        string root = tar + ".root", busybox = new[] { "/bin/busybox", "/usr/bin/busybox" }.First(File.Exists);
+        const string busybox = "/bin/busybox";
+        Needs.Installed(busybox);
+        string root = tar + ".root";
         Directory.CreateDirectory(Path.Combine(root, "bin"));
         File.Copy(busybox, Path.Combine(root, "bin", "busybox"));
         foreach (string command in Commands) File.CreateSymbolicLink(Path.Combine(root, "bin", command), "busybox");

@@ -22,6 +22,7 @@ public sealed class ContainerdEngine : IContainerEngine, IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        Needs.Program("containerd");
         // Where the tests run in a virtual machine or container, a process may not be made safer from the kernel's killer than its parent.
         await File.WriteAllTextAsync(Path.Combine(_directory, "config.toml"), $$"""
             version = 2

@@ -136,6 +136,7 @@ public sealed class DockerEngine : IContainerEngine, IAsyncLifetime
 
     private static async Task RunAsync(string program, params string[] arguments)
     {
+        Needs.Program(program);
         using Process process = Process.Start(program, arguments);
         await process.WaitForExitAsync();
         Assert.True(process.ExitCode == 0, $"{program} {string.Join(' ', arguments)} failed");

@@ -51,6 +51,7 @@ public sealed class MountFolder : IDisposable
 
     public static void Run(string program, params string[] arguments)
     {
+        Needs.Program(program);
         using Process process = Process.Start(program, arguments);
         process.WaitForExit();
         Assert.Equal(0, process.ExitCode);

@@ -30,7 +30,7 @@ public sealed class ServiceMachines : IAsyncDisposable
             foreach (string command in new[]
             {
                 $"netns add {machines._id}", $"-n {machines._id} link add wire type bridge", $"-n {machines._id} link set wire up",
-                $"-n {machines._id} link add to-tests type veth peer name {machines._id} netns 1",
+                $"-n {machines._id} link add to-tests type veth peer name {machines._id} netns {Environment.ProcessId}",
                 $"-n {machines._id} link set to-tests master wire up",
                 $"address add {machines._network}.254/24 dev {machines._id}", $"link set {machines._id} up",
             })

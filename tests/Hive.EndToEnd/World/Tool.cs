@@ -68,6 +68,7 @@ public static class Tool
     public static Process Start(
         string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? environment = null, string? folder = null)
     {
+        Needs.Program(program);
         var start = new ProcessStartInfo(program)
         {
             RedirectStandardInput = true,
