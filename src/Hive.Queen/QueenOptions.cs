@@ -40,6 +40,12 @@ public sealed record QueenOptions
     public ImmutableArray<string> PeerUrls { get; init; }
 
     /// <summary>
+    /// Where the members listen according to this machine's configuration. If this is set, members may move: one that does not answer at
+    /// its address in the membership is also called at this address, and at the one that it named when it last connected to this member.
+    /// </summary>
+    public ImmutableDictionary<MemberId, string>? PeerAddresses { get; init; }
+
+    /// <summary>
     /// The initial members of a new cluster, including this one. Must be the same on each. Used
     /// only if the directory is empty. Leave it empty for a member that joins a running cluster: it
     /// learns of the others from the leader.

@@ -37,6 +37,12 @@ internal static partial class LogMessages
         Message = "kubeconfig and client.json cannot be brought up to date with the queens: {Problem}")]
     public static partial void ClientFilesNotWritten(this ILogger log, string problem);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Member} has got a new certificate, because {Problem}")]
+    public static partial void CertificateReplaced(this ILogger log, string member, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Clients may refuse {Member}, because {Problem}: {Remedy}")]
+    public static partial void CertificateOutdated(this ILogger log, string member, string problem, string remedy);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Stopped")]
     public static partial void Stopped(this ILogger log);
 

@@ -16,6 +16,16 @@ public enum CertificateUse { Client = 1, Server = 2 }
 /// <param name="Hosts">DNS names and IP addresses of a server.</param>
 public sealed record CertificateSubject(string CommonName, string Organization, IReadOnlyList<string> Hosts)
 {
+    /// <summary>Those of <see cref="Hosts"/> that the certificate does not name.</summary>
+    public IReadOnlyList<string> HostsMissingIn(X509Certificate2 certificate)
+    {
+        X509SubjectAlternativeNameExtension? names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
+        bool IsNamed(string host) => names is not null && (IPAddress.TryParse(host, out IPAddress? address)
+            ? names.EnumerateIPAddresses().Any(named => named.GetAddressBytes().AsSpan().SequenceEqual(address.GetAddressBytes()))
+            : names.EnumerateDnsNames().Contains(new System.Globalization.IdnMapping().GetAscii(host), StringComparer.OrdinalIgnoreCase));
+        return [.. Hosts.Where(host => !IsNamed(host))];
+    }
+
     internal X500DistinguishedName ToDistinguishedName()
     {
         var builder = new X500DistinguishedNameBuilder();

@@ -32,6 +32,33 @@ public sealed class CertificateFolder(string path)
 
     public bool Has(string name) => System.IO.File.Exists(CertificateFile(name)) && System.IO.File.Exists(KeyFile(name));
 
+    /// <summary>Why <see cref="Load"/> would fail. Null if it would not.</summary>
+    public string? Problem(string name) => ProblemOfPair(CertificateFile(name), KeyFile(name), () => Load(name));
+
+    /// <summary>Why the authority cannot be loaded. Null if it can. Its key need not be here.</summary>
+    public string? AuthorityProblem() =>
+        ProblemOfPair(AuthorityFile, null, LoadAuthority)
+        ?? (HasAuthority ? ProblemOfPair(AuthorityFile, AuthorityKeyFile, () => LoadAuthorityWithKey()) : null);
+
+    private static string? ProblemOfPair(string certificate, string? key, Func<IDisposable> load)
+    {
+        foreach (string file in key is null ? [certificate] : new[] { certificate, key })
+        {
+            if (!System.IO.File.Exists(file)) return $"{file} is missing";
+        }
+        try
+        {
+            load().Dispose();
+            return null;
+        }
+        catch (Exception damaged) when (damaged is CryptographicException or ArgumentException)
+        {
+            if (new FileInfo(certificate).Length == 0) return $"{certificate} is empty";
+            if (key is null) return $"{certificate} is damaged";
+            return new FileInfo(key).Length == 0 ? $"{key} is empty" : $"{certificate} and {key} are damaged or do not belong together";
+        }
+    }
+
     /// <summary>Loads the authority with its key.</summary>
     /// <exception cref="FileNotFoundException">The authority or its key is not in this folder.</exception>
     public CertificateAuthority LoadAuthorityWithKey(TimeSpan? leafLife = null) =>
@@ -47,16 +74,16 @@ public sealed class CertificateFolder(string path)
     }
 
     /// <summary>
-    /// Issues a certificate under <paramref name="name"/>, unless there is one that need not be
-    /// renewed yet.
+    /// Issues a certificate under <paramref name="name"/>, unless there is a readable one that has
+    /// all hosts of the subject and need not be renewed yet.
     /// </summary>
     /// <returns>True if a certificate was issued.</returns>
     public bool Ensure(CertificateAuthority authority, string name, CertificateSubject subject, CertificateUse use, DateTimeOffset now)
     {
-        if (Has(name))
+        if (Problem(name) is null)
         {
             using X509Certificate2 present = Load(name);
-            if (!CertificateLife.IsDue(present, now)) return false;
+            if (!CertificateLife.IsDue(present, now) && subject.HostsMissingIn(present).Count == 0) return false;
         }
         Put(name, authority.Issue(subject, use, now));
         return true;

@@ -27,18 +27,20 @@ internal sealed class PeerLink : IAsyncDisposable
 {
     private readonly PeerTransport _transport;
     private readonly PeerHello _hello;
-    private readonly string _address;
+    private readonly Func<string[]> _addresses;
     private readonly QueenOptions _options;
     private readonly PeerTraffic _traffic;
     private readonly IPeerEvents _events;
     private readonly PeerQueue _queue;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
-    private string _lastError = "";
+    private readonly Dictionary<string, string> _lastErrors = [];
 
-    public PeerLink(PeerTransport transport, PeerHello hello, string address, QueenOptions options, PeerTraffic traffic, IPeerEvents events)
+    /// <param name="addresses">Where the member may be. After an attempt fails, the next address is tried.</param>
+    public PeerLink(
+        PeerTransport transport, PeerHello hello, Func<string[]> addresses, QueenOptions options, PeerTraffic traffic, IPeerEvents events)
     {
-        (_transport, _hello, _address, _options, _traffic, _events) = (transport, hello, address, options, traffic, events);
+        (_transport, _hello, _addresses, _options, _traffic, _events) = (transport, hello, addresses, options, traffic, events);
         _queue = new PeerQueue(options.Limits.PeerQueueMessages, options.Limits.PeerQueueBytes);
         _running = Task.Run(RunAsync);
     }
@@ -68,9 +70,12 @@ internal sealed class PeerLink : IAsyncDisposable
     private async Task RunAsync()
     {
         TimeSpan pause = _options.Limits.PeerRetryFirst;
+        int turn = 0;
         while (!_stopping.IsCancellationRequested)
         {
-            bool connected = await TryOnceAsync();
+            string[] addresses = _addresses();
+            bool connected = await TryOnceAsync(addresses[turn % addresses.Length]);
+            if (!connected) turn = (turn + 1) % addresses.Length;
             _queue.Clear(snapshot => _events.SnapshotSent(snapshot.To, delivered: false));
             if (_stopping.IsCancellationRequested) return;
             _traffic.Failed(_hello.To);
@@ -87,18 +92,18 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>
     /// Opens one connection and uses it until it breaks. Returns whether it was established.
     /// </summary>
-    private async Task<bool> TryOnceAsync()
+    private async Task<bool> TryOnceAsync(string address)
     {
         bool connected = false;
         try
         {
             using var handshake = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
             handshake.CancelAfter(_options.Limits.PeerHandshake);
-            if (!PeerTransport.TryParse(_address, out string host, out int port)) throw new IOException($"'{_address}' is not an address");
+            if (!PeerTransport.TryParse(address, out string host, out int port)) throw new IOException($"'{address}' is not an address");
             await using Stream stream = await _transport.CallAsync(host, port, handshake.Token);
             await GreetAsync(stream, handshake.Token);
             connected = IsConnected = true;
-            _lastError = "";
+            _lastErrors.Clear();
             using var broken = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
             Task watch = WatchForEndAsync(stream, broken);
             try
@@ -119,7 +124,7 @@ internal sealed class PeerLink : IAsyncDisposable
         catch (Exception error) when (error is IOException or SocketException or OperationCanceledException or AuthenticationException
             or ObjectDisposedException)
         {
-            Say(error);
+            Say(address, error);
         }
         finally
         {
@@ -129,12 +134,12 @@ internal sealed class PeerLink : IAsyncDisposable
     }
 
     /// <summary>Logs each new reason once, not every attempt.</summary>
-    private void Say(Exception error)
+    private void Say(string address, Exception error)
     {
-        if (_stopping.IsCancellationRequested || error.Message == _lastError) return;
-        _lastError = error.Message;
+        if (_stopping.IsCancellationRequested || error.Message == _lastErrors.GetValueOrDefault(address)) return;
+        _lastErrors[address] = error.Message;
         string reason = error is OperationCanceledException ? "no answer, or the connection ended" : error.Message;
-        _options.Log(QueenLogLevel.Information, $"no connection to member {_hello.To} at {_address} ({_hello.Lane}): {reason}");
+        _options.Log(QueenLogLevel.Information, $"no connection to member {_hello.To} at {address} ({_hello.Lane}): {reason}");
     }
 
     private async Task GreetAsync(Stream stream, CancellationToken cancellation)

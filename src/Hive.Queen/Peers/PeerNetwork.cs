@@ -30,6 +30,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     private readonly PeerTransport _transport;
     private readonly PeerListener? _listener;
     private readonly PeerTable<Peer> _peers;
+    private readonly PeerWhereabouts _whereabouts;
     private readonly ConcurrentDictionary<LogPosition, ReceivedSnapshot> _received = new();
     private readonly ConcurrentDictionary<MemberId, bool> _leaving = new();
     private readonly ConcurrentBag<Task> _closing = [];
@@ -57,6 +58,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     {
         (_options, _traffic, _snapshots, _fileOf, _report, _arrived, _turn) = (options, traffic, snapshots, fileOf, report, arrived, turn);
         _transport = new PeerTransport(options.Tls, options.Limits);
+        _whereabouts = new PeerWhereabouts(options.PeerAddresses);
         _peers = new PeerTable<Peer>(
             (member, address) => new Peer(Link(member, PeerLane.Urgent, address), Link(member, PeerLane.Bulk, address)), Close);
         if (options.PeerListen is { } endPoint)
@@ -274,7 +276,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     {
         var hello = new PeerHello(_options.Cluster, _options.Self, member, lane,
             _options.PeerAdvertise ?? _listener?.EndPoint.ToString() ?? "");
-        return new PeerLink(_transport, hello, address, _options, _traffic, this);
+        return new PeerLink(_transport, hello, () => _whereabouts.Of(member, address), _options, _traffic, this);
     }
 
     private void Close(Peer peer)
@@ -295,6 +297,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         public Receiver(PeerNetwork network, PeerHello hello)
         {
             (_network, _from, _lane) = (network, hello.From, hello.Lane);
+            network._whereabouts.Hear(hello.From, hello.Address);
             // A new member learns from this address where to send its answers.
             if (hello.Address.Length > 0) network._peers.ConnectIfUnknown(hello.From, hello.Address);
         }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Hive.Queen.Peers;
 using Hive.Raft;
 
 namespace Hive.Queen.Shell;
@@ -16,19 +18,7 @@ internal static class Publication
         {
             while (!stopping.IsCancellationRequested)
             {
-                QueenStatus status = queen.Status;
-                QueenMember? known = status.Members.FirstOrDefault(m => m.Id == options.Self);
-                if (known is not null && !status.Leader.IsNone && !status.IsRebuilding)
-                {
-                    var wanted = new MemberAttributes(
-                        options.Name, options.PeerUrls.IsDefaultOrEmpty ? known.PeerUrls : options.PeerUrls,
-                        options.ClientUrls.IsDefault ? known.ClientUrls : options.ClientUrls)
-                    { Entries = MemberAttributes.NewestEntries, Quota = options.Quota };
-                    if (IsSaid(known, wanted)) return;
-                    var (code, outcome) = await queen.ChangeMembershipAsync(
-                        MembershipChange.Of(new SetAttributes(options.Self, wanted.Encode())), stopping);
-                    if (code == QueenCode.Ok && outcome == MembershipOutcome.Ok) return;
-                }
+                if (await TryAsync(queen, options, stopping)) return;
                 await Task.Delay(options.Limits.PublicationRetry, stopping);
             }
         }
@@ -37,6 +27,40 @@ internal static class Publication
             return;
         }
     }
+
+    private static async Task<bool> TryAsync(QueenServer queen, QueenOptions options, CancellationToken stopping)
+    {
+        if (Own(queen.Status, options) is not { } before) return false;
+        if (IsSaid(before, Wanted(before, options))) return true;
+        // Catch up first. Otherwise an old view would undo a change of this member's peer address that was made while it was away.
+        if ((await queen.ReadAsync(stopping)).Code != QueenCode.Ok || Own(queen.Status, options) is not { } known) return false;
+        MemberAttributes wanted = Wanted(known, options);
+        if (IsSaid(known, wanted)) return true;
+        var (code, outcome) = await queen.ChangeMembershipAsync(
+            MembershipChange.Of(new SetAttributes(options.Self, wanted.Encode())), stopping);
+        return code == QueenCode.Ok && outcome == MembershipOutcome.Ok;
+    }
+
+    /// <summary>Null while the member cannot publish.</summary>
+    private static QueenMember? Own(QueenStatus status, QueenOptions options) =>
+        status.Leader.IsNone || status.IsRebuilding ? null : status.Members.FirstOrDefault(m => m.Id == options.Self);
+
+    private static MemberAttributes Wanted(QueenMember known, QueenOptions options)
+    {
+        ImmutableArray<string> clients = options.ClientUrls.IsDefault ? known.ClientUrls : options.ClientUrls;
+        ImmutableArray<string> peers = options.PeerUrls.IsDefaultOrEmpty ? known.PeerUrls : options.PeerUrls;
+        // A peer address may have been set on purpose, for instance behind NAT. It is only replaced if the machine has another address.
+        if (HasMoved(known.ClientUrls, clients) && options.PeerAddresses?.GetValueOrDefault(options.Self) is { } own)
+        {
+            peers = ["https://" + own];
+        }
+        return new MemberAttributes(options.Name, peers, clients) { Entries = MemberAttributes.NewestEntries, Quota = options.Quota };
+    }
+
+    private static bool HasMoved(ImmutableArray<string> before, ImmutableArray<string> now) =>
+        before is [var old, ..] && now is [var current, ..]
+        && PeerTransport.TryParse(old, out string oldHost, out _) && PeerTransport.TryParse(current, out string host, out _)
+        && host != oldHost;
 
     private static bool IsSaid(QueenMember known, MemberAttributes wanted) =>
         known.Name == wanted.Name && known.Entries == wanted.Entries && known.Quota == wanted.Quota

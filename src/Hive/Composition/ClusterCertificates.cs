@@ -26,29 +26,55 @@ internal static class ClusterCertificates
     public static EncryptionKeyFile KeyFileOf(CertificateFolder folder) => new(Path.Combine(folder.Path, EncryptionKeyFile.FileName));
 
     /// <summary>
-    /// Creates missing certificates and those that are due for renewal: the authority's, one for
-    /// every queen and drone, and the administrator's.
+    /// Creates the certificates that are missing, damaged, due for renewal, or lack an address of
+    /// the cluster file: one for every queen and drone, and the administrator's. Creates the authority
+    /// only in a folder without certificates.
     /// </summary>
     /// <exception cref="UsageException">A certificate is missing, and the authority's key is on
     /// another machine.</exception>
     public static CertificateFolder Ensure(ClusterFile cluster, DateTimeOffset now)
     {
         CertificateFolder folder = FolderOf(cluster);
-        if (!File.Exists(folder.AuthorityFile))
+        if (IsUnused(folder))
         {
             folder.CreateAuthority(cluster.Name, now);
             CreateEncryptionKey(KeyFileOf(folder));
         }
+        CheckAuthority(folder);
         if (folder.HasAuthority)
         {
             Issue(cluster, folder, now);
             return folder;
         }
         string[] missing = [.. cluster.Queens.Select(q => q.Name).Concat(cluster.Drones.Select(d => d.Name)).Append(Admin)
-            .Where(name => !folder.Has(name))];
+            .Where(name => folder.Problem(name) is not null)];
         if (missing.Length == 0) return folder;
         throw new UsageException(
             $"{folder.Path} has no certificate for {string.Join(", ", missing)}, and no key of the certificate authority (ca.key) to create one: run `hive certs` on the machine with the key, and copy the files here");
+    }
+
+    /// <summary>True if the folder holds no certificate and no key of an authority.</summary>
+    public static bool IsUnused(CertificateFolder folder) =>
+        !Directory.Exists(folder.Path) || (!File.Exists(folder.AuthorityKeyFile) && !Directory.EnumerateFiles(folder.Path, "*.crt").Any());
+
+    /// <summary>A lost authority is never created again, because no other machine would trust the new one.</summary>
+    /// <exception cref="UsageException">The authority's files cannot be used.</exception>
+    public static void CheckAuthority(CertificateFolder folder)
+    {
+        if (folder.AuthorityProblem() is not { } problem) return;
+        throw new UsageException($"{problem}: copy it from another queen or from a backup (drones have ca.crt too). "
+            + $"If no copy is left, delete the .crt and .key files in {folder.Path}, run `hive certs`, "
+            + "and give every machine its new files");
+    }
+
+    /// <exception cref="UsageException">The key that signs the tokens of service accounts cannot be used.</exception>
+    public static void CheckAccountsKey(CertificateFolder folder)
+    {
+        string file = folder.KeyFile(ServiceAccounts);
+        if (File.Exists(file) && PemEncoding.TryFind(File.ReadAllText(file), out _)) return;
+        throw new UsageException($"{file} is missing or damaged: copy {ServiceAccounts}.crt and {ServiceAccounts}.key from another queen "
+            + "or from a backup. If no copy is left, delete both, run `hive certs`, copy the new ones to all queens, "
+            + "and restart the queens and the pods that use the API");
     }
 
     /// <summary>
@@ -82,11 +108,10 @@ internal static class ClusterCertificates
         }
         foreach (DroneEntry drone in cluster.Drones)
         {
-            folder.Ensure(authority, drone.Name, DroneSubject(cluster, drone.Name, IPEndPoint.Parse(drone.Listen).Address),
-                CertificateUse.Server | CertificateUse.Client, now);
+            folder.Ensure(authority, drone.Name, DroneSubject(cluster, drone), CertificateUse.Server | CertificateUse.Client, now);
         }
         // Never replace this one, because its key signs service account tokens. A new key would make all of them invalid.
-        if (!folder.Has(ServiceAccounts))
+        if (!File.Exists(folder.KeyFile(ServiceAccounts)) && !File.Exists(folder.CertificateFile(ServiceAccounts)))
         {
             folder.Ensure(authority, ServiceAccounts, new CertificateSubject("hive-service-accounts", "", []), CertificateUse.Client, now);
         }
@@ -105,6 +130,9 @@ internal static class ClusterCertificates
             && !cluster.Queens.SelectMany(queen => queen.Listens).Any(listen => IPEndPoint.Parse(listen).Address.Equals(address));
         return new(CertificateNames.UserOfNode(name), CertificateNames.Nodes, isOwn ? [name, address.ToString()] : [name]);
     }
+
+    public static CertificateSubject DroneSubject(ClusterFile cluster, DroneEntry drone) =>
+        DroneSubject(cluster, drone.Name, IPEndPoint.Parse(drone.Listen).Address);
 
     /// <summary>Path of the administrator's client profile.</summary>
     public static string ProfileOf(ClusterFile cluster) => Path.Combine(cluster.DataFolder, "client.json");
@@ -130,7 +158,7 @@ internal static class ClusterCertificates
         return (kubeconfig, profile);
     }
 
-    private static CertificateSubject QueenSubject(ClusterFile cluster, QueenEntry queen) => new(
+    public static CertificateSubject QueenSubject(ClusterFile cluster, QueenEntry queen) => new(
         CertificateNames.QueenPrefix + queen.Name, CertificateNames.Queens,
         [
             .. new SortedSet<string>([Host(queen.Api), Host(queen.Etcd), Host(queen.Peer)], StringComparer.Ordinal),

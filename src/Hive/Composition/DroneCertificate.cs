@@ -25,7 +25,9 @@ internal sealed class DroneCertificate(CertificateFolder folder, string node, Ku
         }
         catch (Exception failure) when (failure is DroneStartException or IOException or UnauthorizedAccessException)
         {
-            return failure.Message;
+            using X509Certificate2? present = Read();
+            bool hasEnded = present is not null && present.NotAfter < TimeProvider.System.GetUtcNow();
+            return hasEnded ? $"{failure.Message}. If this machine's clock is right, {MemberCertificate.RemedyOfDrone(node)}" : failure.Message;
         }
     }
 }

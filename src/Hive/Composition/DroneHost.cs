@@ -49,6 +49,7 @@ internal sealed class DroneHost : IAsyncDisposable
         ClusterFile cluster, DroneEntry self, string dataFolder, bool removePodsAtExit, ILoggerFactory loggers,
         CancellationToken cancellation)
     {
+        await MemberCertificate.PrepareAsync(cluster, self, loggers.CreateLogger("drone"), cancellation);
         var queens = new KnownQueens(cluster, dataFolder, loggers.CreateLogger("drone"));
         DroneOptions options = OptionsOf(cluster, self, dataFolder, loggers.CreateLogger("drone")) with
         {
@@ -129,10 +130,7 @@ internal sealed class DroneHost : IAsyncDisposable
     private static DroneOptions OptionsOf(ClusterFile cluster, DroneEntry self, string dataFolder, ILogger log)
     {
         CertificateFolder certificates = ClusterCertificates.FolderOf(cluster);
-        if (!certificates.Has(self.Name))
-        {
-            throw new UsageException($"there is no certificate for {self.Name} in {certificates.Path}; create it with `hive certs`");
-        }
+        MemberCertificate.Check(certificates, self);
         return new DroneOptions
         {
             NodeName = self.Name,

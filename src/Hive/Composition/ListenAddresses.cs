@@ -71,7 +71,8 @@ internal static class ListenAddresses
             SocketError.AddressAlreadyInUse => cannot
                 + $"another program uses the port. `ss -ltnp sport = :{endpoint.Port}` shows which one"
                 + WhereKernelMayTakeIt(endpoint.Port),
-            SocketError.AddressNotAvailable => cannot + "this machine does not have that address. `ip address` shows its addresses",
+            SocketError.AddressNotAvailable => cannot + "this machine does not have that address. `ip address` shows its addresses. "
+                + "If the address has changed, correct it in the cluster file and start again",
             SocketError.AccessDenied => cannot + "only root can use ports below 1024. Choose a higher port in the cluster file",
             _ => cannot + problem,
         };

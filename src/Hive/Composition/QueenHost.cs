@@ -70,16 +70,12 @@ internal sealed class QueenHost : IAsyncDisposable
     public static async Task<QueenHost> StartAsync(
         ClusterFile cluster, QueenEntry self, string dataFolder, ILoggerFactory loggers, CancellationToken cancellation)
     {
-        CertificateFolder certificates = ClusterCertificates.FolderOf(cluster);
-        if (!certificates.Has(self.Name))
-        {
-            throw new UsageException($"there is no certificate for {self.Name} in {certificates.Path}; create it with `hive certs`");
-        }
+        ILogger log = loggers.CreateLogger("queen");
+        CertificateFolder certificates = await MemberCertificate.PrepareAsync(cluster, self, log, cancellation);
         var tls = new TlsIdentity(certificates.Load(self.Name), new CertificateTrust(certificates.LoadAuthority()));
         StorageCodec storage = LoadKeys(certificates);
         var objects = new DecodedObjects();
         AuditPolicy? policy = cluster.AuditPolicyFile is { } policyFile ? LoadPolicy(policyFile) : null;
-        ILogger log = loggers.CreateLogger("queen");
         Collector.PreferShortPauses();
         if (!Collector.IsForServing) log.NotSetUpToServe();
         var failure = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -248,6 +244,7 @@ internal sealed class QueenHost : IAsyncDisposable
             ClientUrls = ["https://" + self.Etcd],
             // Without a port, publish no peer address. This also removes one that an older version has published.
             PeerUrls = self.HasPeerPort ? default : [],
+            PeerAddresses = cluster.Queens.Where(queen => queen.HasPeerPort).ToImmutableDictionary(queen => queen.Id, queen => queen.Peer),
             InitialMembers = self.Joins
                 ? []
                 : [.. cluster.Founders.Select(MemberOf)],

@@ -37,7 +37,7 @@ internal sealed class CertificateCheck : ICheck
         catch (Exception unreadable) when (unreadable is CryptographicException or IOException or UnauthorizedAccessException)
         {
             return new Finding("certificates", Verdict.Bad, $"{name} cannot be read: {unreadable.Message}",
-                "restore it from a copy, or delete it and run `hive certs`");
+                "run `hive certs`, which issues it again or says from where to copy it");
         }
     }
 }

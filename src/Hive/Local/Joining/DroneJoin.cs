@@ -27,6 +27,17 @@ internal static class DroneJoin
     /// <exception cref="UsageException">The queens refuse the request.</exception>
     public static async Task RunAsync(JoinTarget target, JoinPlace place, DroneEntry self, CancellationToken cancellation)
     {
+        JsonObject cluster = await FetchCertificateAsync(target, place, cancellation);
+        cluster["drones"] = new JsonArray(new JsonObject { ["name"] = self.Name, ["listen"] = self.Listen, ["runtime"] = self.Runtime });
+        // Write this file last, because it shows that the machine has joined.
+        await WriteAsync(place, cluster, cancellation);
+        await Console.Error.WriteLineAsync($"{place.Name} has joined the cluster {cluster["name"]}.");
+    }
+
+    /// <summary>Stores the authority and a new certificate. Returns the queens' cluster file.</summary>
+    /// <exception cref="UsageException">The queens refuse the request.</exception>
+    public static async Task<JsonObject> FetchCertificateAsync(JoinTarget target, JoinPlace place, CancellationToken cancellation)
+    {
         JoinGrant grant;
         try
         {
@@ -38,15 +49,17 @@ internal static class DroneJoin
         }
         var cluster = JsonNode.Parse(grant.ClusterFile) as JsonObject
             ?? throw new UsageException("the queens are too old for `hive join`; upgrade them first");
-        cluster["drones"] = new JsonArray(new JsonObject { ["name"] = self.Name, ["listen"] = self.Listen, ["runtime"] = self.Runtime });
         PrivateFiles.CreateFolder(place.Folder);
         var certificates = new CertificateFolder(Path.Combine(place.Folder, "pki"));
         certificates.PutAuthority(target.Authority.ExportCertificatePem());
         certificates.Put(place.Name, grant.Certificate);
-        // Write this file last, because it shows that the machine has joined.
+        return cluster;
+    }
+
+    public static async Task WriteAsync(JoinPlace place, JsonObject cluster, CancellationToken cancellation)
+    {
         string beside = place.ClusterFile + ".new";
         await File.WriteAllTextAsync(beside, cluster.ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n", cancellation);
         File.Move(beside, place.ClusterFile, overwrite: true);
-        await Console.Error.WriteLineAsync($"{place.Name} has joined the cluster {cluster["name"]}.");
     }
 }

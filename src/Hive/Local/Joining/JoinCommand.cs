@@ -8,7 +8,8 @@ namespace Hive.Local.Joining;
 
 /// <summary>
 /// <c>hive join</c>: makes this machine a drone or a queen of a cluster, with the line that <c>hive
-/// token create</c> has printed. If it is run again, it uses the existing certificate.
+/// token create</c> has printed. If it is run again, it uses the existing certificate. A drone that the
+/// queens no longer accept gets a new one for the token.
 /// </summary>
 internal static class JoinCommand
 {
@@ -17,7 +18,7 @@ internal static class JoinCommand
         Description = "ADDRESS:PORT of the Kubernetes API of the queens, separated by commas",
     };
     private static readonly Option<bool> AsQueen = new("--queen") { Description = "Become a queen. Needs a token for queens" };
-    private static readonly Option<string?> Token = new("--token") { Description = "Join token, needed only the first time" };
+    private static readonly Option<string?> Token = new("--token") { Description = "Join token. Needed the first time, and if a drone needs a new certificate" };
     private static readonly Option<string> Authority = new("--authority")
     {
         Description = "Hash of the cluster's certificate authority",
@@ -100,6 +101,10 @@ internal static class JoinCommand
                 await DroneJoin.RunAsync(target, place,
                     DroneJoin.EntryOf(target, place.Name, parsed.GetValue(Listen), parsed.GetValue(Runtime) ?? "auto"), cancellation);
             }
+            else if (parsed.GetValue(Token) is not null)
+            {
+                await DroneRejoin.RunAsync(place, parsed.GetValue(Listen), () => FindAsync(parsed, place, cancellation), cancellation);
+            }
             if (installs) return await InstallCommand.OfJoinedAsync(place.ClusterFile, cancellation);
             TellHowToGoOn();
             ClusterFile cluster = ClusterFile.Load(place.ClusterFile);
@@ -150,7 +155,8 @@ internal sealed record JoinPlace(string Folder, string Name)
     public void CheckIsFree(X509Certificate2 authority)
     {
         var present = new CertificateFolder(Path.Combine(Folder, "pki"));
-        if (!File.Exists(present.AuthorityFile)) return;
+        if (!File.Exists(present.AuthorityFile) || (!present.HasAuthority && present.AuthorityProblem() is not null)) return;
+        ClusterCertificates.CheckAuthority(present);
         using X509Certificate2 other = present.LoadAuthority();
         if (other.RawDataMemory.Span.SequenceEqual(authority.RawDataMemory.Span)) return;
         throw new UsageException(

@@ -1,0 +1,208 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Composition;
+using Hive.EndToEnd.World;
+using Hive.Platform.Certificates;
+using Xunit;
+
+namespace Hive.Tests;
+
+/// <summary>Lost certificates and changed addresses each have a way back.</summary>
+public sealed class MishapTests
+{
+    [Theory]
+    [InlineData("queen-1.crt", "")]
+    [InlineData("queen-1.key", "")]
+    [InlineData("drone-1.key", "not a key")]
+    [InlineData("drone-1.crt", null)]
+    [InlineData("admin.crt", "")]
+    public async Task Certs_issues_a_damaged_certificate_again(string file, string? content)
+    {
+        await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, [], queens: 1, drones: 1);
+        Damage(cluster.Pki, file, content);
+
+        (await CertsAsync(cluster)).Must();
+
+        Assert.Null(new CertificateFolder(cluster.Pki).Problem(Path.GetFileNameWithoutExtension(file)));
+    }
+
+    [Theory]
+    [InlineData("ca.crt", null, "certs", "ca.crt is missing: copy it from another queen")]
+    [InlineData("ca.crt", "", "queen", "ca.crt is empty: copy it from another queen")]
+    [InlineData("ca.crt", "noise", "drone", "ca.crt is damaged: copy it from another queen")]
+    [InlineData("ca.key", "", "certs", "ca.key is empty: copy it from another queen")]
+    [InlineData("service-accounts.key", "", "queen", "service-accounts.key from another queen")]
+    [InlineData("service-accounts.key", null, "queen", "service-accounts.key from another queen")]
+    public async Task Key_of_the_whole_cluster_is_never_replaced(string file, string? content, string command, string remedy)
+    {
+        await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, [], queens: 1, drones: 1);
+        Damage(cluster.Pki, file, content);
+        string[] Files() => [.. Directory.GetFiles(cluster.Pki).Order(StringComparer.Ordinal).Select(File.ReadAllText)];
+        string[] before = Files();
+
+        ToolResult result = await Tool.RunAsync(Tool.Hive, [command, "--cluster", FileOf(cluster)]);
+
+        MustBeOneLine(result, remedy);
+        Assert.Equal(before, Files());
+    }
+
+    [Theory]
+    [InlineData("queen", "queen-1.crt", "run `hive certs` on the machine with ca.key")]
+    [InlineData("drone", "drone-1.key", "run the line of a new `hive token create`")]
+    public async Task Member_without_the_authority_key_names_the_remedy(string command, string file, string remedy)
+    {
+        await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, [], queens: 1, drones: 1);
+        Damage(cluster.Pki, file, "");
+        Damage(cluster.Pki, "ca.key", null);
+
+        MustBeOneLine(await Tool.RunAsync(Tool.Hive, [command, "--cluster", FileOf(cluster)]), remedy);
+    }
+
+    [Fact]
+    public async Task Members_with_empty_and_expired_certificates_start_where_the_authority_key_is()
+    {
+        await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, [], queens: 1, drones: 1);
+        Damage(cluster.Pki, "queen-1.crt", "");
+        Expire(cluster.Pki, cluster.Pki, "drone-1");
+
+        await cluster.StartAllAsync();
+
+        Assert.Contains("has got a new certificate", cluster.Printed("queen-1", "log") + cluster.Printed("drone-1", "log"),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Joined_drone_comes_back_with_a_new_token_and_keeps_its_files()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
+        using KubernetesClient client = cluster.Kubernetes();
+        string data = Path.Combine(cluster.Folder, "joined"), pki = Path.Combine(data, "pki"), kept = Path.Combine(data, "far", "kept");
+        string listen = TestCluster.FreeAddresses(1)[0];
+        async Task JoinAndStopAsync()
+        {
+            string[] line = (await cluster.HiveAsync("token", "create")).Must().Output.Trim().Split(' ');
+            await using var drone = new Running(Tool.Start(Tool.Hive,
+                [.. line[1..], "--name", "far", "--data", data, "--listen", listen, "--runtime", "process"]));
+            await Tool.EventuallyAsync(async () => drone.Process.HasExited
+                ? throw new InvalidOperationException(string.Join('\n', drone.Lines))
+                : await IsReadyAsync(client, "far"), "the node is Ready");
+            await drone.InterruptAsync();
+            await Tool.EventuallyAsync(async () => !await IsReadyAsync(client, "far"), "the node's session has ended");
+        }
+        await JoinAndStopAsync();
+        await File.WriteAllTextAsync(kept, "rows");
+
+        Expire(cluster.Pki, pki, "far");
+        await JoinAndStopAsync();
+        Damage(pki, "far.key", "");
+        Damage(pki, "ca.crt", "");
+        await JoinAndStopAsync();
+        (await cluster.HiveAsync("node", "remove", "far")).Must();
+        // A removal voids the certificates of its own second too.
+        long removed = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        await Tool.EventuallyAsync(() => Task.FromResult(DateTimeOffset.UtcNow.ToUnixTimeSeconds() > removed), "the next second");
+        await JoinAndStopAsync();
+
+        Assert.Equal("rows", await File.ReadAllTextAsync(kept));
+    }
+
+    [Fact]
+    public async Task Cluster_goes_on_after_all_machines_got_other_addresses()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3, drones: 1);
+        (await cluster.HiveAsync("kv", "put", "colour", "blue")).Must();
+        await cluster.StopAsync("drone-1");
+        await cluster.KillAsync([.. cluster.Queens]);
+
+        await File.WriteAllTextAsync(FileOf(cluster), cluster.Description.ToJsonString().Replace("127.0.0.1", "127.0.7.7", StringComparison.Ordinal));
+        (await CertsAsync(cluster)).Must();
+        await cluster.LookAgainAsync();
+        await cluster.StartAllAsync();
+
+        Assert.Contains("blue", (await cluster.HiveAsync("kv", "get", "colour")).Must().Output, StringComparison.Ordinal);
+        await UntilPublishedAsync(cluster, "127.0.7.7", count: 3);
+    }
+
+    [Fact]
+    public async Task Queen_with_another_address_comes_back_while_the_others_run_on()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3);
+        await cluster.KillAsync("queen-3");
+        (await cluster.HiveAsync("kv", "put", "colour", "blue")).Must();
+        JsonNode moved = cluster.Description["queens"]![2]!;
+        foreach (string key in new[] { "peer", "etcd", "api" })
+        {
+            moved[key] = ((string)moved[key]!).Replace("127.0.0.1", "127.0.7.7", StringComparison.Ordinal);
+        }
+        await File.WriteAllTextAsync(FileOf(cluster), cluster.Description.ToJsonString());
+
+        cluster.Start("queen-3");
+
+        await UntilPublishedAsync(cluster, "127.0.7.7", count: 1);
+        // The two that remain are a majority only if they reach each other.
+        await cluster.KillAsync("queen-1");
+        await Tool.EventuallyAsync(async () => (await cluster.HiveAsync("kv", "put", "colour", "red")).ExitCode == 0, "a write succeeds");
+        using X509Certificate2 certificate = new CertificateFolder(cluster.Pki).Load("queen-3");
+        Assert.True(certificate.MatchesHostname("127.0.7.7"));
+    }
+
+    [Fact]
+    public async Task Peer_address_that_was_changed_while_a_queen_was_away_stays()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3);
+        await UntilPublishedAsync(cluster, "127.0.0.1", count: 3);
+        await cluster.KillAsync("queen-3");
+        string name = cluster.PeerAddress("queen-3").Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
+        string id = ClusterFile.Load(FileOf(cluster)).FindQueen("queen-3").Id.Value.ToString("x", null);
+        await cluster.LeaderAsync();
+        (await cluster.EtcdctlAsync("queen-1", "member", "update", id, "--peer-urls", "https://" + name)).Must();
+        // With another client port, the queen has something to publish.
+        string etcd = TestCluster.FreeAddresses(1)[0];
+        cluster.Description["queens"]![2]!["etcd"] = etcd;
+        await File.WriteAllTextAsync(FileOf(cluster), cluster.Description.ToJsonString());
+
+        cluster.Start("queen-3");
+
+        string list = "";
+        await Tool.EventuallyAsync(
+            async () => (list = (await cluster.EtcdctlAsync("queen-1", "member", "list")).Output).Contains(etcd, StringComparison.Ordinal),
+            "the new client address is published");
+        Assert.Contains(name, list, StringComparison.Ordinal);
+    }
+
+    private static string FileOf(TestCluster cluster) => Path.Combine(cluster.Folder, "cluster.json");
+
+    private static Task<ToolResult> CertsAsync(TestCluster cluster) => Tool.RunAsync(Tool.Hive, ["certs", "--cluster", FileOf(cluster)]);
+
+    private static void Damage(string pki, string file, string? content)
+    {
+        if (content is null) File.Delete(Path.Combine(pki, file));
+        else File.WriteAllText(Path.Combine(pki, file), content);
+    }
+
+    private static void Expire(string authorityFolder, string pki, string node)
+    {
+        using CertificateAuthority authority = new CertificateFolder(authorityFolder).LoadAuthorityWithKey(TimeSpan.FromMinutes(10));
+        var subject = new CertificateSubject(CertificateNames.UserOfNode(node), CertificateNames.Nodes, [node]);
+        new CertificateFolder(pki).Put(node,
+            authority.Issue(subject, CertificateUse.Client | CertificateUse.Server, DateTimeOffset.UtcNow - TimeSpan.FromMinutes(30)));
+    }
+
+    private static void MustBeOneLine(ToolResult result, string remedy)
+    {
+        Assert.True(result.ExitCode == 2, result.All);
+        Assert.Contains(remedy, Assert.Single(result.Error.Trim().Split('\n')), StringComparison.Ordinal);
+    }
+
+    private static async Task<bool> IsReadyAsync(KubernetesClient client, string node) =>
+        (await client.GetAsync($"/api/v1/nodes/{node}", CancellationToken.None)).Body?["status"]?["conditions"] is JsonArray conditions
+        && conditions.Any(condition => (string?)condition!["type"] == "Ready" && (string?)condition["status"] == "True");
+
+    private static Task UntilPublishedAsync(TestCluster cluster, string host, int count) => Tool.EventuallyAsync(async () =>
+    {
+        ToolResult list = await cluster.HiveAsync("member", "list", "-o", "json");
+        return list.ExitCode == 0 && JsonNode.Parse(list.Output)!["members"]!.AsArray()
+            .Count(member => ((string)member!["peer"]![0]!).Contains(host, StringComparison.Ordinal)) == count;
+    }, $"{count} members have a peer address on {host}");
+}
