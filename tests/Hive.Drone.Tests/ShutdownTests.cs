@@ -35,6 +35,7 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Sidecar_starts_first_and_does_not_prevent_the_end_of_the_pod()
     {
+        Needs.Root();
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         Pod pod = TestPods.Shell("main", "cat /v/ready",
             c => c with { VolumeMounts = [new VolumeMount { Name = "v", MountPath = "/v" }] }, "Never");

@@ -20,6 +20,7 @@ public sealed class PolicyEnforcerTests : IDisposable
     [Fact]
     public async Task Pod_is_protected_even_if_its_policies_cannot_be_written_to_the_disk()
     {
+        Needs.Root();
         // A folder at the file's place makes each write fail, as a full disk does.
         Directory.CreateDirectory(Path.Combine(_directory, "network", "policies"));
         await using Enforced enforced = await Enforced.StartAsync(_directory, () => NoPolicies);
@@ -30,6 +31,7 @@ public sealed class PolicyEnforcerTests : IDisposable
     [Fact]
     public async Task Answer_that_cannot_be_read_does_not_hold_up_later_pods()
     {
+        Needs.Root();
         string answer = """{"tag":5}""";
         await using Enforced enforced = await Enforced.StartAsync(_directory, () => answer);
         Assert.Equal(OrderResult.Retry, await enforced.ProtectAsync("one"));

@@ -18,6 +18,7 @@ public sealed class ProxyTests
     [Fact]
     public async Task Nftables_distributes_connections_over_all_backends_and_rejects_without_any()
     {
+        Needs.Root();
         await using var first = Server.Start("127.77.0.1", "first");
         await using var second = Server.Start("127.77.0.2", "second");
         (NftServiceProxy? proxy, string? problem) =
@@ -38,6 +39,7 @@ public sealed class ProxyTests
     [Fact]
     public async Task UDP_client_is_answered_by_another_backend_after_its_backend_is_removed()
     {
+        Needs.Root();
         var clusterAddress = IPAddress.Parse("10.43.255.78");
         using UdpClient first = Answering("127.77.0.11", "first"), second = Answering("127.77.0.12", "second");
         (NftServiceProxy? proxy, string? problem) =
@@ -87,6 +89,7 @@ public sealed class ProxyTests
     [Fact]
     public async Task Rejected_ruleset_reports_the_reason_and_keeps_the_old_one()
     {
+        Needs.Root();
         await using var only = Server.Start("127.77.0.3", "only");
         (NftServiceProxy? proxy, string? problem) =
             await NftServiceProxy.TryCreateAsync(new NodeNames("bad", $"{Environment.ProcessId}"), CancellationToken.None);

@@ -175,6 +175,7 @@ public sealed class ProcessVolumeTests
     [Fact]
     public async Task Init_containers_run_one_by_one_before_the_others_and_volumes_are_shared()
     {
+        Needs.Root();
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         drone.Queens.ConfigMaps["settings"] = new ConfigMap
         {

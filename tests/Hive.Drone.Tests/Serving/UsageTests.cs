@@ -10,6 +10,7 @@ public sealed class UsageTests
     [Fact]
     public async Task Summary_contains_the_usage_of_each_container()
     {
+        Needs.Root();
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         drone.Queens.Put(TestPods.Shell("busy", "while true; do :; done"));
         using HttpClient queen = DroneUnderTest.Client(DroneUnderTest.Signer.Issue("queen-1", "hive:queens"));

@@ -34,6 +34,7 @@ public sealed class PressureTests
     [Fact]
     public async Task Pod_that_exceeds_the_size_limit_of_an_emptyDir_is_evicted()
     {
+        Needs.Root();
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         Pod pod = TestPods.Shell("full", "head -c 2000000 /dev/zero > /v/file; exec sleep 600",
             c => c with { VolumeMounts = [new VolumeMount { Name = "v", MountPath = "/v" }] });

@@ -11,6 +11,7 @@ public sealed class ClaimedVolumeTests
     [Fact]
     public async Task Claimed_volume_keeps_its_data_after_the_pod_is_deleted()
     {
+        Needs.Root();
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         var claim = new PersistentVolumeClaim
         {

@@ -51,6 +51,7 @@ public sealed class DirectoryHandleTests : IDisposable
     [Fact]
     public void Resolved_directory_is_mounted_even_if_a_link_replaces_it_meanwhile()
     {
+        Needs.Root();
         string place = Path.Combine(_outside, "place");
         Directory.CreateDirectory(place);
         using DirectoryHandle volume = DirectoryHandle.Open(_volume);

@@ -12,6 +12,7 @@ public sealed class VolumeGroupTests
     [InlineData("part")]
     public async Task New_files_in_a_volume_belong_to_the_fsGroup_of_the_pod(string part)
     {
+        Needs.Root();
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         Pod pod = TestPods.Shell("writer", "touch /vol/file && [ $(stat -c %g /vol/file) = 1234 ] || exit 3",
             c => c with { VolumeMounts = [new VolumeMount { Name = "work", MountPath = "/vol", SubPath = part }] }, "Never");

@@ -19,6 +19,7 @@ public sealed class VolumeSafetyTests
     [Fact]
     public async Task Symbolic_link_in_a_volume_cannot_expose_files_of_the_host()
     {
+        Needs.Root();
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         Pod pod = TestPods.Shell("thief", "ls /loot; sleep 60",
             c => c with { VolumeMounts = [new VolumeMount { Name = "work", MountPath = "/loot", SubPath = "out" }] });
@@ -31,6 +32,7 @@ public sealed class VolumeSafetyTests
     [Fact]
     public async Task Subpath_of_a_host_folder_survives_the_pod()
     {
+        Needs.Root();
         string folder = Directory.CreateTempSubdirectory("hive-host-").FullName;
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(folder, "part")).FullName, "kept"), "kept");
         await using (DroneUnderTest drone = await DroneUnderTest.StartAsync())

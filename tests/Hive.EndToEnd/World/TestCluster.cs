@@ -52,6 +52,8 @@ public sealed class TestCluster : IAsyncDisposable
         int queens = 3, int drones = 0, string runtime = "process", IReadOnlyDictionary<string, string>? environment = null,
         bool plain = false, int diskMebibytes = 0, TimeSpan? certificateLife = null)
     {
+        // Without root, pods get neither mounts nor a network of their own.
+        if (drones > 0) Needs.Root();
         var settings = new JsonObject();
         if (certificateLife is { } life) settings["certificateLife"] = life.ToString("c", CultureInfo.InvariantCulture);
         TestCluster cluster = await CreateAsync(Tool.Hive, settings, queens, drones, runtime, environment, plain);

@@ -48,6 +48,7 @@ internal static class Sample
     {
         // A release that did not encrypt Secrets has left no such file.
         File.Delete(Path.Combine(cluster.Pki, "secrets.keys"));
+        Needs.Installed("xz");
         (await Tool.RunAsync("tar", ["-xJf", Path.Combine(Folder, name + Extension), "-C", cluster.Folder])).Must();
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(cluster.Folder, AnswersFile)))!;
     }
