@@ -51,7 +51,12 @@ public sealed class ApiServer : IAsyncDisposable
         builder.Services.AddSingleton<IHostLifetime, EmbeddedLifetime>();
         builder.Services.AddSingleton(options.Log);
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
-        builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = options.Limits.StreamWindowBytes);
+        builder.WebHost.UseSockets(sockets =>
+        {
+            sockets.MaxReadBufferSize = options.Limits.StreamWindowBytes;
+            Func<EndPoint, System.Net.Sockets.Socket> usual = sockets.CreateBoundListenSocket;
+            sockets.CreateBoundListenSocket = at => at.Equals(options.SharedListen) ? Platform.SharedAddress.Bind(at) : usual(at);
+        });
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, gate));
         WebApplication application = builder.Build();
         application.Run(composition.Pipeline.HandleAsync);
@@ -100,7 +105,10 @@ public sealed class ApiServer : IAsyncDisposable
         kestrel.Limits.Http2.InitialConnectionWindowSize = limits.ConnectionWindowBytes;
         kestrel.Limits.Http2.InitialStreamWindowSize = limits.StreamWindowBytes;
         kestrel.Limits.Http2.KeepAlivePingDelay = limits.SilenceBeforePing;
-        kestrel.Listen(options.Listen, listen =>
+        kestrel.Listen(options.Listen, Serve);
+        if (options.SharedListen is { } shared) kestrel.Listen(shared, Serve);
+
+        void Serve(ListenOptions listen)
         {
             listen.Protocols = HttpProtocols.Http1AndHttp2;
             // Middleware is built in reverse order. So the path for plain HTTP is known when the TLS detection is built.
@@ -125,7 +133,7 @@ public sealed class ApiServer : IAsyncDisposable
             });
             listen.Use(next => connection => GentleClose.ServeInsideTlsAsync(connection, next));
             listen.Use(next => plain = next);
-        });
+        }
     }
 
     /// <summary>The client's certificate is checked during authentication.</summary>

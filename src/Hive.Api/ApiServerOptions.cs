@@ -23,6 +23,9 @@ public sealed record ApiServerOptions
     /// </summary>
     public required IPEndPoint Listen { get; init; }
 
+    /// <summary>A second address to listen on, which this machine has only at times. Null for none.</summary>
+    public IPEndPoint? SharedListen { get; init; }
+
     /// <summary>
     /// This queen's certificate (O=hive:queens), presented to clients and drones, and the trusted
     /// authorities.

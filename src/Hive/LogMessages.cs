@@ -37,6 +37,15 @@ internal static partial class LogMessages
         Message = "kubeconfig and client.json cannot be brought up to date with the queens: {Problem}")]
     public static partial void ClientFilesNotWritten(this ILogger log, string problem);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "This machine answers for the API address {Address} now")]
+    public static partial void ApiAddressTaken(this ILogger log, System.Net.IPAddress address);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "This machine no longer answers for the API address {Address}")]
+    public static partial void ApiAddressReleased(this ILogger log, System.Net.IPAddress address);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The API address {Address} cannot be taken or released: {Problem}")]
+    public static partial void ApiAddressStuck(this ILogger log, System.Net.IPAddress address, string problem);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Member} has got a new certificate, because {Problem}")]
     public static partial void CertificateReplaced(this ILogger log, string member, string problem);
 

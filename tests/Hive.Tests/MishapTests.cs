@@ -115,7 +115,8 @@ public sealed class MishapTests
         await cluster.StopAsync("drone-1");
         await cluster.KillAsync([.. cluster.Queens]);
 
-        await File.WriteAllTextAsync(FileOf(cluster), cluster.Description.ToJsonString().Replace("127.0.0.1", "127.0.7.7", StringComparison.Ordinal));
+        string moved = cluster.Description.ToJsonString().Replace("127.0.0.1", "127.0.7.7", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(FileOf(cluster), moved);
         (await CertsAsync(cluster)).Must();
         await cluster.LookAgainAsync();
         await cluster.StartAllAsync();
@@ -196,7 +197,8 @@ public sealed class MishapTests
     }
 
     private static async Task<bool> IsReadyAsync(KubernetesClient client, string node) =>
-        (await client.GetAsync($"/api/v1/nodes/{node}", CancellationToken.None)).Body?["status"]?["conditions"] is JsonArray conditions
+        await client.GetAsync($"/api/v1/nodes/{node}", CancellationToken.None) is { Ok: true, Body: { } found }
+        && found["status"]?["conditions"] is JsonArray conditions
         && conditions.Any(condition => (string?)condition!["type"] == "Ready" && (string?)condition["status"] == "True");
 
     private static Task UntilPublishedAsync(TestCluster cluster, string host, int count) => Tool.EventuallyAsync(async () =>

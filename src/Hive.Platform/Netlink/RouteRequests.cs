@@ -52,6 +52,13 @@ internal static class RouteRequests
 
     public static NetlinkMessage RemoveAddress(int link, IPAddress address) => AddressMessage(DeleteAddress, NewFlags.None, link, address);
 
+    /// <summary>Adds an address that the kernel removes after some seconds, unless it is added again.</summary>
+    public static NetlinkMessage LeaseAddress(int link, IPAddress address, uint seconds)
+    {
+        const ushort Lifetimes = 6;
+        return AddAddress(link, address).Add(Lifetimes, MemoryMarshal.AsBytes<uint>([seconds, seconds, 0, 0]));
+    }
+
     public static NetlinkMessage Add(KernelRoute route, ushort flags) => RouteMessage(NewRoute, flags, route);
 
     public static NetlinkMessage Remove(KernelRoute route) => RouteMessage(DeleteRoute, NewFlags.None, route);

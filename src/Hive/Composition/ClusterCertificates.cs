@@ -161,14 +161,15 @@ internal static class ClusterCertificates
     public static CertificateSubject QueenSubject(ClusterFile cluster, QueenEntry queen) => new(
         CertificateNames.QueenPrefix + queen.Name, CertificateNames.Queens,
         [
-            .. new SortedSet<string>([Host(queen.Api), Host(queen.Etcd), Host(queen.Peer)], StringComparer.Ordinal),
+            .. new SortedSet<string>([Host(queen.Api), Host(queen.Etcd), Host(queen.Peer), Host(cluster.ApiAddress ?? queen.Api)],
+                StringComparer.Ordinal),
             .. Loopback([Host(queen.Api)]), queen.Name, "localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc",
             "kubernetes.default.svc.cluster.local", ServiceRange.Kubernetes(cluster.ServiceRanges.Primary).ToString(),
         ]);
 
     private static IEnumerable<(string Context, string Server)> Contexts(ClusterFile cluster)
     {
-        yield return (cluster.Name, $"https://{cluster.Queens[0].Api}");
+        yield return (cluster.Name, $"https://{cluster.ApiAddress ?? cluster.Queens[0].Api}");
         foreach (QueenEntry queen in cluster.Queens) yield return ($"{cluster.Name}-{queen.Name}", $"https://{queen.Api}");
     }
 

@@ -140,6 +140,13 @@ public sealed record ClusterFile
     [JsonIgnore]
     public AddressSpan? LoadBalancers => LoadBalancerRange is { } range && AddressSpan.TryParse(range, out AddressSpan? span) ? span : null;
 
+    /// <summary>
+    /// One address for the Kubernetes API, such as <c>192.168.1.200:6443</c>, which the leader holds. It must be
+    /// unused in the queens' network. Default: none.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ApiAddress { get; set; }
+
     /// <summary>Port of each node for Ingresses without TLS. Default 80; 0 for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? IngressHttpPort { get; set; }
@@ -371,6 +378,7 @@ public sealed record ClusterFile
                 return $"queen \"{queen.Name}\": the id \"{given}\" is not a hexadecimal number";
             }
         }
+        if (ApiAddressKeeper.Problem(this) is { } shared) return shared;
         foreach (DroneEntry drone in Drones)
         {
             if (drone.Runtime is not ("auto" or "docker" or "containerd" or "process"))

@@ -86,6 +86,7 @@ internal sealed class QueenHost : IAsyncDisposable
         try
         {
             await ListenAddresses.WaitUntilFreeAsync(self.Name, self.Listens, ListenAddresses.Timeout, cancellation);
+            SharedAddress? shared = ApiAddressKeeper.Open(cluster, self);
             var reporter = new ControlReporter(loggers.CreateLogger("control"));
             IMetricsSource[] figures = [reporter, new ProcessFigures()];
             queen = await QueenServer.StartAsync(
@@ -131,7 +132,7 @@ internal sealed class QueenHost : IAsyncDisposable
             var clients = new ClientFiles(current, self, certificates, log);
             return new QueenHost(
                 log, directory, queen, etcd, api, control, announcement.RunAsync, warmUp.RunAsync, renewal.RunAsync,
-                keys.RunAsync, clients.RunAsync)
+                keys.RunAsync, clients.RunAsync, new ApiAddressKeeper(queen, shared, log).RunAsync)
             { Failure = failure.Task, Audit = audit, OwnApi = ownApi };
         }
         catch (Exception refused)
@@ -283,6 +284,7 @@ internal sealed class QueenHost : IAsyncDisposable
         return new ApiServerOptions
         {
             Listen = IPEndPoint.Parse(self.Api),
+            SharedListen = cluster.ApiAddress is { } shared ? IPEndPoint.Parse(shared) : null,
             Tls = tls,
             Signer = signer,
             GrantQueen = () => signer.GrantQueen(current.Read().Cluster),

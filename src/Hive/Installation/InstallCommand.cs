@@ -90,6 +90,7 @@ internal static class InstallCommand
         ClusterFile cluster = await TakeOverAsync(clusterFile, address, cancellation);
         IReadOnlyList<string> units = Units(cluster, names);
         Write(files);
+        files.AllowApiAddress(cluster.ApiAddress is not null);
         await Systemctl.RunAsync("daemon-reload");
         foreach (string unit in units)
         {

@@ -66,6 +66,22 @@ internal sealed class InstalledFiles(string root, string prefix)
         }
     }
 
+    /// <summary>Gives queens the right to hold the cluster's API address, or takes it away.</summary>
+    public void AllowApiAddress(bool allowed)
+    {
+        string folder = Real($"/etc/systemd/system/{SystemdUnits.Queen}.d"), file = Path.Combine(folder, "api-address.conf");
+        if (allowed)
+        {
+            Directory.CreateDirectory(folder);
+            File.WriteAllText(file, SystemdUnits.ApiAddressText);
+        }
+        else if (File.Exists(file))
+        {
+            File.Delete(file);
+            if (!Directory.EnumerateFileSystemEntries(folder).Any()) Directory.Delete(folder);
+        }
+    }
+
     /// <summary>Removes everything that an installation has written.</summary>
     public void RemoveAll()
     {

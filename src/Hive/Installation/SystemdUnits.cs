@@ -52,6 +52,15 @@ internal static class SystemdUnits
 
         """;
 
+    /// <summary>An addition to the unit of queens, for a cluster with an API address.</summary>
+    public const string ApiAddressText = """
+        # Written by `hive install`, because the cluster file has an apiAddress.
+        [Service]
+        CapabilityBoundingSet=CAP_NET_ADMIN CAP_NET_RAW
+        RestrictAddressFamilies=AF_PACKET
+
+        """;
+
     /// <summary>
     /// The unit of drones. A drone runs as root with access to the whole machine. When the service
     /// is stopped, only the drone's own process ends, and its pods continue to run.

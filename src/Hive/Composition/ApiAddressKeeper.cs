@@ -1,0 +1,104 @@
+using System.Net;
+using System.Net.Sockets;
+using Hive.Platform;
+using Hive.Queen;
+using Microsoft.Extensions.Logging;
+
+namespace Hive.Composition;
+
+/// <summary>
+/// Holds the cluster's <c>apiAddress</c> while this queen leads. The address needs no election of its own:
+/// a leader that loses its majority steps down, and the next leader's announcements overrule it until then.
+/// </summary>
+/// <param name="address">Null if the cluster has no such address.</param>
+internal sealed class ApiAddressKeeper(IQueen queen, SharedAddress? address, ILogger log)
+{
+    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The former holder may answer ARP requests for some seconds, so a new one announces itself in each of its first turns.</summary>
+    private const int FirstTurns = 25, TurnsBetweenAnnouncements = 10;
+
+    private long _turnsHeld;
+    private string? _lastProblem;
+
+    /// <summary>What is wrong with the <c>apiAddress</c> of a cluster file. Null if nothing is.</summary>
+    public static string? Problem(ClusterFile cluster)
+    {
+        if (cluster.ApiAddress is not { } text) return null;
+        string wrong = $"\"apiAddress\" is \"{text}\"; ";
+        if (!IPEndPoint.TryParse(text, out IPEndPoint? shared) || shared.Port == 0 || shared.AddressFamily != AddressFamily.InterNetwork)
+        {
+            return wrong + "it needs an unused IPv4 address of the queens' network with a port, such as 192.168.1.200:6443";
+        }
+        IEnumerable<string> taken = cluster.Queens.SelectMany(entry => entry.Listens).Concat(cluster.Drones.Select(drone => drone.Listen));
+        if (taken.Any(listen => IPEndPoint.Parse(listen).Address.Equals(shared.Address)))
+        {
+            return wrong + "a machine of the cluster has this address, but it needs an unused one";
+        }
+        if (cluster.LoadBalancers?.Contains(shared.Address.ToString()) == true) return wrong + "it must not be in \"loadBalancerRange\"";
+        IPAddress[] machines = [.. cluster.Queens.Select(entry => IPEndPoint.Parse(entry.Api).Address)];
+        return machines.Any(IPAddress.IsLoopback) || machines.Distinct().Count() < machines.Length
+            ? wrong + "it moves between machines, so each queen needs a machine of its own and an \"api\" that is not on loopback"
+            : null;
+    }
+
+    /// <summary>Null if the cluster has no such address.</summary>
+    /// <exception cref="UsageException">This queen could not hold it.</exception>
+    public static SharedAddress? Open(ClusterFile cluster, QueenEntry self)
+    {
+        if (cluster.ApiAddress is not { } text) return null;
+        string cannot = $"{self.Name} cannot hold the \"apiAddress\" {text}: ";
+        try
+        {
+            return new SharedAddress(IPEndPoint.Parse(text).Address, IPEndPoint.Parse(self.Api).Address);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            throw new UsageException(cannot + "it needs root, or CAP_NET_ADMIN and CAP_NET_RAW. For a service, run `hive install` again");
+        }
+        catch (IOException unfit)
+        {
+            throw new UsageException(cannot + $"{unfit.Message}. Choose an unused address of that network, or use a load balancer");
+        }
+    }
+
+    /// <summary>Runs until cancelled, and then gives the address up.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        if (address is null) return;
+        while (!cancellation.IsCancellationRequested)
+        {
+            Follow(address, queen.Status.IsLeader);
+            await Task.Delay(Turn, TimeProvider.System, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        Follow(address, leads: false);
+    }
+
+    private void Follow(SharedAddress shared, bool leads)
+    {
+        try
+        {
+            if (leads) Hold(shared);
+            else if (_turnsHeld > 0) Release(shared);
+        }
+        catch (IOException failure)
+        {
+            if (failure.Message != _lastProblem) log.ApiAddressStuck(shared.Address, failure.Message);
+            _lastProblem = failure.Message;
+        }
+    }
+
+    private void Hold(SharedAddress shared)
+    {
+        shared.Hold();
+        if (_turnsHeld++ == 0) log.ApiAddressTaken(shared.Address);
+        if (_turnsHeld <= FirstTurns || _turnsHeld % TurnsBetweenAnnouncements == 0) shared.Announce();
+    }
+
+    private void Release(SharedAddress shared)
+    {
+        shared.Release();
+        (_turnsHeld, _lastProblem) = (0, null);
+        log.ApiAddressReleased(shared.Address);
+    }
+}
