@@ -51,4 +51,29 @@ public sealed class DockerImageTests
         Assert.Contains(HiveVersion.Text, await engine.RunAsync("run", "--rm", "--network", "none", image, "version"),
             StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Container_without_root_serves_a_published_port_and_keeps_its_state_in_the_volume()
+    {
+        await using ContainerEngine engine = await ContainerEngine.StartAsync();
+        var environment = new Dictionary<string, string>(engine.Environment) { ["HIVE_BINARY"] = Tool.Hive };
+        const string image = "hive:test";
+        (await Tool.RunAsync(Path.Combine(Tool.Repository, "packaging", "make-image"), [image], environment)).Must();
+        string published = TestCluster.FreeAddresses(1)[0];
+        async Task StartAsync(string name)
+        {
+            await engine.RunAsync("run", "-d", "--name", name, "--user", "1000", "-v", "state:/var/lib/hive", "-p", $"{published}:6443",
+                image, "dev", "--listen-everywhere");
+            await Tool.EventuallyAsync(async () => (await Tool.RunAsync("curl", ["-sk", "--max-time", "5", $"https://{published}/healthz"]))
+                .Output.Contains("READY", StringComparison.Ordinal), "the queen answers at the published port");
+        }
+
+        await StartAsync("first");
+        await engine.RunAsync("exec", "first", "hive", "kv", "put", "kept", "in the volume");
+        await engine.RunAsync("rm", "-f", "first");
+        await StartAsync("second");
+
+        Assert.Contains("in the volume", await engine.RunAsync("exec", "second", "hive", "kv", "get", "kept"), StringComparison.Ordinal);
+        await engine.RunAsync("rm", "-f", "second");
+    }
 }

@@ -22,7 +22,7 @@ internal sealed class CommandContext
     public static readonly Option<string?> Profile = new("--profile")
     {
         Description =
-            "Client profile (default: $HIVE_PROFILE, .hive/cluster/client.json, .hive/dev/client.json, ~/.hive/client.json, /var/lib/hive/client.json)",
+            "Client profile (default: $HIVE_PROFILE, or client.json in .hive/cluster, .hive/dev, .hive/demo, ~/.hive or /var/lib/hive)",
         Recursive = true,
     };
     public static readonly Option<string?> Namespace = new("--namespace", "-n") { Description = "Namespace" };
@@ -57,6 +57,11 @@ internal sealed class CommandContext
         catch (Exception failure) when (failure is UsageException or ClientProfileException)
         {
             await Console.Error.WriteLineAsync($"hive: {failure.Message}");
+            return Misused;
+        }
+        catch (Exception failure) when (FileRefusal.Explain(failure) is { } line)
+        {
+            await Console.Error.WriteLineAsync($"hive: {line}");
             return Misused;
         }
         catch (OperationCanceledException)
@@ -116,8 +121,8 @@ internal sealed class CommandContext
         if (given is not null) return given;
         if (Environment.GetEnvironmentVariable("HIVE_PROFILE") is { Length: > 0 } fromEnvironment) return fromEnvironment;
         string home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
-        string[] places = [".hive/cluster/client.json", ".hive/dev/client.json", Path.Combine(home, ".hive/client.json"),
-            Installation.InstalledFiles.StateFolder + "/client.json"];
+        string[] places = [".hive/cluster/client.json", ".hive/dev/client.json", ".hive/demo/client.json",
+            Path.Combine(home, ".hive/client.json"), Installation.InstalledFiles.StateFolder + "/client.json"];
         return Array.Find(places, File.Exists) ?? throw new UsageException(
             $"no client profile found (searched in $HIVE_PROFILE, {string.Join(", ", places)}); start a cluster with `hive up` or `hive dev`, or choose one with --profile FILE");
     }

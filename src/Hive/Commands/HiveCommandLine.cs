@@ -90,6 +90,11 @@ internal static class HiveCommandLine
                 $"`hive help{(CommandPath(parsed) is { Length: > 0 } path ? " " + path : "")}` shows how it is used.");
             return CommandContext.Misused;
         }
+        if (parsed.Action is not HelpAction && SystemLibraries.FindMissing(CommandPath(parsed)) is { } missing)
+        {
+            await Console.Error.WriteLineAsync($"hive: {missing}");
+            return CommandContext.Misused;
+        }
         return await parsed.InvokeAsync(new InvocationConfiguration
         {
             ProcessTerminationTimeout = Lifetime.Supervised ? null : TimeSpan.FromSeconds(60),

@@ -64,12 +64,15 @@ internal sealed class QueenHost : IAsyncDisposable
     /// Opens the state in <paramref name="dataFolder"/> and starts to serve. Returns when the ports
     /// are open, even if there is no leader yet.
     /// </summary>
+    /// <param name="listenOn">Where both APIs accept TLS. Default: the addresses that the queen announces.</param>
     /// <exception cref="UsageException">A certificate is missing, or a port is in use.</exception>
     /// <exception cref="QueenStartException">The state on disk cannot be opened. The message
     /// explains why.</exception>
     public static async Task<QueenHost> StartAsync(
-        ClusterFile cluster, QueenEntry self, string dataFolder, ILoggerFactory loggers, CancellationToken cancellation)
+        ClusterFile cluster, QueenEntry self, string dataFolder, ILoggerFactory loggers, CancellationToken cancellation,
+        IPAddress? listenOn = null)
     {
+        IPEndPoint Bound(IPEndPoint announced) => new(listenOn ?? announced.Address, announced.Port);
         ILogger log = loggers.CreateLogger("queen");
         CertificateFolder certificates = await MemberCertificate.PrepareAsync(cluster, self, log, cancellation);
         var tls = new TlsIdentity(certificates.Load(self.Name), new CertificateTrust(certificates.LoadAuthority()));
@@ -94,7 +97,7 @@ internal sealed class QueenHost : IAsyncDisposable
             queen.Store.ReportedKeys = ObjectKey.MayBe;
             EtcdServer etcd = await EtcdServer.StartAsync(queen, new EtcdServerOptions
             {
-                Listen = [new EtcdEndpoint(IPEndPoint.Parse(self.Etcd), Tls: true),
+                Listen = [new EtcdEndpoint(Bound(IPEndPoint.Parse(self.Etcd)), Tls: true),
                     .. self.EtcdPlain is { } plain ? [new EtcdEndpoint(IPEndPoint.Parse(plain), Tls: false)] : Array.Empty<EtcdEndpoint>()],
                 ServerCertificate = tls.Own,
                 ClientTrust = tls.Trust,
@@ -109,6 +112,7 @@ internal sealed class QueenHost : IAsyncDisposable
             ApiServer api = await ApiServer.StartAsync(queen,
                 ApiOptionsOf(cluster, self, current, certificates, tls, storage, descriptors, loggers) with
                 {
+                    Listen = Bound(IPEndPoint.Parse(self.Api)),
                     Objects = objects,
                     MetricsSources = figures,
                     Audit = audit,

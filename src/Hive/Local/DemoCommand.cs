@@ -32,7 +32,7 @@ internal static class DemoCommand
     public static Command Create()
     {
         var once = new Option<bool>("--once") { Description = "Exit after the demo, with exit code 0 if every step succeeded" };
-        var example = new Option<string?>("--example") { Description = "Manifest to apply (default: examples/example-deployment.yaml)" };
+        var example = new Option<string?>("--example") { Description = "Manifest with a Deployment and a Service named web" };
         var command = new Command("demo", "Show how Hive deploys a service and survives the loss of its leader")
         {
             UpCommand.File,
@@ -40,19 +40,24 @@ internal static class DemoCommand
             example,
         };
         command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(
-            () => RunAsync(parsed.GetValue(UpCommand.File) ?? "cluster.json", parsed.GetValue(example), parsed.GetValue(once),
-                cancellation), cancellation));
+            () => RunAsync(UpCommand.HasFile(parsed) ? parsed.GetValue(UpCommand.File) : null, parsed.GetValue(example),
+                parsed.GetValue(once), cancellation), cancellation));
         return command;
     }
 
-    private static async Task<int> RunAsync(string file, string? example, bool once, CancellationToken cancellation)
+    /// <param name="file">Null for the built-in cluster.</param>
+    private static async Task<int> RunAsync(string? file, string? example, bool once, CancellationToken cancellation)
     {
-        ClusterFile cluster = ClusterFile.Load(file);
+        ClusterFile cluster = file is null ? BuiltInFiles.Cluster : ClusterFile.Load(file);
         cluster = cluster with { Data = Path.Combine(Path.GetDirectoryName(cluster.Data) ?? "", "demo") };
         if (cluster.Drones.Count == 0) throw new UsageException($"{file} contains no drone, but the demo needs one to run pods");
+        string beside = Path.Combine(cluster.Folder, "examples", "example-deployment.yaml");
+        IReadOnlyList<JsonObject> documents = example is not null || File.Exists(beside)
+            ? ApplyCommand.Read([example ?? beside])
+            : [.. Manifests.Read(BuiltInFiles.Example, "the built-in example")];
+        // A demo that still runs in this folder must keep its files.
+        await LocalCluster.WaitForPortsAsync(cluster, cancellation);
         Forget(cluster);
-        string manifest = example ?? Path.Combine(cluster.Folder, "examples", "example-deployment.yaml");
-        IReadOnlyList<JsonObject> documents = ApplyCommand.Read([manifest]);
         Action<string> say = UpCommand.Say(Stopwatch.GetTimestamp());
         int code;
         await using (LocalCluster local = await LocalCluster.StartAsync(cluster, cancellation))
@@ -67,7 +72,7 @@ internal static class DemoCommand
             }
             if (code == 0 && !once)
             {
-                UpCommand.TryNext(local);
+                Console.WriteLine(ShellSetup.Prepare(cluster));
                 code = await UpCommand.StayAsync(local, say, cancellation);
             }
         }
@@ -247,7 +252,19 @@ internal static class DemoCommand
         return CommandContext.Failed;
     }
 
-    private static void Forget(ClusterFile cluster) => DataFolders.Delete(cluster.DataFolder);
+    private static void Forget(ClusterFile cluster)
+    {
+        DataFolders.Delete(cluster.DataFolder);
+        string above = Path.GetDirectoryName(cluster.DataFolder) ?? "/";
+        try
+        {
+            if (new DirectoryInfo(above) is { Name: ".hive", LinkTarget: null }) Directory.Delete(above);
+        }
+        catch (Exception kept) when (kept is IOException or UnauthorizedAccessException)
+        {
+            // The folder is missing, or holds other clusters.
+        }
+    }
 
     /// <summary>
     /// A client that writes one key after another with unique values, and remembers the

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
@@ -52,6 +53,10 @@ internal static class DevCommand
     {
         Description = "Write an audit log by this Kubernetes audit policy, to the folder audit of the data",
     };
+    private static readonly Option<bool> Everywhere = new("--listen-everywhere")
+    {
+        Description = "Accept clients with certificates on all IPv4 addresses, not only on loopback. A container needs it to publish ports",
+    };
     private static readonly Option<bool> Fresh = new("--fresh") { Description = "Delete the data of the last run first" };
     private static readonly Option<LogLevel> Level = new("--log-level")
     {
@@ -70,6 +75,7 @@ internal static class DevCommand
             DronePort,
             Runtime,
             Policy,
+            Everywhere,
             Fresh,
             Level,
             Logs.Form,
@@ -87,14 +93,14 @@ internal static class DevCommand
             parsed.GetValue(DronePort), parsed.GetValue(Runtime) ?? "auto");
         cluster.AuditPolicy = parsed.GetValue(Policy);
         if (parsed.GetValue(Fresh)) DataFolders.Delete(cluster.DataFolder);
-        Directory.CreateDirectory(cluster.DataFolder);
+        WritableFolder.Ensure(cluster.DataFolder, WritableFolder.ByOption);
         CertificateFolder certificates = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
-        (string kubeconfig, string profile) = ClusterCertificates.WriteClients(cluster, certificates);
-        return Lifetime.RunAsync(lifetime => ServeAsync(parsed, cluster, profile, kubeconfig, start, lifetime), cancellation);
+        string profile = ClusterCertificates.WriteClients(cluster, certificates).Profile, advice = ShellSetup.Prepare(cluster);
+        return Lifetime.RunAsync(lifetime => ServeAsync(parsed, cluster, profile, advice, start, lifetime), cancellation);
     }
 
     private static async Task<int> ServeAsync(
-        ParseResult parsed, ClusterFile cluster, string profile, string kubeconfig, long start, Lifetime lifetime)
+        ParseResult parsed, ClusterFile cluster, string profile, string advice, long start, Lifetime lifetime)
     {
         using IDisposable? traces = Traces.Start("hive-dev", cluster.Name);
         using ILoggerFactory loggers = Logs.Create(parsed.GetValue(Level), parsed.GetValue(Logs.Form) ?? Logs.Text);
@@ -103,11 +109,11 @@ internal static class DevCommand
             QueenEntry queen = cluster.Queens[0];
             DroneEntry drone = cluster.Drones[0];
             await using QueenHost queens = await QueenHost.StartAsync(cluster, queen, Path.Combine(cluster.DataFolder, queen.Name),
-                loggers, lifetime.Stop);
+                loggers, lifetime.Stop, parsed.GetValue(Everywhere) ? IPAddress.Any : null);
             await using DroneHost drones = await DroneHost.StartAsync(cluster, drone, Path.Combine(cluster.DataFolder, drone.Name), true,
                 loggers, lifetime.Stop);
             Task<Exception> failure = await Task.WhenAny(queens.Failure, drones.Failure,
-                WhenReadyAsync(profile, drone.Name, start, kubeconfig, lifetime.Stop));
+                WhenReadyAsync(profile, drone.Name, start, advice, lifetime.Stop));
             if (failure == queens.Failure || failure == drones.Failure)
             {
                 return await HostCommands.UntilStoppedAsync("hive dev", failure, lifetime, loggers);
@@ -126,15 +132,15 @@ internal static class DevCommand
     /// of the other tasks.
     /// </summary>
     private static async Task<Exception> WhenReadyAsync(
-        string profileFile, string node, long start, string kubeconfig, CancellationToken cancellation)
+        string profileFile, string node, long start, string advice, CancellationToken cancellation)
     {
         ClientProfile profile = ClientProfile.Load(profileFile);
         using KubernetesClient client = KubernetesClient.Connect(profile);
         try
         {
             while (!await IsReadyAsync(client, node, cancellation)) await Task.Delay(Poll, TimeProvider.System, cancellation);
-            Console.WriteLine($"[{Stopwatch.GetElapsedTime(start).TotalSeconds,6:0.00} s] {node} is Ready. Ctrl-C stops.\n");
-            Console.WriteLine($"  export KUBECONFIG={kubeconfig} HIVE_PROFILE={profileFile}\n  kubectl get nodes -o wide");
+            Console.WriteLine($"[{Stopwatch.GetElapsedTime(start).TotalSeconds,6:0.00} s] {node} is Ready. Ctrl-C stops.");
+            Console.WriteLine(advice);
         }
         catch (OperationCanceledException)
         {

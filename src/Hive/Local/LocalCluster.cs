@@ -60,15 +60,8 @@ internal sealed class LocalCluster : IAsyncDisposable
             throw new UsageException(
                 $"{ClusterCertificates.FolderOf(cluster).Path} has no certificates. All machines need certificates of the same authority: run `hive certs` on one machine, and copy the folder to the others");
         }
-        foreach (QueenEntry queen in here.Queens)
-        {
-            await ListenAddresses.WaitUntilFreeAsync(queen.Name, queen.Listens, ListenAddresses.Timeout, cancellation);
-        }
-        foreach (DroneEntry drone in here.Drones)
-        {
-            await ListenAddresses.WaitUntilFreeAsync(drone.Name, [drone.Listen], ListenAddresses.Timeout, cancellation);
-        }
-        Directory.CreateDirectory(cluster.DataFolder);
+        await WaitForPortsAsync(cluster, cancellation);
+        WritableFolder.Ensure(cluster.DataFolder, WritableFolder.InClusterFile);
         CertificateFolder certificates = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
         (string kubeconfig, string profile) = ClusterCertificates.WriteClients(cluster, certificates);
         string file = Path.Combine(cluster.DataFolder, "cluster.json");
@@ -76,6 +69,20 @@ internal sealed class LocalCluster : IAsyncDisposable
         var local = new LocalCluster(cluster, here, file, ClientProfile.Load(profile), kubeconfig);
         foreach (string name in local.Names) local.Start(name);
         return local;
+    }
+
+    /// <summary>Waits until the members of this machine can listen on their addresses.</summary>
+    /// <exception cref="UsageException">A port is in use.</exception>
+    public static async Task WaitForPortsAsync(ClusterFile cluster, CancellationToken cancellation)
+    {
+        foreach (QueenEntry queen in cluster.Queens.Where(queen => LocalEntry.IsOfThisMachine(queen.Api)))
+        {
+            await ListenAddresses.WaitUntilFreeAsync(queen.Name, queen.Listens, ListenAddresses.Timeout, cancellation);
+        }
+        foreach (DroneEntry drone in cluster.Drones.Where(drone => LocalEntry.IsOfThisMachine(drone.Listen)))
+        {
+            await ListenAddresses.WaitUntilFreeAsync(drone.Name, [drone.Listen], ListenAddresses.Timeout, cancellation);
+        }
     }
 
     /// <summary>Members on this machine, queens first.</summary>

@@ -17,14 +17,9 @@ internal static class LocalEntry
     /// The cluster file. If none exists and none was specified, one queen and one drone on this
     /// machine.
     /// </summary>
-    public static ClusterFile Load(ParseResult parsed)
-    {
-        string file = parsed.GetValue(UpCommand.File) ?? "cluster.json";
-        bool named = parsed.GetResult(UpCommand.File) is { Implicit: false };
-        return named || File.Exists(file)
-            ? ClusterFile.Load(file)
-            : ClusterFile.Single("hive", ".hive/cluster", apiPort: 6443, etcdPort: 2379, plainPort: 0, dronePort: 10250, "auto");
-    }
+    public static ClusterFile Load(ParseResult parsed) => UpCommand.HasFile(parsed)
+        ? ClusterFile.Load(parsed.GetValue(UpCommand.File) ?? "cluster.json")
+        : ClusterFile.Single("hive", ".hive/cluster", apiPort: 6443, etcdPort: 2379, plainPort: 0, dronePort: 10250, "auto");
 
     /// <summary>The first entry whose addresses belong to this machine and are free.</summary>
     /// <exception cref="UsageException">There is none.</exception>
@@ -50,6 +45,7 @@ internal static class LocalEntry
     {
         CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
         if (folder.Has(name) || !cluster.IsOnLoopback) return;
+        WritableFolder.Ensure(cluster.DataFolder, WritableFolder.InClusterFile);
         PrivateFiles.CreateFolder(folder.Path);
         // Queen and drone may start at the same moment, and both need the same authority.
         using DirectoryLock held = await DirectoryLock.TakeAsync(folder.Path, cancellation);

@@ -19,14 +19,16 @@ internal static class UpCommand
 
     public static Command Create()
     {
-        var command = new Command("up", "Start the queens and drones of a cluster file that belong to this machine") { File };
+        var command = new Command("up", "Start the queens and drones of a cluster file that belong to this machine\n"
+            + "Without a cluster.json in the current folder, it first writes one with three queens and a drone") { File };
         command.SetAction((parsed, cancellation) => GuardAsync(async () =>
         {
+            if (!HasFile(parsed)) WriteBuiltInFile();
             ClusterFile cluster = ClusterFile.Load(parsed.GetValue(File) ?? "cluster.json");
             Action<string> say = Say(Stopwatch.GetTimestamp());
             await using LocalCluster local = await LocalCluster.StartAsync(cluster, cancellation);
             await local.WaitUntilReadyAsync(say, cancellation);
-            TryNext(local);
+            Console.WriteLine(ShellSetup.Prepare(cluster));
             return await StayAsync(local, say, cancellation);
         }, cancellation));
         return command;
@@ -36,28 +38,24 @@ internal static class UpCommand
     public static Action<string> Say(long start) =>
         text => Console.WriteLine($"[{Stopwatch.GetElapsedTime(start).TotalSeconds,6:0.00} s] {text}");
 
-    /// <summary>Prints commands that can be copied to another terminal.</summary>
-    public static void TryNext(LocalCluster local)
+    /// <summary>Whether the user named a cluster file, or the current folder has one.</summary>
+    public static bool HasFile(ParseResult parsed) =>
+        parsed.GetResult(File) is { Implicit: false } || System.IO.File.Exists("cluster.json");
+
+    /// <summary>Later commands, such as <c>hive doctor</c> and <c>hive recover</c>, need the file too.</summary>
+    private static void WriteBuiltInFile()
     {
-        string pki = Path.Combine(local.Cluster.DataFolder, "pki");
-        string hive = HiveProgram.Path;
-        string etcd = string.Join(',', local.Profile.Etcd);
-        Console.WriteLine($"""
-
-            Try, in another terminal:
-              export KUBECONFIG={local.Kubeconfig}
-              kubectl get nodes,pods,services -A -o wide
-              kubectl describe node {local.Cluster.Drones.FirstOrDefault()?.Name ?? ""}
-              export ETCDCTL_API=3 ETCDCTL_ENDPOINTS={etcd} ETCDCTL_CACERT={pki}/ca.crt ETCDCTL_CERT={pki}/{ClusterCertificates.Admin}.crt ETCDCTL_KEY={pki}/{ClusterCertificates.Admin}.key
-              etcdctl put greeting hello
-              etcdctl get --prefix /registry/services --keys-only
-              etcdctl endpoint status -w table
-              export HIVE_PROFILE={Path.Combine(local.Cluster.DataFolder, "client.json")}
-              {hive} status
-              {hive} get drones
-              {hive} task submit hello
-
-            """);
+        string data = BuiltInFiles.Cluster.DataFolder;
+        // Three queens must not be founded on top of the state of another cluster with the same name.
+        if (Directory.Exists(Path.Combine(data, "pki")))
+        {
+            string copy = Path.Combine(data, "cluster.json");
+            string resume = System.IO.File.Exists(copy) ? $"hive up --cluster {ShellSetup.Quote(copy)}" : "hive larve --queen";
+            throw new UsageException($"there is no cluster.json, but {data} holds a cluster. Start it with `{resume}`, or delete it");
+        }
+        WritableFolder.Ensure(".", "Change to a folder that you can write, or name a cluster file with --cluster");
+        System.IO.File.WriteAllText("cluster.json", BuiltInFiles.ClusterText);
+        Console.WriteLine($"wrote {Path.GetFullPath("cluster.json")}: three queens and a drone on this machine");
     }
 
     /// <summary>Waits for Ctrl-C. Restarts a queen or drone that ends unexpectedly.</summary>
@@ -95,6 +93,11 @@ internal static class UpCommand
         {
             await Console.Error.WriteLineAsync($"hive: {kept.Message}");
             return CommandContext.Failed;
+        }
+        catch (Exception failure) when (FileRefusal.Explain(failure) is { } line)
+        {
+            await Console.Error.WriteLineAsync($"hive: {line}");
+            return CommandContext.Misused;
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
