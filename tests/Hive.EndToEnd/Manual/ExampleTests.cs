@@ -1,0 +1,49 @@
+using Hive.EndToEnd.World;
+using Xunit;
+
+namespace Hive.EndToEnd.Manual;
+
+/// <summary>The cluster that <c>examples/README.md</c> starts, on free ports, in a folder that has the examples.</summary>
+public sealed class ExampleCluster : IAsyncLifetime
+{
+    private Running? _dev;
+
+    public string Folder { get; private set; } = "";
+
+    public async Task InitializeAsync()
+    {
+        Needs.Root();
+        Folder = Directory.CreateTempSubdirectory("hive-examples-").FullName;
+        Directory.CreateSymbolicLink(Path.Combine(Folder, "examples"), Path.Combine(Tool.Repository, "examples"));
+        IReadOnlyList<int> ports = FreePorts.Take(3);
+        _dev = new Running(Tool.Start(Tool.Hive,
+            ["dev", "--runtime", "process", "--api-port", $"{ports[0]}", "--etcd-port", $"{ports[1]}", "--drone-port", $"{ports[2]}"],
+            folder: Folder));
+        await _dev.UntilAsync(lines => lines.Any(line => line.Contains("drone-1 is Ready", StringComparison.Ordinal)));
+    }
+
+    public async Task DisposeAsync()
+    {
+        if (_dev is null) return;
+        await _dev.InterruptAsync();
+        await _dev.DisposeAsync();
+        Directory.Delete(Folder, recursive: true);
+    }
+}
+
+/// <summary>Each example does what its page says.</summary>
+public sealed class ExampleTests(ExampleCluster cluster) : IClassFixture<ExampleCluster>
+{
+    /// <summary>Every folder is an example. The tasks start a cluster of their own.</summary>
+    public static TheoryData<string> Examples => [.. Directory.EnumerateDirectories(Path.Combine(Tool.Repository, "examples"))
+        .Select(folder => Path.GetFileName(folder)).Where(name => name != "tasks").Order(StringComparer.Ordinal)];
+
+    [Theory]
+    [MemberData(nameof(Examples))]
+    public async Task Example_prints_what_its_page_shows(string example)
+    {
+        Needs.Installed("curl", "socat", "docker-registry", "/usr/bin/python3", "/usr/lib/postgresql");
+
+        await Page.RunAsync($"examples/{example}/README.md", cluster.Folder, new Dictionary<string, string>());
+    }
+}

@@ -1,0 +1,37 @@
+using System.Text.RegularExpressions;
+using Hive.EndToEnd.World;
+using Xunit;
+
+namespace Hive.EndToEnd.Manual;
+
+/// <summary>
+/// A page whose blocks marked <c>sh</c> are commands, and whose blocks marked <c>text</c> are lines
+/// that these commands print. In such a line, three dots stand for any text.
+/// </summary>
+internal static partial class Page
+{
+    /// <summary>Runs the commands as one script, and compares their output with the page.</summary>
+    public static async Task RunAsync(string page, string folder, IReadOnlyDictionary<string, string> environment)
+    {
+        string text = await File.ReadAllTextAsync(Path.Combine(Tool.Repository, page));
+        string[] expected = Blocks(text, "text").Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.NotEmpty(expected);
+
+        // A failed command must not leave the page's background jobs running.
+        string script = "trap 'jobs -p | xargs -r kill' EXIT\n" + Blocks(text, "sh");
+        ToolResult result = await Tool.RunAsync("bash", ["-e", "-c", script], environment, folder: folder);
+
+        Assert.True(result.ExitCode == 0, result.All);
+        foreach (string line in expected)
+        {
+            string pattern = string.Join(".*", line.Split("...").Select(part => Regex.Escape(part.Trim())));
+            Assert.True(Regex.IsMatch(result.Output, $"^{pattern}$", RegexOptions.Multiline), $"no line \"{line}\" in: {result.All}");
+        }
+    }
+
+    private static string Blocks(string text, string language) =>
+        string.Concat(Block().Matches(text).Where(block => block.Groups[1].Value == language).Select(block => block.Groups[2].Value));
+
+    [GeneratedRegex(@"^```(\w+)\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
+    private static partial Regex Block();
+}
