@@ -6,9 +6,9 @@ namespace Hive.EndToEnd.Manual;
 /// <summary>The cluster that <c>examples/README.md</c> starts, on free ports, in a folder that has the examples.</summary>
 public sealed class ExampleCluster : IAsyncLifetime
 {
-    private Running? _dev;
-
     public string Folder { get; private set; } = "";
+
+    private Running? Dev { get; set; }
 
     public async Task InitializeAsync()
     {
@@ -16,17 +16,17 @@ public sealed class ExampleCluster : IAsyncLifetime
         Folder = Directory.CreateTempSubdirectory("hive-examples-").FullName;
         Directory.CreateSymbolicLink(Path.Combine(Folder, "examples"), Path.Combine(Tool.Repository, "examples"));
         IReadOnlyList<int> ports = FreePorts.Take(3);
-        _dev = new Running(Tool.Start(Tool.Hive,
+        Dev = new Running(Tool.Start(Tool.Hive,
             ["dev", "--runtime", "process", "--api-port", $"{ports[0]}", "--etcd-port", $"{ports[1]}", "--drone-port", $"{ports[2]}"],
             folder: Folder));
-        await _dev.UntilAsync(lines => lines.Any(line => line.Contains("drone-1 is Ready", StringComparison.Ordinal)));
+        await Dev.UntilAsync(lines => lines.Any(line => line.Contains("drone-1 is Ready", StringComparison.Ordinal)));
     }
 
     public async Task DisposeAsync()
     {
-        if (_dev is null) return;
-        await _dev.InterruptAsync();
-        await _dev.DisposeAsync();
+        if (Dev is null) return;
+        await Dev.InterruptAsync();
+        await Dev.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
     }
 }
