@@ -109,11 +109,11 @@ public sealed partial class ReferenceTests
         Assert.Equal(PortsOf(BuiltInFiles.Cluster).Order(), Numbers(string.Join(' ', row)));
     }
 
-    /// <summary>The constants named like <c>TunnelPort</c>.</summary>
+    /// <summary>The constants whose names end in <c>Port</c>. Port 53 is that of other DNS servers, which a node only calls.</summary>
     private static IEnumerable<int> FixedPortsOfTheNetwork() => typeof(NodeNetwork).Assembly.GetTypes()
         .SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic))
-        .Where(field => field is { IsLiteral: true, FieldType.IsPrimitive: true, Name: [_, .., 'P', 'o', 'r', 't'] })
-        .Select(field => Convert.ToInt32(field.GetRawConstantValue(), CultureInfo.InvariantCulture));
+        .Where(field => field is { IsLiteral: true, FieldType.IsPrimitive: true, Name: [.., 'P', 'o', 'r', 't'] })
+        .Select(field => Convert.ToInt32(field.GetRawConstantValue(), CultureInfo.InvariantCulture)).Where(port => port != 53);
 
     private static IEnumerable<int> PortsOf(ClusterFile cluster) => cluster.Queens.SelectMany(queen => queen.Listens)
         .Concat(cluster.Drones.Select(drone => drone.Listen)).Select(address => IPEndPoint.Parse(address).Port);
