@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 
 namespace Hive.Objects;
 
@@ -54,6 +55,13 @@ public sealed record AddressBlock(string Cidr, ImmutableArray<string> Except)
 {
     /// <summary>Every address of both families.</summary>
     public static ImmutableArray<AddressBlock> Everywhere { get; } = [new("0.0.0.0/0", []), new("::/0", [])];
+
+    /// <summary>Null if a range is invalid, which earlier releases accepted. Such a block contains no address.</summary>
+    public (IPNetwork Range, ImmutableArray<IPNetwork> Except)? Read()
+    {
+        ImmutableArray<IPNetwork> except = [.. Except.Select(AddressText.Range).OfType<IPNetwork>()];
+        return AddressText.Range(Cidr) is { } range && except.Length == Except.Length ? (range, except) : null;
+    }
 }
 
 /// <summary>A range of ports of one transport, including the last one.</summary>

@@ -243,8 +243,7 @@ public sealed class PolicyPlanner
     }
 
     private static bool Contains(AddressBlock block, IPAddress address) =>
-        IPNetwork.TryParse(block.Cidr, out var range) && range.Contains(address)
-            && !block.Except.Any(part => IPNetwork.TryParse(part, out var without) && without.Contains(address));
+        block.Read() is var (range, except) && range.Contains(address) && !except.Any(part => part.Contains(address));
 
     /// <summary>The number of the pod's port with this name; 0 if it has none.</summary>
     private static int NumberOf(Pod pod, (string Transport, string Name) named) =>

@@ -122,7 +122,7 @@ public static class Names
 
     /// <summary>An IPv4 or IPv6 address in its usual text.</summary>
     public static string? Address(string text) =>
-        System.Net.IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text)
+        AddressText.Address(text) is { } address && (text.Contains(':') || address.ToString() == text)
             ? null : "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
 
     /// <summary>The total number of bytes of all keys and values.</summary>

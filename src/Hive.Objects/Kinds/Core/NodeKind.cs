@@ -42,7 +42,7 @@ internal sealed class NodeKind : KindDefinition<Node>
         }
         foreach (var cidr in item.Spec.PodCIDRs)
         {
-            if (!System.Net.IPNetwork.TryParse(cidr, out _))
+            if (AddressText.Range(cidr) is null)
             {
                 errors.Invalid("spec.podCIDRs", cidr, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
             }

@@ -168,7 +168,7 @@ internal sealed class ServiceKind : KindDefinition<Service>
         for (var i = 0; i < spec.LoadBalancerSourceRanges.Count; i++)
         {
             var range = spec.LoadBalancerSourceRanges[i];
-            if (!System.Net.IPNetwork.TryParse(range.Trim(), out _))
+            if (AddressText.Range(range.Trim()) is null)
             {
                 errors.Invalid(PodValidation.Item("spec.LoadBalancerSourceRanges", i), range,
                     "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");

@@ -55,7 +55,7 @@ internal sealed class ServiceCIDRKind : KindDefinition<ServiceCIDR>
         if (item.Spec.Cidrs.Count == 0) errors.Required("spec.cidrs", "at least one CIDR required");
         for (var i = 0; i < item.Spec.Cidrs.Count; i++)
         {
-            if (!IPNetwork.TryParse(item.Spec.Cidrs[i], out _))
+            if (AddressText.Range(item.Spec.Cidrs[i]) is null)
             {
                 errors.Invalid(PodValidation.Item("spec.cidrs", i), item.Spec.Cidrs[i],
                     "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");

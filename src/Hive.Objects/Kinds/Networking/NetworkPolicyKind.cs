@@ -100,7 +100,7 @@ internal sealed class NetworkPolicyKind : KindDefinition<NetworkPolicy>
     {
         const string syntax = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
         if (block.Cidr.Length == 0) return;
-        if (!IPNetwork.TryParse(block.Cidr, out var range))
+        if (AddressText.Range(block.Cidr) is not { } range)
         {
             errors.Invalid($"{field}.cidr", block.Cidr, syntax);
             return;
@@ -108,7 +108,7 @@ internal sealed class NetworkPolicyKind : KindDefinition<NetworkPolicy>
         for (var i = 0; i < block.Except.Count; i++)
         {
             var at = PodValidation.Item($"{field}.except", i);
-            if (!IPNetwork.TryParse(block.Except[i], out var part)) errors.Invalid(at, block.Except[i], syntax);
+            if (AddressText.Range(block.Except[i]) is not { } part) errors.Invalid(at, block.Except[i], syntax);
             else if (!range.Contains(part.BaseAddress) || part.PrefixLength <= range.PrefixLength)
             {
                 errors.Invalid(at, block.Except[i], "must be a strict subset of `cidr`");
