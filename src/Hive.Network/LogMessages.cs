@@ -15,6 +15,42 @@ internal static partial class LogMessages
         Message = "Pod network: another cluster on this machine uses the addresses {Range} for its pods too, so connections to pods on other machines may reach the wrong cluster. Set a different \"podRange\" in the cluster file of new clusters")]
     public static partial void RangeShared(this ILogger log, System.Net.IPNetwork range);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Network: restored what another program had removed or changed: {What}")]
+    public static partial void Repaired(this ILogger log, string what);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Pod network: the interface {Link} was not restored: {Problem}")]
+    public static partial void LinkNotRestored(this ILogger log, string link, string problem);
+
+    [LoggerMessage(Level = LogLevel.Information,
+        Message = "Network: removed the addresses, routes and rules of {Node} of another cluster, because its folder {Folder} is gone")]
+    public static partial void LeftoversRemoved(this ILogger log, string node, string folder);
+
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "Network: this drone is not recorded in {Folder}, so its rules stay if its data folder is deleted: {Problem}")]
+    public static partial void OwnerNotRecorded(this ILogger log, string folder, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Network: cannot store {What} for a start without queens: {Problem}")]
+    public static partial void StateNotKept(this ILogger log, string what, string problem);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Network: no queen has answered yet, so the stored {Collection} is used")]
+    public static partial void StateRecalled(this ILogger log, string collection);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Pod network: {Problem}")]
+    public static partial void PathsBroken(this ILogger log, string problem);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Pod network: no path to a ready node fails any more")]
+    public static partial void PathsWork(this ILogger log);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Pod network: the machine's firewall may block DNS for pods: {Problem}")]
+    public static partial void FirewallNotOpened(this ILogger log, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Pod network: {Problem}")]
+    public static partial void FlowsKept(this ILogger log, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "Network policies: {Namespace}/{Policy} has the invalid range {Range}, whose ipBlock allows nothing")]
+    public static partial void PolicyRangeInvalid(this ILogger log, string @namespace, string policy, string range);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Pod network: not ready: {Problem}")]
     public static partial void PodNetworkNotReady(this ILogger log, string problem);
 

@@ -9,6 +9,7 @@ using Hive.Drone.Runtimes;
 using Hive.Network.Dns;
 using Hive.Network.Feed;
 using Hive.Network.Ingresses;
+using Hive.Network.Kernel;
 using Hive.Network.LoadBalancers;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
@@ -51,6 +52,12 @@ public sealed record NodeNetworkOptions
     public required ILogger Log { get; init; }
 
     public TimeProvider Clock { get; init; } = TimeProvider.System;
+
+    /// <summary>Collects what all parts of the network restore in the kernel.</summary>
+    internal Repairs Repairs { get; } = new();
+
+    /// <summary>Where a collection is stored for a start without queens.</summary>
+    internal string StateFile(string name) => Path.Combine(DataDirectory, "network", "known", name);
 }
 
 /// <summary>
@@ -63,6 +70,9 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// <summary>Changes within this time are applied together, because a rollout causes many.</summary>
     private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
+
+    /// <summary>How often the kernel is asked whether another program has changed something.</summary>
+    private static readonly TimeSpan RepairEvery = TimeSpan.FromSeconds(2);
 
     /// <summary>The Service that every node answers itself.</summary>
     private const string DnsService = "kube-system/kube-dns";
@@ -77,9 +87,10 @@ public sealed class NodeNetwork : IAsyncDisposable
     private readonly IngressNode _ingress;
     private readonly IReadOnlyList<IServiceProxy> _proxies;
     private readonly NodeNetworkOptions _options;
-    private readonly Followed<Node> _nodes = new("/api/v1/nodes");
-    private readonly Followed<Service> _services = new("/api/v1/services");
-    private readonly Followed<EndpointSlice> _slices = new("/apis/discovery.k8s.io/v1/endpointslices");
+    private readonly NetworkEvents _events;
+    private readonly Followed<Node> _nodes;
+    private readonly Followed<Service> _services;
+    private readonly Followed<EndpointSlice> _slices;
     private readonly Channel<bool> _changed =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly CancellationTokenSource _stop = new();
@@ -89,19 +100,32 @@ public sealed class NodeNetwork : IAsyncDisposable
     private bool _isRemoved;
 
     private NodeNetwork(
-        KubernetesClient client, PodNetwork? pods, PolicyEnforcer? policies, AddressAnnouncer? announcer,
-        IReadOnlyList<IServiceProxy> proxies, NodeNetworkOptions options)
+        KubernetesClient client, NodeNames names, PodNetwork? pods, IReadOnlyList<IServiceProxy> proxies, NodeNetworkOptions options)
     {
-        (_pods, _policies, _announcer, _proxies, _options) = (pods, policies, announcer, proxies, options);
-        if (pods is not null && policies is not null) Pods = new ProtectedPodNetwork(pods, policies);
+        (_pods, _proxies, _options) = (pods, proxies, options);
+        _events = new NetworkEvents(client, options);
+        _nodes = new("/api/v1/nodes", options.StateFile("nodes"));
+        _services = new("/api/v1/services", options.StateFile("services"));
+        _slices = new("/apis/discovery.k8s.io/v1/endpointslices", options.StateFile("endpointslices"));
+        if (pods is not null)
+        {
+            _policies = new PolicyEnforcer(client, pods, names, options, _events);
+            _announcer = new AddressAnnouncer(names, options.Address, options.Repairs);
+            Pods = new ProtectedPodNetwork(pods, _policies);
+        }
         _healthChecks = new HealthCheckServer(options.AnyAddress);
-        _ingress = new IngressNode(client, options);
+        _ingress = new IngressNode(client, options, _events);
         _work = Task.WhenAll(
             _ingress.RunAsync(Wake, _stop.Token),
             _nodes.RunAsync(client, Wake, options.Log, options.Clock, _stop.Token),
             _services.RunAsync(client, Wake, options.Log, options.Clock, _stop.Token),
             _slices.RunAsync(client, Wake, options.Log, options.Clock, _stop.Token),
-            policies?.RunAsync(_stop.Token) ?? Task.CompletedTask,
+            _policies?.RunAsync(_stop.Token) ?? Task.CompletedTask,
+            _events.RunAsync(_stop.Token),
+            RepeatAsync(RepairEvery, RepairAsync),
+            pods is null
+                ? Task.CompletedTask
+                : RepeatAsync(PathWatch.RoundEvery, new PathWatch(pods, _nodes.All, options.Clock).ProbeAsync),
             RunAsync());
     }
 
@@ -137,7 +161,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         {
             bool isIPv4 = range.BaseAddress.AddressFamily == AddressFamily.InterNetwork;
             (NftServiceProxy? kernel, string? refusal) =
-                await NftServiceProxy.TryCreateAsync(names, cancellation, range.BaseAddress.AddressFamily);
+                await NftServiceProxy.TryCreateAsync(names, cancellation, range.BaseAddress.AddressFamily, options.Repairs);
             if (kernel is not null)
             {
                 proxies.AddRange([kernel, new UserspaceServiceProxy(isIPv4 ? IPAddress.Loopback : IPAddress.IPv6Loopback)]);
@@ -145,9 +169,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             else if (isIPv4) proxies.Add(new UserspaceServiceProxy(IPAddress.Any));
             if (kernel is null) options.Log.ServicesByUserspace(refusal);
         }
-        return new NodeNetwork(
-            client, pods, pods is null ? null : new PolicyEnforcer(client, pods, names, options),
-            pods is null ? null : new AddressAnnouncer(names, options.Address), proxies, options);
+        return new NodeNetwork(client, names, pods, proxies, options);
     }
 
     /// <summary>Removes what a stopped drone has left in the kernel.</summary>
@@ -155,20 +177,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     {
         var names = new NodeNames(options.Cluster, options.Node);
         using PodNetwork? pods = (await PodNetwork.TryOpenAsync(names, options, cancellation)).Network;
-        if (pods is null) return;
-        await pods.RemoveAsync();
-        foreach (NftFamily family in new[] { NftFamily.IPv4, NftFamily.IPv6 })
-        {
-            await NftCommand.ApplyAsync(family.Delete(names.Table("policies")), cancellation);
-        }
-        using (var announcer = new AddressAnnouncer(names, options.Address)) announcer.Apply([]);
-        foreach (IPNetwork range in options.ServiceRanges.All)
-        {
-            if ((await NftServiceProxy.TryCreateAsync(names, cancellation, range.BaseAddress.AddressFamily)).Proxy is { } proxy)
-            {
-                await proxy.RemoveAsync();
-            }
-        }
+        if (pods is not null) await pods.RemoveAsync();
     }
 
     /// <summary>
@@ -180,7 +189,6 @@ public sealed class NodeNetwork : IAsyncDisposable
         await StopAsync();
         _isRemoved = true;
         foreach (IServiceProxy proxy in _proxies) await proxy.RemoveAsync();
-        _announcer?.Apply([]);
         if (_policies is not null) await _policies.RemoveAsync();
         if (_pods is not null) await _pods.RemoveAsync();
     }
@@ -209,7 +217,6 @@ public sealed class NodeNetwork : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        await using ITimer check = _options.Clock.CreateTimer(_ => Wake(), null, PodNetwork.CheckEvery, PodNetwork.CheckEvery);
         await using ITimer retry = _options.Clock.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         try
         {
@@ -226,6 +233,39 @@ public sealed class NodeNetwork : IAsyncDisposable
         {
             // The drone is stopping.
         }
+    }
+
+    /// <summary>Runs a step until the drone stops. An unexpected exception is logged, and must not end the loop.</summary>
+    private async Task RepeatAsync(TimeSpan pause, Func<CancellationToken, Task> step)
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            try
+            {
+                await Task.Delay(pause, _options.Clock, _stop.Token);
+                await step(_stop.Token);
+            }
+            catch (Exception failure)
+            {
+                if (!_stop.IsCancellationRequested) _options.Log.ChangeNotApplied(failure, failure.Message);
+            }
+        }
+    }
+
+    /// <summary>Restores what other programs have removed from the kernel, and reports it. Needs no queen.</summary>
+    private async Task RepairAsync(CancellationToken cancellation)
+    {
+        // Policies come first, so that no pod is reachable again before it is protected.
+        if (_policies is not null && await _policies.RepairAsync(cancellation) is { } open) _options.Log.PoliciesRefused(open);
+        if (_pods is not null) await _pods.RepairAsync(cancellation);
+        foreach (NftServiceProxy proxy in _proxies.OfType<NftServiceProxy>())
+        {
+            if (await proxy.RepairAsync(cancellation) is { } problem) _options.Log.ProxyRefused(proxy.Name, problem);
+        }
+        if (_announcer?.Repair() is { } refused) _options.Log.AddressNotAnnounced(refused);
+        if (_options.Repairs.Take() is not { } restored) return;
+        _options.Log.Repaired(restored);
+        _events.Warn("NetworkRepaired", $"Restored what another program had removed or changed: {restored}");
     }
 
     /// <summary>
@@ -255,7 +295,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             all &= _pods.Problem.Length == 0 && await _policies!.RefreshAsync(_stop.Token) is null;
         }
         if (!_nodes.IsComplete || !_services.IsComplete || !_slices.IsComplete) return all;
-        _options.QueensSeen(QueenEndpoints.Of(_slices.All()));
+        if (_slices.IsHeard) _options.QueensSeen(QueenEndpoints.Of(_slices.All()));
         all &= await KeepDnsAsync();
         ImmutableArray<Backend> ownDns = _dnsAddress is { } dns ? [new Backend(dns.Address, dns.Port, true)] : [];
         foreach (IServiceProxy proxy in _proxies)

@@ -149,6 +149,15 @@ internal static partial class PathCalls
         return Status(Number(file), "", emptyPath, linksOnly, answer) != 0 || *(uint*)(answer + linksOffset) > 0;
     }
 
+    /// <summary>The number of an open file in its file system. Zero if it is not known.</summary>
+    public static unsafe ulong InodeOf(SafeFileHandle file)
+    {
+        const int emptyPath = 0x1000, answerBytes = 256, inodeOffset = 32;
+        const uint inodeOnly = 0x100;
+        byte* answer = stackalloc byte[answerBytes];
+        return Status(Number(file), "", emptyPath, inodeOnly, answer) == 0 ? *(ulong*)(answer + inodeOffset) : 0;
+    }
+
     private static int Number(SafeFileHandle? directory) => directory is null ? CurrentDirectory : (int)directory.DangerousGetHandle();
 
     private static IOException Failure(string call, string path, int error) => error switch

@@ -26,6 +26,19 @@ public sealed class DoctorTests(SmallCluster small) : IClassFixture<SmallCluster
             f => Assert.True((string?)f!["verdict"] == "ok" || ((string?)f["advice"])!.Length > 0, f.ToJsonString()));
     }
 
+    [Theory]
+    [InlineData("ip", "filter", "INPUT", "drop", "none that")]
+    [InlineData("ip", "filter", "input", "drop", "the chain input")]
+    [InlineData("inet", "firewalld", "filter_INPUT", "accept", "firewalld rejects")]
+    public void Doctor_names_only_firewalls_that_a_drone_cannot_open(string family, string table, string chain, string policy, string found)
+    {
+        string listing = $$"""
+            {"nftables":[{"chain":{"family":"{{family}}","table":"{{table}}","name":"{{chain}}","hook":"input","policy":"{{policy}}"} }]}
+            """;
+
+        Assert.StartsWith(found, Assert.Single(Doctor.NetworkCheck.JudgeFirewall(listing)).Found, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Doctor_reports_an_expired_certificate_and_how_to_renew_it()
     {

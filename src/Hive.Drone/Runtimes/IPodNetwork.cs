@@ -16,7 +16,10 @@ public interface IPodNetwork
     /// </summary>
     string Problem { get; }
 
-    /// <summary>Raised when <see cref="Problem"/> has changed.</summary>
+    /// <summary>Names the ready nodes whose pods cannot be reached from here, for the node's condition. Empty if there is none.</summary>
+    string BrokenPaths { get; }
+
+    /// <summary>Raised when <see cref="Problem"/> or <see cref="BrokenPaths"/> has changed.</summary>
     event Action? Changed;
 
     /// <summary>Pods that are connected now.</summary>

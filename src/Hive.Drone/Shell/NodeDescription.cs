@@ -72,6 +72,9 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
                         ? Condition("DiskPressure", true, "KubeletHasDiskPressure", "the drone has disk pressure")
                         : Condition("DiskPressure", false, "KubeletHasNoDiskPressure", "the drone has no disk pressure"),
                     Condition("PIDPressure", false, "KubeletHasSufficientPID", "the drone has sufficient PID available"),
+                    options.Network?.BrokenPaths is { Length: > 0 } broken
+                        ? Condition(PodNetworkCondition.Type, true, "PathBroken", broken)
+                        : Condition(PodNetworkCondition.Type, false, "NoPathBroken", "no path to a ready node is known to fail"),
                 ],
                 Addresses =
                 [

@@ -8,12 +8,23 @@ using Microsoft.Extensions.Logging;
 namespace Hive.Network.Feed;
 
 /// <summary>The objects of one collection as last received, by namespace and name.</summary>
-internal sealed class Followed<T>(string collection) where T : HiveObject, new()
+/// <param name="file">Keeps the objects for a start of the drone while no queen answers.</param>
+internal sealed class Followed<T>(string collection, string file) where T : HiveObject, new()
 {
+    /// <summary>
+    /// How long the queens have for their first answer before the stored objects are used. Those may be older than the
+    /// rules that the previous process left in the kernel.
+    /// </summary>
+    private static readonly TimeSpan RecallAfter = TimeSpan.FromSeconds(2);
+    private readonly Lock _gate = new();
+    private readonly StoredCollection<T> _stored = new(file);
     private ImmutableSortedDictionary<string, T> _objects = ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
 
-    /// <summary>True once a complete list was received. Before that, a missing object may exist.</summary>
+    /// <summary>True once a complete list was received or recalled. Before that, a missing object may exist.</summary>
     public bool IsComplete { get; private set; }
+
+    /// <summary>True once a queen has sent a complete list to this process.</summary>
+    public bool IsHeard { get; private set; }
 
     public IEnumerable<T> All() => Volatile.Read(ref _objects).Values;
 
@@ -22,16 +33,48 @@ internal sealed class Followed<T>(string collection) where T : HiveObject, new()
     /// </summary>
     public async Task RunAsync(KubernetesClient client, Action changed, ILogger log, TimeProvider clock, CancellationToken cancellation)
     {
-        try
+        await Task.WhenAll(FollowAsync(), KeepAsync());
+        if (IsHeard) _stored.Write(_objects, log);
+
+        async Task FollowAsync()
         {
-            await foreach (WatchEvent news in Reflector.FollowAsync(client, collection, clock, cancellation))
+            try
             {
-                if (Take(news, log)) changed();
+                await foreach (WatchEvent news in Reflector.FollowAsync(client, collection, clock, cancellation))
+                {
+                    lock (_gate)
+                    {
+                        if (Take(news, log)) changed();
+                    }
+                }
+            }
+            catch (OperationCanceledException)
+            {
+                // The drone is stopping.
             }
         }
-        catch (OperationCanceledException)
+
+        async Task KeepAsync()
         {
-            // The drone is stopping.
+            for (TimeSpan pause = RecallAfter; ; pause = StoredCollection<T>.PauseAfter(_objects.Count))
+            {
+                await Task.Delay(pause, clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (cancellation.IsCancellationRequested) return;
+                if (IsHeard) _stored.Write(Volatile.Read(ref _objects), log);
+                else Recall(changed, log);
+            }
+        }
+    }
+
+    private void Recall(Action changed, ILogger log)
+    {
+        lock (_gate)
+        {
+            if (IsComplete || _stored.Read(log) is not { } objects) return;
+            Volatile.Write(ref _objects, objects.ToImmutableSortedDictionary(Key, o => o, StringComparer.Ordinal));
+            IsComplete = true;
+            log.StateRecalled(collection);
+            changed();
         }
     }
 
@@ -43,7 +86,7 @@ internal sealed class Followed<T>(string collection) where T : HiveObject, new()
             case WatchEvent.Complete complete:
                 Volatile.Write(ref _objects, complete.Items.Select(i => Decode(i, log)).OfType<T>()
                     .ToImmutableSortedDictionary(Key, o => o, StringComparer.Ordinal));
-                IsComplete = true;
+                IsComplete = IsHeard = true;
                 return true;
             case WatchEvent.Changed changed when Decode(changed.Item, log) is { } value:
                 Volatile.Write(ref _objects, _objects.SetItem(Key(value), value));

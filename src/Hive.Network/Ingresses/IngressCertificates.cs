@@ -21,6 +21,7 @@ internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOp
     private readonly SortedDictionary<string, FollowedSecret> _secrets = new(StringComparer.Ordinal);
     private readonly Lazy<SslStreamCertificateContext> _own = new(() => MakeOwn(options.Clock.GetUtcNow()));
     private ImmutableArray<IngressSecret> _wanted = [];
+    private bool _isApplied;
     private ImmutableSortedDictionary<string, SslStreamCertificateContext> _byHost =
         ImmutableSortedDictionary.Create<string, SslStreamCertificateContext>(StringComparer.Ordinal);
 
@@ -33,7 +34,8 @@ internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOp
     /// <summary>Watches exactly these Secrets.</summary>
     public async Task ApplyAsync(ImmutableArray<IngressSecret> wanted)
     {
-        if (wanted.SequenceEqual(_wanted)) return;
+        if (_isApplied && wanted.SequenceEqual(_wanted)) return;
+        _isApplied = true;
         _wanted = wanted;
         string[] names = [.. wanted.Select(KeyOf).Distinct(StringComparer.Ordinal)];
         foreach (string gone in _secrets.Keys.Except(names).ToArray())
@@ -45,16 +47,28 @@ internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOp
         {
             if (_secrets.ContainsKey(KeyOf(secret))) continue;
             var followed = new Followed<Secret>(
-                $"/api/v1/namespaces/{secret.Namespace}/secrets?fieldSelector={Uri.EscapeDataString($"metadata.name={secret.Name}")}");
+                $"/api/v1/namespaces/{secret.Namespace}/secrets?fieldSelector={Uri.EscapeDataString($"metadata.name={secret.Name}")}",
+                FileOf(secret));
             _secrets.Add(KeyOf(secret), new FollowedSecret(followed, client, Refresh, options));
         }
         Refresh();
+        // The private key of a Secret that is no longer used must not stay on the disk.
+        if (!Directory.Exists(Folder)) return;
+        foreach (string unused in Directory.GetFiles(Folder).Except(wanted.SelectMany(s => new[] { FileOf(s), FileOf(s) + ".new" })))
+        {
+            File.Delete(unused);
+        }
     }
 
     public async ValueTask DisposeAsync()
     {
         foreach (FollowedSecret secret in _secrets.Values) await secret.DisposeAsync();
     }
+
+    private string Folder => options.StateFile("secrets");
+
+    private string FileOf(IngressSecret secret) =>
+        Path.Combine(Folder, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(KeyOf(secret)))));
 
     private static string KeyOf(IngressSecret secret) => $"{secret.Namespace}/{secret.Name}";
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Network.Feed;
@@ -15,14 +14,16 @@ internal sealed class IngressNode : IAsyncDisposable
 {
     private readonly KubernetesClient _client;
     private readonly NodeNetworkOptions _options;
-    private readonly Followed<Ingress> _ingresses = new("/apis/networking.k8s.io/v1/ingresses");
+    private readonly Followed<Ingress> _ingresses;
+    private readonly NetworkEvents _events;
     private readonly IngressCertificates _certificates;
     private readonly IngressProxy _proxy;
     private string? _told, _problem;
 
-    public IngressNode(KubernetesClient client, NodeNetworkOptions options)
+    public IngressNode(KubernetesClient client, NodeNetworkOptions options, NetworkEvents events)
     {
-        (_client, _options) = (client, options);
+        (_client, _options, _events) = (client, options, events);
+        _ingresses = new("/apis/networking.k8s.io/v1/ingresses", options.StateFile("ingresses"));
         _certificates = new IngressCertificates(client, options);
         System.Net.IPAddress listenOn = System.Net.IPAddress.IsLoopback(options.Address) ? options.Address : options.AnyAddress;
         _proxy = new IngressProxy(listenOn, options.Ingress, _certificates.Find);
@@ -43,9 +44,12 @@ internal sealed class IngressNode : IAsyncDisposable
         if (problem is not null && problem != _problem)
         {
             _options.Log.IngressPortTaken(problem);
-            await TellTakenAsync(problem, cancellation);
+            _events.Warn("IngressPortTaken", $"This node cannot serve Ingresses on all ports ({problem}). Free the port, "
+                + "or set \"ingressHttpPort\" and \"ingressHttpsPort\" in the cluster file", component: "hive-ingress");
         }
         _problem = problem;
+        // A request without queens would hold up all other changes. Their first list causes another call.
+        if (!_ingresses.IsHeard) return problem is null;
         return await TellPortsAsync(string.Join(',', _proxy.Open), cancellation) && problem is null;
     }
 
@@ -68,27 +72,5 @@ internal sealed class IngressNode : IAsyncDisposable
             KubernetesClient.MergePatch, cancellation);
         if (answer.Ok) _told = ports;
         return answer.Ok;
-    }
-
-    private async Task TellTakenAsync(string problem, CancellationToken cancellation)
-    {
-        Time now = Time.From(_options.Clock.GetUtcNow());
-        var news = new Event
-        {
-            Metadata = new ObjectMeta
-            {
-                Namespace = "default",
-                Name = $"{_options.Node}.{_options.Clock.GetUtcNow().Ticks.ToString("x", CultureInfo.InvariantCulture)}",
-            },
-            InvolvedObject = new ObjectReference { Kind = "Node", ApiVersion = "v1", Name = _options.Node, Uid = _options.Node },
-            Type = "Warning",
-            Reason = "IngressPortTaken",
-            Message = $"This node cannot serve Ingresses on all ports ({problem}). Free the port, or set \"ingressHttpPort\" and \"ingressHttpsPort\" in the cluster file",
-            Source = new EventSource { Component = "hive-ingress", Host = _options.Node },
-            FirstTimestamp = now,
-            LastTimestamp = now,
-            Count = 1,
-        };
-        await _client.CreateAsync("/api/v1/namespaces/default/events", HiveJson.ToNode(news), cancellation);
     }
 }

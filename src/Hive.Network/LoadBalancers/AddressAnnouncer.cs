@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.NetworkInformation;
+using Hive.Network.Kernel;
 using Hive.Platform.Netlink;
 
 namespace Hive.Network.LoadBalancers;
@@ -11,13 +12,30 @@ namespace Hive.Network.LoadBalancers;
 /// The rules for Services, which exist on every node, forward the packets to pods. The addresses
 /// stay when the drone stops, like pods and Services.
 /// </summary>
-internal sealed class AddressAnnouncer(NodeNames names, IPAddress node) : IDisposable
+internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs? repairs = null) : IDisposable
 {
     private const int LoopbackIndex = 1;
     private readonly NetlinkSocket _kernel = NetlinkSocket.Open();
+    private readonly Lock _gate = new();
+    private ImmutableArray<IPAddress> _wanted = [];
 
     /// <summary>Answers for exactly these addresses. Returns null, or what failed and why.</summary>
     public string? Apply(ImmutableArray<IPAddress> wanted)
+    {
+        lock (_gate)
+        {
+            _wanted = wanted;
+            return Write(wanted, isRepair: false);
+        }
+    }
+
+    /// <summary>Adds the last wanted addresses again if another program has removed them.</summary>
+    public string? Repair()
+    {
+        lock (_gate) return _wanted.IsEmpty ? null : Write(_wanted, isRepair: true);
+    }
+
+    private string? Write(ImmutableArray<IPAddress> wanted, bool isRepair)
     {
         try
         {
@@ -28,6 +46,7 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node) : IDispo
             {
                 _kernel.Send(RouteRequests.AddAddress(LoopbackIndex, taken, names.BalancerLabel));
                 Tell(taken);
+                if (isRepair) repairs?.Add($"the address {taken}");
             }
             return null;
         }

@@ -11,14 +11,14 @@ internal static class NftCommand
     /// </summary>
     public static async Task<string?> ApplyAsync(string ruleset, CancellationToken cancellation)
     {
-        (int? exitCode, string error) = await RunAsync("nft", ["-f", "-"], ruleset, cancellation);
+        (int? exitCode, _, string error) = await RunAsync("nft", ["-f", "-"], ruleset, cancellation);
         return exitCode switch { 0 => null, null => error, _ => $"nft rejected the ruleset: {error}" };
     }
 
     /// <summary>Runs a program with a text as its input.</summary>
-    /// <returns>Exit code and error output. If the program cannot be started, a null code and the
+    /// <returns>Exit code, output and error output. If the program cannot be started, a null code and the
     /// reason.</returns>
-    public static async Task<(int? ExitCode, string Error)> RunAsync(
+    public static async Task<(int? ExitCode, string Output, string Error)> RunAsync(
         string program, IEnumerable<string> arguments, string input, CancellationToken cancellation)
     {
         var start = new ProcessStartInfo(program, arguments)
@@ -34,14 +34,13 @@ internal static class NftCommand
             Task<string> error = process.StandardError.ReadToEndAsync(cancellation);
             await process.StandardInput.WriteAsync(input.AsMemory(), cancellation);
             process.StandardInput.Close();
-            await output;
             string said = (await error).Trim();
             await process.WaitForExitAsync(cancellation);
-            return (process.ExitCode, said);
+            return (process.ExitCode, await output, said);
         }
         catch (Exception failure) when (failure is System.ComponentModel.Win32Exception or IOException)
         {
-            return (null, $"{program} cannot be run: {failure.Message}");
+            return (null, "", $"{program} cannot be run: {failure.Message}");
         }
     }
 }

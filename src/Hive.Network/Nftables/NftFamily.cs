@@ -16,9 +16,6 @@ public sealed record NftFamily(AddressFamily Family, string Table, string Type, 
 
     public static NftFamily Of(AddressFamily family) => family == AddressFamily.InterNetworkV6 ? IPv6 : IPv4;
 
-    /// <summary>True if the text is an address or a range of this family.</summary>
-    public bool Has(string address) => address.Contains(':', StringComparison.Ordinal) == (this == IPv6);
-
     /// <summary>An address as part of a name. Names must not contain colons.</summary>
     public static string InName(IPAddress address) => address.ToString().Replace(':', '-');
 

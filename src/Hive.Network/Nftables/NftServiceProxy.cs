@@ -1,8 +1,7 @@
-using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
+using Hive.Network.Kernel;
 using Hive.Network.Services;
-using Hive.Platform.Netlink;
 
 namespace Hive.Network.Nftables;
 
@@ -12,14 +11,18 @@ namespace Hive.Network.Nftables;
 /// </summary>
 public sealed class NftServiceProxy : IServiceProxy
 {
-    private readonly NodeNames _names;
-    private readonly string _table;
     private readonly NftFamily _family;
-    private NftContents? _inForce;
-    private ImmutableSortedSet<(string Address, int Port)> _udp = [];
+    private readonly NftTable _table;
+    private readonly UdpTranslations _udp;
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private ServiceTable? _wanted;
 
-    private NftServiceProxy(NodeNames names, AddressFamily family) =>
-        (_names, _table, _family) = (names, names.Table("services"), NftFamily.Of(family));
+    private NftServiceProxy(NodeNames names, AddressFamily family, Repairs repairs)
+    {
+        _family = NftFamily.Of(family);
+        _table = new NftTable(_family, names.Table("services"), ServiceRuleset.Skeleton(names, _family), repairs);
+        _udp = new UdpTranslations(family);
+    }
 
     public string Name => "nftables";
 
@@ -30,57 +33,57 @@ public sealed class NftServiceProxy : IServiceProxy
     /// cannot be used. The rules of an earlier process stay in force.
     /// </summary>
     public static async Task<(NftServiceProxy? Proxy, string? Problem)> TryCreateAsync(
-        NodeNames names, CancellationToken cancellation, AddressFamily family = AddressFamily.InterNetwork)
+        NodeNames names, CancellationToken cancellation, AddressFamily family = AddressFamily.InterNetwork, Repairs? repairs = null)
     {
         string? problem = await NftCommand.ApplyAsync($"table {NftFamily.Of(family).Table} {names.Table("services")}\n", cancellation);
-        return problem is null ? (new NftServiceProxy(names, family), null) : (null, problem);
+        return problem is null ? (new NftServiceProxy(names, family, repairs ?? new Repairs()), null) : (null, problem);
     }
 
-    public async ValueTask<string?> ApplyAsync(ServiceTable table, CancellationToken cancellation)
-    {
-        NftContents wanted = ServiceRuleset.Write(table);
-        string transaction = _inForce is null
-            ? ServiceRuleset.Skeleton(_names, _family) + NftContents.Difference(_table, new NftContents(), wanted)
-            : NftContents.Difference(_table, _inForce, wanted);
-        if (transaction.Length == 0) return null;
-        string? problem = await NftCommand.ApplyAsync(transaction, cancellation);
-        // After a failure, write the whole table next time, because its content is unknown.
-        _inForce = problem is null ? wanted : null;
-        return problem ?? ForgetFlows(table);
-    }
+    public ValueTask<string?> ApplyAsync(ServiceTable table, CancellationToken cancellation) => KeepAsync(table, cancellation);
 
-    /// <summary>
-    /// All packets of a UDP flow go to the backend that got the first one. So flows to deleted
-    /// backends must be removed. TCP clients notice a lost backend themselves.
-    /// </summary>
-    private string? ForgetFlows(ServiceTable table)
+    /// <summary>Writes the last table again if another program has damaged it. Returns null, or what failed and why.</summary>
+    public ValueTask<string?> RepairAsync(CancellationToken cancellation) => KeepAsync(null, cancellation);
+
+    private async ValueTask<string?> KeepAsync(ServiceTable? next, CancellationToken cancellation)
     {
-        ImmutableSortedSet<(string Address, int Port)> before = _udp;
-        _udp = [.. table.Rules.Where(rule => rule.Transport == Transport.Udp).SelectMany(rule => rule.Backends)
-            .Select(backend => ($"{backend.Address}", backend.Port))];
-        IPEndPoint[] gone = [.. before.Except(_udp).Select(backend => new IPEndPoint(IPAddress.Parse(backend.Address), backend.Port))];
-        if (gone.Length == 0) return null;
+        await _turn.WaitAsync(cancellation);
         try
         {
-            using NetlinkSocket kernel = NetlinkSocket.Open(NetlinkSocket.Netfilter);
-            FlowRequests.ForgetUdp(kernel, gone);
-            return null;
+            _wanted = next ?? _wanted;
+            if (_wanted is null || (next is null && !_table.Check())) return null;
+            return await _table.ApplyAsync(ServiceRuleset.Write(_wanted), cancellation)
+                ?? _udp.Apply(UdpFrontsOf(_wanted), _table.WholeWrites);
         }
-        catch (NetlinkException failure)
+        finally
         {
-            return $"UDP clients of removed pods may have to wait, because their connections cannot be deleted from the kernel: {failure.Message}";
+            _turn.Release();
         }
+    }
+
+    private static Dictionary<UdpFront, IPEndPoint[]> UdpFrontsOf(ServiceTable table)
+    {
+        var fronts = new Dictionary<UdpFront, IPEndPoint[]>();
+        foreach (ServicePortRule rule in table.Rules.Where(rule => rule.Transport == Transport.Udp))
+        {
+            IPEndPoint[] backends = [.. rule.Backends.Select(backend => new IPEndPoint(backend.Address, backend.Port))];
+            foreach (IPAddress address in rule.ClusterAddresses.Concat(rule.ExternalAddresses).Concat(rule.BalancerAddresses))
+            {
+                fronts.TryAdd(new UdpFront(address, rule.Port), backends);
+            }
+            if (rule.NodePort != 0) fronts.TryAdd(new UdpFront(null, rule.NodePort), backends);
+        }
+        return fronts;
     }
 
     /// <summary>
     /// Removes the table, which ends all calls to Services. Without this call the table stays,
     /// because pods continue to run without their drone.
     /// </summary>
-    public async Task RemoveAsync()
-    {
-        await NftCommand.ApplyAsync(_family.Delete(_table), CancellationToken.None);
-        _inForce = null;
-    }
+    public Task RemoveAsync() => _table.RemoveAsync();
 
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        _turn.Dispose();
+        return ValueTask.CompletedTask;
+    }
 }

@@ -130,7 +130,8 @@ public static class ServiceRuleset
     /// </summary>
     private static string WriteSources(NftContents contents, ServicePortRule rule, string transport, string next)
     {
-        if (rule.BalancerAddresses.IsEmpty || rule.SourceRanges.IsEmpty || rule.SourceRanges.Any(range => range.PrefixLength == 0))
+        bool isOpen = rule.SourceRanges.IsEmpty ? !rule.RestrictsSources : rule.SourceRanges.Any(range => range.PrefixLength == 0);
+        if (rule.BalancerAddresses.IsEmpty || isOpen)
         {
             return next;
         }

@@ -39,11 +39,14 @@ internal sealed class PolicyEnforcer : IDisposable
     /// <summary>The question on its way, and the one that leaves after it.</summary>
     private Task<ReceivedPolicies?> _asked = Task.FromResult<ReceivedPolicies?>(null);
     private Task<ReceivedPolicies?>? _next;
-    private readonly Dictionary<NftFamily, NftContents> _inForce = [];
+    private readonly Dictionary<NftFamily, NftTable> _tables = [];
+    private readonly NetworkEvents? _events;
+    private HashSet<(ObjectReference Policy, string Range)> _invalid = [];
 
-    public PolicyEnforcer(KubernetesClient client, PodNetwork pods, NodeNames names, NodeNetworkOptions options)
+    public PolicyEnforcer(
+        KubernetesClient client, PodNetwork pods, NodeNames names, NodeNetworkOptions options, NetworkEvents? events = null)
     {
-        (_client, _pods, _names, _options) = (client, pods, names, options);
+        (_client, _pods, _names, _options, _events) = (client, pods, names, options, events);
         (_path, _table) = ($"/hive/v1/drones/{options.Node}/policies", names.Table("policies"));
         _file = Path.Combine(options.DataDirectory, "network", "policies");
         _kept = PolicyFile.Read(_file) ?? new PolicyFile(null, []);
@@ -109,6 +112,22 @@ internal sealed class PolicyEnforcer : IDisposable
     /// if everything is in force.
     /// </summary>
     public Task<string?> RefreshAsync(CancellationToken cancellation) => TakeAsync(null, null, cancellation);
+
+    /// <summary>Writes the tables again if another program has damaged them. Returns null, or what failed and why.</summary>
+    public async Task<string?> RepairAsync(CancellationToken cancellation)
+    {
+        bool isDamaged = false;
+        await _turn.WaitAsync(cancellation);
+        try
+        {
+            foreach (NftTable table in _tables.Values) isDamaged |= table.Check();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+        return isDamaged ? await RefreshAsync(cancellation) : null;
+    }
 
     public async Task RemoveAsync()
     {
@@ -187,6 +206,32 @@ internal sealed class PolicyEnforcer : IDisposable
         }
     }
 
+    private NftTable TableOf(NftFamily family) => _tables.TryGetValue(family, out NftTable? known)
+        ? known
+        : _tables[family] = new NftTable(family, _table, PolicyRuleset.Skeleton(_names, NodeNetwork.DnsPort, family), _options.Repairs);
+
+    /// <summary>Reports each invalid range once. Earlier releases stored policies with such ranges.</summary>
+    private void ReportInvalid(NodePolicies policies)
+    {
+        HashSet<(ObjectReference Policy, string Range)> invalid =
+        [
+            .. from rules in policies.Rules
+               from allowed in rules.Allowed
+               from block in allowed.Blocks.Concat(allowed.BlocksIPv6 ?? [])
+               where block.Read() is null
+               let id = rules.Id.Split('/')
+               select (new ObjectReference { ApiVersion = "networking.k8s.io/v1", Kind = "NetworkPolicy", Namespace = id[1], Name = id[2] },
+                   block.Except.Prepend(block.Cidr).First(range => AddressText.Range(range) is null)),
+        ];
+        foreach ((ObjectReference policy, string range) in invalid.Except(_invalid))
+        {
+            _options.Log.PolicyRangeInvalid(policy.Namespace, policy.Name, range);
+            _events?.Warn("InvalidRange", $"\"{range}\" is no valid range, so its ipBlock allows nothing. Write it like 10.9.8.0/24",
+                policy);
+        }
+        _invalid = invalid;
+    }
+
     private NftContents ContentsOf(NodePolicies policies, NftFamily family) => PolicyRuleset.Write(
         policies, _pods.AddressesIn(family.Family), _pods.Nodes.Where(node => node.Family == family.Family)
             .Select(node => AddressRange.Gateway(node.Pods)), family);
@@ -205,16 +250,12 @@ internal sealed class PolicyEnforcer : IDisposable
             if (kept.Received is null) return null;
             if (kept.Received.Tag != _kept.Received?.Tag || kept.Confirmed != _kept.Confirmed) Keep(kept);
             _kept = kept;
-            NftContents[] wanted = [.. _pods.Families.Select(family => ContentsOf(kept.Received.Policies, family))];
-            string transaction = string.Concat(wanted.Select(contents => _inForce.TryGetValue(contents.Family, out NftContents? present)
-                ? NftContents.Difference(_table, present, contents)
-                : PolicyRuleset.Skeleton(_names, NodeNetwork.DnsPort, contents.Family)
-                    + NftContents.Difference(_table, new NftContents(), contents)));
-            if (transaction.Length == 0) return null;
-            string? problem = await NftCommand.ApplyAsync(transaction, cancellation);
-            // After a failure, write the whole tables next time, because their content is unknown.
-            _inForce.Clear();
-            foreach (NftContents contents in problem is null ? wanted : []) _inForce[contents.Family] = contents;
+            ReportInvalid(kept.Received.Policies);
+            string? problem = null;
+            foreach (NftFamily family in _pods.Families)
+            {
+                problem = await TableOf(family).ApplyAsync(ContentsOf(kept.Received.Policies, family), cancellation) ?? problem;
+            }
             return problem;
         }
         finally

@@ -73,7 +73,10 @@ public static class PolicyRuleset
         foreach (PeerGroup group in policies.Groups)
         {
             contents.Sets[group.Id] = $"type {family.Type};";
-            foreach (string address in group.Addresses.Where(family.Has)) contents.Claim(group.Id, address);
+            foreach (IPAddress? address in group.Addresses.Select(AddressText.Address))
+            {
+                if (address?.AddressFamily == family.Family) contents.Claim(group.Id, $"{address}");
+            }
         }
         foreach (PolicyRules rules in policies.Rules)
         {
@@ -110,16 +113,18 @@ public static class PolicyRuleset
     {
         string[] ports = [.. WritePorts(allowed.Ports)];
         foreach (string from in allowed.Groups.Select(group => $"{peer} @{group} ")
-            .Concat(allowed.Blocks.Concat(allowed.BlocksIPv6 ?? []).Where(block => family.Has(block.Cidr))
-                .Select(block => WriteBlock(block, peer))))
+            .Concat(allowed.Blocks.Concat(allowed.BlocksIPv6 ?? []).Select(block => WriteBlock(block, peer, family)).OfType<string>()))
         {
             foreach (string port in ports) yield return $"{from}{port}accept";
         }
     }
 
-    private static string WriteBlock(AddressBlock block, string peer) =>
-        (block.Cidr.EndsWith("/0", StringComparison.Ordinal) ? "" : $"{peer} {block.Cidr} ")
-            + string.Concat(block.Except.Select(part => $"{peer} != {part} "));
+    /// <summary>Null if the block is invalid or of the other family. It then allows nothing.</summary>
+    private static string? WriteBlock(AddressBlock block, string peer, NftFamily family) =>
+        block.Read() is var (range, except) && range.BaseAddress.AddressFamily == family.Family
+            ? (range.PrefixLength == 0 ? "" : $"{peer} {range} ")
+                + string.Concat(except.Where(part => part.BaseAddress.AddressFamily == family.Family).Select(part => $"{peer} != {part} "))
+            : null;
 
     /// <summary>One condition for each transport. If all ports are allowed, one empty condition.</summary>
     private static IEnumerable<string> WritePorts(ImmutableArray<PortSpan> spans)

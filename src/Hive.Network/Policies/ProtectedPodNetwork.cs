@@ -12,6 +12,8 @@ internal sealed class ProtectedPodNetwork(PodNetwork pods, PolicyEnforcer polici
 {
     public string Problem => pods.Problem;
 
+    public string BrokenPaths => pods.BrokenPaths;
+
     public event Action? Changed
     {
         add => pods.Changed += value;

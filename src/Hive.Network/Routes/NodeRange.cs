@@ -10,7 +10,12 @@ namespace Hive.Network.Routes;
 /// <param name="Pods">The address range of its pods.</param>
 public sealed record NodeRange(string Node, IPAddress Address, IPNetwork Pods)
 {
+    /// <summary>With the value "true", all packets between the node's pods and other machines go through the tunnel.</summary>
+    public const string TunnelLabel = "hive.io/tunnel";
     private readonly IPAddress? _router;
+
+    /// <summary>True if the node has <see cref="TunnelLabel"/>.</summary>
+    public bool NeedsTunnel { get; init; }
 
     public AddressFamily Family => Pods.BaseAddress.AddressFamily;
 
@@ -36,10 +41,11 @@ public sealed record NodeRange(string Node, IPAddress Address, IPNetwork Pods)
             if (addresses.Length == 0) continue;
             foreach (string text in node.Spec.PodCIDRs.Count > 0 ? node.Spec.PodCIDRs : [node.Spec.PodCIDR])
             {
-                if (!IPNetwork.TryParse(text, out IPNetwork pods)) continue;
+                if (AddressText.Range(text) is not { } pods) continue;
                 found.Add(new NodeRange(node.Metadata.Name, addresses[0], pods)
                 {
                     Router = addresses.FirstOrDefault(a => a.AddressFamily == pods.BaseAddress.AddressFamily),
+                    NeedsTunnel = node.Metadata.Labels.Get(TunnelLabel) == "true",
                 });
             }
         }
@@ -49,5 +55,5 @@ public sealed record NodeRange(string Node, IPAddress Address, IPNetwork Pods)
     /// <summary>The node's own addresses, the primary one first.</summary>
     public static IPAddress[] AddressesOf(Node node) =>
         [.. node.Status.Addresses.Where(a => a.Type == "InternalIP")
-            .Select(a => IPAddress.TryParse(a.Address, out IPAddress? address) ? address : null).OfType<IPAddress>()];
+            .Select(a => AddressText.Address(a.Address)).OfType<IPAddress>()];
 }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
-using System.Net.Sockets;
+using Hive.Network.Kernel;
 using Hive.Platform.Netlink;
 using Microsoft.Extensions.Logging;
 
@@ -8,97 +8,118 @@ namespace Hive.Network.Routes;
 
 /// <summary>
 /// Maintains routes to the pods of other nodes. A node on the same network segment gets a normal
-/// route. If there is a router in between, a VXLAN tunnel is used, because that router does not
-/// know the pods' addresses. Drones on this machine need neither, because their pods have their own
-/// routes. Each address family has an instance of its own.
+/// route, unless <see cref="PathChoice"/> finds that it does not work. If there is a router in between,
+/// a VXLAN tunnel is used, because that router does not know the pods' addresses. Drones on this machine
+/// need neither, because their pods have their own routes. Each address family has an instance of its own.
 /// </summary>
-internal sealed class NodeRoutes(NetlinkSocket kernel, NodeNames names, ILogger log)
+internal sealed class NodeRoutes(NodeNames names, ILogger log)
 {
-    private const ushort TunnelPort = 4789;
-    private const int TunnelOverhead = 50, TunnelOverheadIPv6 = 70;
-    private static readonly AddressFamily[] Families = [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6];
+    private readonly Dictionary<NodeRange, PathChoice> _choices = [];
     private string _told = "";
+
+    /// <summary>The paths to all nodes on other machines.</summary>
+    public ImmutableArray<NodePath> Paths { get; private set; } = [];
+
+    public PathChoice ChoiceOf(NodePath path) => _choices.GetValueOrDefault(path.To);
+
+    /// <summary>Takes the result of a probe. True if the routes must change.</summary>
+    public bool Probed(NodePath path, bool works, bool tunnelWorks)
+    {
+        if (!_choices.TryGetValue(path.To, out PathChoice before)) return false;
+        PathChoice after = _choices[path.To] = before.After(works, tunnelWorks);
+        return after.UsesTunnel != before.UsesTunnel || after.TriesTunnel != before.TriesTunnel;
+    }
 
     /// <summary>
     /// Creates exactly the routes to <paramref name="others"/>. If a node cannot be reached now,
-    /// this is logged and tried again at the next call.
+    /// this is logged and tried again at the next call. It does not affect the routes to other nodes.
     /// </summary>
-    /// <param name="address">This node's own address.</param>
     /// <param name="gateway">This node's address in the pods' range. It is the source address of
     /// the node's own packets into a tunnel.</param>
     /// <param name="others">Ranges of the same address family as <paramref name="gateway"/>.</param>
-    public void Apply(IPAddress address, IPAddress gateway, int mtu, ImmutableArray<NodeRange> others)
+    public void Apply(KernelPass pass, NodeTunnel tunnel, NodeRange own, IPAddress gateway, ImmutableArray<NodeRange> others)
     {
-        var wanted = new List<KernelRoute>();
-        var ways = new List<string>();
-        int tunnel = 0;
-        foreach (NodeRange other in others)
+        KernelRoute[] present = [.. pass.Routes(own.Family).Where(route => route.Metric == names.RouteMetric && route.Gateway is not null)];
+        foreach (NodeRange gone in _choices.Keys.Except(others).ToArray()) _choices.Remove(gone);
+        foreach (NodeRange other in others) _choices.TryAdd(other, Recall(other, present));
+        (NodeRange Node, Reach? Reach)[] remote = [.. others.Where(other => !other.Address.Equals(tunnel.Address))
+            .Where(other => !IPAddress.IsLoopback(other.Address))
+            .Select(other => (Node: other, Reach: other.Router is { } router ? RouteRequests.Find(pass.Kernel, router) : null))
+            .Where(other => other.Reach is not { IsLocal: true })];
+        bool IsNear(NodeRange other, Reach? reach) => reach is { IsOnSegment: true } && !own.NeedsTunnel && !other.NeedsTunnel;
+        bool Tries(NodeRange other, Reach? reach) => IsNear(other, reach) && _choices[other].TriesTunnel;
+
+        // The first address of each range is used for probes that always go through the tunnel.
+        IPAddress? trial = remote.Any(other => Tries(other.Node, other.Reach)) ? own.Pods.BaseAddress : null;
+        pass.EnsureOwnAddress(names.TrialLabel, own.Family, trial);
+        var wanted = new HashSet<IPNetwork>();
+        Paths = [.. remote.Select(other =>
         {
-            if (other.Address.Equals(address) || IPAddress.IsLoopback(other.Address)) continue;
-            switch (other.Router is { } router ? RouteRequests.Find(kernel, router) : null)
-            {
-                case { IsLocal: true }:
-                    break;
-                case { IsOnSegment: true }:
-                    ways.Add($"{other.Node} directly");
-                    wanted.Add(new KernelRoute(other.Pods, Gateway: other.Router, Metric: names.RouteMetric));
-                    break;
-                default:
-                    if (RouteRequests.Find(kernel, other.Address) is null || other.Address.AddressFamily != address.AddressFamily)
-                    {
-                        ways.Add($"{other.Node} not at all (no route to {other.Address})");
-                        break;
-                    }
-                    // Both families use the same tunnel, between the nodes' primary addresses.
-                    ways.Add($"{other.Node} through a tunnel");
-                    if (tunnel == 0) tunnel = OpenTunnel(address, mtu);
-                    kernel.Send(
-                        LinkRequests.TunnelEnd(tunnel, NodeNames.HardwareOf(other.Address), other.Address),
-                        LinkRequests.Neighbour(tunnel, other.Pods.BaseAddress, NodeNames.HardwareOf(other.Address)));
-                    wanted.Add(new KernelRoute(other.Pods, tunnel, other.Pods.BaseAddress, gateway, names.RouteMetric, OnLink: true));
-                    break;
-            }
-        }
-        foreach (KernelRoute old in RouteRequests.List(kernel, names.RouteMetric, gateway.AddressFamily))
+            var path = new NodePath(other.Node, gateway, Tries(other.Node, other.Reach) ? trial : null, "");
+            return path with { Way = Connect(pass, tunnel, path, IsNear(other.Node, other.Reach), wanted) };
+        })];
+        foreach (KernelRoute old in present.Where(route => !wanted.Contains(route.To)))
         {
-            if (old.Gateway is not null && !wanted.Any(w => w.To == old.To && old.Gateway.Equals(w.Gateway)))
-            {
-                kernel.Send(RouteRequests.Remove(old));
-            }
+            KernelPass.Delete(pass.Kernel, RouteRequests.Remove(old));
         }
-        foreach (KernelRoute route in wanted) kernel.Send(RouteRequests.Add(route, NewFlags.CreateOrReplace));
-        string now = string.Join(", ", ways);
+        string now = string.Join(", ", Paths.Select(path => $"{path.To.Node} {path.Way}"));
         if (now != _told && now.Length > 0) log.Ways(now);
         _told = now;
     }
 
-    /// <summary>
-    /// Removes all routes of this drone in one address family. Also removes the tunnel if no other drone on this machine
-    /// uses it.
-    /// </summary>
-    public void Remove(AddressFamily family)
-    {
-        foreach (KernelRoute route in RouteRequests.List(kernel, names.RouteMetric, family)) kernel.Send(RouteRequests.Remove(route));
-        if (LinkRequests.IndexOf(kernel, names.Tunnel) is not { } tunnel) return;
-        bool isUsed = Families.Any(used => RouteRequests.List(kernel, null, used).Any(route => route.Link == tunnel));
-        if (!isUsed) kernel.Send(LinkRequests.Delete(names.Tunnel));
-    }
+    /// <summary>The choice of this drone's previous process, which the routes show.</summary>
+    private static PathChoice Recall(NodeRange other, KernelRoute[] present) => present.Any(route => route.To == TrialOf(other))
+        ? new PathChoice { TriesTunnel = true, UsesTunnel = present.Any(route => route.To == other.Pods && route.OnLink) }
+        : default;
 
-    private int OpenTunnel(IPAddress address, int mtu)
+    private static IPNetwork TrialOf(NodeRange node) => Pods.AddressRange.Only(node.Pods.BaseAddress);
+
+    /// <summary>Writes the routes to one node and adds their targets to <paramref name="wanted"/>. Returns the way in words.</summary>
+    private string Connect(KernelPass pass, NodeTunnel tunnel, NodePath path, bool isNear, HashSet<IPNetwork> wanted)
     {
-        if (LinkRequests.IndexOf(kernel, names.Tunnel) is { } present) return present;
-        int overhead = address.AddressFamily == AddressFamily.InterNetwork ? TunnelOverhead : TunnelOverheadIPv6;
+        NodeRange other = path.To;
+        string what = $"the route to {other.Pods} on {other.Node}";
+        pass.Postpone(what);
+        bool isDirect = isNear && !_choices[other].UsesTunnel && TryDirect();
+        if (isDirect && path.Trial is null) return "directly";
         try
         {
-            kernel.Send(LinkRequests.CreateTunnel(names.Tunnel, names.TunnelNetwork, address, NodeNames.HardwareOf(address),
-                TunnelPort, mtu - overhead));
+            if (other.Address.AddressFamily != tunnel.Address.AddressFamily || RouteRequests.Find(pass.Kernel, other.Address) is null)
+            {
+                return isDirect ? "directly" : $"not at all (no route to {other.Address})";
+            }
+            var route = new KernelRoute(
+                other.Pods, tunnel.Reach(other), other.Pods.BaseAddress, path.Gateway, names.RouteMetric, OnLink: true);
+            if (path.Trial is not null) Ensure($"the route to {TrialOf(other)}", route with { To = TrialOf(other), Source = path.Trial });
+            if (isDirect) return "directly";
+            Ensure(what, route);
+            return "through a tunnel";
         }
-        catch (NetlinkException failure) when (failure.Error == NetlinkException.Exists)
+        catch (NetlinkException refused)
         {
-            // Another drone of this cluster on this machine has created it in the meantime.
+            return isDirect
+                ? $"directly (the kernel refuses the tunnel: {refused.Message})"
+                : $"not at all (the kernel refuses the route: {refused.Message})";
         }
-        return LinkRequests.IndexOf(kernel, names.Tunnel)
-            ?? throw new NetlinkException(NetlinkException.NoDevice,
-                $"the tunnel {names.Tunnel} was removed immediately after it was created");
+
+        bool TryDirect()
+        {
+            try
+            {
+                Ensure(what, new KernelRoute(other.Pods, Gateway: other.Router, Metric: names.RouteMetric));
+                return true;
+            }
+            catch (NetlinkException)
+            {
+                // The kernel does not accept the node as a gateway. The log then shows the tunnel as the way.
+                return false;
+            }
+        }
+
+        void Ensure(string name, KernelRoute route)
+        {
+            pass.EnsureRoute(name, route);
+            wanted.Add(route.To);
+        }
     }
 }

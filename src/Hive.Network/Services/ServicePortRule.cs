@@ -25,8 +25,14 @@ public sealed record ServicePortRule
     /// </summary>
     public ImmutableArray<IPAddress> BalancerAddresses { get; init; } = [];
 
-    /// <summary>Permitted clients of the load balancer's addresses. Empty: all.</summary>
+    /// <summary>Permitted clients of the load balancer's addresses. Empty: see <see cref="RestrictsSources"/>.</summary>
     public ImmutableArray<IPNetwork> SourceRanges { get; init; } = [];
+
+    /// <summary>
+    /// True if the Service names permitted clients. If none of its ranges is valid and of this family, no
+    /// client is permitted.
+    /// </summary>
+    public bool RestrictsSources { get; init; }
     public required int Port { get; init; }
 
     /// <summary>The port on every node that leads to the Service. Zero: none.</summary>

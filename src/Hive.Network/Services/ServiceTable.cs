@@ -70,6 +70,7 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
             BalancerAddresses = Addresses(service.Status.LoadBalancer.Ingress.Where(i => i.IpMode != LoadBalancerIPMode.Proxy)
                 .Select(i => i.Ip), family),
             SourceRanges = [.. spec.LoadBalancerSourceRanges.Select(text => ParseRange(text, family)).OfType<IPNetwork>()],
+            RestrictsSources = spec.LoadBalancerSourceRanges.Count > 0,
             Port = port.Port,
             NodePort = port.NodePort,
             Affinity = spec.SessionAffinity != ServiceAffinity.ClientIP ? TimeSpan.Zero
@@ -105,7 +106,7 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
             foreach (EndpointPort target in slice.Ports)
             {
                 if ((target.Name ?? "") != port.Name || TransportOf(target.Protocol) != TransportOf(port.Protocol)
-                    || target.Port is not { } number)
+                    || target.Port is not (> 0 and <= ushort.MaxValue and int number))
                 {
                     continue;
                 }
@@ -126,8 +127,8 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
     }
 
     private static IPNetwork? ParseRange(string text, AddressFamily family) =>
-        IPNetwork.TryParse(text.Trim(), out IPNetwork range) && range.BaseAddress.AddressFamily == family ? range : null;
+        AddressText.Range(text.Trim()) is { } range && range.BaseAddress.AddressFamily == family ? range : null;
 
     private static IPAddress? Parse(string text, AddressFamily family) =>
-        IPAddress.TryParse(text, out IPAddress? address) && address.AddressFamily == family ? address : null;
+        AddressText.Address(text) is { } address && address.AddressFamily == family ? address : null;
 }

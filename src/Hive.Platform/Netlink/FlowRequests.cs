@@ -4,6 +4,13 @@ using System.Net.Sockets;
 
 namespace Hive.Platform.Netlink;
 
+/// <summary>A tracked UDP flow. The kernel translates all its packets as it translated the first one.</summary>
+/// <param name="From">The client.</param>
+/// <param name="To">Where the client sends.</param>
+/// <param name="Server">Where the packets arrive.</param>
+/// <param name="SeenAs">The client's address as the server sees it.</param>
+internal readonly record struct UdpFlow(IPEndPoint From, IPEndPoint To, IPEndPoint Server, IPEndPoint SeenAs);
+
 /// <summary>
 /// Requests about tracked connections of the kernel (conntrack). They need a socket for
 /// <see cref="NetlinkSocket.Netfilter"/>.
@@ -13,26 +20,21 @@ internal static class FlowRequests
     private const ushort List = 0x101, Delete = 0x102, Dump = 0x300, Nested = 0x8000;
     private const ushort Original = 1, Reply = 2, Addresses = 1, Ports = 2, SourceAddress = 1, SourceAddressIPv6 = 3,
         Protocol = 1, SourcePort = 2;
-    private const byte Inet = 2, Inet6 = 10, Udp = 17;
+    private const byte Udp = 17;
 
-    /// <summary>
-    /// Removes tracked UDP flows to these endpoints. The next packet of each flow is then routed
-    /// again. All endpoints are of one address family.
-    /// </summary>
-    public static void ForgetUdp(NetlinkSocket socket, IReadOnlyCollection<IPEndPoint> answeredFrom)
+    /// <summary>Removes tracked UDP flows. The next packet of each flow is then translated again.</summary>
+    public static void ForgetUdp(NetlinkSocket socket, AddressFamily addresses, Func<UdpFlow, bool> isStale)
     {
         var found = new List<byte[]>();
-        bool isIPv4 = answeredFrom.All(endpoint => endpoint.AddressFamily == AddressFamily.InterNetwork);
-        byte family = isIPv4 ? Inet : Inet6;
+        byte family = RouteRequests.NumberOf(addresses);
+        ushort source = addresses == AddressFamily.InterNetwork ? SourceAddress : SourceAddressIPv6;
         socket.Ask(new NetlinkMessage(List, Dump, [family, 0, 0, 0]), (_, body) =>
         {
-            ReadOnlySpan<byte> flow = body.Span[4..], reply = NetlinkAttributes.Find(flow, Reply),
-                ports = NetlinkAttributes.Find(reply, Ports);
-            ReadOnlySpan<byte> address = NetlinkAttributes.Find(NetlinkAttributes.Find(reply, Addresses),
-                isIPv4 ? SourceAddress : SourceAddressIPv6), port = NetlinkAttributes.Find(ports, SourcePort);
-            if (address.Length != (isIPv4 ? 4 : 16) || port.Length != 2 || NetlinkAttributes.Find(ports, Protocol) is not [Udp]) return;
-            var from = new IPEndPoint(new IPAddress(address), BinaryPrimitives.ReadUInt16BigEndian(port));
-            if (answeredFrom.Contains(from)) found.Add(NetlinkAttributes.Find(flow, Original).ToArray());
+            ReadOnlySpan<byte> original = NetlinkAttributes.Find(body.Span[4..], Original),
+                reply = NetlinkAttributes.Find(body.Span[4..], Reply);
+            if (NetlinkAttributes.Find(NetlinkAttributes.Find(original, Ports), Protocol) is not [Udp]) return;
+            var flow = new UdpFlow(End(original, 0), End(original, 1), End(reply, 0), End(reply, 1));
+            if (isStale(flow)) found.Add(original.ToArray());
         });
         foreach (byte[] original in found)
         {
@@ -45,5 +47,11 @@ internal static class FlowRequests
                 // The flow has ended in the meantime.
             }
         }
+
+        // The attributes of the destination have the numbers after those of the source.
+        IPEndPoint End(ReadOnlySpan<byte> tuple, int side) => new(
+            new IPAddress(NetlinkAttributes.Find(NetlinkAttributes.Find(tuple, Addresses), (ushort)(source + side))),
+            BinaryPrimitives.ReadUInt16BigEndian(
+                NetlinkAttributes.Find(NetlinkAttributes.Find(tuple, Ports), (ushort)(SourcePort + side))));
     }
 }

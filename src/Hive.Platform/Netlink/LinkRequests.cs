@@ -2,14 +2,26 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using System.Text;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Platform.Netlink;
 
+/// <summary>A network interface.</summary>
+/// <param name="Options">The values of its IPv4 options, in the order of linux/ip.h.</param>
+internal sealed record KernelLink(int Index, string Name, bool IsUp, int Mtu, PhysicalAddress Hardware, int[] Options)
+{
+    /// <param name="option">The number in linux/ip.h, from 1.</param>
+    public bool Has(ushort option) => Options.ElementAtOrDefault(option - 1) != 0;
+}
+
+/// <summary>A permanent neighbour, or the other end of a tunnel.</summary>
+internal sealed record KernelNeighbour(int Link, IPAddress Address, PhysicalAddress Hardware);
+
 /// <summary>Requests about network interfaces and their neighbours.</summary>
 internal static class LinkRequests
 {
-    private const ushort NewLink = 16, DeleteLink = 17, GetLink = 18, SetLink = 19, NewNeighbour = 28;
+    private const ushort NewLink = 16, DeleteLink = 17, GetLink = 18, SetLink = 19, NewNeighbour = 28, GetNeighbour = 30, Dump = 0x300;
     private const ushort HardwareAddress = 1, Name = 3, Mtu = 4, Info = 18, Families = 26, NamespaceFile = 28;
     private const ushort InfoKind = 1, InfoData = 2, VethPeer = 1;
     private const ushort VxlanId = 1, VxlanLocal = 4, VxlanLocalIPv6 = 17, VxlanLearning = 7, VxlanPort = 15;
@@ -51,6 +63,8 @@ internal static class LinkRequests
 
     public static NetlinkMessage BringUp(int index) => new(NewLink, NewFlags.None, Header(index, Up));
 
+    public static NetlinkMessage SetMtu(int index, int mtu) => new NetlinkMessage(NewLink, NewFlags.None, Header(index, 0)).Add(Mtu, mtu);
+
     public static NetlinkMessage Delete(string name) => new NetlinkMessage(DeleteLink, NewFlags.None, Header(0, 0)).Add(Name, name);
 
     /// <summary>Sets the hardware address of a neighbour, so that no request on the segment is needed.</summary>
@@ -78,6 +92,39 @@ internal static class LinkRequests
             return null;
         }
         return index;
+    }
+
+    public static IReadOnlyList<KernelLink> List(NetlinkSocket socket)
+    {
+        var found = new List<KernelLink>();
+        socket.Ask(new NetlinkMessage(GetLink, Dump, Header(0, 0)), (_, body) =>
+        {
+            ReadOnlySpan<byte> attributes = body.Span[16..],
+                options = NetlinkAttributes.Find(NetlinkAttributes.Find(NetlinkAttributes.Find(attributes, Families), Inet), 1);
+            found.Add(new KernelLink(
+                MemoryMarshal.Read<int>(body.Span[4..]), Encoding.UTF8.GetString(NetlinkAttributes.Find(attributes, Name).TrimEnd((byte)0)),
+                (MemoryMarshal.Read<int>(body.Span[8..]) & Up) != 0, MemoryMarshal.Read<int>(NetlinkAttributes.Find(attributes, Mtu)),
+                new PhysicalAddress(NetlinkAttributes.Find(attributes, HardwareAddress).ToArray()),
+                MemoryMarshal.Cast<byte, int>(options).ToArray()));
+        });
+        return found;
+    }
+
+    /// <summary>The permanent neighbours of both families, and the other ends of all tunnels.</summary>
+    public static HashSet<KernelNeighbour> ListNeighbours(NetlinkSocket socket)
+    {
+        var found = new HashSet<KernelNeighbour>();
+        foreach (byte family in (ReadOnlySpan<byte>)[0, Bridge])
+        {
+            socket.Ask(new NetlinkMessage(GetNeighbour, Dump, NeighbourHeader(family, 0, 0, 0)), (_, body) =>
+            {
+                ReadOnlySpan<byte> attributes = body.Span[12..], address = NetlinkAttributes.Find(attributes, NeighbourAddress);
+                if ((MemoryMarshal.Read<ushort>(body.Span[8..]) & Permanent) == 0 || address.Length is not (4 or 16)) return;
+                found.Add(new KernelNeighbour(MemoryMarshal.Read<int>(body.Span[4..]), new IPAddress(address),
+                    new PhysicalAddress(NetlinkAttributes.Find(attributes, NeighbourHardware).ToArray())));
+            });
+        }
+        return found;
     }
 
     private static byte[] Header(int index, int flags)

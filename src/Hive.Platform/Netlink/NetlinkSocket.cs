@@ -6,7 +6,7 @@ namespace Hive.Platform.Netlink;
 /// <summary>The kernel refused a request about links, addresses or routes.</summary>
 internal sealed class NetlinkException(int error, string message) : IOException(message)
 {
-    public const int NoDevice = 19, NoEntry = 2, NoProcess = 3, Exists = 17, NotPermitted = 1;
+    public const int NoDevice = 19, NoEntry = 2, NoProcess = 3, Exists = 17, NotPermitted = 1, NoAddress = 99;
 
     /// <summary>The errno.</summary>
     public int Error => error;
@@ -140,14 +140,14 @@ internal sealed partial class NetlinkSocket : IDisposable
         return new NetlinkException(error, words);
     }
 
-    private static NetlinkException Failure(string call)
+    internal static NetlinkException Failure(string call)
     {
         int error = Marshal.GetLastPInvokeError();
         return new NetlinkException(error, $"{call} (netlink): {Marshal.GetPInvokeErrorMessage(error)}");
     }
 
     [LibraryImport("libc", EntryPoint = "socket", SetLastError = true)]
-    private static partial int Socket(int family, int type, int protocol);
+    internal static partial int Socket(int family, int type, int protocol);
 
     [LibraryImport("libc", EntryPoint = "setsockopt", SetLastError = true)]
     private static partial int SetOption(int socket, int level, int name, in int value, uint length);
@@ -159,7 +159,7 @@ internal sealed partial class NetlinkSocket : IDisposable
     private static partial nint Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, nuint length);
 
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
-    private static partial nint Read(SafeFileHandle file, Span<byte> bytes, nuint length);
+    internal static partial nint Read(SafeFileHandle file, Span<byte> bytes, nuint length);
 }
 
 /// <summary>Reads a message's attributes.</summary>
@@ -176,5 +176,15 @@ internal static class NetlinkAttributes
             attributes = attributes[Math.Min(attributes.Length, (length + 3) & ~3)..];
         }
         return default;
+    }
+
+    public static int Count(ReadOnlySpan<byte> attributes)
+    {
+        int count = 0;
+        for (; attributes.Length >= 4 && MemoryMarshal.Read<ushort>(attributes) is >= 4 and var length; count++)
+        {
+            attributes = attributes[Math.Min(attributes.Length, (length + 3) & ~3)..];
+        }
+        return count;
     }
 }

@@ -40,6 +40,9 @@ internal static class RouteRequests
     private const byte NoDuplicateCheck = 2;
     private const int OnLinkFlag = 4;
 
+    /// <summary>The second byte of RTM_F_FIB_MATCH, which asks for the entry of the routing table.</summary>
+    private const byte WholeEntry = 0x20;
+
     /// <summary>Adds an address to an interface.</summary>
     public static NetlinkMessage AddAddress(int link, IPAddress address, string? label = null)
     {
@@ -64,10 +67,10 @@ internal static class RouteRequests
     public static NetlinkMessage Remove(KernelRoute route) => RouteMessage(DeleteRoute, NewFlags.None, route);
 
     /// <summary>This machine's addresses of one family. <c>IsOurs</c> is true for those with the label.</summary>
-    public static IReadOnlyList<(IPAddress Address, bool IsOurs)> ListAddresses(
+    public static IReadOnlyList<(IPAddress Address, bool IsOurs, int Link)> ListAddresses(
         NetlinkSocket socket, string label, AddressFamily family = AddressFamily.InterNetwork)
     {
-        var found = new List<(IPAddress, bool)>();
+        var found = new List<(IPAddress, bool, int)>();
         socket.Ask(new NetlinkMessage(GetAddress, Dump, [NumberOf(family), 0, 0, 0, 0, 0, 0, 0]), (_, body) =>
         {
             ReadOnlySpan<byte> attributes = body.Span[8..];
@@ -78,7 +81,7 @@ internal static class RouteRequests
             if (address.Length != BytesOf(family)) return;
             found.Add((new IPAddress(address), family == AddressFamily.InterNetwork
                 ? Encoding.UTF8.GetString(NetlinkAttributes.Find(attributes, Label).TrimEnd((byte)0)) == label
-                : Number(NetlinkAttributes.Find(attributes, AddressPriority)) == PriorityOf(label)));
+                : Number(NetlinkAttributes.Find(attributes, AddressPriority)) == PriorityOf(label), Number(body.Span[4..8])));
         });
         return found;
     }
@@ -124,7 +127,28 @@ internal static class RouteRequests
         return reach;
     }
 
-    private static byte NumberOf(AddressFamily family) => (byte)(family == AddressFamily.InterNetwork ? 2 : 10);
+    /// <summary>
+    /// True if the address belongs to this machine, or if another program routes it by a prefix of at
+    /// least this length.
+    /// </summary>
+    public static bool IsInUse(NetlinkSocket socket, IPAddress address, int prefixLength)
+    {
+        bool isInUse = false;
+        try
+        {
+            socket.Ask(new NetlinkMessage(GetRoute, NewFlags.None,
+                [NumberOf(address.AddressFamily), BitsOf(address), 0, 0, 0, 0, 0, 0, 0, WholeEntry, 0, 0]).Add(Destination, address),
+                (_, body) => isInUse = body.Span[7] == Local || (body.Span[5] != Protocol && body.Span[1] >= prefixLength));
+        }
+        catch (NetlinkException)
+        {
+            // No route leads there.
+            return false;
+        }
+        return isInUse;
+    }
+
+    public static byte NumberOf(AddressFamily family) => (byte)(family == AddressFamily.InterNetwork ? 2 : 10);
 
     private static int BytesOf(AddressFamily family) => family == AddressFamily.InterNetwork ? 4 : 16;
 

@@ -14,7 +14,7 @@ namespace Hive.Doctor;
 internal static class DoctorCommand
 {
     private static readonly ICheck[] Checks = [new DiskCheck(), new MachineCheck(), new ClockCheck(), new PortCheck(),
-        new CertificateCheck(), new VersionCheck(), new StoreCheck(), new EngineCheck()];
+        new CertificateCheck(), new VersionCheck(), new StoreCheck(), new EngineCheck(), new NetworkCheck()];
 
     public static Command Create()
     {

@@ -67,7 +67,7 @@ internal sealed class VersionCheck : ICheck
         return new Finding("node", Verdict.Ok, $"{string.Join(", ", names.Take(NamedNodes))}{more} {verb} {release}");
     }
 
-    private static async Task<(JsonArray? Nodes, string Problem)> NodesAsync(ClientProfile profile, CancellationToken cancellation)
+    internal static async Task<(JsonArray? Nodes, string Problem)> NodesAsync(ClientProfile profile, CancellationToken cancellation)
     {
         using KubernetesClient client = KubernetesClient.Connect(profile);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

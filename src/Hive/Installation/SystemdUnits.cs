@@ -69,7 +69,7 @@ internal static class SystemdUnits
         [Unit]
         Description=Hive drone %i: runs pods on this machine
         Wants=network-online.target
-        After=network-online.target docker.service containerd.service
+        After=network-online.target docker.service containerd.service nftables.service
         StartLimitIntervalSec=0
 
         [Service]

@@ -1,0 +1,57 @@
+using System.Net;
+using System.Net.Sockets;
+using Hive.Network.Nftables;
+using Hive.Network.Pods;
+using Hive.Platform.Netlink;
+
+namespace Hive.Network.Kernel;
+
+/// <summary>Removes everything that one drone has created in the kernel. Its names are enough to find it.</summary>
+internal static class Leftovers
+{
+    private static readonly AddressFamily[] Families = [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6];
+    private static readonly string[] Tables = ["pods", "services", "policies"];
+
+    /// <exception cref="NetlinkException">The kernel refuses a deletion.</exception>
+    public static async Task RemoveAsync(NodeNames names)
+    {
+        // The pods are disconnected first, because their policies end with the tables.
+        using (NetlinkSocket kernel = NetlinkSocket.Open()) RemoveLinksAndRoutes(kernel, names);
+        foreach (AddressFamily family in Families)
+        {
+            await NftCommand.ApplyAsync(string.Concat(Tables.Select(table => NftFamily.Of(family).Delete(names.Table(table)))),
+                CancellationToken.None);
+            await HostFirewall.RemoveAsync(names, family);
+        }
+    }
+
+    private static void RemoveLinksAndRoutes(NetlinkSocket kernel, NodeNames names)
+    {
+        var links = new PodLinks(kernel, names);
+        foreach (KernelLink link in LinkRequests.List(kernel).Where(link => link.Name.StartsWith(names.PodLinks, StringComparison.Ordinal)))
+        {
+            KernelPass.Delete(kernel, LinkRequests.Delete(link.Name));
+        }
+        foreach (AddressFamily family in Families)
+        {
+            foreach (KernelRoute route in RouteRequests.List(kernel, names.RouteMetric, family))
+            {
+                KernelPass.Delete(kernel, RouteRequests.Remove(route));
+            }
+            foreach (string label in new[] { names.GatewayLabel, names.BalancerLabel, names.TrialLabel })
+            {
+                foreach ((IPAddress address, _, _) in RouteRequests.ListAddresses(kernel, label, family).Where(a => a.IsOurs))
+                {
+                    KernelPass.Delete(kernel, RouteRequests.RemoveAddress(KernelPass.Loopback, address));
+                    links.Free(address);
+                }
+            }
+        }
+        // All drones of a cluster on this machine share the tunnel.
+        if (LinkRequests.IndexOf(kernel, names.Tunnel) is { } tunnel
+            && !Families.Any(family => RouteRequests.List(kernel, null, family).Any(route => route.Link == tunnel)))
+        {
+            KernelPass.Delete(kernel, LinkRequests.Delete(names.Tunnel));
+        }
+    }
+}

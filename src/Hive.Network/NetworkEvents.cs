@@ -1,0 +1,65 @@
+using System.Threading.Channels;
+using Hive.Client.Kubernetes;
+using Hive.Objects;
+
+namespace Hive.Network;
+
+/// <summary>
+/// Sends warnings about this node's network as events. Callers do not wait for a queen. While no queen
+/// answers, the newest events wait.
+/// </summary>
+internal sealed class NetworkEvents(KubernetesClient client, NodeNetworkOptions options)
+{
+    private const int MostWaiting = 32;
+
+    /// <summary>Limits the rate, for example while another program keeps deleting this drone's rules.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private readonly Channel<Event> _waiting =
+        Channel.CreateBounded<Event>(new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropOldest });
+
+    /// <param name="about">Null: this node.</param>
+    public void Warn(string reason, string message, ObjectReference? about = null, string component = "hive-network")
+    {
+        about ??= new ObjectReference { Kind = "Node", ApiVersion = "v1", Name = options.Node, Uid = options.Node };
+        DateTimeOffset now = options.Clock.GetUtcNow();
+        _waiting.Writer.TryWrite(new Event
+        {
+            Metadata = new ObjectMeta
+            {
+                Namespace = about.Namespace.Length > 0 ? about.Namespace : "default",
+                Name = $"{options.Node}.{now.Ticks:x}",
+            },
+            InvolvedObject = about,
+            Type = "Warning",
+            Reason = reason,
+            Message = message,
+            Source = new EventSource { Component = component, Host = options.Node },
+            FirstTimestamp = Time.From(now),
+            LastTimestamp = Time.From(now),
+            Count = 1,
+        });
+    }
+
+    /// <summary>Sends events until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await foreach (Event news in _waiting.Reader.ReadAllAsync(cancellation))
+            {
+                ApiAnswer answer;
+                do
+                {
+                    answer = await client.CreateAsync($"/api/v1/namespaces/{news.Metadata.Namespace}/events", HiveJson.ToNode(news),
+                        cancellation);
+                    await Task.Delay(Pause, options.Clock, cancellation);
+                }
+                while (answer.Code is 0 or 502 or 503 or 504);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The drone is stopping.
+        }
+    }
+}

@@ -1,0 +1,205 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json.Nodes;
+using Hive.EndToEnd.World;
+using Hive.Platform;
+
+namespace Hive.EndToEnd.Outages;
+
+/// <summary>A pod of a <see cref="SiteCluster"/>. It answers HTTP on port 8080 with its name.</summary>
+/// <param name="Place">The file of its network namespace.</param>
+public sealed record SitePod(string Name, string Address, string Place)
+{
+    public const int Port = 8080;
+
+    public bool Reaches(SitePod other) => Inside.Get(Place, other.Address, Port) == other.Name;
+
+    /// <summary>False if a connection is refused, or not accepted within half a second.</summary>
+    public bool Connects(string address, int port) => Inside.Run(Place, () =>
+    {
+        using var client = new TcpClient();
+        return client.ConnectAsync(address, port).Wait(500) ? "connected" : "";
+    }) == "connected";
+}
+
+/// <summary>A cluster on the machines of a <see cref="Site"/>, with the default ranges.</summary>
+public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
+{
+    public const string Queen = "queen-1", Dns = "10.43.0.10";
+    private readonly Dictionary<string, Process> _running = [];
+    private readonly StringBuilder _log = new();
+    private int _drones;
+
+    public string Folder { get; } = Directory.CreateTempSubdirectory("hive-site-").FullName;
+
+    public string ClusterFile => Path.Combine(Folder, "cluster.json");
+
+    /// <summary>What all members have logged.</summary>
+    public string Log
+    {
+        get
+        {
+            lock (_log) return _log.ToString();
+        }
+    }
+
+    public static string Drone(int machine) => $"drone-{machine}";
+
+    public async Task StartAsync(string[] addresses)
+    {
+        _drones = addresses.Length;
+        var description = new JsonObject
+        {
+            ["name"] = "site",
+            ["data"] = ".",
+            ["podRange"] = site.IsDualStack ? "10.42.0.0/16,fd42::/48" : "10.42.0.0/16",
+            ["serviceRange"] = site.IsDualStack ? "10.43.0.0/16,fd43::/112" : "10.43.0.0/16",
+            ["queens"] = new JsonArray(new JsonObject
+            {
+                ["name"] = Queen,
+                ["peer"] = $"{addresses[0]}:{firstPort}",
+                ["etcd"] = $"{addresses[0]}:{firstPort + 1}",
+                ["api"] = $"{addresses[0]}:{firstPort + 2}",
+            }),
+            ["drones"] = new JsonArray([.. addresses.Select((address, i) => new JsonObject
+            {
+                ["name"] = Drone(i + 1), ["listen"] = $"{address}:{firstPort + 3}", ["runtime"] = "process",
+            })]),
+        };
+        await File.WriteAllTextAsync(ClusterFile, description.ToJsonString());
+        (await Tool.RunAsync(Tool.Hive, ["certs", "--cluster", ClusterFile])).Must();
+        Start(Queen);
+        for (int i = 1; i <= _drones; i++) Start(Drone(i));
+        await WaitUntilReadyAsync();
+    }
+
+    public Task WaitUntilReadyAsync() => EventuallyAsync(
+        async () => (await TryKubectlAsync(null, "get", "nodes", "--no-headers")).Output.Split(" Ready ").Length == _drones + 1,
+        "all nodes are Ready");
+
+    /// <summary>Starts the queen or a drone.</summary>
+    public void Start(string name)
+    {
+        string[] command = name == Queen ? ["queen"] : ["drone", "--remove-pods-at-exit"];
+        Process process = _running[name] = Tool.Start(
+            "nsenter", [$"--net={site.Place(name[^1] - '0')}", Tool.Hive, .. command, "--cluster", ClusterFile, "--name", name]);
+        void Take(object sender, DataReceivedEventArgs line)
+        {
+            lock (_log) _log.Append(name).Append(": ").AppendLine(line.Data);
+        }
+        process.OutputDataReceived += Take;
+        process.ErrorDataReceived += Take;
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+    }
+
+    /// <summary>SIGKILL to the queen or a drone. Pods run on.</summary>
+    public async Task KillAsync(string name)
+    {
+        _running.Remove(name, out Process? process);
+        process!.Kill();
+        await Tool.EventuallyAsync(() => Task.FromResult(process.HasExited), $"{name} has ended");
+        process.Dispose();
+    }
+
+    public bool IsRunning(string name) => !_running[name].HasExited;
+
+    /// <summary>The output of kubectl. Fails if the command fails.</summary>
+    public async Task<string> KubectlAsync(params string[] arguments) => (await TryKubectlAsync(null, arguments)).Must().Output;
+
+    public async Task ApplyAsync(string objects) => (await TryKubectlAsync(objects, "apply", "-f", "-")).Must();
+
+    /// <summary>Starts a pod with the label <c>app: NAME</c>, and waits until it is ready.</summary>
+    /// <param name="ports">The container's ports in YAML.</param>
+    public async Task<SitePod> RunPodAsync(string name, int machine, string ports = "[]")
+    {
+        await ApplyAsync($$$"""
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: {{{name}}}, labels: {app: {{{name}}}}}
+            spec:
+              nodeName: {{{Drone(machine)}}}
+              terminationGracePeriodSeconds: 1
+              containers:
+                - name: web
+                  image: hive.io/sample-web:1
+                  ports: {{{ports}}}
+                  readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, failureThreshold: 60}
+            """);
+        await EventuallyAsync(
+            async () => (await KubectlAsync("get", "pod", name, "--no-headers")).Contains("1/1", StringComparison.Ordinal),
+            $"the pod {name} is ready");
+        string[] facts = (await KubectlAsync("get", "pod", name, "-o", "jsonpath={.status.podIP} {.metadata.uid}")).Split(' ');
+        return new SitePod(name, facts[0], Path.Combine(Folder, Drone(machine), "process", "pods", facts[1], "network-0"));
+    }
+
+    /// <summary>Waits for a condition. The failure shows the members' log.</summary>
+    public async Task EventuallyAsync(Func<Task<bool>> condition, string what)
+    {
+        try
+        {
+            // Many conditions start kubectl. Without a pause, that would take the processors from the cluster.
+            await Tool.EventuallyAsync(async () => await condition() || await PauseAsync(), what);
+        }
+        catch (TimeoutException late)
+        {
+            throw new TimeoutException($"{late.Message}\n{string.Join('\n', Log.Split('\n').TakeLast(60))}", late);
+        }
+    }
+
+    private static async Task<bool> PauseAsync()
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(300));
+        return false;
+    }
+
+    /// <inheritdoc cref="EventuallyAsync(Func{Task{bool}}, string)"/>
+    public Task EventuallyAsync(Func<bool> condition, string what) => EventuallyAsync(() => Task.FromResult(condition()), what);
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_running.Where(member => member.Key != Queen).Select(member => StopAsync(member.Value)));
+        if (_running.ContainsKey(Queen)) await KillAsync(Queen);
+        KillRemainingPods();
+        Delete();
+    }
+
+    /// <summary>Deletes the folder of all members.</summary>
+    public void Delete()
+    {
+        if (!Directory.Exists(Folder)) return;
+        Mounts.Clear(Folder);
+        Directory.Delete(Folder, recursive: true);
+    }
+
+    private Task<ToolResult> TryKubectlAsync(string? input, params string[] arguments) => Tool.RunAsync("nsenter",
+        [$"--net={site.Place(1)}", "kubectl", "--kubeconfig", Path.Combine(Folder, "kubeconfig"), "--cache-dir", Folder, .. arguments],
+        input: input);
+
+    /// <summary>Ends the pods of drones that were killed. Their supervisors run from this cluster's folder.</summary>
+    private void KillRemainingPods()
+    {
+        foreach (Process process in Process.GetProcesses())
+        {
+            try
+            {
+                string command = File.ReadAllText($"/proc/{process.Id}/cmdline");
+                if (command.StartsWith(Folder + '/', StringComparison.Ordinal)) process.Kill(entireProcessTree: true);
+            }
+            catch (IOException)
+            {
+                // The process has ended.
+            }
+            process.Dispose();
+        }
+    }
+
+    private static async Task StopAsync(Process process)
+    {
+        await Tool.RunAsync("kill", ["-TERM", process.Id.ToString(CultureInfo.InvariantCulture)]);
+        await Tool.EventuallyAsync(() => Task.FromResult(process.HasExited), "the drone has ended");
+        process.Dispose();
+    }
+}
