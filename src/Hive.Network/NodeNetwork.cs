@@ -352,7 +352,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             (_dns, _dnsAddress) = (null, null);
             try
             {
-                _dns = DnsServer.Start(at, clusterAddress, _options.Clock);
+                _dns = DnsServer.Start(at, new Upstream(() => Upstream.ServersOfMachine(clusterAddress), _options.Clock));
                 _dnsAddress = at;
             }
             catch (SocketException failure)
@@ -361,7 +361,7 @@ public sealed class NodeNetwork : IAsyncDisposable
                 return false;
             }
         }
-        _dns!.Names = new ClusterNames(_services.All(), _slices.All());
+        _dns!.Names = new ClusterNames(_services.All(), _slices.All(), _nodes.All());
         return true;
     }
 }

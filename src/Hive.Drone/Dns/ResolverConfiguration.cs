@@ -16,8 +16,8 @@ public sealed record ResolverConfiguration(ImmutableArray<string> Servers, Immut
             read = words switch
             {
                 ["nameserver", var server, ..] => read with { Servers = read.Servers.Add(server) },
-                // The last of these lines wins.
-                ["search" or "domain", .. var domains] => read with { Searches = [.. domains] },
+                // The last of these lines wins. systemd-resolved writes "." for no domain, with which some versions of musl fail.
+                ["search" or "domain", .. var domains] => read with { Searches = [.. domains.Where(domain => domain != ".")] },
                 ["options", .. var options] => read with { Options = read.Options.AddRange(options) },
                 _ => read,
             };

@@ -16,9 +16,11 @@ public sealed class ClusterNames
     private readonly ImmutableDictionary<string, Service> _services;
     private readonly ILookup<string, EndpointSlice> _slices;
     private readonly ImmutableDictionary<string, string> _byAddress;
+    private readonly ImmutableDictionary<string, IPAddress[]> _nodes;
 
-    public ClusterNames(IEnumerable<Service> services, IEnumerable<EndpointSlice> slices)
+    public ClusterNames(IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node>? nodes = null)
     {
+        _nodes = (nodes ?? []).ToImmutableDictionary(node => node.Name, Routes.NodeRange.AddressesOf, StringComparer.Ordinal);
         _services = services.ToImmutableDictionary(Key, StringComparer.Ordinal);
         _slices = slices.ToLookup(s => $"{s.Metadata.Namespace}/{s.Metadata.Labels.Get("kubernetes.io/service-name")}",
             StringComparer.Ordinal);
@@ -48,7 +50,7 @@ public sealed class ClusterNames
         {
             return question.Type is DnsType.Ns or DnsType.Any
                 ? Found(new DnsRecord.Pointer(Zone, DnsType.Ns, "ns.dns." + Zone))
-                : DnsAnswer.Nothing;
+                : question.Type == DnsType.Soa ? Found(new DnsRecord.Authority(Zone)) : DnsAnswer.Nothing;
         }
         if (!question.Name.EndsWith("." + Zone, StringComparison.Ordinal)) return null;
         return question.Name[..^(Zone.Length + 1)].Split('.') switch
@@ -69,6 +71,10 @@ public sealed class ClusterNames
         };
     }
 
+    /// <summary>The addresses of the node with this name, for a name that the machine's servers do not know. Otherwise null.</summary>
+    public DnsAnswer? FindNode(DnsQuestion question) =>
+        _nodes.TryGetValue(question.Name, out IPAddress[]? addresses) ? Addresses(question, addresses) : null;
+
     private Service? Get(string space, string name) => _services.GetValueOrDefault($"{space}/{name}");
 
     private static string Key(Service service) => $"{service.Metadata.Namespace}/{service.Metadata.Name}";
@@ -85,6 +91,8 @@ public sealed class ClusterNames
                 ? Found(new DnsRecord.Pointer(question.Name, DnsType.Cname, service.Spec.ExternalName.TrimEnd('.').ToLowerInvariant()))
                 : DnsAnswer.Nothing;
         }
+        // Kubernetes' DNS specification, 2.4.1.
+        if (IsHeadless(service) && !EndpointsOf(service).Any()) return DnsAnswer.NoSuchName;
         return question.Type switch
         {
             DnsType.A or DnsType.Aaaa or DnsType.Any =>

@@ -7,7 +7,14 @@ namespace Hive.Network.Dns;
 /// <summary>A client's query.</summary>
 /// <param name="Limit">Maximum size of a datagram that the client accepts.</param>
 /// <param name="QuestionEnd">Position after the question in the client's message.</param>
-public sealed record DnsQuery(ushort Id, bool WantsRecursion, DnsQuestion Question, int Limit, int QuestionEnd);
+public sealed record DnsQuery(ushort Id, bool WantsRecursion, DnsQuestion Question, int Limit, int QuestionEnd)
+{
+    /// <summary>True if the query has an OPT record (EDNS). The answer must then have one too.</summary>
+    public bool HasOptions { get; init; }
+
+    /// <summary>False for other classes, such as CHAOS.</summary>
+    public bool IsInternet { get; init; } = true;
+}
 
 /// <summary>
 /// Reads queries and writes answers (RFC 1035, RFC 6891). Pure. Anybody can send queries, so all
@@ -26,8 +33,7 @@ public static class DnsMessage
     private const ushort Options = 41, Internet = 1;
 
     /// <summary>
-    /// Null if the message is not a single question of the Internet class. Such messages are not
-    /// answered.
+    /// Null if the message is not a single question. Such messages are not answered.
     /// </summary>
     public static DnsQuery? TryRead(ReadOnlySpan<byte> message)
     {
@@ -38,37 +44,65 @@ public static class DnsMessage
         int at = HeaderBytes;
         if (TryReadName(message, ref at) is not { } name || at + 4 > message.Length) return null;
         var type = (DnsType)BinaryPrimitives.ReadUInt16BigEndian(message[at..]);
-        if (BinaryPrimitives.ReadUInt16BigEndian(message[(at + 2)..]) != Internet) return null;
+        bool isInternet = BinaryPrimitives.ReadUInt16BigEndian(message[(at + 2)..]) == Internet;
         at += 4;
         int limit = SmallDatagram;
         // A query can contain one additional record, with the client's options: an empty name, a type, and the size in the
         // place of the class.
-        if (BinaryPrimitives.ReadUInt16BigEndian(message[10..]) > 0 && at + 5 <= message.Length && message[at] == 0
-            && BinaryPrimitives.ReadUInt16BigEndian(message[(at + 1)..]) == Options)
+        bool hasOptions = BinaryPrimitives.ReadUInt16BigEndian(message[10..]) > 0 && at + 5 <= message.Length && message[at] == 0
+            && BinaryPrimitives.ReadUInt16BigEndian(message[(at + 1)..]) == Options;
+        if (hasOptions)
         {
             limit = Math.Clamp(BinaryPrimitives.ReadUInt16BigEndian(message[(at + 3)..]), (ushort)SmallDatagram, (ushort)LargestDatagram);
         }
-        return new DnsQuery(BinaryPrimitives.ReadUInt16BigEndian(message), (flags & 0x100) != 0, new DnsQuestion(name, type), limit, at);
+        return new DnsQuery(BinaryPrimitives.ReadUInt16BigEndian(message), (flags & 0x100) != 0, new DnsQuestion(name, type), limit, at)
+        {
+            HasOptions = hasOptions,
+            IsInternet = isInternet,
+        };
     }
 
     /// <summary>
-    /// Encodes an answer. If it is too large, sends only the question with the "truncated" flag;
-    /// the client then asks again over TCP.
+    /// Encodes an answer. If it is too large, sends the records that fit with the "truncated" flag. Most
+    /// clients then ask again over TCP, but musl before 1.2.4 uses what it got.
     /// </summary>
     /// <param name="limit">Maximum size of the message.</param>
     public static byte[] Write(ReadOnlySpan<byte> request, DnsQuery query, DnsAnswer answer, string authority, int limit)
     {
-        IReadOnlyList<DnsRecord> beside = answer.Records.Count == 0 ? [new DnsRecord.Authority(authority)] : [];
-        var bytes = new List<byte>(512);
-        Begin(bytes, request, query, answer.Code, truncated: false, answer.Records.Count, beside.Count, answer.Additional.Count);
-        foreach (DnsRecord record in answer.Records.Concat(beside).Concat(answer.Additional))
+        // An OPT record without options, in which the class is the size that this server accepts.
+        ReadOnlySpan<byte> options = query.HasOptions
+            ? [0, 0, (byte)Options, LargestDatagram >> 8, LargestDatagram & 255, 0, 0, 0, 0, 0, 0]
+            : [];
+        bool isNegative = answer is { Records.Count: 0, Code: DnsCode.Ok or DnsCode.NoSuchName };
+        int room = limit - query.QuestionEnd - options.Length;
+        var records = new List<byte>(SmallDatagram);
+        int answers = WriteWhatFits(records, query.Question.Name, answer.Records, room);
+        bool isCut = answers < answer.Records.Count;
+        int authorities = isNegative ? WriteWhatFits(records, query.Question.Name, [new DnsRecord.Authority(authority)], room) : 0;
+        int additional = isCut ? 0 : WriteWhole(records, query.Question.Name, answer.Additional, room);
+        var bytes = new List<byte>(SmallDatagram);
+        Begin(bytes, request, query, answer.Code, isCut, answers, authorities, additional + (query.HasOptions ? 1 : 0));
+        return [.. bytes, .. records, .. options];
+    }
+
+    /// <summary>Returns the number of records that were added.</summary>
+    private static int WriteWhatFits(List<byte> bytes, string question, IReadOnlyList<DnsRecord> records, int room)
+    {
+        for (int i = 0; i < records.Count; i++)
         {
-            WriteRecord(bytes, query.Question.Name, record);
+            if (WriteWhole(bytes, question, [records[i]], room) == 0) return i;
         }
-        if (bytes.Count <= limit) return [.. bytes];
-        bytes.Clear();
-        Begin(bytes, request, query, answer.Code, truncated: true, 0, 0, 0);
-        return [.. bytes];
+        return records.Count;
+    }
+
+    /// <summary>Adds all records or none, and returns their number.</summary>
+    private static int WriteWhole(List<byte> bytes, string question, IReadOnlyList<DnsRecord> records, int room)
+    {
+        int before = bytes.Count;
+        foreach (DnsRecord record in records) WriteRecord(bytes, question, record);
+        if (bytes.Count <= room) return records.Count;
+        bytes.RemoveRange(before, bytes.Count - before);
+        return 0;
     }
 
     /// <summary>The addresses in another server's answer, with their time-to-live.</summary>
@@ -84,6 +118,9 @@ public static class DnsMessage
         });
         return found;
     }
+
+    /// <summary>The code in the header of a response.</summary>
+    public static DnsCode CodeOf(ReadOnlySpan<byte> response) => (DnsCode)(response[3] & 15);
 
     /// <summary>Shortest time-to-live of the records in a response. Null if there are none.</summary>
     public static uint? ShortestLife(ReadOnlySpan<byte> response)

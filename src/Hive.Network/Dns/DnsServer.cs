@@ -38,10 +38,8 @@ internal sealed class DnsServer : IAsyncDisposable
     /// </summary>
     public ClusterNames? Names { get; set; }
 
-    /// <param name="clusterAddress">The address that pods use for DNS. Never used as an upstream
-    /// server, even if this machine's resolv.conf contains it.</param>
     /// <exception cref="SocketException">The address or port is not available.</exception>
-    public static DnsServer Start(IPEndPoint at, IPAddress clusterAddress, TimeProvider clock)
+    public static DnsServer Start(IPEndPoint at, Upstream upstream)
     {
         var datagrams = new Socket(at.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         var streams = new TcpListener(at);
@@ -49,7 +47,7 @@ internal sealed class DnsServer : IAsyncDisposable
         {
             datagrams.Bind(at);
             streams.Start(ConnectionsAtOnce);
-            return new DnsServer(datagrams, streams, new Upstream(clusterAddress, clock));
+            return new DnsServer(datagrams, streams, upstream);
         }
         catch (SocketException)
         {
@@ -173,16 +171,21 @@ internal sealed class DnsServer : IAsyncDisposable
     {
         if (DnsMessage.TryRead(request) is not { } query) return null;
         int limit = tcp ? ushort.MaxValue : query.Limit;
+        if (!query.IsInternet) return DnsMessage.Write(request, query, new DnsAnswer(DnsCode.Refused, [], []), ClusterNames.Zone, limit);
         bool isOurs = query.Question.Name == ClusterNames.Zone
             || query.Question.Name.EndsWith("." + ClusterNames.Zone, StringComparison.Ordinal);
         DnsAnswer? answer = Names is { } names ? names.Find(query.Question) : isOurs ? Failure : null;
+        // Most clients use the first address, so a fixed order would send all of them to one pod.
+        if (answer is { Records.Count: > 1 }) answer = answer with { Records = [.. answer.Records.Shuffle()] };
         if (answer is { Records: [DnsRecord.Pointer { Type: DnsType.Cname } alias] } && query.Question.Type is DnsType.A or DnsType.Aaaa)
         {
             answer = await FollowAsync(answer, alias, query.Question.Type);
         }
         if (answer is not null) return DnsMessage.Write(request, query, answer, ClusterNames.Zone, limit);
-        return await _upstream.AskAsync(request, query.Question, tcp, _stop.Token)
-            ?? DnsMessage.Write(request, query, Failure, ClusterNames.Zone, limit);
+        byte[]? response = await _upstream.AskAsync(request, query, tcp, _stop.Token);
+        DnsAnswer? node = response is null || DnsMessage.CodeOf(response) != DnsCode.Ok ? Names?.FindNode(query.Question) : null;
+        if (node is null && response is not null) return response;
+        return DnsMessage.Write(request, query, node ?? Failure, ClusterNames.Zone, limit);
     }
 
     private static DnsAnswer Failure { get; } = new(DnsCode.ServerFailure, [], []);
@@ -196,7 +199,9 @@ internal sealed class DnsServer : IAsyncDisposable
         var question = new DnsQuestion(alias.Target, type);
         if (Names?.Find(question) is { } known) return answer with { Records = [alias, .. known.Records] };
         byte[] request = DnsMessage.WriteQuestion((ushort)Random.Shared.Next(ushort.MaxValue), question);
-        byte[]? response = await _upstream.AskAsync(request, question, tcp: false, _stop.Token);
+        byte[]? response = DnsMessage.TryRead(request) is { } query
+            ? await _upstream.AskAsync(request, query, tcp: false, _stop.Token)
+            : null;
         return response is null
             ? answer
             : answer with

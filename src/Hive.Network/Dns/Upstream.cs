@@ -2,17 +2,27 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using Hive.Drone.Dns;
 
 namespace Hive.Network.Dns;
 
 /// <summary>
-/// Forwards queries for other names to the machine's DNS servers. Caches the answers for a short
-/// time.
+/// Forwards queries for other names to the machine's DNS servers, in their order. A silent server is
+/// asked last until it answers again. Caches the answers for a short time.
 /// </summary>
-internal sealed class Upstream(IPAddress self, TimeProvider clock)
+/// <param name="servers">Is called for each query that is forwarded, because the machine's servers can change.</param>
+internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
 {
+    /// <summary>
+    /// Maximum number of queries that wait for a server. It is half of what the node's server handles at
+    /// once, so that silent servers cannot hold up the names of the cluster.
+    /// </summary>
+    public const int MostWaiting = 256;
     private const int MaxKept = 10_000;
+
+    /// <summary>The size of an OPT record without options. Responses to options, such as cookies, are for one client only.</summary>
+    private const int LongestKeptOptions = 11;
     private const int Port = 53;
     private const string Configuration = "/etc/resolv.conf";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -22,35 +32,81 @@ internal sealed class Upstream(IPAddress self, TimeProvider clock)
     /// time-to-live in its answers.
     /// </summary>
     private static readonly TimeSpan LongestKept = TimeSpan.FromSeconds(30);
-    private readonly ConcurrentDictionary<(DnsQuestion Question, bool Tcp), (byte[] Response, long Until)> _kept = [];
+    private readonly ConcurrentDictionary<(DnsQuestion Question, bool Tcp, string Options), (byte[] Response, long Until)> _kept = [];
 
-    /// <summary>Returns the response with the client's id. Null if no DNS server answers.</summary>
-    public async Task<byte[]?> AskAsync(ReadOnlyMemory<byte> request, DnsQuestion question, bool tcp, CancellationToken cancellation)
-    {
-        if (_kept.TryGetValue((question, tcp), out (byte[] Response, long Until) known) && clock.GetTimestamp() < known.Until)
-        {
-            return WithId(known.Response, request.Span);
-        }
-        foreach (IPAddress server in Servers())
-        {
-            byte[]? response = await TryAskAsync(server, request, tcp, cancellation);
-            if (response is null) continue;
-            Keep(question, tcp, response);
-            return WithId(response, request.Span);
-        }
-        return null;
-    }
+    /// <summary>The silent servers, each with the last query that tests it again.</summary>
+    private readonly ConcurrentDictionary<(IPEndPoint Server, bool Tcp), Task> _silent = [];
+    private int _waiting;
 
-    /// <summary>The DNS servers in resolv.conf, without this server itself.</summary>
-    private IPAddress[] Servers()
+    /// <summary>The DNS servers in resolv.conf.</summary>
+    /// <param name="self">The address that pods use for DNS. It is left out, even if the file contains it.</param>
+    public static IPEndPoint[] ServersOfMachine(IPAddress self)
     {
         if (!File.Exists(Configuration)) return [];
         return [.. ResolverConfiguration.Read(File.ReadAllText(Configuration)).Servers.Select(
             s => IPAddress.TryParse(s, out IPAddress? address) ? address : null)
-            .OfType<IPAddress>().Where(a => !a.Equals(self))];
+            .OfType<IPAddress>().Where(a => !a.Equals(self)).Select(a => new IPEndPoint(a, Port))];
     }
 
-    private static async Task<byte[]?> TryAskAsync(IPAddress server, ReadOnlyMemory<byte> request, bool tcp, CancellationToken cancellation)
+    /// <summary>Returns the response with the client's id and spelling. Null if no DNS server answers.</summary>
+    public async Task<byte[]?> AskAsync(ReadOnlyMemory<byte> request, DnsQuery query, bool tcp, CancellationToken cancellation)
+    {
+        // The client's flags and options decide about the size and the records of a response.
+        var key = (query.Question, tcp, Convert.ToHexString([request.Span[3], .. request.Span[query.QuestionEnd..]]));
+        if (_kept.TryGetValue(key, out (byte[] Response, long Until) known) && clock.GetTimestamp() < known.Until)
+        {
+            return ForClient(known.Response, request.Span, query);
+        }
+        try
+        {
+            if (Interlocked.Increment(ref _waiting) > MostWaiting || await ForwardAsync(request, tcp, cancellation) is not { } response)
+            {
+                return null;
+            }
+            if (request.Length - query.QuestionEnd <= LongestKeptOptions) Keep(key, response);
+            return ForClient(response, request.Span, query);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    /// <summary>The first response that is no failure. If all servers fail, the last failure.</summary>
+    private async Task<byte[]?> ForwardAsync(ReadOnlyMemory<byte> request, bool tcp, CancellationToken cancellation)
+    {
+        ILookup<bool, IPEndPoint> isSilent = servers().ToLookup(server => _silent.ContainsKey((server, tcp)));
+        byte[]? failure = null;
+        foreach (IPEndPoint server in isSilent[false].Concat(isSilent[true]))
+        {
+            byte[]? response = await AskServerAsync(server, request, tcp, cancellation);
+            failure = response ?? failure;
+            if (response is null || DnsMessage.CodeOf(response) is DnsCode.ServerFailure or DnsCode.Refused) continue;
+            // No client waits for these. An earlier server may know private names, so it must get its place back soon.
+            foreach (IPEndPoint silent in isSilent[true])
+            {
+                if (!_silent.TryGetValue((silent, tcp), out Task? test) || !test.IsCompleted) continue;
+                _silent.TryUpdate((silent, tcp), AskServerAsync(silent, request, tcp, CancellationToken.None), test);
+            }
+            return response;
+        }
+        return failure;
+    }
+
+    private async Task<byte[]?> AskServerAsync(IPEndPoint server, ReadOnlyMemory<byte> request, bool tcp, CancellationToken cancellation)
+    {
+        byte[]? response = await TryAskAsync(server, request, tcp, cancellation);
+        if (response is { Length: >= DnsMessage.HeaderBytes })
+        {
+            _silent.TryRemove((server, tcp), out _);
+            return response;
+        }
+        _silent.TryAdd((server, tcp), Task.CompletedTask);
+        return null;
+    }
+
+    private static async Task<byte[]?> TryAskAsync(
+        IPEndPoint server, ReadOnlyMemory<byte> request, bool tcp, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(Timeout);
@@ -60,7 +116,7 @@ internal sealed class Upstream(IPAddress self, TimeProvider clock)
                 tcp ? ProtocolType.Tcp : ProtocolType.Udp);
             // A connected socket accepts answers only from this server. Each query uses a new port, which a forged answer would
             // have to guess.
-            await socket.ConnectAsync(new IPEndPoint(server, Port), limit.Token);
+            await socket.ConnectAsync(server, limit.Token);
             if (tcp)
             {
                 await using var stream = new NetworkStream(socket);
@@ -82,21 +138,24 @@ internal sealed class Upstream(IPAddress self, TimeProvider clock)
         }
     }
 
-    private void Keep(DnsQuestion question, bool tcp, byte[] response)
+    private void Keep((DnsQuestion Question, bool Tcp, string Options) key, byte[] response)
     {
-        var code = (DnsCode)(response[3] & 15);
+        DnsCode code = DnsMessage.CodeOf(response);
         bool truncated = (response[2] & 2) != 0;
         if (truncated || code is not (DnsCode.Ok or DnsCode.NoSuchName)) return;
         TimeSpan life = TimeSpan.FromSeconds(DnsMessage.ShortestLife(response) ?? DnsRecord.UsualLife);
         if (life > LongestKept) life = LongestKept;
         if (_kept.Count >= MaxKept) _kept.Clear();
-        _kept[(question, tcp)] = (response, clock.GetTimestamp() + (long)(life.TotalSeconds * clock.TimestampFrequency));
+        _kept[key] = (response, clock.GetTimestamp() + (long)(life.TotalSeconds * clock.TimestampFrequency));
     }
 
-    private static byte[] WithId(byte[] response, ReadOnlySpan<byte> request)
+    private static byte[] ForClient(byte[] response, ReadOnlySpan<byte> request, DnsQuery query)
     {
         byte[] own = [.. response];
         BinaryPrimitives.WriteUInt16BigEndian(own, BinaryPrimitives.ReadUInt16BigEndian(request));
+        ReadOnlySpan<byte> name = request[DnsMessage.HeaderBytes..(query.QuestionEnd - 4)];
+        Span<byte> echoed = own.AsSpan(DnsMessage.HeaderBytes);
+        if (echoed.Length >= name.Length && Ascii.EqualsIgnoreCase(echoed[..name.Length], name)) name.CopyTo(echoed);
         return own;
     }
 }

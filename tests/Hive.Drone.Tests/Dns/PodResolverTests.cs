@@ -9,7 +9,7 @@ public sealed class PodResolverTests
 {
     private static readonly IPAddress Cluster = IPAddress.Parse("10.43.0.10");
     private static readonly ResolverConfiguration Machine =
-        ResolverConfiguration.Read("# a comment\nnameserver 127.0.0.53\nnameserver 9.9.9.9\nsearch example.com\noptions edns0\n");
+        ResolverConfiguration.Read("# a comment\nnameserver 127.0.0.53\nnameserver 9.9.9.9\nsearch example.com .\noptions edns0\n");
 
     private const string InCluster =
         "nameserver 10.43.0.10\nsearch shop.svc.cluster.local svc.cluster.local cluster.local example.com\noptions ndots:5\n";

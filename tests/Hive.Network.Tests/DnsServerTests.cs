@@ -1,0 +1,170 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Hive.EndToEnd.World;
+using Hive.Network.Dns;
+using Hive.Objects;
+using Xunit;
+
+namespace Hive.Network.Tests;
+
+/// <summary>The node's DNS server on loopback, with two servers of the machine behind it.</summary>
+public sealed class DnsServerTests : IAsyncLifetime, IDisposable
+{
+    private const string Many = "many.default.svc.cluster.local";
+    private const int Truncated = 2;
+    private readonly MachineServer _first = new(IPAddress.Parse("192.0.2.1")), _second = new(IPAddress.Parse("192.0.2.2"));
+    private readonly IPEndPoint _at = new(IPAddress.Loopback, FreePorts.Take(1)[0]);
+    private DnsServer _server = null!;
+
+    public Task InitializeAsync()
+    {
+        _server = DnsServer.Start(_at, new Upstream(() => [_first.At, _second.At], TimeProvider.System));
+        EndpointSlice slice = ServiceTableTests.Slice("http", 80, [.. Enumerable.Range(2, 40).Select(i => ($"10.42.0.{i}", true))]);
+        _server.Names = new ClusterNames([Headless("many"), Headless("none")],
+            [slice with { Metadata = slice.Metadata with { Labels = StringMap.Of(("kubernetes.io/service-name", "many")) } }],
+            [ServiceTableTests.Node("unknown", "192.168.0.2", "")]);
+        return Task.CompletedTask;
+    }
+
+    [Fact]
+    public async Task Silent_server_is_passed_over_until_it_answers_again()
+    {
+        _first.IsSilent = true;
+        Assert.Equal("192.0.2.2", Addresses(await AskAsync("one.test")));
+
+        // If it were asked first, it would answer this query.
+        _first.IsSilent = false;
+        Assert.Equal("192.0.2.2", Addresses(await AskAsync("two.test")));
+
+        int name = 0;
+        await Tool.EventuallyAsync(async () => Addresses(await AskAsync($"n{name++}.test")) == "192.0.2.1",
+            "the first server is used again");
+    }
+
+    [Fact]
+    public async Task Failure_of_one_server_is_not_passed_on_if_another_one_answers()
+    {
+        _first.Code = DnsCode.ServerFailure;
+        Assert.Equal("192.0.2.2", Addresses(await AskAsync("one.test")));
+
+        _second.Code = DnsCode.Refused;
+        Assert.Equal(DnsCode.Refused, DnsMessage.CodeOf(await AskAsync("two.test")));
+    }
+
+    [Fact]
+    public async Task Query_beyond_the_limit_of_waiting_queries_fails_at_once()
+    {
+        _first.IsSilent = _second.IsSilent = true;
+        var upstream = new Upstream(() => [.. Enumerable.Repeat(_first.At, 100)], TimeProvider.System);
+        byte[] request = DnsMessage.WriteQuestion(1, new DnsQuestion("one.test", DnsType.A));
+        using var stop = new CancellationTokenSource();
+
+        Task[] asked = [.. Enumerable.Range(0, Upstream.MostWaiting + 1)
+            .Select(_ => upstream.AskAsync(request, DnsMessage.TryRead(request)!, tcp: false, stop.Token))];
+
+        Assert.Same(asked[^1], Assert.Single(asked, query => query.IsCompleted));
+        await stop.CancelAsync();
+    }
+
+    [Fact]
+    public async Task Cached_response_has_the_spelling_and_the_size_that_its_client_asked_for()
+    {
+        Assert.True((await AskAsync("large.test", hasOptions: true)).Length > 512);
+        Assert.InRange((await AskAsync("large.test")).Length, DnsMessage.HeaderBytes, 512);
+
+        _first.IsSilent = _second.IsSilent = true;
+        Assert.Contains("LaRgE", Encoding.ASCII.GetString(await AskAsync("LaRgE.test")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Large_headless_Service_is_answered_with_the_addresses_that_fit_in_changing_order()
+    {
+        byte[] cut = await AskAsync(Many), whole = await AskAsync(Many, hasOptions: true);
+
+        Assert.Equal((Truncated, 29), (cut[2] & Truncated, DnsMessage.ReadAddresses(cut).Count));
+        Assert.Equal((0, 40), (whole[2] & Truncated, DnsMessage.ReadAddresses(whole).Count));
+        Assert.Equal([1, 0, 0, 41], new[] { whole[11], whole[^11], whole[^10], whole[^9] });
+        Assert.NotEqual(Addresses(whole), Addresses(await AskAsync(Many, hasOptions: true)));
+    }
+
+    [Theory]
+    [InlineData("none.default.svc.cluster.local", DnsType.A, 1, DnsCode.NoSuchName, 0)]
+    [InlineData("cluster.local", DnsType.Soa, 1, DnsCode.Ok, 1)]
+    [InlineData("version.bind", DnsType.Txt, 3, DnsCode.Refused, 0)]
+    public async Task Unusual_question_gets_the_code_of_the_specification(string name, DnsType type, byte kind, DnsCode code, int records)
+    {
+        byte[] response = await AskAsync(name, type, kind);
+
+        Assert.Equal((code, records), (DnsMessage.CodeOf(response), response[7]));
+    }
+
+    [Fact]
+    public async Task Name_of_a_node_is_answered_if_the_servers_of_the_machine_do_not_know_it()
+    {
+        _first.Code = DnsCode.NoSuchName;
+
+        Assert.Equal("192.168.0.2", Addresses(await AskAsync("unknown")));
+        Assert.Equal(DnsCode.NoSuchName, DnsMessage.CodeOf(await AskAsync("other")));
+    }
+
+    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+
+    public void Dispose()
+    {
+        _first.Dispose();
+        _second.Dispose();
+    }
+
+    private static Service Headless(string name) =>
+        new() { Metadata = new ObjectMeta { Name = name, Namespace = "default" }, Spec = new ServiceSpec { ClusterIP = "None" } };
+
+    private static string Addresses(byte[] response) => string.Join(' ', DnsMessage.ReadAddresses(response).Select(a => a.Address));
+
+    /// <param name="kind">The class of the question.</param>
+    private async Task<byte[]> AskAsync(string name, DnsType type = DnsType.A, byte kind = 1, bool hasOptions = false)
+    {
+        byte[] request = DnsMessage.WriteQuestion(7, new DnsQuestion(name, type));
+        request[^1] = kind;
+        if (hasOptions) request = [.. request[..11], 1, .. request[12..], 0, 0, 41, 16, 0, 0, 0, 0, 0, 0, 0];
+        using var client = new UdpClient();
+        using var limit = new CancellationTokenSource(Tool.Timeout);
+        await client.SendAsync(request, _at, limit.Token);
+        return (await client.ReceiveAsync(limit.Token)).Buffer;
+    }
+
+    /// <summary>Answers each name with one address, and <c>large.test</c> with 50.</summary>
+    private sealed class MachineServer : IDisposable
+    {
+        private readonly UdpClient _socket = new(new IPEndPoint(IPAddress.Loopback, 0));
+
+        public MachineServer(IPAddress answer) => new Thread(() => Serve(answer)) { IsBackground = true }.Start();
+
+        public IPEndPoint At => (IPEndPoint)_socket.Client.LocalEndPoint!;
+
+        public bool IsSilent { get; set; }
+
+        public DnsCode Code { get; set; }
+
+        public void Dispose() => _socket.Dispose();
+
+        private void Serve(IPAddress answer)
+        {
+            try
+            {
+                for (IPEndPoint? client = null; ;)
+                {
+                    byte[] request = _socket.Receive(ref client);
+                    if (IsSilent || DnsMessage.TryRead(request) is not { Question.Name: var name } query) continue;
+                    int count = Code != DnsCode.Ok ? 0 : name == "large.test" ? 50 : 1;
+                    var records = new DnsAnswer(Code, [.. Enumerable.Repeat(new DnsRecord.Address(name, answer) { Life = 30 }, count)], []);
+                    _socket.Send(DnsMessage.Write(request, query, records, "test", query.Limit), client);
+                }
+            }
+            catch (Exception ended) when (ended is SocketException or ObjectDisposedException)
+            {
+                // The test has ended.
+            }
+        }
+    }
+}
