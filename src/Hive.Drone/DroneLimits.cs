@@ -129,6 +129,12 @@ public static class DroneLimits
     /// <summary>How often the contents of ConfigMap, Secret and downward API volumes are updated.</summary>
     public static readonly TimeSpan VolumeRefresh = TimeSpan.FromSeconds(60);
 
+    /// <summary>When a volume that could not be updated at the pod's start is tried again. Its token may have expired.</summary>
+    public static readonly TimeSpan StaleVolumeRefresh = TimeSpan.FromSeconds(5);
+
+    /// <summary>Maximum time for the request that tells a hung engine from a command that does not end.</summary>
+    public static readonly TimeSpan EnginePing = TimeSpan.FromSeconds(1);
+
     /// <summary>
     /// Time from the session's deadline until a unique pod is certainly dead. The queens wait for
     /// the same time before they start another copy.

@@ -50,6 +50,13 @@ internal static class ProbeRules
         bool well = outcome.Result == OrderResult.Done;
         ProbeMemory old = MemoryOf(memory, order.Kind);
         HostTime next = context.Now.Host + TimeSpan.FromSeconds(Math.Max(1, order.Spec.PeriodSeconds == 0 ? 10 : order.Spec.PeriodSeconds));
+        if (outcome.Result == OrderResult.Retry)
+        {
+            // The container could not be asked, so its health is unknown. As in Kubernetes, the counters stay as they are.
+            context.Tell(true, "Unhealthy", $"{order.Kind} probe errored: {outcome.Message}", order.Container);
+            context.Set(order.Container, With(memory, order.Kind, old with { NextAt = next }));
+            return;
+        }
         ProbeMemory counted = new(well ? old.Successes + 1 : 0, well ? 0 : old.Failures + 1, next, old.Verdict);
         bool passed = well && counted.Successes >= Math.Max(1, order.Spec.SuccessThreshold);
         bool failed = !well && counted.Failures >= (order.Spec.FailureThreshold == 0 ? 3 : order.Spec.FailureThreshold);

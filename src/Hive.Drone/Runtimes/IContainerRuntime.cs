@@ -86,6 +86,7 @@ public interface IContainerRuntime : IImageSource, IAsyncDisposable
     Task<ImmutableArray<ObservedPod>> ListOwnAsync(CancellationToken cancellation);
 
     /// <summary>Runs a command inside a running container.</summary>
+    /// <exception cref="RuntimeUnavailableException">The engine did not run the command, or its result is unknown.</exception>
     Task<ExecOutcome> ExecAsync(string runtimeId, IReadOnlyList<string> command, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Starts a command inside a running container, and stays connected to it.</summary>

@@ -16,7 +16,13 @@ internal sealed class ClaimedVolumes(IQueenLink link, string dataDirectory)
     public async Task<OrderOutcome> PrepareAsync(DesiredPod pod, string claimName, string path, CancellationToken cancellation)
     {
         // The claim of an existing pod cannot change. So a drone without a connection to the queens can use the existing link.
-        if (new FileInfo(path).LinkTarget is not null) return OrderOutcome.Done;
+        if (new FileInfo(path).LinkTarget is { } known)
+        {
+            // An engine would create a missing folder, and the pod would start without its data.
+            return Path.Exists(known)
+                ? OrderOutcome.Done
+                : Wait($"{known} of persistentvolumeclaim \"{claimName}\" is missing; mount its disk, or create it to start without data");
+        }
         LinkAnswer<PersistentVolumeClaim> claim = await link.GetClaimAsync(pod.Namespace, claimName, cancellation);
         if (!claim.Ok) return Wait($"persistentvolumeclaim \"{claimName}\": {claim.Problem}");
         if (claim.Value!.Status.Phase != PersistentVolumeClaimPhase.Bound)

@@ -89,6 +89,8 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
         return (devices.ToImmutable(), "");
     }
 
+    public KeptObjects KeptObjectsOf(PodUid pod) => new(Path.Combine(volumes.PodDirectory(pod), "objects"));
+
     public void Release(Order.StartContainer order) => subPaths.Clear(order);
 
     private static string? PropagationOf(VolumeMount mount) => mount.MountPropagation switch

@@ -70,7 +70,8 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
         Container container = order.Container;
         (SortedSet<string> maps, SortedSet<string> secrets) = EnvironmentRules.References(container);
         AddressPair address = pod.Spec.HostNetwork ? hostAddress : order.Sandbox.Addresses;
-        (VariableSources? found, string unreachable) = await sources.FetchAsync(pod, maps, secrets, address, cancellation);
+        (VariableSources? found, string unreachable) =
+            await sources.FetchAsync(pod, maps, secrets, address, mounting.KeptObjectsOf(order.Pod), cancellation);
         if (found is null) return Unready(unreachable);
         EnvironmentResult environment = EnvironmentRules.Build(pod, container, found with
         {

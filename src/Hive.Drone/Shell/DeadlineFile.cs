@@ -1,4 +1,7 @@
 using System.Globalization;
+using System.Text;
+using Hive.Platform;
+using Microsoft.Extensions.Logging;
 
 namespace Hive.Drone.Shell;
 
@@ -8,13 +11,14 @@ namespace Hive.Drone.Shell;
 /// too. Content: the time of the kill in nanoseconds since boot, the deadline in units of 100 ns
 /// since boot, and the boot's id.
 /// </summary>
-internal sealed class DeadlineFile(string path, string bootId)
+internal sealed class DeadlineFile(string path, string bootId, ILogger log)
 {
     /// <summary>
     /// The shim checks the file four times a second, and must finish within the kill budget.
     /// </summary>
     private static readonly TimeSpan KillAfter = DroneLimits.KillBudget - TimeSpan.FromMilliseconds(500);
     private HostTime _written;
+    private bool _hasTold;
 
     public string Path => path;
 
@@ -37,8 +41,31 @@ internal sealed class DeadlineFile(string path, string bootId)
         if (deadline == _written) return;
         _written = deadline;
         long kill = (deadline + KillAfter).Ticks * 100;
-        string temporary = path + ".new";
-        File.WriteAllText(temporary, string.Create(CultureInfo.InvariantCulture, $"{kill} {deadline.Ticks} {bootId}\n"));
-        File.Move(temporary, path, overwrite: true);
+        byte[] line = Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{kill} {deadline.Ticks} {bootId}\n"));
+        try
+        {
+            Store(line);
+            _hasTold = false;
+        }
+        catch (IOException failure)
+        {
+            if (!_hasTold) log.Notice($"the deadline of the session cannot be stored, so unique pods may be stopped: {failure.Message}");
+            _hasTold = true;
+        }
+    }
+
+    private void Store(byte[] line)
+    {
+        try
+        {
+            PrivateFiles.Replace(path, line);
+        }
+        catch (IOException) when (File.Exists(path))
+        {
+            // The disk is full. A write into the existing file needs no room, but is not atomic.
+            using var file = new FileStream(path, FileMode.Open, FileAccess.Write);
+            file.Write(line);
+            file.SetLength(line.Length);
+        }
     }
 }

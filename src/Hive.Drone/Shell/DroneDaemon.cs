@@ -3,9 +3,6 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
-using Hive.Drone.Runtimes.Containerd;
-using Hive.Drone.Runtimes.Docker;
-using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Serving;
 using Hive.Drone.Variables;
 using Hive.Objects;
@@ -109,14 +106,14 @@ public sealed class DroneDaemon : IAsyncDisposable
         FileStream own = Lock(options.DataDirectory);
         string machineBoot = NodeDescription.MachineBootId;
         string bootId = $"{machineBoot}/{IdentityOf(options.DataDirectory)}";
-        IContainerRuntime runtime = await OpenRuntimeAsync(options, machineBoot, cancellation);
+        IContainerRuntime runtime = await RuntimeSelection.OpenAsync(options, machineBoot, mayBeSilent: true, cancellation);
         foreach (string note in runtime.Notes) options.Log.RuntimeNote(runtime.Name, note);
         DroneJournal journal = OpenJournal(options, machineBoot);
         var shared = new SharedImages(Path.Combine(options.DataDirectory, "shared-images"));
         var peers = new ImagePeers(runtime, shared, link, options);
         var description = new NodeDescription(options, runtime, shared);
         var facts = new NodeFacts(options.NodeName, description.HostAddress, runtime.Name) { Room = description.Room() };
-        var deadline = new DeadlineFile(Path.Combine(options.DataDirectory, "deadline"), machineBoot);
+        var deadline = new DeadlineFile(Path.Combine(options.DataDirectory, "deadline"), machineBoot, options.Log);
         var node = new DroneNode(facts, journal.State, deadline.Read(),
             new DroneNow(HostCalls.Boottime(), new WallTime(DateTime.UtcNow.Ticks)));
         PodFacts Facts() => new("", description.HostAddress, options.NodeName, Environment.ProcessorCount * 1000L, description.MemoryBytes);
@@ -162,7 +159,8 @@ public sealed class DroneDaemon : IAsyncDisposable
     public static async Task RemovePodsAsync(DroneOptions options, CancellationToken cancellation)
     {
         await using FileStream own = Lock(options.DataDirectory);
-        await using IContainerRuntime runtime = await OpenRuntimeAsync(options, NodeDescription.MachineBootId, cancellation);
+        await using IContainerRuntime runtime =
+            await RuntimeSelection.OpenAsync(options, NodeDescription.MachineBootId, mayBeSilent: false, cancellation);
         await PodRemoval.RemoveAllAsync(runtime, options.Log, cancellation);
     }
 
@@ -253,7 +251,7 @@ public sealed class DroneDaemon : IAsyncDisposable
     {
         try
         {
-            return DroneJournal.Open(Path.Combine(options.DataDirectory, "journal"), machineBoot);
+            return DroneJournal.Open(Path.Combine(options.DataDirectory, "journal"), machineBoot, options.Log);
         }
         catch (InvalidDataException failure)
         {
@@ -261,31 +259,5 @@ public sealed class DroneDaemon : IAsyncDisposable
                 $"{failure.Message}. To start over, stop this node's pods and remove {Path.Combine(options.DataDirectory, "journal")}",
                 failure);
         }
-    }
-
-    private static async Task<IContainerRuntime> OpenRuntimeAsync(DroneOptions options, string machineBoot, CancellationToken cancellation)
-    {
-        string fingerprint = options.Authority.GetCertHashString(System.Security.Cryptography.HashAlgorithmName.SHA256);
-        string cluster = fingerprint[..16].ToLowerInvariant();
-        if (options.Runtime == RuntimeChoice.Containerd)
-        {
-            Opened<ContainerdRuntime> opened = await ContainerdRuntime.ConnectAsync(options.ContainerdSocket,
-                Path.Combine(options.DataDirectory, "containerd"), cluster, options.NodeName, cancellation);
-            return opened.Value ?? throw new DroneStartException(opened.Problem);
-        }
-        if (options.Runtime != RuntimeChoice.Process)
-        {
-            if (await DockerRuntime.TryConnectAsync(options.DockerSocket, cluster, options.NodeName, cancellation) is { } docker)
-            {
-                return docker;
-            }
-            if (options.Runtime == RuntimeChoice.Docker)
-            {
-                throw new DroneStartException(
-                    $"no Docker engine answers at {options.DockerSocket}; start one, or choose the process runtime");
-            }
-        }
-        return await ProcessRuntime.OpenAsync(Path.Combine(options.DataDirectory, "process"), options.NodeName, machineBoot, cancellation,
-            options.Network is not null);
     }
 }

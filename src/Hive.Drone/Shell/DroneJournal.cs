@@ -1,11 +1,14 @@
+using System.Diagnostics;
 using Hive.Drone.Journal;
+using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Drone.Shell;
 
 /// <summary>
 /// The journal file. It is append-only, is synced before any order is carried out, and is compacted
-/// when it has grown. Only the drone's loop uses it.
+/// when it has grown. Only the drone's loop uses it. If the disk is full, the drone goes on without
+/// the file, because it must stop pods to make room. The whole state is written when there is room again.
 /// </summary>
 public sealed class DroneJournal : IDisposable
 {
@@ -15,13 +18,19 @@ public sealed class DroneJournal : IDisposable
     /// </summary>
     public const long CompactAbove = 1 << 20;
 
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private readonly string _path;
+    private readonly ILogger? _log;
     private SafeFileHandle _file;
     private long _length;
     private long _compactedLength;
 
-    private DroneJournal(string path, SafeFileHandle file, long length, JournalState state)
+    /// <summary>When the last write failed. Null if the file contains all entries.</summary>
+    private long? _failedAt;
+
+    private DroneJournal(string path, SafeFileHandle file, long length, JournalState state, ILogger? log)
     {
+        _log = log;
         _path = path;
         _file = file;
         _length = _compactedLength = length;
@@ -33,7 +42,7 @@ public sealed class DroneJournal : IDisposable
 
     /// <summary>Opens or creates the journal. Removes an incomplete entry at the end.</summary>
     /// <exception cref="InvalidDataException">The file is damaged. The message says where.</exception>
-    public static DroneJournal Open(string directory, string bootId)
+    public static DroneJournal Open(string directory, string bootId, ILogger? log = null)
     {
         Directory.CreateDirectory(directory);
         string path = Path.Combine(directory, "drone.journal");
@@ -43,22 +52,40 @@ public sealed class DroneJournal : IDisposable
         foreach (JournalEntry entry in entries) state.Apply(entry);
         SafeFileHandle file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read);
         if (good < bytes.Length) RandomAccess.SetLength(file, good);
-        var journal = new DroneJournal(path, file, good, state);
+        var journal = new DroneJournal(path, file, good, state, log);
         if (good == 0) HostCalls.SyncDirectory(directory);
         if (state.BootId != bootId) journal.Append([new JournalEntry.Booted(bootId)]);
         return journal;
     }
 
-    /// <summary>Returns when the entries are on disk.</summary>
+    /// <summary>Returns when the entries are on disk, or when they cannot be written, which is logged.</summary>
     public void Append(IReadOnlyCollection<JournalEntry> entries)
     {
-        if (entries.Count == 0) return;
-        using var batch = new MemoryStream();
-        foreach (JournalEntry entry in entries)
+        foreach (JournalEntry entry in entries) State.Apply(entry);
+        try
         {
-            State.Apply(entry);
-            batch.Write(JournalCodec.Encode(entry));
+            if (_failedAt is not { } at)
+            {
+                if (entries.Count > 0) Write(entries);
+            }
+            else if (Stopwatch.GetElapsedTime(at) >= RetryAfter)
+            {
+                Compact();
+                _failedAt = null;
+                _log?.Notice("the drone's journal is written again");
+            }
         }
+        catch (IOException failure)
+        {
+            if (_failedAt is null) _log?.Notice($"the drone's journal cannot be written, and its pods go on without it: {failure.Message}");
+            _failedAt = Stopwatch.GetTimestamp();
+        }
+    }
+
+    private void Write(IReadOnlyCollection<JournalEntry> entries)
+    {
+        using var batch = new MemoryStream();
+        foreach (JournalEntry entry in entries) batch.Write(JournalCodec.Encode(entry));
         RandomAccess.Write(_file, batch.GetBuffer().AsSpan(0, (int)batch.Length), _length);
         HostCalls.SyncData(_file);
         _length += batch.Length;

@@ -16,14 +16,17 @@ internal sealed class ObjectSources(IQueenLink link, Func<PodFacts> node, Func<s
     /// Fetches all named objects. Null with a problem if no queen answers. An object that does not
     /// exist is null in the result.
     /// </summary>
+    /// <param name="kept">Answers in place of the queens while they are away. Null: nothing is stored.</param>
     public async Task<(VariableSources? Sources, string Problem)> FetchAsync(
-        Pod pod, SortedSet<string> maps, SortedSet<string> secrets, AddressPair podAddress, CancellationToken cancellation)
+        Pod pod, SortedSet<string> maps, SortedSet<string> secrets, AddressPair podAddress, KeptObjects? kept,
+        CancellationToken cancellation)
     {
         VariableSources sources = VariableSources.Empty(node() with { PodAddress = podAddress });
         long bytes = 0;
         foreach (string name in maps)
         {
             LinkAnswer<ConfigMap> answer = await link.GetConfigMapAsync(pod.Namespace, name, cancellation);
+            answer = kept?.Complete("configmap", name, answer) ?? answer;
             if (!answer.Ok && answer.Fate != LinkFate.NotFound) return (null, $"configmap \"{name}\": {answer.Problem}");
             sources.ConfigMaps[name] = answer.Value;
             bytes += answer.Value is { } map
@@ -34,6 +37,7 @@ internal sealed class ObjectSources(IQueenLink link, Func<PodFacts> node, Func<s
         foreach (string name in secrets)
         {
             LinkAnswer<Secret> answer = await link.GetSecretAsync(pod.Namespace, name, cancellation);
+            answer = kept?.Complete("secret", name, answer) ?? answer;
             if (!answer.Ok && answer.Fate != LinkFate.NotFound) return (null, $"secret \"{name}\": {answer.Problem}");
             sources.Secrets[name] = answer.Value;
             bytes += answer.Value?.Data.Sum(d => (long)d.Value.Memory.Length) ?? 0;
@@ -66,7 +70,7 @@ internal sealed class ObjectSources(IQueenLink link, Func<PodFacts> node, Func<s
         if (knownServices(@namespace) is { } known) return known;
         LinkAnswer<ImmutableArray<Service>> answer = await link.ListServicesAsync(@namespace, cancellation);
         if (answer.Ok) _services[@namespace] = answer.Value;
-        return _services.GetValueOrDefault(@namespace, []);
+        return knownServices(@namespace) ?? _services.GetValueOrDefault(@namespace, []);
     }
 
     /// <summary>

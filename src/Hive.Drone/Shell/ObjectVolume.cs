@@ -16,6 +16,8 @@ internal static class ObjectVolume
     private const string NextData = "..data.new";
     private const UnixFileMode Folder = (UnixFileMode)0b111_101_101;
 
+    public static bool IsWritten(string path) => new FileInfo(Path.Combine(path, Data)).LinkTarget is not null;
+
     /// <param name="group">The group that owns the files and may read them. Null: the drone's group.</param>
     public static void Replace(string path, ImmutableArray<VolumeFile> files, uint? group)
     {

@@ -93,7 +93,7 @@ internal sealed class ProbeRunner(IContainerRuntime runtime) : IDisposable
         }
         catch (HttpRequestException failure)
         {
-            return OrderOutcome.Refused("", $"Get \"{url}\": {failure.Message[..Math.Min(failure.Message.Length, LongestBody)]}");
+            return Failed(failure.InnerException, $"Get \"{url}\": {failure.Message[..Math.Min(failure.Message.Length, LongestBody)]}");
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -116,13 +116,21 @@ internal sealed class ProbeRunner(IContainerRuntime runtime) : IDisposable
         }
         catch (SocketException failure)
         {
-            return OrderOutcome.Refused("", $"dial tcp {UrlHost.Of(host)}:{port}: {failure.Message}");
+            return Failed(failure, $"dial tcp {UrlHost.Of(host)}:{port}: {failure.Message}");
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return OrderOutcome.Refused("", $"dial tcp {UrlHost.Of(host)}:{port}: i/o timeout");
         }
     }
+
+    /// <summary>A lack of sockets or ports on this machine says nothing about the container.</summary>
+    private static OrderOutcome Failed(Exception? cause, string message) => cause is SocketException
+    {
+        SocketErrorCode: SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable or SocketError.AddressAlreadyInUse,
+    }
+        ? OrderOutcome.Retry("", message)
+        : OrderOutcome.Refused("", message);
 
     private static bool TryPort(IntOrString port, ImmutableArray<ContainerPort> ports, out int number)
     {

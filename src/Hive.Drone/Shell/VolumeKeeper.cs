@@ -100,7 +100,9 @@ internal sealed class VolumeKeeper(string dataDirectory, ObjectSources sources, 
 
     private static OrderOutcome PrepareEmpty(EmptyDirVolumeSource source, string path, DesiredPod pod)
     {
-        if (!Directory.Exists(path))
+        // A reboot leaves the empty mount point of a volume in memory.
+        if (!Directory.Exists(path)
+            || (source.Medium.Length > 0 && !Directory.EnumerateFileSystemEntries(path).Any() && Mounts.Below(path).Count == 0))
         {
             Directory.CreateDirectory(path);
             if (source.Medium.StartsWith(StorageMedium.HugePages, StringComparison.Ordinal)
@@ -126,19 +128,22 @@ internal sealed class VolumeKeeper(string dataDirectory, ObjectSources sources, 
     private async Task<OrderOutcome> FillAsync(DesiredPod pod, Volume volume, string path, CancellationToken cancellation)
     {
         (SortedSet<string> maps, SortedSet<string> secrets) = FileSet.References(volume);
-        (VariableSources? found, string problem) = await sources.FetchAsync(pod.Pod, maps, secrets, "", cancellation);
-        if (found is null) return OrderOutcome.Retry("FailedMount", problem);
+        (VariableSources? found, string problem) = await sources.FetchAsync(pod.Pod, maps, secrets, "", null, cancellation);
+        if (found is null) return Unavailable(problem);
         var issued = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (VolumeProjection projection in volume.Projected?.Sources ?? [])
         {
             if (projection.ServiceAccountToken is not { } wanted) continue;
             LinkAnswer<string> token = await tokens.GetAsync(pod.Pod, wanted.Audience, wanted.ExpirationSeconds ?? 3600, cancellation);
-            if (!token.Ok) return OrderOutcome.Retry("FailedMount", $"failed to fetch token: {token.Problem}");
+            if (!token.Ok) return Unavailable($"failed to fetch token: {token.Problem}");
             issued[wanted.Path] = token.Value!;
         }
         FileSetResult files = FileSet.Build(pod.Pod, volume, found, issued);
         if (files.Problem.Length > 0) return OrderOutcome.Retry("FailedMount", files.Problem);
         ObjectVolume.Replace(path, files.Files, (uint?)pod.Pod.Spec.SecurityContext?.FsGroup);
         return OrderOutcome.Done;
+
+        // Pods must start after a reboot even if no queen answers.
+        OrderOutcome Unavailable(string why) => ObjectVolume.IsWritten(path) ? OrderOutcome.Stale : OrderOutcome.Retry("FailedMount", why);
     }
 }

@@ -63,6 +63,8 @@ public sealed class ContainerdEngine : IContainerEngine, IAsyncLifetime
         }
     }
 
+    public Task SignalAsync(string signal) => CommandAsync("kill", $"-{signal}", $"{_engine!.Id}");
+
     /// <summary>An archive as <c>docker save</c> writes it, taken in by containerd's own tool.</summary>
     public async Task ImportAsync(string reference, string user)
     {

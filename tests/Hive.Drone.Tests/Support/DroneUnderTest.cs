@@ -118,6 +118,8 @@ public sealed class DroneUnderTest : IAsyncDisposable
         await Daemon.DisposeAsync();
         if (_network is not null) await _network.RemoveAsync();
         _network?.Dispose();
+        // The queens forget a pod before its volumes are unmounted.
+        Hive.Platform.Mounts.Clear(Directory);
         System.IO.Directory.Delete(Directory, recursive: true);
     }
 

@@ -42,6 +42,14 @@ public sealed class ClaimedVolumeTests
             () => !drone.Queens.Knows("writer") && Directory.GetDirectories(Path.Combine(drone.Directory, "pods")).Length == 0);
         drone.Queens.Put(Using("reader", "grep kept /data/file", "Never"));
         await drone.UntilAsync("read", () => drone.Queens.StatusOf("reader").Phase == "Succeeded");
+
+        drone.Queens.Put(Using("later", "exec sleep 600"));
+        await drone.UntilAsync("running", () => drone.Queens.StatusOf("later").Phase == "Running");
+        await drone.StopAsync();
+        // As after a reboot in which the volume's disk was not mounted.
+        Directory.Move(Path.GetDirectoryName(file)!, Path.Combine(drone.Directory, "elsewhere"));
+        await drone.StartAgainAsync();
+        await drone.UntilAsync("the loss is reported", () => drone.Queens.HasEventThatSays("of persistentvolumeclaim \"data\" is missing"));
     }
 
     [Fact]

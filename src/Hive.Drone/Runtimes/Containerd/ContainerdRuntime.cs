@@ -214,11 +214,9 @@ public sealed class ContainerdRuntime : IContainerRuntime
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
+            // Throws if it is containerd that hangs, and not the command.
+            await _containerd.AskAsync(_containerd.Pods.VersionAsync, new Cri.VersionRequest(), cancellation, DroneLimits.EnginePing);
             return TimedOut();
-        }
-        catch (RuntimeUnavailableException silent)
-        {
-            return new ExecOutcome(null, "", silent.Message);
         }
 
         ExecOutcome TimedOut() => new(null, "", $"command \"{string.Join(' ', command)}\" timed out");

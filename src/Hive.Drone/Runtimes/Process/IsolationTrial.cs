@@ -6,6 +6,7 @@ namespace Hive.Drone.Runtimes.Process;
 /// <summary>Finds out whether containers can have their own root file system on this machine, by running one.</summary>
 internal static class IsolationTrial
 {
+    private const long RoomNeeded = 1 << 20;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ExitPoll = TimeSpan.FromMilliseconds(20);
 
@@ -18,6 +19,8 @@ internal static class IsolationTrial
             return "the name of the data directory contains a comma, colon or backslash";
         }
         string trial = Path.Combine(paths.Root, "trial");
+        // The trial writes files. On a full disk, the result of the last one holds.
+        if (new DriveInfo(paths.Root).AvailableFreeSpace < RoomNeeded && File.Exists(Path.Combine(trial, "exit"))) return "";
         FileTree.Delete(trial);
         Directory.CreateDirectory(Path.Combine(trial, "root"));
         File.Copy(cell, Path.Combine(trial, "root", "cell"));
