@@ -52,7 +52,7 @@ public sealed class BadObjectTests
         NftContents contents = ServiceRuleset.Write(
             ServiceTable.Build([web], [ServiceTableTests.Slice("http", 8080, ("10.42.0.5", true))], new EndpointReach("a", [])));
 
-        Assert.Equal(["drop"], contents.Chains["sources/tcp/default/web/http"].ToArray());
+        Assert.Equal("drop", Assert.Single(contents.Chains["sources/tcp/default/web/http"]));
     }
 
     private static NetworkPolicy Allowing(string app, params string[] ranges) => new()
