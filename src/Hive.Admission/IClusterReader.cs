@@ -5,6 +5,8 @@ namespace Hive.Admission;
 /// <summary>Read access to the cluster at one revision, for admission rules.</summary>
 public interface IClusterReader
 {
+    ClusterSettings Settings { get; }
+
     /// <summary>Null if there is no such object. The namespace is empty for cluster-wide kinds.</summary>
     T? Find<T>(string ns, string name) where T : HiveObject;
 

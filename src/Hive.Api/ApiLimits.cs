@@ -201,9 +201,6 @@ public sealed record ApiLimits
     /// <summary>Maximum number of pods in one status batch of a drone.</summary>
     public int StatusBatch { get; init; } = 512;
 
-    /// <summary>Time to live of a drone's session, in seconds of log time.</summary>
-    public int SessionSeconds { get; init; } = 4;
-
     /// <summary>
     /// A renewal that has waited this long for a leader is refused. Otherwise the drone would think that the queen hangs.
     /// </summary>

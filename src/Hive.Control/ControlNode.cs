@@ -27,6 +27,8 @@ public sealed class ControlNode
         public Term Term { get; } = term;
         public Revision FirstOfTerm { get; } = firstOfTerm;
         public bool IsOpen;
+        public LogTime OpenedAt;
+        public LogTime SteadySince;
         public long Sequence;
         /// <summary>
         /// Any later batch shows the fate of a batch with an unknown result, because entries of one
@@ -55,6 +57,7 @@ public sealed class ControlNode
     private readonly WorkQueue _queue;
     private readonly ApiAnswers _answers = new();
     private Scope? _scope;
+    private readonly ControlClock _clock = new();
     private Stamp _now;
     private SpaceLevel _space;
 
@@ -85,7 +88,9 @@ public sealed class ControlNode
     public ClusterModel Model { get; }
 
     /// <summary>The model as controllers see it in a term.</summary>
-    public View ViewIn(Term term) => new(Model, term, _admission, _answers.Find) { Space = _space };
+    public View ViewIn(Term term) => new(Model, term, _admission, _answers.Find) { Space = _space, Tenure = Tenure };
+
+    private Tenure Tenure => _scope is { } scope ? new Tenure(scope.FirstOfTerm, scope.OpenedAt, scope.SteadySince) : default;
 
     /// <summary>The term in which this node makes decisions. Null if it does not.</summary>
     public Term? DecidingIn => _scope is { IsOpen: true } scope ? scope.Term : null;
@@ -103,7 +108,7 @@ public sealed class ControlNode
             case ControlInput.Answered answered: OnAnswered(answered.Answer); break;
             case ControlInput.Reviewed reviewed: OnReviewed(reviewed); break;
             case ControlInput.Measured measured: _space = measured.Space; break;
-            case ControlInput.Tick tick: Advance(tick.Now); break;
+            case ControlInput.Tick tick: OnTick(tick.Now); break;
             case ControlInput.Lead lead: OnLead(lead); break;
             case ControlInput.StandDown down: if (_scope?.Term == down.Term) EndScope(); break;
             default: throw Invariant.Fail($"unknown input {input}");
@@ -178,7 +183,7 @@ public sealed class ControlNode
         {
             if (_scope!.Refusals.Remove(item, out var refused))
             {
-                view = new View(Model, _scope.Term, _admission, _answers.Find) { Refusals = refused, Space = _space };
+                view = new View(Model, _scope.Term, _admission, _answers.Find) { Refusals = refused, Space = _space, Tenure = Tenure };
             }
             plan = controller.Reconcile(view, item.Key, _now);
         }
@@ -315,9 +320,11 @@ public sealed class ControlNode
     {
         foreach (var revision in applied.Changes)
         {
-            Advance(revision.Stamp);
+            _now = _clock.Follow(revision.Stamp);
             var changes = Model.Apply(revision);
-            if (_scope is { IsOpen: true } scope) WakeFor(changes, ViewIn(scope.Term));
+            if (_scope is not { IsOpen: true } scope) continue;
+            WakeFor(changes, ViewIn(scope.Term));
+            if (changes.Exists(change => change.Key == ObjectKey.Settings)) LookAtEverything(scope);
         }
         TryOpen();
     }
@@ -330,7 +337,7 @@ public sealed class ControlNode
     private void OnRebuilt(ControlInput.Rebuilt rebuilt)
     {
         Model.Load(rebuilt.Snapshot);
-        Advance(rebuilt.Snapshot.Stamp);
+        _now = _clock.Follow(rebuilt.Snapshot.Stamp);
         if (_scope is { IsOpen: true } scope) LookAtEverything(scope);
         else TryOpen();
     }
@@ -338,7 +345,7 @@ public sealed class ControlNode
     private void OnLead(ControlInput.Lead lead)
     {
         EndScope();
-        Advance(lead.Now);
+        OnTick(lead.Now);
         _scope = new Scope(lead.Term, lead.FirstOfTerm);
         TryOpen();
     }
@@ -395,6 +402,7 @@ public sealed class ControlNode
     {
         if (_scope is not { IsOpen: false } scope || Model.At < scope.FirstOfTerm) return;
         scope.IsOpen = true;
+        scope.OpenedAt = scope.SteadySince = _now.Log;
         LookAtEverything(scope);
         _observer?.ScopeOpened(scope.Term, Model.At);
     }
@@ -441,9 +449,13 @@ public sealed class ControlNode
         if (scope.IsOpen) _observer?.ScopeEnded(scope.Term);
     }
 
-    private void Advance(Stamp now)
+    private void OnTick(Stamp reading)
     {
-        _now = new Stamp(now.Log > _now.Log ? now.Log : _now.Log, now.Wall.Ticks > _now.Wall.Ticks ? now.Wall : _now.Wall);
+        _now = _clock.Read(reading, out bool jumped);
+        if (!jumped || _scope is not { IsOpen: true } scope) return;
+        // Every waiting key has converted its deadline with the old clock.
+        scope.SteadySince = _now.Log;
+        LookAtEverything(scope);
     }
 
     /// <summary>Puts keys into the queue, for one controller at a time.</summary>

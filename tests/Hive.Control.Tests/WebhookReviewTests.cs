@@ -181,6 +181,8 @@ public sealed class WebhookReviewTests
 
     private sealed class ClusterWithoutDefinitions(params HiveObject[] objects) : IClusterReader
     {
+        public ClusterSettings Settings => ClusterSettings.Defaults;
+
         public T? Find<T>(string ns, string name) where T : HiveObject => null;
 
         public IEnumerable<T> All<T>(string ns = "") where T : HiveObject =>

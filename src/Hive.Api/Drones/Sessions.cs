@@ -62,20 +62,22 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
                         $"a drone with boot id {live.Record.BootId} is running with this name; it must stop before another drone can use the name");
                 }
             }
-            Outcome<SessionAnswer?> opened = await GrantAsync(node, request, present?.At ?? Revision.Zero, cancellation);
+            Outcome<SessionAnswer?> opened = await GrantAsync(node, request, present?.At ?? Revision.Zero, SecondsAt(at), cancellation);
             if (!opened.TryGet(out SessionAnswer? answer, out error)) return error;
             if (answer is not null) return answer;
         }
         return StatusErrors.Unavailable("too many drones open a session with this name at the same time");
     }
 
+    private static long SecondsAt(StoreSnapshot at) => StoredSettings.Read(at).Get(SettingTable.NodeTimeout);
+
     /// <summary>Null if another drone was faster.</summary>
     private async ValueTask<Outcome<SessionAnswer?>> GrantAsync(
-        string node, SessionRequest request, Revision expected, CancellationToken cancellation)
+        string node, SessionRequest request, Revision expected, long seconds, CancellationToken cancellation)
     {
         LeaseId lease = store.Identifiers.Lease();
         Outcome<ApplyResult> granted = await store.GrantAsync(
-            new LeaseGrantCommand(lease, limits.SessionSeconds) { IsEssential = true }, cancellation);
+            new LeaseGrantCommand(lease, seconds) { IsEssential = true }, cancellation);
         if (!granted.TryGet(out _, out StatusError? error)) return error;
         byte[] key = Key(node);
         byte[] value = EndpointJson.Write(new SessionRecord(request.NodeUid!, request.BootId!, lease.ToString()));
@@ -84,7 +86,7 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
             [new PutOperation(key, value, lease)], []);
         Outcome<ApplyResult> applied = await store.MutateAsync(new MutateCommand(put) { IsEssential = true }, cancellation);
         if (!applied.TryGet(out ApplyResult? result, out error)) return error;
-        if (result.Result is TxnResult { Succeeded: true }) return new SessionAnswer(lease.ToString(), limits.SessionSeconds);
+        if (result.Result is TxnResult { Succeeded: true }) return new SessionAnswer(lease.ToString(), seconds);
         // The lease is not needed after the conflict. It would expire by itself, but ending it now saves space.
         await store.ProposeAsync(new LeaseRevokeCommand(lease), repeatable: false, cancellation);
         return new Outcome<SessionAnswer?>((SessionAnswer?)null);

@@ -7,6 +7,8 @@ namespace Hive.Api.Storage;
 /// <summary>A snapshot of the store, in the form that admission rules use.</summary>
 public sealed class SnapshotReader(ObjectStorage storage, StoreSnapshot at) : IClusterReader
 {
+    public ClusterSettings Settings => StoredSettings.Read(at);
+
     public T? Find<T>(string ns, string name) where T : HiveObject => storage.Find<T>(at, ns, name)?.Value;
 
     public IEnumerable<T> All<T>(string ns = "") where T : HiveObject => storage.Scan<T>(at, ns);

@@ -29,15 +29,10 @@ public static class PodRules
     public static bool IsReady(Pod pod) => Condition(pod, PodConditionType.Ready)?.Status == ConditionStatus.True;
 
     /// <summary>
-    /// When the pod will have been ready for <paramref name="minReadySeconds"/>. Null while it is
-    /// not ready.
+    /// True if the pod has been ready for <paramref name="minReadySeconds"/>. If only time is
+    /// missing, the key is reconciled again.
     /// </summary>
-    public static Time? AvailableFrom(Pod pod, int minReadySeconds)
-    {
-        if (Condition(pod, PodConditionType.Ready) is not { Status: ConditionStatus.True } ready) return null;
-        return minReadySeconds == 0 ? default(Time) : (ready.LastTransitionTime ?? default).Deadline(minReadySeconds);
-    }
-
-    public static bool IsAvailable(Pod pod, int minReadySeconds, Stamp now) =>
-        AvailableFrom(pod, minReadySeconds) is { } from && now.HasReached(from);
+    public static bool IsAvailable(Stored<Pod> pod, int minReadySeconds, PlanBuilder plan) =>
+        Condition(pod.Value, PodConditionType.Ready) is { Status: ConditionStatus.True } ready
+        && plan.Timers.HasWaited(pod, ready.LastTransitionTime ?? default, minReadySeconds);
 }

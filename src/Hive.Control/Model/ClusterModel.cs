@@ -60,6 +60,7 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
                 _shared?.Forget(Encoding.UTF8.GetString(changed.Kv.Key.Span));
             }
             if (before is null && after is null) continue;
+            after?.UnchangedSince = changes.Stamp.Log;
             Replace(key, before, after);
             decoded.Add(new Change(key, before, after, changes.Revision));
         }
@@ -71,17 +72,19 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
     /// Replaces the whole model by a snapshot. Used at the start, and when single changes could not
     /// be followed any more.
     /// </summary>
-    public void Load(StoreSnapshot snapshot) => Load(ModelScan.All(snapshot), snapshot.Revision);
+    public void Load(StoreSnapshot snapshot) => Load(ModelScan.All(snapshot), snapshot.Revision, snapshot.Stamp.Log);
 
     /// <summary>Like <see cref="Load(StoreSnapshot)"/>, with the pairs of a given revision.</summary>
-    public void Load(IEnumerable<KeyValue> pairs, Revision at)
+    public void Load(IEnumerable<KeyValue> pairs, Revision at, LogTime time = default)
     {
         Invariant.Check(at >= At);
         Clear();
         foreach (var pair in pairs)
         {
             if (!ObjectKey.TryParse(pair.Key.Span, out var key)) continue;
-            if (Decode(key, pair, null, null) is { } stored) Replace(key, null, stored);
+            if (Decode(key, pair, null, null) is not { } stored) continue;
+            stored.UnchangedSince = time;
+            Replace(key, null, stored);
         }
         At = at;
     }

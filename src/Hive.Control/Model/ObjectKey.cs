@@ -10,6 +10,10 @@ namespace Hive.Control;
 /// </summary>
 public readonly record struct ObjectKey(string Resource, string Namespace, string Name) : IComparable<ObjectKey>
 {
+    public static readonly ObjectKey ClusterCa = new(Resources.ClusterCa, "", "ca.crt");
+
+    public static readonly ObjectKey Settings = new(Resources.Settings, "", "settings");
+
     public int CompareTo(ObjectKey other)
     {
         int order = string.CompareOrdinal(Resource, other.Resource);
@@ -24,6 +28,8 @@ public readonly record struct ObjectKey(string Resource, string Namespace, strin
         Resources.Sessions => HiveKeys.Session(Name),
         Resources.Queens => HiveKeys.Queens + Name,
         Resources.ClusterCa => HiveKeys.ClusterCa,
+        Resources.Settings => HiveKeys.Settings,
+        Resources.RemovedNodes => HiveKeys.RemovedNode(Name),
         _ => RegistryKeys.Of(Resource, Namespace, Name),
     });
 
@@ -45,13 +51,13 @@ public readonly record struct ObjectKey(string Resource, string Namespace, strin
             key = new ObjectKey(parsed.Value.Resource, parsed.Value.Namespace, parsed.Value.Name);
             return true;
         }
-        if (TryTail(text, HiveKeys.Sessions, Resources.Sessions, out key) || TryTail(text, HiveKeys.Queens, Resources.Queens, out key))
+        if (TryTail(text, HiveKeys.Sessions, Resources.Sessions, out key) || TryTail(text, HiveKeys.Queens, Resources.Queens, out key)
+            || TryTail(text, HiveKeys.RemovedNodes, Resources.RemovedNodes, out key))
         {
             return true;
         }
-        if (!string.Equals(text, HiveKeys.ClusterCa, StringComparison.Ordinal)) return false;
-        key = new ObjectKey(Resources.ClusterCa, "", "ca.crt");
-        return true;
+        key = text switch { HiveKeys.ClusterCa => ClusterCa, HiveKeys.Settings => Settings, _ => default };
+        return key != default;
     }
 
     private static bool TryTail(string text, string prefix, string resource, out ObjectKey key)

@@ -38,7 +38,7 @@ public sealed record QueenRecord(string Address, int Port)
     }
 }
 
-/// <summary>A text record (the cluster's CA certificate).</summary>
+/// <summary>A text record (the cluster's CA certificate, or the time at which a node was removed).</summary>
 public sealed record TextRecord(string Text);
 
 internal static class JsonElementText

@@ -43,6 +43,12 @@ public static class Resources
     /// <summary>The cluster's CA certificate.</summary>
     public const string ClusterCa = "hive/cluster-ca";
 
+    /// <summary>The cluster's settings.</summary>
+    public const string Settings = "hive/settings";
+
+    /// <summary>Hive's records of the nodes that <c>hive node remove</c> has removed.</summary>
+    public const string RemovedNodes = "hive/removed";
+
     /// <summary>The resource whose records have the type <typeparamref name="T"/>.</summary>
     public static string Of<T>() where T : class => Name<T>.Value;
 

@@ -13,6 +13,9 @@ public abstract class Stored(ObjectKey key, Revision createdAt, Revision modifie
     /// <summary>The revision of the last change: the object's <c>resourceVersion</c>.</summary>
     public Revision ModifiedAt { get; } = modifiedAt;
 
+    /// <summary>The record has not changed since this time. After a rebuild of the model, it may be much older.</summary>
+    public LogTime UnchangedSince { get; internal set; }
+
     /// <summary>The Kubernetes object. Null for Hive's own records.</summary>
     public abstract HiveObject? Object { get; }
 

@@ -34,6 +34,12 @@ public interface IView
     /// <summary>How much of its quota the store uses.</summary>
     SpaceLevel Space => SpaceLevel.Plenty;
 
+    /// <summary>A change of the settings wakes every key, so controllers need not watch them.</summary>
+    ClusterSettings Settings { get; }
+
+    /// <summary>The leadership in which decisions are made.</summary>
+    Tenure Tenure { get; }
+
     Stored? Find(ObjectKey key);
     Stored? FindUid(string uid);
     IEnumerable<Stored> OwnedBy(string uid);
@@ -96,6 +102,11 @@ public sealed class View(ClusterModel model, Term term, AdmissionChain? admissio
     public IReadOnlyDictionary<ObjectKey, Status> Refusals { get; init; } = ImmutableSortedDictionary<ObjectKey, Status>.Empty;
 
     public SpaceLevel Space { get; init; }
+
+    public ClusterSettings Settings =>
+        (Find(ObjectKey.Settings) as Stored<ClusterSettings>)?.Value ?? ClusterSettings.Unstored(Find(ObjectKey.ClusterCa) is not null);
+
+    public Tenure Tenure { get; init; }
 
     public Stored? Find(ObjectKey key) => model.Find(key);
 

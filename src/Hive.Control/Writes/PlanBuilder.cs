@@ -176,6 +176,9 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// <summary>Like <see cref="LookAgain"/>, for deadlines in objects, which are wall-clock times.</summary>
     public void LookAgain(Time at) => LookAgain(now.Log + TimeSpan.FromTicks(Math.Max(1, at.ToWall().Ticks - now.Wall.Ticks)));
 
+    /// <summary>The timers of this plan. A timer that still runs reconciles the key again at its end.</summary>
+    public Timers Timers => new(this, now, view.Tenure);
+
     /// <summary>
     /// The API server's answer to a GET of the path. Null if it is being requested; the answer then
     /// wakes the key.

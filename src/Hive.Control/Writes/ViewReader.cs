@@ -6,6 +6,8 @@ namespace Hive.Control;
 /// <summary>A view for admission rules. It includes the objects that the current plan has created.</summary>
 internal sealed class ViewReader(IView view, IReadOnlyList<HiveObject> created) : IClusterReader
 {
+    public ClusterSettings Settings => view.Settings;
+
     public T? Find<T>(string ns, string name) where T : HiveObject => view.Find<T>(ns, name)?.Value;
 
     public IEnumerable<T> All<T>(string ns = "") where T : HiveObject =>

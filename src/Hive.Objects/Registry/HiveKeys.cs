@@ -21,6 +21,9 @@ public static class HiveKeys
     /// <summary>The cluster's CA certificate in PEM. Pods get it in the ConfigMap kube-root-ca.crt.</summary>
     public const string ClusterCa = "/hive/cluster/ca.crt";
 
+    /// <summary>The <see cref="ClusterSettings"/>.</summary>
+    public const string Settings = "/hive/cluster/settings";
+
     /// <summary>
     /// One key for each node that was removed permanently. The value is the time of the removal in
     /// seconds since the Unix epoch. Certificates that were issued to the node before that time are

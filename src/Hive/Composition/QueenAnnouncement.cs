@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Platform.Certificates;
 using Hive.Queen;
@@ -12,7 +13,7 @@ namespace Hive.Composition;
 /// <summary>
 /// Publishes the address of this queen's Kubernetes API server, attached to a lease. The
 /// <c>kubernetes</c> Service then points to the running queens. Also stores the cluster's CA
-/// certificate for pods.
+/// certificate for pods, and the first record of its settings.
 /// </summary>
 internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, CertificateFolder certificates, ILogger log)
 {
@@ -51,6 +52,7 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
             Put(HiveKeys.Queen(self.Id), Encoding.UTF8.GetBytes(record.ToJsonString()), lease), cancellation);
         if (written.Applied is not { Error: StoreError.None }) return null;
         await LeaveAuthorityAsync(cancellation);
+        await InheritSettingsAsync(cancellation);
         log.ApiAnnounced(self.Name, self.Api);
         return lease;
     }
@@ -60,8 +62,23 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
         byte[] pem = await File.ReadAllBytesAsync(certificates.AuthorityFile, cancellation);
         byte[] key = Encoding.UTF8.GetBytes(HiveKeys.ClusterCa);
         if (queen.Store.Snapshot().Get(key) is { } present && present.Value.Span.SequenceEqual(pem)) return;
-        await queen.ProposeAsync(Put(HiveKeys.ClusterCa, pem, LeaseId.None), cancellation);
+        var put = new PutOperation(key, pem);
+        // A store without the certificate is new. So a store with the certificate and without settings is from an earlier release.
+        var founding = new TxnOperation(
+            [Absent(key), Absent(StoredSettings.Key)], [put, new PutOperation(StoredSettings.Key, ClusterSettings.Defaults.ToJson())], [put]);
+        await queen.ProposeAsync(new MutateCommand(founding) { IsEssential = true }, cancellation);
     }
+
+    /// <summary>Stores the settings of an upgraded cluster, as soon as all its queens know settings.</summary>
+    private async Task InheritSettingsAsync(CancellationToken cancellation)
+    {
+        if (queen.Status.Level < StoredSettings.Level || !StoredSettings.Read(queen.Store.Snapshot()).IsInherited) return;
+        var first = new TxnOperation(
+            [Absent(StoredSettings.Key)], [new PutOperation(StoredSettings.Key, ClusterSettings.Inherited.ToJson())], []);
+        await queen.ProposeAsync(new MutateCommand(first) { IsEssential = true }, cancellation);
+    }
+
+    private static Comparison Absent(ReadOnlyMemory<byte> key) => new(CompareTarget.Mod, CompareResult.Equal, key, Number: 0);
 
     private async Task KeepAsync(LeaseId lease, CancellationToken cancellation)
     {
@@ -70,6 +87,7 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
             await Task.Delay(RenewEvery, TimeProvider.System, cancellation);
             (QueenCode code, long timeToLive) = await queen.RenewLeaseAsync(lease, cancellation);
             if (code == QueenCode.Ok && timeToLive == 0) return;
+            await InheritSettingsAsync(cancellation);
         }
     }
 

@@ -13,6 +13,8 @@ internal sealed class RecordingView(IView view) : IView
 
     public Revision At => view.At;
     public Term Term => view.Term;
+    public ClusterSettings Settings => view.Settings;
+    public Tenure Tenure => view.Tenure;
     public AdmissionChain Admission { get; } = new([], []);
     public ApiAnswer? Answer(string path) => view.Answer(path);
 

@@ -33,8 +33,8 @@ public sealed class JoinTokenController : IController
         if (view.Find<Secret>(key) is not { IsTerminating: false, Value.Type: SecretType } secret) return Plan.Nothing;
         if (!secret.Value.Data.TryGetValue("expiration", out var text) || !Time.TryParse(text.ToString(), out var end)) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        if (end <= plan.Time) plan.Delete(secret);
-        else plan.LookAgain(end);
+        // The API server refuses an expired token, so its deletion can wait.
+        if (plan.Timers.HasCome(end, secret)) plan.Delete(secret);
         return plan.Build();
     }
 

@@ -30,22 +30,19 @@ public sealed class SigningRequestCleaner : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        if (view.Find<CertificateSigningRequest>(key) is not { IsTerminating: false } request || EndOf(request.Value) is not { } end)
-        {
-            return Plan.Nothing;
-        }
+        if (view.Find<CertificateSigningRequest>(key) is not { IsTerminating: false } request) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        if (end <= plan.Time) plan.Delete(request);
-        else plan.LookAgain(end);
+        var settled = SettledAt(request.Value);
+        if ((settled ?? request.Metadata.CreationTimestamp) is not { } since) return Plan.Nothing;
+        if (plan.Timers.HasExpired(request, since, settled is null ? UndecidedSeconds : SettledSeconds)) plan.Delete(request);
         return plan.Build();
     }
 
-    private static Time? EndOf(CertificateSigningRequest request)
+    private static Time? SettledAt(CertificateSigningRequest request)
     {
         // An approved request without a certificate still waits for its signer.
-        var settled = request.Status.Conditions.Where(
+        return request.Status.Conditions.Where(
             condition => condition.Type != RequestConditionType.Approved || !request.Status.Certificate.IsEmpty)
             .Select(condition => condition.LastUpdateTime).Max();
-        return settled?.AddSeconds(SettledSeconds) ?? request.Metadata.CreationTimestamp?.AddSeconds(UndecidedSeconds);
     }
 }

@@ -94,11 +94,7 @@ public sealed class AutoscalerController : IController
 
         private void ByMetrics(ScaleTarget target, int current)
         {
-            if (stored.Value.Status.LastScaleTime is { } changed && !now.HasReached(changed.Deadline(PeriodSeconds)))
-            {
-                plan.LookAgain(changed.Deadline(PeriodSeconds));
-                return;
-            }
+            if (stored.Value.Status.LastScaleTime is { } changed && !plan.Timers.HasWaited(stored, changed, PeriodSeconds)) return;
             var calculator = new ReplicaCalculator(target.Pods, current, ScaleTolerance.Of(_spec.Behavior), now);
             var sources = new MetricSources(path => plan.Ask(path, Period), stored.Key.Namespace, target, calculator);
             var outcomes = _spec.Metrics.Select(sources.Read).ToList();

@@ -151,6 +151,7 @@ public sealed class ReplicaCalculator(IReadOnlyList<Pod> pods, int current, Scal
         if (PodRules.Condition(pod, PodConditionType.Ready) is not { } ready || pod.Status.StartTime is not { } started) return true;
         bool isReady = ready.Status != ConditionStatus.False;
         var since = ready.LastTransitionTime ?? default;
+        if (Timers.IsFromWrongClock(started > since ? started : since, now.Wall.ToTime())) return !isReady;
         if (!now.HasReached(started.AddSeconds(StartSeconds))) return !isReady || sample.At < since.AddSeconds(sample.WindowSeconds);
         return !isReady && started.AddSeconds(FirstReadinessSeconds) > since;
     }

@@ -41,6 +41,8 @@ public sealed class ScalingHistory
             string[] parts = entry.Split(['=', '+', '-'], 2);
             if (parts.Length < 2 || !long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out long second)) continue;
             if (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out int number)) continue;
+            // A clock that was ahead wrote this entry. It would hold back the autoscaler until its time has come.
+            if (Timers.IsFromWrongClock(new Time(second), now)) continue;
             char kind = entry[parts[0].Length];
             if (kind == '=') history._recommendations.Add((new Time(second), number));
             else history._changes.Add((new Time(second), kind == '+' ? number : -number));

@@ -28,7 +28,7 @@ public sealed class CronJobController : IController
         var status = cron.Status with { LastSuccessfulTime = LastSuccess(jobs) ?? cron.Status.LastSuccessfulTime };
         if (cron.Spec.Suspend != true && CronSchedule.TryParse(cron.Spec.Schedule, cron.Spec.TimeZone, out var schedule, out _))
         {
-            if (DueTime(cron, schedule, now) is { } due && Start(view, plan, stored, active, references, due))
+            if (DueTime(stored, schedule, now) is { } due && Start(view, plan, stored, active, references, due))
             {
                 status = status with { LastScheduleTime = due };
             }
@@ -54,10 +54,13 @@ public sealed class CronJobController : IController
     /// The latest due time without a job. Null if there is none, or if its start deadline has
     /// passed.
     /// </summary>
-    private static Time? DueTime(CronJob cron, CronSchedule schedule, Stamp now)
+    private static Time? DueTime(Stored<CronJob> stored, CronSchedule schedule, Stamp now)
     {
+        var cron = stored.Value;
         var present = now.Wall.ToTime();
         var from = cron.Status.LastScheduleTime ?? cron.Metadata.CreationTimestamp ?? present;
+        // The real time of that run is not known. It was not after the last change of the CronJob.
+        if (Timers.IsFromWrongClock(from, present)) from = present.AddSeconds(-(long)(now.Log - stored.UnchangedSince).TotalSeconds);
         if (cron.Spec.StartingDeadlineSeconds is { } late && present.AddSeconds(-late) > from) from = present.AddSeconds(-late);
         return schedule.Last(from, present);
     }

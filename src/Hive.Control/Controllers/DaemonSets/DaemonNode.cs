@@ -35,7 +35,7 @@ internal sealed class DaemonNode
     public bool IsReady(Stored<Pod> pod) => _available.Contains(pod.Key);
 
     public static IReadOnlyList<DaemonNode> All(
-        IView view, OwnedPods pods, PodTemplateSpec template, string hash, int minReadySeconds, Stamp now, PlanBuilder plan)
+        IView view, OwnedPods pods, PodTemplateSpec template, string hash, int minReadySeconds, PlanBuilder plan)
     {
         var shape = PodShape.Of(new Pod { Metadata = template.Metadata, Spec = template.Spec });
         var nodes = new SortedDictionary<string, DaemonNode>(StringComparer.Ordinal);
@@ -50,9 +50,7 @@ internal sealed class DaemonNode
         {
             if (!nodes.TryGetValue(DaemonPlacement.NodeOf(pod.Value), out var node)) continue;
             node.Living.Add(pod);
-            if (PodRules.AvailableFrom(pod.Value, minReadySeconds) is not { } from) continue;
-            if (now.HasReached(from)) node._available.Add(pod.Key);
-            else plan.LookAgain(from);
+            if (PodRules.IsAvailable(pod, minReadySeconds, plan)) node._available.Add(pod.Key);
         }
         foreach (var pod in pods.Stopping) nodes.GetValueOrDefault(DaemonPlacement.NodeOf(pod.Value))?.Stopping.Add(pod);
         foreach (var pod in pods.Finished) nodes.GetValueOrDefault(DaemonPlacement.NodeOf(pod.Value))?.Finished.Add(pod);

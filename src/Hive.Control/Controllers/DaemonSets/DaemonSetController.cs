@@ -31,9 +31,9 @@ public sealed class DaemonSetController : IController
         var pods = OwnedPods.Claim(view, plan, stored, set.Spec.Selector);
         var revisions = TemplateRevisions.Follow(view, plan, stored, set.Spec.Template);
         var template = DaemonPlacement.Template(set.Spec.Template, revisions.Hash);
-        var nodes = DaemonNode.All(view, pods, template, revisions.Hash, set.Spec.MinReadySeconds, now, plan);
+        var nodes = DaemonNode.All(view, pods, template, revisions.Hash, set.Spec.MinReadySeconds, plan);
         RemoveStray(pods, nodes);
-        foreach (var node in nodes) Keep(pods, node, template, now, plan);
+        foreach (var node in nodes) Keep(pods, node, template, plan);
         if (set.Spec.UpdateStrategy is { Type: DaemonSetUpdateStrategyType.RollingUpdate } strategy)
         {
             DaemonUpdate.Roll(pods, nodes, template, strategy.RollingUpdate ?? new RollingUpdateDaemonSet());
@@ -56,7 +56,7 @@ public sealed class DaemonSetController : IController
     /// <summary>
     /// Ensures that there is exactly one pod if the node should run one, and none otherwise.
     /// </summary>
-    private static void Keep(OwnedPods pods, DaemonNode node, PodTemplateSpec template, Stamp now, PlanBuilder plan)
+    private static void Keep(OwnedPods pods, DaemonNode node, PodTemplateSpec template, PlanBuilder plan)
     {
         if (!node.MayStay)
         {
@@ -66,9 +66,8 @@ public sealed class DaemonSetController : IController
         foreach (var failed in node.Finished.ToArray())
         {
             // A pod that fails at once must not be replaced without a pause.
-            var due = (failed.Metadata.CreationTimestamp ?? default).Deadline(DaemonPlacement.RetrySeconds);
-            if (!now.HasReached(due)) plan.LookAgain(due);
-            else node.Delete(pods, failed);
+            var created = failed.Metadata.CreationTimestamp ?? default;
+            if (plan.Timers.HasWaited(failed, created, DaemonPlacement.RetrySeconds)) node.Delete(pods, failed);
         }
         // If a node has two pods of the same revision, delete the younger one.
         foreach (var surplus in node.Living.GroupBy(pod => node.IsNew(pod))

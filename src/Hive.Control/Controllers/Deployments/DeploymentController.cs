@@ -47,7 +47,7 @@ public sealed class DeploymentController : IController
         }
         if (deployment.Spec.Paused || (!created && ProportionalScaling.IsScaling(rollout))) ProportionalScaling.Step(rollout);
         else Advance(view, rollout);
-        Write(plan, stored, rollout, before, created, collisions, now);
+        Write(plan, stored, rollout, before, created, collisions);
         return plan.Build();
     }
 
@@ -139,9 +139,9 @@ public sealed class DeploymentController : IController
     }
 
     private static void Write(
-        PlanBuilder plan, Stored<Deployment> stored, Rollout rollout, List<int> before, bool created, int? collisions, Stamp now)
+        PlanBuilder plan, Stored<Deployment> stored, Rollout rollout, List<int> before, bool created, int? collisions)
     {
-        var status = DeploymentStatusRules.Of(rollout, created, now, plan);
+        var status = DeploymentStatusRules.Of(rollout, created, stored, plan);
         var doomed = RevisionHistory.Surplus(rollout, status);
         for (int i = 0; i < rollout.Sets.Count; i++)
         {

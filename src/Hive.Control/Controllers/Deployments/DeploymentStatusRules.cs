@@ -16,7 +16,7 @@ public static class DeploymentStatusRules
     private const string DeploymentPaused = "DeploymentPaused";
     private const string DeploymentResumed = "DeploymentResumed";
 
-    public static DeploymentStatus Of(Rollout rollout, bool newCreated, Stamp now, PlanBuilder plan)
+    public static DeploymentStatus Of(Rollout rollout, bool newCreated, Stored stored, PlanBuilder plan)
     {
         var deployment = rollout.Deployment;
         var old = deployment.Status;
@@ -33,7 +33,7 @@ public static class DeploymentStatusRules
             TerminatingReplicas = terminating == 0 ? null : terminating,
         };
         var conditions = With(old.Conditions, AvailableCondition(rollout, available), plan.Time);
-        if (ProgressingCondition(rollout, status, newCreated, now, plan) is { } progressing)
+        if (ProgressingCondition(rollout, status, newCreated, stored, plan) is { } progressing)
         {
             conditions = With(conditions, progressing, plan.Time);
         }
@@ -57,7 +57,7 @@ public static class DeploymentStatusRules
                 "Deployment does not have minimum availability.");
 
     private static DeploymentCondition? ProgressingCondition(
-        Rollout rollout, DeploymentStatus status, bool newCreated, Stamp now, PlanBuilder plan)
+        Rollout rollout, DeploymentStatus status, bool newCreated, Stored stored, PlanBuilder plan)
     {
         var deployment = rollout.Deployment;
         var old = deployment.Status.Conditions.Find(DeploymentConditionType.Progressing);
@@ -78,10 +78,9 @@ public static class DeploymentStatusRules
         if (old is null || old.Reason == NewReplicaSetAvailable && HasRegressed(rollout) || HasProgressed(deployment.Status, status))
             return Progressing(ConditionStatus.True, ReplicaSetUpdated, $"{named} is progressing.") with { LastUpdateTime = plan.Time };
         if (old.Reason is NewReplicaSetAvailable or ProgressDeadlineExceeded) return null;
-        Time due = (old.LastUpdateTime ?? plan.Time).Deadline(deadlineSeconds);
-        if (now.HasReached(due)) return Progressing(ConditionStatus.False, ProgressDeadlineExceeded, $"{named} has timed out progressing.");
-        plan.LookAgain(due);
-        return null;
+        return plan.Timers.HasExpired(stored, old.LastUpdateTime ?? plan.Time, deadlineSeconds)
+            ? Progressing(ConditionStatus.False, ProgressDeadlineExceeded, $"{named} has timed out progressing.")
+            : null;
     }
 
     /// <summary>

@@ -29,7 +29,7 @@ public sealed class DisruptionController : IController
         var pods = view.Matching<Pod>(key.Namespace, Selector.Of(budget.Spec.Selector))
             .Where(pod => !PodRules.IsFinished(pod.Value)).ToList();
         var (expected, desired) = Bounds(view, budget.Spec, pods);
-        var disrupted = Disrupted(budget, pods, now, plan);
+        var disrupted = Disrupted(stored, pods, plan);
         int healthy = pods.Count(pod => !pod.IsTerminating && PodRules.IsReady(pod.Value) && !disrupted.ContainsKey(pod.Key.Name));
         int allowed = expected <= 0 ? 0 : Math.Max(0, healthy - desired);
         plan.Replace(stored, budget with
@@ -105,15 +105,13 @@ public sealed class DisruptionController : IController
         owner?.Object is { } value && KindCatalog.BuiltIn.TryFindStored(value.ApiVersion, value.Kind, out var kind)
             && kind.Schema.Type == value.GetType() ? kind.ReplicasOf(value)?.Wanted : null;
 
-    private static OrdinalMap<Time> Disrupted(PodDisruptionBudget budget, List<Stored<Pod>> pods, Stamp now, PlanBuilder plan)
+    private static OrdinalMap<Time> Disrupted(Stored<PodDisruptionBudget> budget, List<Stored<Pod>> pods, PlanBuilder plan)
     {
         var waiting = new List<KeyValuePair<string, Time>>();
-        foreach (var (name, since) in budget.Status.DisruptedPods)
+        foreach (var (name, since) in budget.Value.Status.DisruptedPods)
         {
             if (!pods.Any(pod => pod.Key.Name == name && !pod.IsTerminating)) continue;
-            var due = since.Deadline(EvictionSeconds);
-            if (now.HasReached(due)) continue;
-            plan.LookAgain(due);
+            if (plan.Timers.HasExpired(budget, since, EvictionSeconds)) continue;
             waiting.Add(new KeyValuePair<string, Time>(name, since));
         }
         return OrdinalMap.FromPairs(waiting);

@@ -24,14 +24,14 @@ public sealed class JobController : IController
         if (view.Find<Job>(key) is not { IsTerminating: false } stored) return Release(view, plan, key);
         var job = stored.Value;
         if (job.Spec.ManagedBy is { } manager && manager != OwnName) return Plan.Nothing;
-        if (JobStatusRules.FinishedAt(job) is { } end) return Expire(plan, stored, end, now, view, key);
+        if (JobStatusRules.FinishedAt(job) is { } end) return Expire(plan, stored, end, view, key);
         var pods = OwnedPods.Claim(view, plan, stored, job.Spec.Selector);
         var progress = JobProgress.Count(job, pods, plan);
         var status = JobStatusRules.Started(job, now, plan);
         var outcome = JobStatusRules.Decided(job)
-            ?? progress.Outcome(pods.Living.Count, Restarts(job, pods), JobStatusRules.IsOverdue(job, status, now, plan));
+            ?? progress.Outcome(pods.Living.Count, Restarts(job, pods), JobStatusRules.IsOverdue(stored, status, plan));
         if (outcome is not null || job.Spec.Suspend == true) Delete(pods, pods.Living.Count);
-        else Balance(job, pods, progress, now, plan);
+        else Balance(job, pods, progress, plan);
         pods.AdoptOrphans();
         status = JobStatusRules.Of(job, status, pods, progress, outcome, plan.Time);
         if (JobStatusRules.FinishedAt(job with { Status = status }) is not null)
@@ -63,22 +63,20 @@ public sealed class JobController : IController
         return plan.Build();
     }
 
-    private static Plan Expire(PlanBuilder plan, Stored<Job> job, Time end, Stamp now, IView view, ObjectKey key)
+    private static Plan Expire(PlanBuilder plan, Stored<Job> job, Time end, IView view, ObjectKey key)
     {
         if (job.Value.Spec.TtlSecondsAfterFinished is not { } seconds) return Release(view, plan, key);
-        var due = end.Deadline(seconds);
-        if (now.HasReached(due)) plan.Delete(job);
-        else plan.LookAgain(due);
+        if (plan.Timers.HasExpired(job, end, seconds)) plan.Delete(job);
         return Release(view, plan, key);
     }
 
-    private static void Balance(Job job, OwnedPods pods, JobProgress progress, Stamp now, PlanBuilder plan)
+    private static void Balance(Job job, OwnedPods pods, JobProgress progress, PlanBuilder plan)
     {
         int active =
             pods.Living.Count + (job.Spec.PodReplacementPolicy == PodReplacementPolicy.Failed ? pods.Stopping.Count(JobPods.IsTracked) : 0);
         int wanted = progress.Wanted(active);
         if (active > wanted) Delete(pods, active - wanted);
-        if (active >= wanted || IsDelayed(pods, now, plan)) return;
+        if (active >= wanted || IsDelayed(pods, plan)) return;
         if (progress.IsIndexed) CreateIndexed(job, pods, progress, wanted - active);
         else
         {
@@ -107,18 +105,16 @@ public sealed class JobController : IController
     }
 
     /// <summary>True while the next pod must wait. The pause doubles after each failure in a row.</summary>
-    private static bool IsDelayed(OwnedPods pods, Stamp now, PlanBuilder plan)
+    private static bool IsDelayed(OwnedPods pods, PlanBuilder plan)
     {
         Time lastSuccess = pods.Finished.Where(pod => pod.Value.Status.Phase == PodPhase.Succeeded)
             .Select(pod => JobPods.EndedAt(pod.Value)).DefaultIfEmpty().Max();
-        var failures = pods.Finished.Where(pod => pod.Value.Status.Phase == PodPhase.Failed).Select(pod => JobPods.EndedAt(pod.Value))
-            .Where(end => end > lastSuccess).ToArray();
-        if (failures.Length == 0) return false;
+        var failures = pods.Finished.Where(pod => pod.Value.Status.Phase == PodPhase.Failed && JobPods.EndedAt(pod.Value) > lastSuccess)
+            .ToArray();
+        if (failures.MaxBy(pod => JobPods.EndedAt(pod.Value)) is not { } last) return false;
         long delay = Math.Min(LongestDelaySeconds, (long)FirstDelaySeconds << Math.Min(failures.Length - 1, 10));
-        var due = failures.Max().AddSeconds(delay);
-        if (now.HasReached(due)) return false;
-        plan.LookAgain(due);
-        return true;
+        // A timer rounds up by a second.
+        return !plan.Timers.HasWaited(last, JobPods.EndedAt(last.Value), delay - 1);
     }
 
     private static void Delete(OwnedPods pods, int count)

@@ -46,14 +46,9 @@ internal static class JobStatusRules
             isSuspended ? "JobSuspended" : "JobResumed", isSuspended ? "Job suspended" : "Job resumed", plan.Time);
     }
 
-    public static bool IsOverdue(Job job, JobStatus status, Stamp now, PlanBuilder plan)
-    {
-        if (job.Spec.ActiveDeadlineSeconds is not { } seconds || status.StartTime is not { } start) return false;
-        var due = start.Deadline(seconds);
-        if (now.HasReached(due)) return true;
-        plan.LookAgain(due);
-        return false;
-    }
+    public static bool IsOverdue(Stored<Job> job, JobStatus status, PlanBuilder plan) =>
+        job.Value.Spec.ActiveDeadlineSeconds is { } seconds && status.StartTime is { } start
+        && plan.Timers.HasExpired(job.Value.Status.StartTime is null ? null : job, start, seconds);
 
     public static JobStatus Of(
         Job job, JobStatus status, OwnedPods pods, JobProgress progress, (string Type, string Reason, string Message)? outcome, Time time)

@@ -42,7 +42,7 @@ public sealed class NodeLivenessController : IController
     {
         if (view.Find<Node>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        var node = IsAlive(view, stored) ? Revived(stored.Value, plan.Time) : Lost(stored.Value, plan, now);
+        var node = IsAlive(view, stored) ? Revived(stored.Value, plan.Time) : Lost(stored, plan);
         node = WithRole(WithTaints(node, plan.Time));
         if (!plan.Replace(stored, node, specChanged: false)) return plan.Build();
         plan.Pin(SessionOf(key.Name));
@@ -66,14 +66,11 @@ public sealed class NodeLivenessController : IController
 
     internal static ObjectKey SessionOf(string node) => new(Resources.Sessions, "", node);
 
-    private static Node Lost(Node node, PlanBuilder plan, Stamp now)
+    private static Node Lost(Stored<Node> stored, PlanBuilder plan)
     {
-        Time due = (node.Metadata.CreationTimestamp ?? default).Deadline(RegistrationSeconds);
-        if (!now.HasReached(due))
-        {
-            plan.LookAgain(due);
-            return node;
-        }
+        var node = stored.Value;
+        var created = node.Metadata.CreationTimestamp ?? default;
+        if (!Timers.IsFromWrongClock(created, plan.Time) && !plan.Timers.HasWaited(stored, created, RegistrationSeconds)) return node;
         if (NodeTaints.ReadyStatus(node) == ConditionStatus.Unknown) return node;
         var conditions = node.Status.Conditions;
         foreach (string type in (string[])[NodeConditionType.Ready, .. Pressures.Where(pressure => conditions.Find(pressure) is not null)])

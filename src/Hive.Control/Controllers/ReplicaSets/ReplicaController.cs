@@ -35,7 +35,7 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         }
         if (missing < 0) DeleteSurplus(pods, -missing);
         pods.AdoptOrphans();
-        var counts = ReplicaCounts.Of(pods, wanted.Template.Metadata.Labels, wanted.MinReadySeconds, now, plan);
+        var counts = ReplicaCounts.Of(pods, wanted.Template.Metadata.Labels, wanted.MinReadySeconds, plan);
         bool statusWritten = plan.Replace(stored, WithStatus(stored.Value, counts));
         if (!statusWritten && plan.Count > 0) plan.Pin(stored.Key);
         return plan.Build();

@@ -42,16 +42,14 @@ public readonly record struct ReplicaCounts(int Replicas, int FullyLabeled, int 
     }
 
     /// <param name="labels">Labels of the template. A pod with all of them counts as fully labelled.</param>
-    public static ReplicaCounts Of(OwnedPods pods, StringMap labels, int minReadySeconds, Stamp now, PlanBuilder plan)
+    public static ReplicaCounts Of(OwnedPods pods, StringMap labels, int minReadySeconds, PlanBuilder plan)
     {
         int ready = 0, available = 0, labelled = pods.Created.Count;
         foreach (var pod in pods.Living)
         {
             if (labels.All(label => string.Equals(pod.Metadata.Labels.Get(label.Key), label.Value, StringComparison.Ordinal))) labelled++;
-            if (PodRules.AvailableFrom(pod.Value, minReadySeconds) is not { } from) continue;
-            ready++;
-            if (now.HasReached(from)) available++;
-            else plan.LookAgain(from);
+            if (PodRules.IsReady(pod.Value)) ready++;
+            if (PodRules.IsAvailable(pod, minReadySeconds, plan)) available++;
         }
         return new ReplicaCounts(pods.Living.Count + pods.Created.Count, labelled, ready, available, pods.Stopping.Count)
         {

@@ -14,16 +14,15 @@ internal sealed class StatefulRollout
     private readonly StatefulSet _set;
     private readonly OwnedPods _pods;
     private readonly TemplateRevisions _revisions;
-    private readonly Stamp _now;
     private readonly bool _isOrdered;
     private readonly int _start;
     private readonly int _replicas;
     private readonly int _partition;
     private readonly SortedDictionary<int, Stored<Pod>> _byOrdinal = [];
 
-    public StatefulRollout(IView view, PlanBuilder plan, StatefulSet set, OwnedPods pods, TemplateRevisions revisions, Stamp now)
+    public StatefulRollout(IView view, PlanBuilder plan, StatefulSet set, OwnedPods pods, TemplateRevisions revisions)
     {
-        (_view, _plan, _set, _pods, _revisions, _now) = (view, plan, set, pods, revisions, now);
+        (_view, _plan, _set, _pods, _revisions) = (view, plan, set, pods, revisions);
         _isOrdered = set.Spec.PodManagementPolicy != PodManagementPolicyType.Parallel;
         _start = set.Spec.Ordinals?.Start ?? 0;
         _replicas = set.Spec.Replicas ?? 1;
@@ -124,14 +123,6 @@ internal sealed class StatefulRollout
 
     private bool IsOutdated(Stored<Pod> pod, int index) => IsRolling && index >= _partition && !IsOf(pod, _revisions.Latest);
 
-    private bool IsHealthy(Stored<Pod> pod)
-    {
-        if (!PodRules.CountsTowardsReplicas(pod.Value) || PodRules.AvailableFrom(pod.Value, _set.Spec.MinReadySeconds) is not { } from)
-        {
-            return false;
-        }
-        if (_now.HasReached(from)) return true;
-        _plan.LookAgain(from);
-        return false;
-    }
+    private bool IsHealthy(Stored<Pod> pod) =>
+        PodRules.CountsTowardsReplicas(pod.Value) && PodRules.IsAvailable(pod, _set.Spec.MinReadySeconds, _plan);
 }

@@ -24,10 +24,10 @@ public sealed class StatefulSetController : IController
         var set = stored.Value;
         var pods = OwnedPods.Claim(view, plan, stored, set.Spec.Selector, pod => StatefulIdentity.OrdinalOf(set, pod.Name) >= 0);
         var revisions = TemplateRevisions.Follow(view, plan, stored, set.Spec.Template);
-        var rollout = new StatefulRollout(view, plan, set, pods, revisions, now);
+        var rollout = new StatefulRollout(view, plan, set, pods, revisions);
         rollout.Run();
         pods.AdoptOrphans();
-        var status = StatusOf(set, pods, rollout.CurrentRevision, revisions.Latest, now);
+        var status = StatusOf(set, pods, rollout.CurrentRevision, revisions.Latest, plan);
         var inUse = pods.Living.Concat(pods.Stopping).Select(pod => pod.Metadata.Labels.Get(TemplateRevisions.HashLabel) ?? "")
             .Append(status.CurrentRevision).ToHashSet(StringComparer.Ordinal);
         revisions.Forget(set.Spec.RevisionHistoryLimit ?? 10, inUse);
@@ -35,7 +35,7 @@ public sealed class StatefulSetController : IController
         return plan.Build();
     }
 
-    private static StatefulSetStatus StatusOf(StatefulSet set, OwnedPods pods, string current, string latest, Stamp now)
+    private static StatefulSetStatus StatusOf(StatefulSet set, OwnedPods pods, string current, string latest, PlanBuilder plan)
     {
         int replicas = pods.Living.Count + pods.Stopping.Count + pods.Created.Count;
         int ready = pods.Living.Count(pod => PodRules.IsReady(pod.Value));
@@ -52,7 +52,7 @@ public sealed class StatefulSetController : IController
             ObservedGeneration = set.Metadata.Generation,
             Replicas = replicas,
             ReadyReplicas = ready,
-            AvailableReplicas = pods.Living.Count(pod => PodRules.IsAvailable(pod.Value, set.Spec.MinReadySeconds, now)),
+            AvailableReplicas = pods.Living.Count(pod => PodRules.IsAvailable(pod, set.Spec.MinReadySeconds, plan)),
             CurrentReplicas = OfRevision(current),
             UpdatedReplicas = updated,
             CurrentRevision = current,
