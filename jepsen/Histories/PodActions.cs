@@ -22,7 +22,8 @@ public sealed record PodLife(string Pod, string Uid, long From, long Until)
 /// <param name="Counts">For a pod: true if it counts as a replica, which means that it is neither
 /// finished nor being deleted. False if it is deleted.</param>
 /// <param name="Replicas">For a ReplicaSet: the requested number of pods.</param>
-public sealed record ObjectFact(long Revision, string Key, string Uid, string Owner, bool Counts, long Replicas);
+/// <param name="StandsInFor">For a stand-in: the name of the pod that it replaces. Otherwise empty.</param>
+public sealed record ObjectFact(long Revision, string Key, string Uid, string Owner, bool Counts, long Replicas, string StandsInFor = "");
 
 /// <summary>Operations on Deployments, and the resulting pods.</summary>
 public static class PodActions

@@ -57,7 +57,7 @@ internal static class FactFollower
         string owner = (string?)(metadata?["ownerReferences"] as JsonArray)?.FirstOrDefault(o => (bool?)o?["controller"] == true)?["uid"]
             ?? "";
         return new ObjectFact(change.ModRevision, change.Key, (string?)metadata?["uid"] ?? "", owner, counts,
-            (long?)value["spec"]?["replicas"] ?? 1);
+            (long?)value["spec"]?["replicas"] ?? 1, (string?)metadata?["annotations"]?["hive.io/stands-in-for"] ?? "");
     }
 
     private static JsonObject? Parse(string text)

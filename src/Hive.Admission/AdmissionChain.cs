@@ -25,6 +25,7 @@ public sealed class AdmissionChain(IReadOnlyList<IAdmissionRule> rules, IReadOnl
         new RuntimeClasses(),
         new DefaultIngressClass(),
         new PodPriority(),
+        new PodFencing(),
         new ExtendedResources(),
         new LimitRanges(),
         new ServiceAddresses(services),

@@ -76,6 +76,9 @@ public sealed class DroneNode
     /// <summary>The session is certainly valid until this time. Null if there has never been one.</summary>
     public HostTime? SessionDeadline => _clock.Deadline;
 
+    /// <inheritdoc cref="LeaseClock.IsRenewed"/>
+    public bool IsRenewed => _clock.IsRenewed;
+
     /// <summary>
     /// True after a shutdown, once no container runs and the queens know it, as far as they can be
     /// reached.
@@ -346,6 +349,11 @@ public sealed class DroneNode
         // The queens may have returned an existing lease. Only a renewal tells until when it is valid.
         _renewAt = _now.Host;
         _batchInFlight = null;
+        // While there was no session, the queens may have marked the pods as not ready.
+        foreach (PodState state in _pods.Values)
+        {
+            if (_clock.IsRenewed && state.Acknowledged is not null) state.Acknowledged = [];
+        }
     }
 
     private void TakeReported(DroneInput.Reported reported)

@@ -18,8 +18,8 @@ internal sealed class LogClock
     /// <summary>The wall time of the last reading.</summary>
     public WallTime Wall => _now.Wall;
 
-    /// <summary>The stamp that an entry would get if it were appended now.</summary>
-    public Stamp Now => new(_anchor.Log + (_now.Monotonic - _anchoredAt), new WallTime(Math.Max(_anchor.Wall.Ticks, _now.Wall.Ticks)));
+    /// <summary>The current log time, and this member's wall time. The wall time goes back if the clock was ahead.</summary>
+    public Stamp Now => new(_anchor.Log + (_now.Monotonic - _anchoredAt), _now.Wall);
 
     /// <summary>Takes a clock reading. If the monotonic clock went back, the last value is kept.</summary>
     public void Observe(ClockReading now) => _now = now.Monotonic < _now.Monotonic ? now with { Monotonic = _now.Monotonic } : now;
@@ -34,7 +34,7 @@ internal sealed class LogClock
     /// <summary>Makes the stamp for one new entry. Neither clock goes back.</summary>
     public Stamp Next()
     {
-        var stamp = Now;
+        var stamp = Now with { Wall = new WallTime(Math.Max(_anchor.Wall.Ticks, _now.Wall.Ticks)) };
         _anchor = _anchor with { Wall = stamp.Wall };
         return stamp;
     }

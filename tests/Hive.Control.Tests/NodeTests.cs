@@ -97,7 +97,7 @@ public sealed class NodeTests
         _drones.Lose("n1");
         _cluster.Settle();
 
-        Assert.All(_cluster.Get<Hive.Objects.Node>("", "n1").Status.Conditions, condition =>
+        Assert.All(EvictionHold.Lifted(_cluster.NodeOf("n1")).Status.Conditions, condition =>
             Assert.Equal((ConditionStatus.Unknown, (Time?)new Time(5)), (condition.Status, condition.LastHeartbeatTime)));
     }
 
@@ -206,7 +206,7 @@ public sealed class NodeTests
         _cluster.Put(Samples.Pod("steady", Samples.Spec() with { Tolerations = [patient with { TolerationSeconds = null }] }, other, "n1"));
         _cluster.Run(2);
         _drones.Lose("n1");
-        _cluster.Run(10);
+        _cluster.Run(10, _drones.Work);
         Assert.DoesNotContain(_cluster.LivingPods,
             pod => pod.Name.StartsWith("hasty", StringComparison.Ordinal) && pod.Spec.NodeName == "n1");
         Assert.Null(_cluster.Get<Pod>("default", "patient").Metadata.DeletionTimestamp);
@@ -242,8 +242,8 @@ public sealed class NodeTests
     public void Pod_without_a_controller_is_left_alone_for_300_seconds(bool admitted)
     {
         _drones.Join(Samples.Node("n1"), Samples.Node("n2"));
-        PodSpec spec = Samples.Spec();
-        _cluster.Put(Samples.Pod("alone", admitted ? NodeFailureTolerations.Add(spec) : spec, node: "n1"));
+        Pod pod = Samples.Pod("alone", node: "n1");
+        _cluster.Put(admitted ? NodeFailureTolerations.Add(pod, 300) : pod);
         _cluster.Run(2);
         _drones.Lose("n1");
         _cluster.Run(290);
@@ -264,8 +264,8 @@ public sealed class NodeTests
         _cluster.Run(10);
         Assert.Equal(["node.kubernetes.io/not-ready:NoSchedule", "node.kubernetes.io/not-ready:NoExecute"], Taints("n1"));
         Assert.Null(_cluster.Get<Pod>("default", name).Metadata.DeletionTimestamp);
-        _cluster.Run(10);
-        Assert.NotNull(_cluster.Get<Pod>("default", name).Metadata.DeletionTimestamp);
+        _cluster.Run(10, _drones.Work);
+        Assert.Equal("n2", Assert.Single(_cluster.LivingPods).Spec.NodeName);
     }
 
     [Fact]
@@ -281,12 +281,12 @@ public sealed class NodeTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Deleted_pod_of_a_lost_node_stays_until_its_drone_has_killed_it(bool nodeExists)
+    [InlineData(true, 4)]
+    [InlineData(false, NodeAbsence.Seconds + 4)]
+    public void Deleted_fenced_pod_of_a_lost_node_stays_until_its_drone_has_killed_it(bool nodeExists, int seconds)
     {
         _drones.Join(Samples.Node("n1"));
-        _cluster.Put(Samples.Pod("p", node: "n1"));
+        _cluster.Put(Fencing.With(Samples.Pod("p", node: "n1"), true));
         _cluster.Run(25);
         // The drone does not know of the deletion, and loses its session much later.
         _cluster.Change<Pod>("default", "p", pod => pod with
@@ -296,7 +296,7 @@ public sealed class NodeTests
         _cluster.Run(10);
         _drones.Lose("n1");
         if (!nodeExists) _cluster.Remove<Hive.Objects.Node>("", "n1");
-        _cluster.Run(2);
+        _cluster.Run(seconds);
         Assert.NotNull(_cluster.Find<Pod>("default", "p"));
         _cluster.Run(2);
         Assert.Null(_cluster.Find<Pod>("default", "p"));

@@ -64,6 +64,14 @@ public sealed class DeploymentCheckerTests
         Found("surplus pod", "there are 3 of 2", Pods(9, Pod(4, "a"), Pod(5, "b"), Pod(6, "c")), Sets(9, Wants(3, 2)));
 
     [Fact]
+    public void Pod_and_its_stand_in_are_one_replica() =>
+        Assert.True(DeploymentChecker.Check([Pods(9, Pod(4, "a"), Pod(5, "b") with { StandsInFor = "web-a" }), Sets(9, Wants(3, 1))]).Valid);
+
+    [Fact]
+    public void Second_stand_in_for_one_pod_is_rejected() => Found("surplus pod", "there are 2 of 1",
+        Pods(9, Pod(4, "a"), Pod(5, "b") with { StandsInFor = "web-a" }, Pod(6, "c") with { StandsInFor = "web-a" }), Sets(9, Wants(3, 1)));
+
+    [Fact]
     public void Existing_pods_after_scaling_down_are_valid() =>
         Assert.True(DeploymentChecker.Check([Pods(9, Pod(4, "a"), Pod(5, "b"), Gone(7, "a")), Sets(9, Wants(3, 2), Wants(6, 1))]).Valid);
 

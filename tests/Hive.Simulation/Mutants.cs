@@ -102,6 +102,9 @@ internal enum Mutant
     OrphansAreForgotten,
     ControllersIgnoreQuotas,
     EvictionIgnoresBudgets,
+    SilentNodeLosesPodsAtOnce,
+    EveryStatefulSetIsFenced,
+    PodOfSilentNodeIsForgotten,
 
     // In drones.
     JournalForgotten,

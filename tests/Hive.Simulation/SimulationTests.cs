@@ -146,6 +146,8 @@ public class SimulationTests
     [InlineData(nameof(Mutant.WatchLosesOneRevision))]
     [InlineData(nameof(Mutant.DecidesKeysInFlight))]
     [InlineData(nameof(Mutant.GuardsAreForgotten))]
+    [InlineData(nameof(Mutant.SilentNodeLosesPodsAtOnce))]
+    [InlineData(nameof(Mutant.EveryStatefulSetIsFenced))]
     public void Known_bug_is_found(string mutant) =>
         Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
 }

@@ -7,7 +7,7 @@ namespace Hive.Jepsen.Checkers.Deployments;
 /// A controller that creates a pod for a ReplicaSet compares the ReplicaSet in the same
 /// transaction. So at the revision of a new pod, there must never be more pods than the ReplicaSet
 /// requests at that revision. (Extra pods after scaling down are not reported, because they are
-/// expected for a while.)
+/// expected for a while.) A pod and its one stand-in count as one pod.
 /// </summary>
 internal static class SurplusRule
 {
@@ -43,7 +43,8 @@ internal static class SurplusRule
     private static void Count(long revision, string owner, ObjectFact[] made, SortedDictionary<string, ObjectFact> now, Findings found)
     {
         if (now.Values.FirstOrDefault(f => !IsPod(f) && f.Uid == owner) is not { } replicaSet) return;
-        ObjectFact[] present = [.. now.Values.Where(f => IsPod(f) && f.Counts && f.Owner == owner)];
+        ObjectFact[] living = [.. now.Values.Where(f => IsPod(f) && f.Counts && f.Owner == owner)];
+        ObjectFact[] present = [.. living.Where(f => !living.Any(other => f.Key.EndsWith("/" + other.StandsInFor, StringComparison.Ordinal)))];
         if (present.Length > replicaSet.Replicas)
             found.Add("surplus pod", string.Create(CultureInfo.InvariantCulture,
                 $"at revision {revision} {string.Join(", ", made.Select(f => f.Key))} was made, and so there are {present.Length} of {replicaSet.Replicas} pods of {replicaSet.Key} (as of revision {replicaSet.Revision}): {string.Join(", ", present.Select(f => $"{f.Key} of revision {f.Revision}"))}"));

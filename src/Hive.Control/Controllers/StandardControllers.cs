@@ -23,6 +23,7 @@ public static class StandardControllers
         return new(
             new NodeLivenessController(),
             new NodeDrainController(),
+            new LostPodsController(),
             new TaintEvictionController(),
             new NamespaceController(),
             new NamespaceContentsController(),

@@ -41,7 +41,7 @@ internal sealed class GangStart(SchedulerCache cache, IView view, NodeChoice nod
         int fitting = _members.Count;
         if (fitting >= gang.Missing)
         {
-            foreach (var member in _members) PlacementWriting.Bind(plan, member.Pod, member.Place.Node);
+            foreach (var member in _members) PlacementWriting.Bind(plan, view, member.Pod, member.Place.Node);
             foreach (var (pod, shape) in _left) ReserveAgain(pod, shape);
             // This pod may be one that the group does not need and that does not fit.
             if (cache.Columns.Find(first.Key) is null) plan.LookAgain(lookAgainAt);

@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control.Scheduling;
@@ -9,7 +10,7 @@ internal static class PlacementWriting
     /// Binds a pod. The binding takes effect only if the pod has not changed, the node still
     /// exists, and the node's epoch is the same.
     /// </summary>
-    public static void Bind(PlanBuilder plan, Stored<Pod> pod, NodeColumns.Row row)
+    public static void Bind(PlanBuilder plan, IView view, Stored<Pod> pod, NodeColumns.Row row)
     {
         var conditions = PodConditions.With(pod.Value, new PodCondition
         {
@@ -17,11 +18,12 @@ internal static class PlacementWriting
             Status = ConditionStatus.True,
             LastTransitionTime = plan.Time,
         });
-        plan.Change(pod, pod.Value with
+        var bound = pod.Value with
         {
             Spec = pod.Value.Spec with { NodeName = row.Name },
             Status = pod.Value.Status with { Conditions = conditions, NominatedNodeName = "" },
-        });
+        };
+        plan.Change(pod, PodFencing.Decide(bound, new ViewReader(view, []), namesNode: false));
         plan.PinIncarnation(row.Node);
         plan.PinHidden(HiddenKeys.NodeEpoch(row.Name), row.Epoch);
         plan.Tell(pod, EventWriting.Normal, "Scheduled", $"Successfully assigned {pod.Key.Namespace}/{pod.Key.Name} to {row.Name}");

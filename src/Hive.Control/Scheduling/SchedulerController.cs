@@ -166,7 +166,7 @@ public sealed class SchedulerController(ControlLimits limits) : IBatchController
                 return;
             }
             if (reservedOn is not null) cache.TellParked(reservedOn);
-            PlacementWriting.Bind(plan, pod, row);
+            PlacementWriting.Bind(plan, view, pod, row);
             cache.Assume(pod, shape, row.Name);
         }
 

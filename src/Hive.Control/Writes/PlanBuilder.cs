@@ -118,6 +118,8 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     public bool Replace(Stored old, HiveObject value, bool specChanged = false)
     {
         if (specChanged) value = value with { Metadata = value.Metadata with { Generation = old.Metadata.Generation + 1 } };
+        // Adopting or releasing a pod must not change whether it is fenced.
+        if (value is Pod pod && old.Object is Pod { Spec.NodeName.Length: > 0 } bound) value = Fencing.Kept(bound, pod);
         if (ObjectCodec.SameBytes(old.Object!, value)) return false;
         Invariant.Check(_written.Add(old.Key), $"{old.Key} is written twice");
         _writes.Add(new Write.Replace(old.Key, old.ModifiedAt, value));
@@ -173,7 +175,10 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         if (_lookAgainAt is not { } earlier || at < earlier) _lookAgainAt = at;
     }
 
-    /// <summary>Like <see cref="LookAgain"/>, for deadlines in objects, which are wall-clock times.</summary>
+    /// <summary>Reconciles the key again after this pause, unless something wakes it earlier.</summary>
+    public void LookAgain(TimeSpan pause) => LookAgain(now.Log + pause);
+
+    /// <summary>Like <see cref="LookAgain(LogTime)"/>, for deadlines in objects, which are wall-clock times.</summary>
     public void LookAgain(Time at) => LookAgain(now.Log + TimeSpan.FromTicks(Math.Max(1, at.ToWall().Ticks - now.Wall.Ticks)));
 
     /// <summary>The timers of this plan. A timer that still runs reconciles the key again at its end.</summary>

@@ -8,12 +8,6 @@ namespace Hive.Drone.Desired;
 public sealed record DesiredPod(PodUid Uid, Pod Pod, Revision At)
 {
     /// <summary>
-    /// Annotation that requests at most one running copy in the whole cluster. Pods of a
-    /// StatefulSet are treated alike.
-    /// </summary>
-    public const string UniqueAnnotation = "hive.io/unique";
-
-    /// <summary>
     /// Prefix of the UIDs of pods from manifests on this node. The API never assigns such UIDs.
     /// </summary>
     public const string StaticPrefix = "static-";
@@ -31,18 +25,7 @@ public sealed record DesiredPod(PodUid Uid, Pod Pod, Revision At)
     public bool Deleting => Pod.Metadata.DeletionTimestamp is not null;
 
     /// <summary>True if the pod must stop when this drone can no longer be sure of its session.</summary>
-    public bool Unique
-    {
-        get
-        {
-            if (Pod.Metadata.Annotations.Get(UniqueAnnotation) is "true" or "") return true;
-            foreach (OwnerReference owner in Pod.Metadata.OwnerReferences)
-            {
-                if (owner.Kind == "StatefulSet" && owner.Controller == true) return true;
-            }
-            return false;
-        }
-    }
+    public bool Unique => !IsStatic && Fencing.IsFenced(Pod);
 
     /// <summary>Time between the termination signal and the kill.</summary>
     public TimeSpan Grace => TimeSpan.FromSeconds(

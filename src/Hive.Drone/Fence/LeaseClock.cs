@@ -17,6 +17,9 @@ public sealed class LeaseClock(double drift = DroneLimits.ClockDrift)
     /// <summary>The session is certainly valid until this time. Null if there has never been one.</summary>
     public HostTime? Deadline { get; private set; }
 
+    /// <summary>True once the deadline comes from a renewal of this process.</summary>
+    public bool IsRenewed { get; private set; }
+
     /// <summary>
     /// Uses the deadline of an earlier process of this drone, so that a restart stops no pods.
     /// </summary>
@@ -41,7 +44,9 @@ public sealed class LeaseClock(double drift = DroneLimits.ClockDrift)
         while (_sent.Count > 0 && First() <= sequence) _sent.Remove(First());
         long life = (long)(timeToLive.Ticks * (1 - drift));
         HostTime deadline = sent + TimeSpan.FromTicks(life);
-        if (Deadline is not { } known || deadline > known) Deadline = deadline;
+        // A restored deadline may include an announced absence, which ends with the first renewal.
+        if (!IsRenewed || deadline > Deadline) Deadline = deadline;
+        IsRenewed = true;
     }
 
     /// <summary>True if unique pods must no longer run.</summary>

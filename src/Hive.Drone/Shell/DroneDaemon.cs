@@ -199,7 +199,10 @@ public sealed class DroneDaemon : IAsyncDisposable
         using var timeout = new CancellationTokenSource(AnnouncementTimeout);
         try
         {
-            await _link.AnnounceAbsenceAsync(_options.NodeName, _options.Clock.GetUtcNow().AddSeconds(NodeAbsence.Seconds), timeout.Token);
+            HostTime sentAt = HostCalls.Boottime();
+            DateTimeOffset until = _options.Clock.GetUtcNow().AddSeconds(NodeAbsence.Seconds);
+            LinkAnswer<bool> answer = await _link.AnnounceAbsenceAsync(_options.NodeName, until, timeout.Token);
+            if (answer.Ok && !_keeper.MayWithdrawAbsence) _loop.ExtendDeadline(sentAt);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {

@@ -64,6 +64,20 @@ internal sealed class DroneLoop
     /// <summary>True while there is a session: the queens then consider this drone alive.</summary>
     public bool HasSession { get; private set; }
 
+    /// <summary>True once the deadline on disk no longer includes an absence that an earlier process has announced.</summary>
+    public bool IsRenewed { get; private set; }
+
+    /// <summary>
+    /// Lets fenced pods run on during an absence that the queens have confirmed. Only after the loop has
+    /// ended. If the session may have ended before the confirmation, the queens may not wait.
+    /// </summary>
+    /// <param name="announcedAt">When the announcement was sent.</param>
+    public void ExtendDeadline(HostTime announcedAt)
+    {
+        if (!IsRenewed || _node.SessionDeadline is not { } deadline || deadline <= HostCalls.Boottime()) return;
+        _deadline.Write(announcedAt + TimeSpan.FromSeconds(NodeAbsence.Seconds * (1 - DroneLimits.ClockDrift)));
+    }
+
     /// <summary>True while the runtime answers.</summary>
     public bool RuntimeWell => Volatile.Read(ref _runtimeWell);
 
@@ -127,6 +141,7 @@ internal sealed class DroneLoop
     {
         _journal.Append(ready.PersistFirst);
         if (_node.SessionDeadline is { } deadline) _deadline.Write(deadline);
+        IsRenewed = _node.IsRenewed;
         _running.RemoveAll(t => t.IsCompleted);
         foreach (string notice in ready.Notices) _options.Log.Notice(notice);
         foreach (Order order in ready.Orders) _running.Add(OwnAsync(CarryAsync(order, cancellation), cancellation));

@@ -33,6 +33,9 @@ internal sealed class NodeKeeper
     /// <summary>True once the node is registered.</summary>
     public bool IsRegistered { get; private set; }
 
+    /// <summary>True while a request that withdraws the last absence is due, or may still arrive.</summary>
+    public bool MayWithdrawAbsence { get; private set; }
+
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -43,7 +46,8 @@ internal sealed class NodeKeeper
         while (!cancellation.IsCancellationRequested)
         {
             string problem = Problem();
-            bool asked = await _again.WaitAsync(uid.Length == 0 || posted != problem ? TimeSpan.Zero : LeaseEvery, cancellation);
+            TimeSpan pause = uid.Length == 0 || posted != problem ? TimeSpan.Zero : MayWithdrawAbsence ? RetryAfter : LeaseEvery;
+            bool asked = await _again.WaitAsync(pause, cancellation);
             bool due = statusAt == 0 || _options.Clock.GetElapsedTime(statusAt) >= StatusEvery;
             if (asked || uid.Length == 0 || posted != problem || due)
             {
@@ -57,7 +61,7 @@ internal sealed class NodeKeeper
                     continue;
                 }
                 last = "";
-                if (NodeAbsence.Until(answer.Value!) is not null) await _link.AnnounceAbsenceAsync(_options.NodeName, null, cancellation);
+                MayWithdrawAbsence = NodeAbsence.Until(answer.Value!) is not null;
                 (posted, statusAt) = (problem, _options.Clock.GetTimestamp());
                 if (uid.Length == 0) _options.Log.NodeRegistered(_options.NodeName);
                 else if (answer.Value!.Metadata.Uid != uid) _options.Log.NodeRegisteredAnew(_options.NodeName);
@@ -65,6 +69,11 @@ internal sealed class NodeKeeper
                 _loop.Registered(uid);
                 await _news.TellAsync(answer.Value, cancellation);
                 IsRegistered = true;
+            }
+            // Fenced pods may outlive the session only while the queens see the announcement.
+            if (MayWithdrawAbsence && _loop.IsRenewed)
+            {
+                MayWithdrawAbsence = !(await _link.AnnounceAbsenceAsync(_options.NodeName, null, cancellation)).Ok;
             }
             LinkAnswer<Lease> lease = await _link.RenewNodeLeaseAsync(_options.NodeName, uid, cancellation);
             // The queens refuse all calls of this node. Registering again shows the reason, for example that the node was removed

@@ -37,14 +37,14 @@ public static class SettingTable
 
     private static Setting<long> Seconds(string name, string usual, string least, string most, string description)
     {
-        TimeSpan shortest = WrittenDuration.Parse(least), longest = WrittenDuration.Parse(most);
-        return new(name, usual, $"whole seconds from {least} to {most}, such as 90s or 2m", description, TryRead);
+        Invariant.Check(Moment.TrySpan(least, out TimeSpan shortest) & Moment.TrySpan(most, out TimeSpan longest));
+        return new(name, usual, $"a duration from {least} to {most}, such as 90s or 2m", description, TryRead);
 
         bool TryRead(string text, out long seconds)
         {
-            bool parsed = WrittenDuration.TryParse(text, out TimeSpan span);
+            bool parsed = Moment.TrySpan(text, out TimeSpan span);
             seconds = span.Ticks / TimeSpan.TicksPerSecond;
-            return parsed && span >= shortest && span <= longest && span.Ticks % TimeSpan.TicksPerSecond == 0;
+            return parsed && span >= shortest && span <= longest;
         }
     }
 

@@ -31,8 +31,12 @@ internal static class NodeCommands
             string node = parsed.GetValue(name) ?? "", path = $"/api/v1/nodes/{Uri.EscapeDataString(node)}";
             var closed = new JsonObject { ["spec"] = new JsonObject { ["unschedulable"] = true } };
             ApiAnswer answer = await context.Client.PatchAsync(path, closed, KubernetesClient.MergePatch, cancellation);
-            if (!answer.Ok) return CommandContext.Complain(answer, "");
-            if (IsReady(answer.Body)) await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
+            // The pods of a Node that was deleted may wait for this command.
+            if (!answer.Ok && !(answer.Code == 404 && await HasPodsAsync(context, node, cancellation)))
+            {
+                return CommandContext.Complain(answer, "");
+            }
+            if (answer.Ok && IsReady(answer.Body)) await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
             // Invalidate the certificate first. Otherwise the drone would register its node again.
             answer = await context.Client.SendAsync(HttpMethod.Post, $"/hive/v1/drones/{Uri.EscapeDataString(node)}/remove", null,
                 KubernetesClient.Json, KubernetesClient.Json, cancellation);
@@ -45,6 +49,11 @@ internal static class NodeCommands
         return command;
     }
 
+    private static string PodsOf(string node) => $"/api/v1/pods?fieldSelector={Uri.EscapeDataString("spec.nodeName=" + node)}";
+
+    private static async Task<bool> HasPodsAsync(CommandContext context, string node, CancellationToken cancellation) =>
+        (await context.Client.GetAsync(PodsOf(node), cancellation)).Body?["items"] is JsonArray { Count: > 0 };
+
     private static bool IsReady(JsonObject? node) =>
         (node?["status"]?["conditions"] as JsonArray)?.Any(
             condition => (string?)condition?["type"] == "Ready" && (string?)condition["status"] == "True") == true;
@@ -55,12 +64,11 @@ internal static class NodeCommands
     /// </summary>
     private static async Task StopPodsAsync(CommandContext context, string node, TimeSpan timeout, CancellationToken cancellation)
     {
-        string pods = $"/api/v1/pods?fieldSelector={Uri.EscapeDataString("spec.nodeName=" + node)}";
         long begun = Stopwatch.GetTimestamp();
         var asked = new HashSet<string>(StringComparer.Ordinal);
         while (true)
         {
-            ApiAnswer list = await context.Client.GetAsync(pods, cancellation);
+            ApiAnswer list = await context.Client.GetAsync(PodsOf(node), cancellation);
             JsonNode[] left = [.. (list.Body?["items"] as JsonArray ?? []).OfType<JsonNode>()];
             if (list.Ok && left.Length == 0) return;
             foreach (JsonNode pod in left)

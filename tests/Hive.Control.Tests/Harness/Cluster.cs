@@ -86,6 +86,13 @@ internal sealed class Cluster
         Node.Step(new ControlInput.Tick(Now));
     }
 
+    /// <summary>The wall clock jumps, and log time does not.</summary>
+    public void MoveWallClock(TimeSpan span)
+    {
+        Now = Now with { Wall = new WallTime(Now.Wall.Ticks + span.Ticks) };
+        Node.Step(new ControlInput.Tick(Now));
+    }
+
     /// <summary>Sends all applied changes to the model.</summary>
     public void Feed()
     {

@@ -199,10 +199,14 @@ internal sealed class Drones(Cluster cluster)
     {
         foreach (var node in nodes)
         {
-            var stored = cluster.Put(node);
-            cluster.PutRaw(HiveKeys.Session(node.Name), $$"""{"nodeUid":"{{stored.Metadata.Uid}}","bootId":"b","lease":"1"}""");
+            cluster.Put(node);
+            Return(node.Name);
         }
     }
+
+    /// <summary>Opens a session for a registered node.</summary>
+    public void Return(string node) =>
+        cluster.PutRaw(HiveKeys.Session(node), $$"""{"nodeUid":"{{cluster.NodeOf(node).Metadata.Uid}}","bootId":"b","lease":"1"}""");
 
     public void Lose(string node) => cluster.DeleteRaw(HiveKeys.Session(node));
 
@@ -218,6 +222,10 @@ internal sealed class Drones(Cluster cluster)
             if (pod.Metadata.DeletionTimestamp is not null)
             {
                 if (stopped++ < Pace) cluster.Remove<Pod>(pod.Namespace, pod.Name);
+            }
+            else if (PodRules.Condition(pod, PodConditionType.Ready)?.Reason == "NodeNotReady")
+            {
+                cluster.Put(Samples.Started(pod, cluster.Now.Wall.ToTime(), pod.Status.PodIP));
             }
             else if (pod.Status.Phase == "Pending" && started++ < Pace)
             {

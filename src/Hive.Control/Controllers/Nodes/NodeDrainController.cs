@@ -3,10 +3,10 @@ using Hive.Objects;
 namespace Hive.Control.Controllers;
 
 /// <summary>
-/// Starts to evict the pods of unready nodes, by a taint, at a limited rate. One key decides for all
-/// nodes, because the state of the other nodes of a zone matters. Depends only on stored data, so a
-/// new leader continues at the same rate. If most nodes of a zone are unready, the zone or its
-/// connection is probably at fault. Moving all pods would then only overload the other nodes.
+/// Decides when the pods of an unready node may be replaced, and says so by a taint. Until then an
+/// <see cref="EvictionHold"/> tells why not. One key decides for all nodes, because the state of the
+/// other nodes matters. If most nodes of a zone are unready, the zone or its connection is probably
+/// at fault. Moving all pods would then only overload the other nodes.
 /// </summary>
 public sealed class NodeDrainController : IController
 {
@@ -39,7 +39,7 @@ public sealed class NodeDrainController : IController
     ];
 
     /// <summary>The nodes of one zone.</summary>
-    private sealed class Zone(Time now)
+    private sealed class Zone
     {
         public int Nodes { get; set; }
 
@@ -48,110 +48,136 @@ public sealed class NodeDrainController : IController
         /// <summary>Nodes whose draining began within the time window.</summary>
         public int Recent { get; set; }
 
-        public Time OldestRecent { get; set; } = now;
-
-        public List<Stored<Node>> Waiting { get; } = [];
+        /// <summary>Nodes that were marked as unready, and have not announced it.</summary>
+        public List<Stored<Node>> Failed { get; } = [];
 
         public bool IsAtFault => Unready >= UnhealthyZoneNodes && Unready * 100 > Nodes * UnhealthyZonePercent && Unready < Nodes;
     }
 
-    public Plan Reconcile(IView view, ObjectKey key, Stamp now)
-    {
-        var plan = new PlanBuilder(view, now, Name);
-        var zones = new SortedDictionary<string, Zone>(StringComparer.Ordinal);
-        // No node is ready to take the pods, so evicting them would not help.
-        if (!Count(view, zones, plan)) return Plan.Nothing;
-        foreach (var zone in zones.Values)
-        {
-            if (zone.Waiting.Count == 0 || zone.IsAtFault) continue;
-            foreach (var node in zone.Waiting.Take(NodesPerWindow - zone.Recent)) Drain(node, plan);
-            if (zone.Waiting.Count > NodesPerWindow - zone.Recent) plan.LookAgain(zone.OldestRecent.AddSeconds(WindowSeconds));
-        }
-        return plan.Build();
-    }
+    public Plan Reconcile(IView view, ObjectKey key, Stamp now) => new Draining(view, new PlanBuilder(view, now, Name), now).Run();
 
-    /// <summary>Counts the nodes of each zone. False if no node is ready.</summary>
-    private static bool Count(IView view, SortedDictionary<string, Zone> zones, PlanBuilder plan)
+    /// <summary>True if the change does not matter for other nodes, nor for when this one is drained.</summary>
+    private static bool IsHeartbeat(in Change change) =>
+        change is { Before: Stored<Node> before, After: Stored<Node> after } && !NodeTaints.IsStateChange(change)
+        && NodeTaints.ZoneOf(before.Value) == NodeTaints.ZoneOf(after.Value)
+        && before.IsTerminating == after.IsTerminating;
+
+    /// <summary>One reconcile.</summary>
+    private sealed class Draining(IView view, PlanBuilder plan, Stamp now)
     {
-        bool someReady = false;
-        foreach (var stored in view.All<Node>())
+        private readonly SortedDictionary<string, Zone> _zones = new(StringComparer.Ordinal);
+        private readonly long _grace = view.Settings.Get(SettingTable.ColdStartGrace);
+        private bool _someReady;
+
+        /// <summary>A session is older than this leadership. So not all machines have restarted together with the queens.</summary>
+        private bool _someSurvived;
+
+        public Plan Run()
+        {
+            foreach (var node in view.All<Node>()) Count(node);
+            foreach (var zone in _zones.Values)
+            {
+                foreach (var node in zone.Failed)
+                {
+                    if (plan.IsFull) plan.LookAgainNow();
+                    else if (HoldOf(node, zone) is { } hold) Hold(node, hold);
+                    else if (!IsDraining(node)) Drain(node, zone);
+                }
+            }
+            return plan.Build();
+        }
+
+        private void Count(Stored<Node> stored)
         {
             string status = NodeTaints.ReadyStatus(stored.Value), name = NodeTaints.ZoneOf(stored.Value);
-            if (!zones.TryGetValue(name, out var zone)) zones[name] = zone = new Zone(plan.Time);
+            if (!_zones.TryGetValue(name, out var zone)) _zones[name] = zone = new Zone();
             zone.Nodes++;
             // Count the nodes that are unready now, not those already marked. So several nodes that are lost together are noticed
             // at once.
             bool isAlive = NodeLivenessController.IsAlive(view, stored);
+            _someSurvived = _someSurvived
+                || (isAlive && view.Find(NodeLivenessController.SessionOf(stored.Key.Name))!.CreatedAt <= view.Tenure.FirstOfTerm);
             if (isAlive && status == ConditionStatus.True)
             {
-                someReady = true;
-                continue;
+                _someReady = true;
+                return;
             }
             zone.Unready++;
-            if (StartedDraining(stored.Value) is { } since)
-            {
-                if (since.AddSeconds(WindowSeconds) <= plan.Time) continue;
-                zone.Recent++;
-                if (since < zone.OldestRecent) zone.OldestRecent = since;
-            }
-            else if (IsWaiting(stored, status, isAlive, plan))
-            {
-                zone.Waiting.Add(stored);
-            }
+            var draining = stored.Value.Spec.Taints.FirstOrDefault(NodeTaints.IsDraining);
+            if (draining is not null && !plan.Timers.HasWaited(stored, draining.TimeAdded ?? default, WindowSeconds - 1)) zone.Recent++;
+            // A node that has never reported only gets no new pods, and a node that has just returned is about to be marked as ready.
+            if (stored.IsTerminating || status is "" or ConditionStatus.True || (isAlive && status == ConditionStatus.Unknown)) return;
+            if (draining is not null || !IsAway(stored)) zone.Failed.Add(stored);
         }
-        return someReady;
-    }
 
-    /// <summary>
-    /// True for a node that was marked as unready. A node that has never reported only gets no new
-    /// pods, and a node that has just returned is about to be marked as ready.
-    /// </summary>
-    private static bool IsWaiting(Stored<Node> stored, string status, bool isAlive, PlanBuilder plan)
-    {
-        if (stored.IsTerminating || status.Length == 0 || status == ConditionStatus.True) return false;
-        if (isAlive && status == ConditionStatus.Unknown) return false;
-        if (AwayUntil(stored.Value) is not { } back || plan.Time >= back) return true;
-        plan.LookAgain(back);
-        return false;
-    }
-
-    private static void Drain(Stored<Node> stored, PlanBuilder plan)
-    {
-        var node = stored.Value;
-        var taint = new Taint { Key = NodeTaints.KeyOf(node)!, Effect = TaintEffect.NoExecute, TimeAdded = plan.Time };
-        plan.Change(stored, node with { Spec = node.Spec with { Taints = [.. node.Spec.Taints, taint] } });
-        plan.Pin(NodeLivenessController.SessionOf(node.Name));
-        plan.Bump(HiddenKeys.NodeEpoch(node.Name));
-    }
-
-    /// <summary>True if the change does not matter for other nodes, nor for when this one is drained.</summary>
-    private static bool IsHeartbeat(in Change change) =>
-        change is { Before: Stored<Node> before, After: Stored<Node> after }
-        && NodeTaints.ReadyStatus(before.Value) == NodeTaints.ReadyStatus(after.Value)
-        && NodeTaints.ZoneOf(before.Value) == NodeTaints.ZoneOf(after.Value)
-        && before.IsTerminating == after.IsTerminating
-        && NodeAbsence.Until(before.Value) == NodeAbsence.Until(after.Value)
-        && before.Value.Spec.Taints.SequenceEqual(after.Value.Spec.Taints);
-
-    private static Time? StartedDraining(Node node)
-    {
-        foreach (var taint in node.Spec.Taints)
+        /// <summary>Null if the node's pods may be replaced.</summary>
+        private EvictionHold? HoldOf(Stored<Node> node, Zone zone)
         {
-            if (NodeTaints.IsDraining(taint)) return taint.TimeAdded;
+            if (!_someReady) return EvictionHold.NoReadyNode;
+            if (IsInColdStart(node)) return EvictionHold.ColdStart;
+            if (zone.IsAtFault) return EvictionHold.ZoneDown;
+            if (IsDraining(node)) return null;
+            // The sessions from before a power cut look alive until they expire.
+            if (WasMissedByLeader(node, view.Settings.Get(SettingTable.NodeTimeout) + 1)) return EvictionHold.NewLeader;
+            return zone.Recent >= NodesPerWindow ? EvictionHold.Paced : null;
         }
-        return null;
-    }
 
-    /// <summary>
-    /// The end of a drone's announced absence. Counted from when the node was lost, so that a wrong
-    /// clock on the drone cannot extend it.
-    /// </summary>
-    private static Time? AwayUntil(Node node)
-    {
-        if (NodeAbsence.Until(node) is not { } announced) return null;
-        var lost = node.Status.Conditions.FirstOrDefault(condition => condition.Type == NodeConditionType.Ready)?.LastTransitionTime
-            ?? default;
-        var latest = lost.AddSeconds(NodeAbsence.Seconds);
-        return announced < latest ? announced : latest;
+        private bool IsInColdStart(Stored<Node> node)
+        {
+            if (EvictionHold.ColdStart.IsOn(node.Value))
+            {
+                return !plan.Timers.HasCertainlyPassed(node, EvictionHold.Of(node.Value)!.LastTransitionTime ?? default, _grace);
+            }
+            return _grace > 0 && (EvictionHold.NoReadyNode.IsOn(node.Value) || (!_someSurvived && WasMissedByLeader(node, _grace)));
+        }
+
+        /// <summary>True in the first seconds of a leadership, for an older node without a session.</summary>
+        private bool WasMissedByLeader(Stored<Node> node, long seconds)
+        {
+            var end = view.Tenure.Since + TimeSpan.FromSeconds(seconds);
+            if (now.Log >= end || node.CreatedAt > view.Tenure.FirstOfTerm || NodeLivenessController.IsAlive(view, node)) return false;
+            plan.LookAgain(end);
+            return true;
+        }
+
+        /// <summary>
+        /// True during a drone's announced absence. It is counted from when the node was lost, so that a
+        /// wrong clock on the drone cannot extend it.
+        /// </summary>
+        private bool IsAway(Stored<Node> node)
+        {
+            if (NodeAbsence.Until(node.Value) is not { } announced) return false;
+            var lost = node.Value.Status.Conditions.Find(NodeConditionType.Ready)?.LastTransitionTime ?? default;
+            long seconds = Math.Min(announced.UnixSeconds - lost.UnixSeconds, NodeAbsence.Seconds);
+            return !plan.Timers.HasCertainlyPassed(node, lost, seconds - 1);
+        }
+
+        private void Hold(Stored<Node> stored, EvictionHold hold)
+        {
+            // A drone that is alive writes the conditions of its node itself.
+            var node = NodeLivenessController.IsAlive(view, stored) ? stored.Value : hold.PutOn(stored.Value, plan.Time);
+            if (IsDraining(stored))
+            {
+                node = node with { Spec = node.Spec with { Taints = [.. node.Spec.Taints.Where(taint => !NodeTaints.IsDraining(taint))] } };
+            }
+            if (!ReferenceEquals(node, stored.Value)) Write(stored, node);
+        }
+
+        private void Drain(Stored<Node> stored, Zone zone)
+        {
+            var node = EvictionHold.Lifted(stored.Value);
+            var taint = new Taint { Key = NodeTaints.KeyOf(node)!, Effect = TaintEffect.NoExecute, TimeAdded = plan.Time };
+            Write(stored, node with { Spec = node.Spec with { Taints = [.. node.Spec.Taints, taint] } });
+            zone.Recent++;
+        }
+
+        private void Write(Stored<Node> stored, Node node)
+        {
+            plan.Change(stored, node);
+            plan.Pin(NodeLivenessController.SessionOf(node.Name));
+            if (!ReferenceEquals(node.Spec, stored.Value.Spec)) plan.Bump(HiddenKeys.NodeEpoch(node.Name));
+        }
+
+        private static bool IsDraining(Stored<Node> node) => node.Value.Spec.Taints.Any(NodeTaints.IsDraining);
     }
 }

@@ -5,7 +5,8 @@ namespace Hive.Control.Controllers;
 /// <summary>
 /// A node is alive while its drone's session exists, which is a key attached to a lease. When the
 /// session ends, the node's readiness becomes Unknown, and a taint keeps new pods away.
-/// <see cref="NodeDrainController"/> evicts the old ones. Each such change requires that the session is still absent, so it cannot conflict with
+/// <see cref="NodeDrainController"/> decides about the old ones.
+/// Each such change requires that the session is still absent, so it cannot conflict with
 /// a session that is opened at the same moment.
 /// </summary>
 public sealed class NodeLivenessController : IController
@@ -42,7 +43,7 @@ public sealed class NodeLivenessController : IController
     {
         if (view.Find<Node>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        var node = IsAlive(view, stored) ? Revived(stored.Value, plan.Time) : Lost(stored, plan);
+        var node = IsAlive(view, stored) ? Revived(EvictionHold.Lifted(stored.Value), plan.Time) : Lost(stored, plan);
         node = WithRole(WithTaints(node, plan.Time));
         if (!plan.Replace(stored, node, specChanged: false)) return plan.Build();
         plan.Pin(SessionOf(key.Name));

@@ -9,6 +9,9 @@ public static class NodeTaints
     public const string Unreachable = NodeFailureTolerations.Unreachable;
     public const string Unschedulable = "node.kubernetes.io/unschedulable";
 
+    /// <summary>By this taint a user promises that the node's machine is off.</summary>
+    public const string OutOfService = "node.kubernetes.io/out-of-service";
+
     /// <summary>Node conditions that keep new pods away, with their taints.</summary>
     public static readonly (string Condition, string Taint)[] Shortages =
     [
@@ -33,8 +36,8 @@ public static class NodeTaints
     public static bool IsDraining(Taint taint) => taint is { Effect: TaintEffect.NoExecute, Key: NotReady or Unreachable };
 
     /// <summary>
-    /// True if the node's session has ended and its pods are evicted. Not during an announced absence,
-    /// nor while most nodes of its zone are missing: pods probably run on then.
+    /// True if the node's session has ended and its pods get no traffic. Not during an announced absence,
+    /// nor while no node is ready: pods probably run on then.
     /// </summary>
     public static bool IsLost(Node node)
     {
@@ -42,8 +45,16 @@ public static class NodeTaints
         {
             if (taint is { Key: Unreachable, Effect: TaintEffect.NoExecute }) return true;
         }
-        return false;
+        return EvictionHold.Of(node) is { } hold && hold.Reason != EvictionHold.NoReadyNode.Reason;
     }
+
+    /// <summary>False for a change of a node that does not matter for its pods, such as a heartbeat.</summary>
+    public static bool IsStateChange(in Change change) =>
+        change is not { Before: Stored<Node> before, After: Stored<Node> after }
+        || ReadyStatus(before.Value) != ReadyStatus(after.Value)
+        || EvictionHold.Of(before.Value) != EvictionHold.Of(after.Value)
+        || before.Metadata.Annotations.Get(NodeAbsence.Annotation) != after.Metadata.Annotations.Get(NodeAbsence.Annotation)
+        || !before.Value.Spec.Taints.SequenceEqual(after.Value.Spec.Taints);
 
     public static bool Tolerates(Toleration toleration, Taint taint)
     {

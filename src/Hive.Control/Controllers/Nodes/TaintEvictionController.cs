@@ -4,28 +4,11 @@ namespace Hive.Control.Controllers;
 
 /// <summary>
 /// Deletes pods from nodes with NoExecute taints that the pods do not tolerate, or no longer
-/// tolerate.
+/// tolerate. A pod leaves a failed node only if a successor can run elsewhere.
 /// </summary>
 public sealed class TaintEvictionController : IController
 {
-    /// <summary>
-    /// How long a pod with a controller stays on an unreachable node, in seconds, unless the pod
-    /// specifies a time. Kubernetes waits for 300 s. Hive replaces such pods within seconds, and
-    /// the node's lease has already expired at this point.
-    /// </summary>
-    public const int UnreachableSeconds = 1;
-
-    /// <summary>
-    /// The same for a node that is reachable but not ready. Its pods may still be running, for
-    /// example while a container engine restarts.
-    /// </summary>
-    public const int NotReadySeconds = 15;
-
-    /// <summary>
-    /// The same for a pod without a controller, on both kinds of nodes. Nothing would replace such
-    /// a pod.
-    /// </summary>
-    public const int UnownedSeconds = 300;
+    private const string Reason = "DeletionByTaintManager", Message = "Taint manager: deleting due to NoExecute taint";
 
     public string Name => "taint-eviction-controller";
 
@@ -42,6 +25,12 @@ public sealed class TaintEvictionController : IController
             if (!HasNoExecute(change.Was<Node>()) && !HasNoExecute(change.Is<Node>())) return;
             foreach (var pod in view.PodsOn(change.Key.Name)) wake.Add(pod.Key);
         }),
+        new(Resources.Sessions, static (in change, view, wake) =>
+        {
+            if (!HasNoExecute(view.Find<Node>("", change.Key.Name)?.Value)) return;
+            foreach (var pod in view.PodsOn(change.Key.Name)) wake.Add(pod.Key);
+        }),
+        .. StrandedPods.Reads,
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
@@ -49,56 +38,48 @@ public sealed class TaintEvictionController : IController
         if (view.Find<Pod>(key) is not { IsTerminating: false } pod || !PodRules.HoldsResources(pod.Value)) return Plan.Nothing;
         if (view.Find<Node>("", pod.Value.Spec.NodeName) is not { } node || !HasNoExecute(node.Value)) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        if (Deadline(pod.Value, node.Value) is not { } due) return Plan.Nothing;
-        if (!now.HasReached(due))
+        if (node.Value.Spec.Taints.FirstOrDefault(taint => MustLeave(view, plan, pod.Value, node, taint)) is not { } cause)
         {
-            plan.LookAgain(due);
             return plan.Build();
         }
         plan.Pin(node.Key);
-        plan.Delete(pod);
+        // A fenced pod is dead by now. Its name is free at once, unless the drone is back and has started it again.
+        var session = NodeLivenessController.SessionOf(node.Key.Name);
+        bool isDead = cause.Key == NodeTaints.Unreachable && Fencing.IsFenced(pod.Value);
+        if (isDead && view.Find(session) is not null) return Plan.Nothing;
+        if (isDead) plan.Pin(session);
+        plan.Delete(pod, PodConditions.Disrupted(pod.Value, Reason, Message, plan.Time), isDead ? 0 : null);
         plan.Tell(pod, EventWriting.Normal, "TaintManagerEviction", $"Marking for deletion Pod {key.Namespace}/{key.Name}");
         return plan.Build();
     }
 
-    /// <summary>When the pod must be deleted. Null if it may stay.</summary>
-    private static Time? Deadline(Pod pod, Node node)
+    private static bool MustLeave(IView view, PlanBuilder plan, Pod pod, Stored<Node> node, Taint taint)
     {
-        Time? earliest = null;
-        foreach (var taint in node.Spec.Taints)
+        if (taint.Effect != TaintEffect.NoExecute || ToleratedSeconds(view, pod, taint) is not { } seconds) return false;
+        if (taint.Key == NodeTaints.Unreachable && Fencing.IsFenced(pod))
         {
-            if (taint.Effect != TaintEffect.NoExecute) continue;
-            var added = taint.TimeAdded ?? default;
-            Time? due = ToleratedSeconds(pod, taint) switch
-            {
-                null => null,
-                <= 0 => added,
-                { } seconds => added.Deadline(seconds),
-            };
-            if (due is { } at && (earliest is not { } earlier || at < earlier)) earliest = at;
+            if (!StrandedPods.AreFencedPodsDead(node, plan)) return false;
+            if (Ownership.ControllerOf(pod) is not null && !StrandedPods.HasOwnToleration(view, pod, taint)) seconds = 0;
         }
-        return earliest;
+        else if (taint.Key == NodeTaints.Unreachable && Fencing.HasIdentity(pod))
+        {
+            // It may still run, so nothing may take its place.
+            return false;
+        }
+        if (!plan.Timers.HasCertainlyPassed(node, taint.TimeAdded ?? default, seconds)) return false;
+        if (!NodeTaints.IsDraining(taint)) return true;
+        bool helps = StrandedPods.CanRunElsewhere(view, pod) && !StrandedPods.IsSuccessorRefused(view, pod);
+        if (!helps) plan.LookAgain(StrandedPods.AskAgainAfter);
+        return helps;
     }
 
     /// <summary>The shortest time of all matching tolerations. Null means for ever.</summary>
-    private static long? ToleratedSeconds(Pod pod, Taint taint)
+    private static long? ToleratedSeconds(IView view, Pod pod, Taint taint)
     {
-        bool replaced = Ownership.ControllerOf(pod) is not null;
-        bool tolerated = false;
-        long? shortest = null;
-        foreach (var toleration in pod.Spec.Tolerations)
-        {
-            if (!NodeTaints.Tolerates(toleration, taint) || (replaced && NodeFailureTolerations.IsAdded(toleration))) continue;
-            tolerated = true;
-            if (toleration.TolerationSeconds is { } seconds && (shortest is not { } least || seconds < least)) shortest = seconds;
-        }
-        if (tolerated) return shortest;
-        return taint.Key switch
-        {
-            NodeTaints.Unreachable => replaced ? UnreachableSeconds : UnownedSeconds,
-            NodeTaints.NotReady => replaced ? NotReadySeconds : UnownedSeconds,
-            _ => 0,
-        };
+        var matching = pod.Spec.Tolerations.Where(toleration => NodeTaints.Tolerates(toleration, taint)).ToArray();
+        if (matching.Length > 0) return matching.Min(toleration => toleration.TolerationSeconds);
+        // Pods of the first release have no default tolerations.
+        return NodeTaints.IsDraining(taint) ? view.Settings.Get(SettingTable.EvictAfter) : 0;
     }
 
     private static bool HasNoExecute(Node? node)

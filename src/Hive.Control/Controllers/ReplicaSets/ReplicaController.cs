@@ -21,7 +21,13 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
 
     protected abstract T WithStatus(T owner, ReplicaCounts counts);
 
-    public IReadOnlyList<Watch> Watches => [Watch.Own(Resources.Of<T>()), OwnedPods.WakeOwners<T>(owner => WantedBy(owner).Selector)];
+    public IReadOnlyList<Watch> Watches =>
+    [
+        Watch.Own(Resources.Of<T>()),
+        OwnedPods.WakeOwners<T>(owner => WantedBy(owner).Selector),
+        StandIns.WakeOwners<T>(),
+        .. StrandedPods.Reads.Where(read => read.Resource != Resources.Of<T>()),
+    ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
@@ -29,11 +35,13 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         var plan = new PlanBuilder(view, now, Name);
         var wanted = WantedBy(stored.Value);
         var pods = OwnedPods.Claim(view, plan, stored, wanted.Selector);
+        var standIns = StandIns.Settle(view, plan, pods, wanted.MinReadySeconds);
         int missing = wanted.Replicas - pods.Living.Count;
         for (int i = 0; i < missing && pods.Create(wanted.Template); i++)
         {
         }
-        if (missing < 0) DeleteSurplus(pods, -missing);
+        if (missing < 0) DeleteSurplus(pods, standIns, -missing);
+        if (plan.Refusal is null) standIns.Create(wanted.Template);
         pods.AdoptOrphans();
         var counts = ReplicaCounts.Of(pods, wanted.Template.Metadata.Labels, wanted.MinReadySeconds, plan);
         bool statusWritten = plan.Replace(stored, WithStatus(stored.Value, counts));
@@ -41,11 +49,11 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         return plan.Build();
     }
 
-    private static void DeleteSurplus(OwnedPods pods, int surplus)
+    private static void DeleteSurplus(OwnedPods pods, StandIns standIns, int surplus)
     {
         foreach (var pod in DeletionOrder.Sort(pods.Living).Take(surplus))
         {
-            if (!pods.Delete(pod)) return;
+            if (!standIns.Delete(pod)) return;
         }
     }
 }

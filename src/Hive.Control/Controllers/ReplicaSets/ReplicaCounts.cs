@@ -8,7 +8,7 @@ namespace Hive.Control.Controllers;
 /// </summary>
 public readonly record struct ReplicaCounts(int Replicas, int FullyLabeled, int Ready, int Available, int Terminating)
 {
-    private const string ReplicaFailure = "ReplicaFailure";
+    internal const string ReplicaFailure = "ReplicaFailure";
 
     /// <summary>Why pods could not be created. Null if there was no problem.</summary>
     public Status? Refusal { get; private init; }

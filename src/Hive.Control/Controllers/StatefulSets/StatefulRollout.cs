@@ -65,6 +65,11 @@ internal sealed class StatefulRollout
                 // A pod of an abandoned update must not block the next one.
                 if (!pod.IsTerminating && !_pods.Delete(pod)) return false;
             }
+            else if (pod is { IsTerminating: false, Value.Status.Phase: PodPhase.Pending } && !_plan.IsFull)
+            {
+                // A user has deleted a claim, for example because its volume was on a removed node.
+                StatefulClaims.Ensure(_view, _plan, _set, pod.Key.Name);
+            }
             if (_isOrdered) return false;
         }
         return true;

@@ -15,6 +15,11 @@ public sealed class StatefulSetController : IController
         TemplateRevisions.WakeOwner<StatefulSet>(),
         OwnedPods.WakeOwners<StatefulSet>(set => set.Spec.Selector),
         new(Resources.Pods, WakeNamesake),
+        new(Resources.PersistentVolumeClaims, static (in change, view, wake) =>
+        {
+            if (change.After is not null) return;
+            foreach (var set in view.All<StatefulSet>(change.Key.Namespace)) wake.Add(set.Key);
+        }),
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)

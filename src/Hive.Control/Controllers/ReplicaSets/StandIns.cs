@@ -1,0 +1,120 @@
+using Hive.Objects;
+
+namespace Hive.Control.Controllers;
+
+/// <summary>
+/// The stand-ins of one owner during a reconcile. A stand-in is a second pod for a replica whose node
+/// is not ready. Both count as one replica, until the stand-in is available or the node is back.
+/// </summary>
+public sealed class StandIns
+{
+    /// <summary>On a stand-in: the name of the pod that it replaces.</summary>
+    public const string Annotation = "hive.io/stands-in-for";
+
+    /// <summary>The pods of a node that has a session but is not ready may still work, for example while its engine restarts.</summary>
+    private const int NotReadySeconds = 15;
+
+    private readonly IView _view;
+    private readonly PlanBuilder _plan;
+    private readonly OwnedPods _pods;
+
+    /// <summary>For the newest pod of each replica, the pods that it stands in for, oldest first. A stand-in can get a stand-in.</summary>
+    private readonly Dictionary<ObjectKey, List<Stored<Pod>>> _covered = [];
+
+    private StandIns(IView view, PlanBuilder plan, OwnedPods pods) => (_view, _plan, _pods) = (view, plan, pods);
+
+    /// <summary>Wakes the owners of the pods of a node whose readiness or taints have changed.</summary>
+    public static Watch WakeOwners<T>() where T : HiveObject => new(Resources.Nodes, static (in change, view, wake) =>
+    {
+        if (!NodeTaints.IsStateChange(change)) return;
+        var kind = KindCatalog.BuiltIn.Of<T>();
+        foreach (var pod in view.PodsOn(change.Key.Name))
+        {
+            if (Ownership.ControllerOf(pod.Value) is not { } owner || owner.Kind != kind.Kind) continue;
+            wake.Add(new ObjectKey(kind.QualifiedResource, pod.Key.Namespace, owner.Name));
+        }
+    });
+
+    /// <summary>
+    /// Deletes the pods that a replica no longer needs. Afterwards <see cref="OwnedPods.Living"/> has
+    /// one pod for each replica.
+    /// </summary>
+    public static StandIns Settle(IView view, PlanBuilder plan, OwnedPods pods, int minReadySeconds)
+    {
+        var standIns = new StandIns(view, plan, pods);
+        foreach (var replica in Replicas(pods.Living))
+        {
+            var newest = replica[^1];
+            bool isReplaced = standIns.IsOnReadyNode(newest) && PodRules.IsAvailable(newest, minReadySeconds, plan);
+            var returned = replica.Find(pod => pod != newest && standIns.IsOnReadyNode(pod) && (!isReplaced || PodRules.IsReady(pod.Value)));
+            var kept = returned ?? (isReplaced ? newest : null);
+            if (kept is null) standIns._covered[newest.Key] = replica[..^1];
+            else plan.Pin(kept.Key);
+            foreach (var pod in replica.Where(pod => pod != (kept ?? newest)))
+            {
+                if (kept is null || !pods.Delete(pod)) pods.Living.Remove(pod);
+            }
+        }
+        return standIns;
+    }
+
+    /// <summary>Deletes a replica: the pod, and the pods that it stands in for. False if the plan is full.</summary>
+    public bool Delete(Stored<Pod> pod)
+    {
+        foreach (var covered in _covered.GetValueOrDefault(pod.Key) ?? [])
+        {
+            _pods.Living.Add(covered);
+            if (_pods.Delete(covered)) continue;
+            _pods.Living.Remove(covered);
+            return false;
+        }
+        return _pods.Delete(pod);
+    }
+
+    /// <summary>Creates a stand-in for each pod that needs one.</summary>
+    public void Create(PodTemplateSpec template)
+    {
+        foreach (var pod in _pods.Living.Where(NeedsStandIn).ToArray())
+        {
+            var marked = template.Metadata with { Annotations = template.Metadata.Annotations.With(Annotation, pod.Key.Name) };
+            if (!_pods.Create(template with { Metadata = marked })) return;
+            _pods.Living.Remove(pod);
+            _plan.Pin(new ObjectKey(Resources.Nodes, "", pod.Value.Spec.NodeName));
+            _plan.Tell(pod, EventWriting.Normal, "StandInCreated",
+                $"Node {pod.Value.Spec.NodeName} is not ready. This pod is deleted when its stand-in {_pods.Created[^1].Name} is available");
+        }
+    }
+
+    private bool NeedsStandIn(Stored<Pod> pod)
+    {
+        if (_view.Find<Node>("", pod.Value.Spec.NodeName) is not { } node) return false;
+        if (node.Value.Spec.Taints.FirstOrDefault(NodeTaints.IsDraining) is not { } taint || IsOnReadyNode(pod)) return false;
+        long seconds = Math.Max(_view.Settings.Get(SettingTable.StandInAfter), taint.Key == NodeTaints.NotReady ? NotReadySeconds : 0);
+        if (!_plan.Timers.HasCertainlyPassed(node, taint.TimeAdded ?? default, seconds)) return false;
+        bool needs = StrandedPods.MayRunTwice(_view, pod.Value) && !StrandedPods.HasOwnToleration(_view, pod.Value, taint)
+            && StrandedPods.CanRunElsewhere(_view, pod.Value);
+        if (!needs) _plan.LookAgain(StrandedPods.AskAgainAfter);
+        return needs;
+    }
+
+    private bool IsOnReadyNode(Stored<Pod> pod) =>
+        _view.Find<Node>("", pod.Value.Spec.NodeName) is { } node && NodeTaints.ReadyStatus(node.Value) == ConditionStatus.True;
+
+    /// <summary>The replicas with more than one pod, each with its oldest pod first.</summary>
+    private static List<List<Stored<Pod>>> Replicas(List<Stored<Pod>> living)
+    {
+        var standIns = living.Where(pod => pod.Metadata.Annotations.ContainsKey(Annotation)).OrderBy(pod => pod.CreatedAt).ToArray();
+        if (standIns.Length == 0) return [];
+        var byName = living.ToDictionary(pod => pod.Key.Name, StringComparer.Ordinal);
+        var byNewest = new SortedDictionary<string, List<Stored<Pod>>>(StringComparer.Ordinal);
+        foreach (var standIn in standIns)
+        {
+            string name = standIn.Metadata.Annotations[Annotation];
+            // Users can write the annotation. So a pod is covered at most once, and only by a younger one.
+            if (!byName.TryGetValue(name, out var original) || original.CreatedAt >= standIn.CreatedAt) continue;
+            byName.Remove(name);
+            byNewest[standIn.Key.Name] = [.. byNewest.Remove(name, out var older) ? older : [original], standIn];
+        }
+        return [.. byNewest.Values];
+    }
+}
