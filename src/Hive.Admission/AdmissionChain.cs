@@ -2,8 +2,8 @@ using Hive.Objects;
 
 namespace Hive.Admission;
 
-/// <summary>The ranges for Services' addresses and ports.</summary>
-public sealed record ServiceNetwork(AddressRanges Ranges, int FirstNodePort = 30_000, int LastNodePort = 32_767)
+/// <summary>The ranges for Services' addresses.</summary>
+public sealed record ServiceNetwork(AddressRanges Ranges)
 {
     public static readonly ServiceNetwork Default = new(AddressRanges.Parse("10.43.0.0/16"));
 }

@@ -161,8 +161,9 @@ public sealed class ServiceAddresses(ServiceNetwork network) : IAdmissionRule
         : !range.Contains(address) ? $"the provided IP is not in the valid range. The range of valid IPs is {range}"
         : taken.Contains(Canonical(asked)) ? "provided IP is already allocated" : null;
 
-    private Status? SetPorts(AdmissionCall call, ref Service service, SortedSet<int> ports, uint seed)
+    private static Status? SetPorts(AdmissionCall call, ref Service service, SortedSet<int> ports, uint seed)
     {
+        var range = call.Cluster.Settings.Get(SettingTable.NodePortRange);
         var list = new List<ServicePort>();
         foreach (ServicePort port in service.Spec.Ports)
         {
@@ -171,13 +172,15 @@ public sealed class ServiceAddresses(ServiceNetwork network) : IAdmissionRule
                 list.Add(port);
                 continue;
             }
-            int chosen = port.NodePort > 0 ? port.NodePort : FreePort(ports, seed);
+            int chosen = port.NodePort > 0 ? port.NodePort : FreePort(range, ports, seed);
             string field = $"spec.ports[{list.Count}].nodePort";
             if (chosen == 0) return AdmissionErrors.Invalid(call, field, "Invalid value: 0: range is full");
-            if (chosen < network.FirstNodePort || chosen > network.LastNodePort)
+            // The range may have been another one when the Service got its port.
+            bool isKept = call.Old is Service old && old.Spec.Ports.Any(had => had.NodePort == chosen);
+            if (!isKept && (chosen < range.First || chosen > range.Last))
             {
                 return AdmissionErrors.Invalid(call, field,
-                    $"Invalid value: {chosen}: provided port is not in the valid range. The range of valid ports is {network.FirstNodePort}-{network.LastNodePort}");
+                    $"Invalid value: {chosen}: provided port is not in the valid range. The range of valid ports is {range.First}-{range.Last}");
             }
             if (!ports.Add(chosen) && !list.Any(own => own.NodePort == chosen && own.Protocol != port.Protocol))
             {
@@ -186,7 +189,7 @@ public sealed class ServiceAddresses(ServiceNetwork network) : IAdmissionRule
             list.Add(port with { NodePort = chosen });
         }
         int health = service.Spec.HealthCheckNodePort;
-        if (WantsHealthPort(service) && health == 0) health = FreePort(ports, seed);
+        if (WantsHealthPort(service) && health == 0) health = FreePort(range, ports, seed);
         else if (health > 0 && !ports.Add(health))
         {
             return AdmissionErrors.Invalid(call, "spec.healthCheckNodePort",
@@ -212,12 +215,12 @@ public sealed class ServiceAddresses(ServiceNetwork network) : IAdmissionRule
         return null;
     }
 
-    private int FreePort(SortedSet<int> taken, uint seed)
+    private static int FreePort((int First, int Last) range, SortedSet<int> taken, uint seed)
     {
-        int count = network.LastNodePort - network.FirstNodePort + 1;
+        int count = range.Last - range.First + 1;
         for (int step = 0; step < count; step++)
         {
-            int candidate = network.FirstNodePort + (int)((seed + (uint)step) % (uint)count);
+            int candidate = range.First + (int)((seed + (uint)step) % (uint)count);
             if (!taken.Contains(candidate)) return candidate;
         }
         return 0;

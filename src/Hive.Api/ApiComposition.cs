@@ -17,6 +17,7 @@ using Hive.Api.Http;
 using Hive.Api.Metrics;
 using Hive.Api.OpenApi;
 using Hive.Api.Queens;
+using Hive.Api.Settings;
 using Hive.Api.Storage;
 using Hive.Api.Subresources;
 using Hive.Api.Subresources.Proxy;
@@ -69,8 +70,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         var negotiation = new ContentNegotiation(limits, time);
         var sessions = new Sessions(queen, storage, store, limits);
         var health = new HealthEndpoint(queen, options, Paths);
-        AdmissionChain admission = AdmissionChain.Standard(
-            new ServiceNetwork(options.ServiceRanges, options.FirstNodePort, options.LastNodePort))
+        AdmissionChain admission = AdmissionChain.Standard(new ServiceNetwork(options.ServiceRanges))
             .Behind(new TokenSecrets(tokens, options.Signer.AuthorityPem))
             .Behind(new NodeWrites(), new RoleEscalation(authorizer, _policy), new SigningRequests(authorizer));
         var routes = new ProxyRoutes(storage, store);
@@ -79,8 +79,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         var pods = new PodsByNode(queen);
         var lister = new ObjectLister(storage, objects, store, pods, limits, time);
         Reviews = new ControllerReviews(storage,
-            new WebhookAdmission(AdmissionChain.Standard(
-                new ServiceNetwork(options.ServiceRanges, options.FirstNodePort, options.LastNodePort)), _webhooks.AskAsync, objects));
+            new WebhookAdmission(AdmissionChain.Standard(new ServiceNetwork(options.ServiceRanges)), _webhooks.AskAsync, objects));
         var webhooks = new WebhookAdmission(admission, _webhooks.AskAsync, objects);
         var reviews = new RequestReviews(storage, store, webhooks, time);
         var writer = new ObjectWriter(storage, objects, store, webhooks, new FieldOwners(objects, time),
@@ -114,6 +113,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new QueenJoinEndpoint(options.GrantQueen),
             new ImageEndpoint(storage, store, _dialer),
             new EncryptionEndpoint(queen, options.Storage, options.KeyFile, new SecretRewriter(store, options.Storage)),
+            new SettingsEndpoint(store, limits),
             new DroneEndpoint(sessions, new StatusBatches(storage, store, limits), new NodeSigning(queen, options, sessions), removed,
                 new PolicyFeed(_networkPolicies, store, limits, time)),
             new TaskEndpoint(queen, store, limits, time),

@@ -55,10 +55,6 @@ public sealed record ApiServerOptions
     /// </summary>
     public AddressRanges ServiceRanges { get; init; } = AddressRanges.Parse("10.43.0.0/16");
 
-    public int FirstNodePort { get; init; } = 30_000;
-
-    public int LastNodePort { get; init; } = 32_767;
-
     /// <summary>Hive's own version, for health and version answers.</summary>
     public string Version { get; init; } = HiveVersion.Text;
 

@@ -8,21 +8,12 @@ public static class DroneLimits
     /// </summary>
     public const long LongestGraceSeconds = 86_400;
 
-    /// <summary>Default maximum number of pods on a node (as in Kubernetes).</summary>
-    public const int PodsPerNode = 110;
-
-    /// <summary>
-    /// Memory that is not available to pods. Without this reserve, the kernel would first kill
-    /// processes of the machine, the engine or the drone.
-    /// </summary>
-    public const long ReservedMemoryBytes = 100 << 20;
-
     /// <summary>Percentage of the disk that is not available to pods, for the same reason.</summary>
     public const int ReservedDiskPercent = 10;
 
     /// <summary>
     /// Maximum number of pod statuses in one batch. Only one batch is in progress at a time, so a
-    /// node with <see cref="PodsPerNode"/> pods needs two.
+    /// node with 110 pods needs two.
     /// </summary>
     public const int StatusesPerBatch = 64;
 

@@ -76,6 +76,9 @@ public sealed record DroneOptions
     /// <summary>Labels of the Node, in addition to those that every node has.</summary>
     public StringMap Labels { get; init; } = StringMap.Empty;
 
+    /// <summary>Returns the cluster's current settings: the same instance as long as none changes.</summary>
+    public Func<ClusterSettings> Settings { get; init; } = () => ClusterSettings.Defaults;
+
     /// <summary>Taints with which the Node is created.</summary>
     public IReadOnlyList<Taint> Taints { get; init; } = [];
 

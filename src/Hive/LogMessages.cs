@@ -5,6 +5,12 @@ namespace Hive;
 /// <summary>All log messages of the binary itself.</summary>
 internal static partial class LogMessages
 {
+    [LoggerMessage(Level = LogLevel.Warning, Message = "the cluster's settings cannot be kept for a start without queens: {Problem}")]
+    public static partial void SettingsNotKept(this ILogger log, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}; `hive config set` corrects it")]
+    public static partial void SettingIsWrong(this ILogger log, string problem);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "The Kubernetes API of {Member} is announced at {Address}")]
     public static partial void ApiAnnounced(this ILogger log, string member, string address);
 

@@ -74,11 +74,18 @@ public sealed class DatabaseTests
         int acknowledged = 0;
         while (acknowledged < 20) acknowledged += await WriteAsync(primary, acknowledged);
 
+        string survivor = $"{cluster.Description["name"]}-{cluster.Queens.First(queen => queen != leader)}";
         await cluster.KillAsync(drone, leader);
         int found;
         try
         {
-            // The pod must not run twice. Without its drone it is stopped after a few seconds, and the followers can still be read.
+            // No other node can run the pod, so it goes on without its drone.
+            await Tool.EventuallyAsync(async () => (await cluster.KubectlAsync("--context", survivor, "get", "node", drone)).Output
+                .Contains("NotReady", StringComparison.Ordinal), "the drone is missed");
+            await Tool.EventuallyAsync(async () => await WriteAsync(primary, acknowledged) == 1, "the primary takes writes");
+            acknowledged++;
+            // Now the primary dies too. The followers can still be read.
+            await SqlAsync(primary, "copy (select 1) to program 'kill -KILL $(head -1 postmaster.pid)'");
             while (await WriteAsync(primary, acknowledged) == 1) acknowledged++;
             found = await CountAsync(follower, acknowledged);
         }

@@ -28,7 +28,8 @@ public sealed class EventLeases(StoreClient store, TimeProvider time)
         try
         {
             DateTimeOffset now = time.GetUtcNow();
-            if (now < _until) return _lease;
+            // If the clock went back, the lease may end long before that time comes.
+            if (now < _until && _until - now <= SharedFor) return _lease;
             LeaseId lease = store.Identifiers.Lease();
             Outcome<ApplyResult> granted = await store.GrantAsync(
                 new LeaseGrantCommand(lease, (long)(Lives + SharedFor).TotalSeconds), cancellation);

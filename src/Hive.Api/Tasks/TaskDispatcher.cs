@@ -118,7 +118,7 @@ public sealed class TaskDispatcher(
             if (calls.ContainsKey(record.Id)) continue;
             if (record.IsOver)
             {
-                if (surplus > 0 || IsOld(record, at))
+                if (surplus > 0 || IsOld(record))
                 {
                     await DecideAsync(term, TaskRecord.Key(record.Id), revision,
                         new DeleteOperation(TaskRecord.Key(record.Id)), cancellation);
@@ -231,8 +231,9 @@ public sealed class TaskDispatcher(
         }
     }
 
-    private static bool IsOld(TaskRecord record, StoreSnapshot at) =>
-        new DateTimeOffset(at.Stamp.Wall.ToDateTime()).ToUnixTimeSeconds() - record.SubmittedAtUnixSeconds > KeepEnded.TotalSeconds;
+    /// <summary>A time far in the future comes from a wrong clock, and counts as old too.</summary>
+    private bool IsOld(TaskRecord record) =>
+        Math.Abs(time.GetUtcNow().ToUnixTimeSeconds() - record.SubmittedAtUnixSeconds) > KeepEnded.TotalSeconds;
 
     private ValueTask DecideAsync(Term term, TaskRecord record, Revision expected, CancellationToken cancellation) =>
         DecideAsync(term, TaskRecord.Key(record.Id), expected,

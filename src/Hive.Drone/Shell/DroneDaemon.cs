@@ -57,7 +57,8 @@ public sealed class DroneDaemon : IAsyncDisposable
         server.Pods = () => loop.View;
         server.Figures = () => meter.Figures;
         _keeper = keeper;
-        server.IsReady = () => keeper.IsRegistered && loop.HasSession && loop.RuntimeWell && string.IsNullOrEmpty(options.Network?.Problem);
+        server.IsReady = () => keeper is { IsRegistered: true, MayWithdrawAbsence: false } && loop.HasSession && loop.RuntimeWell
+            && string.IsNullOrEmpty(options.Network?.Problem);
         _work =
         [
             Guard("The drone's loop", loop.RunAsync(_stop.Token), options, _stop.Token),

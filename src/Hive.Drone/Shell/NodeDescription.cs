@@ -27,13 +27,14 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
         {
             new("cpu", Quantity.FromValue(Environment.ProcessorCount)),
             new("memory", Quantity.FromBytes(MemoryBytes)),
-            new("pods", Quantity.FromValue(DroneLimits.PodsPerNode)),
+            new("pods", Quantity.FromValue(options.Settings().Get(SettingTable.MaxPods))),
             new("ephemeral-storage", Quantity.FromBytes(new DriveInfo(options.DataDirectory).TotalSize)),
         });
         // Pages that are reserved are no memory for anything else.
         IReadOnlyList<(string Resource, long Bytes)> huge = HugePages.OfMachine();
         foreach ((string resource, long bytes) in huge) capacity = capacity.With(resource, Quantity.FromBytes(bytes));
-        OrdinalMap<Quantity> allocatable = Allocatable(capacity, MemoryBytes - huge.Sum(h => h.Bytes),
+        long reserved = options.Settings().Get(SettingTable.ReservedMemory).Value;
+        OrdinalMap<Quantity> allocatable = Allocatable(capacity, MemoryBytes - reserved - huge.Sum(h => h.Bytes),
             new DriveInfo(options.DataDirectory).TotalSize);
         foreach ((string name, Quantity amount) in options.Allocatable) allocatable = allocatable.With(name, amount);
         return (capacity, allocatable);
@@ -114,7 +115,7 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
     /// The resources left for pods after the machine's own reserve, with Kubernetes' defaults.
     /// </summary>
     public static OrdinalMap<Quantity> Allocatable(OrdinalMap<Quantity> capacity, long memory, long disk) => capacity
-        .With("memory", Quantity.FromBytes(Math.Max(0, memory - DroneLimits.ReservedMemoryBytes)))
+        .With("memory", Quantity.FromBytes(Math.Max(0, memory)))
         .With("ephemeral-storage", Quantity.FromBytes(disk - disk / 100 * DroneLimits.ReservedDiskPercent));
 
     private static long ReadMemory()

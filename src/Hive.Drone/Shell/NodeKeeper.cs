@@ -43,15 +43,17 @@ internal sealed class NodeKeeper
         string last = "";
         string? posted = null;
         long statusAt = 0;
+        ClusterSettings? settings = null;
         while (!cancellation.IsCancellationRequested)
         {
             string problem = Problem();
             TimeSpan pause = uid.Length == 0 || posted != problem ? TimeSpan.Zero : MayWithdrawAbsence ? RetryAfter : LeaseEvery;
             bool asked = await _again.WaitAsync(pause, cancellation);
-            bool due = statusAt == 0 || _options.Clock.GetElapsedTime(statusAt) >= StatusEvery;
+            bool due = statusAt == 0 || _options.Clock.GetElapsedTime(statusAt) >= StatusEvery || settings != _options.Settings();
             if (asked || uid.Length == 0 || posted != problem || due)
             {
                 problem = Problem();
+                ClusterSettings described = _options.Settings();
                 LinkAnswer<Node> answer = await _link.RegisterAsync(_description.Describe(_port, Pressure(), problem), cancellation);
                 if (!answer.Ok)
                 {
@@ -62,7 +64,7 @@ internal sealed class NodeKeeper
                 }
                 last = "";
                 MayWithdrawAbsence = NodeAbsence.Until(answer.Value!) is not null;
-                (posted, statusAt) = (problem, _options.Clock.GetTimestamp());
+                (posted, statusAt, settings) = (problem, _options.Clock.GetTimestamp(), described);
                 if (uid.Length == 0) _options.Log.NodeRegistered(_options.NodeName);
                 else if (answer.Value!.Metadata.Uid != uid) _options.Log.NodeRegisteredAnew(_options.NodeName);
                 uid = answer.Value!.Metadata.Uid;

@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+using System.Text.Json;
 using Hive.Drone.Pods;
 using Hive.Objects;
 
@@ -14,6 +16,9 @@ internal sealed class TokenKeeper(IQueenLink link, TimeProvider clock)
 
     /// <summary>Even a token with a longer lifetime is renewed every day, as in Kubernetes.</summary>
     private static readonly TimeSpan LongestUse = TimeSpan.FromHours(24);
+
+    /// <summary>A token from a clock that differs by more than the first time is replaced after the second, because it may be invalid.</summary>
+    private static readonly TimeSpan UsualSkew = TimeSpan.FromMinutes(5), DoubtfulUse = TimeSpan.FromSeconds(30);
     private readonly Lock _gate = new();
     private readonly Dictionary<(PodUid Pod, string Audience, long Seconds), (string Token, DateTimeOffset RenewAt, DateTimeOffset Expires)> _tokens = [];
 
@@ -23,12 +28,23 @@ internal sealed class TokenKeeper(IQueenLink link, TimeProvider clock)
         DateTimeOffset asked = clock.GetUtcNow();
         (string Token, DateTimeOffset RenewAt, DateTimeOffset Expires) known;
         lock (_gate) _tokens.TryGetValue(key, out known);
-        if (known.Token is not null && asked < known.RenewAt) return LinkAnswer<string>.Of(known.Token);
+        if (known.Token is not null && asked < known.RenewAt && asked >= known.Expires.AddSeconds(-seconds))
+        {
+            return LinkAnswer<string>.Of(known.Token);
+        }
         LinkAnswer<string> answer = await link.RequestTokenAsync(pod, audience, seconds, cancellation);
         if (!answer.Ok) return known.Token is not null && asked < known.Expires ? LinkAnswer<string>.Of(known.Token) : answer;
-        TimeSpan use = TimeSpan.FromSeconds(seconds * RenewAfter);
+        TimeSpan use = IsFromOtherTime(answer.Value!, asked) ? DoubtfulUse : TimeSpan.FromSeconds(seconds * RenewAfter);
         lock (_gate) _tokens[key] = (answer.Value!, asked + (use < LongestUse ? use : LongestUse), asked + TimeSpan.FromSeconds(seconds));
         return answer;
+    }
+
+    private static bool IsFromOtherTime(string token, DateTimeOffset now)
+    {
+        if (token.Split('.') is not [_, var claims, _] || !Base64Url.IsValid(claims)) return false;
+        using var document = JsonDocument.Parse(Base64Url.DecodeFromChars(claims));
+        return document.RootElement.TryGetProperty("iat", out JsonElement issued)
+            && Math.Abs(issued.GetInt64() - now.ToUnixTimeSeconds()) > UsualSkew.TotalSeconds;
     }
 
     /// <summary>Forgets a pod that is no longer on this node.</summary>

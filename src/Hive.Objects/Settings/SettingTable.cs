@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 
 namespace Hive.Objects;
 
@@ -25,7 +26,20 @@ public static class SettingTable
         "Whether a node stops the pods of StatefulSets when it loses the queens, so that another node can start them. "
         + "Applies to new pods. It is true in a cluster that was founded by release 0.1.0.", TryFlag);
 
-    public static ImmutableArray<Setting> All { get; } = [NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets];
+    public static readonly Setting<(int First, int Last)> NodePortRange = new("nodePortRange", "30000-32767",
+        "two ports from 1 to 65535, such as 20000-32767",
+        "The ports from which Services get their node ports. A Service keeps the ports that it has.", TryPorts);
+
+    public static readonly Setting<int> MaxPods = new("maxPods", "110", "a number from 1 to 250",
+        "How many pods each node accepts. Running pods stay.",
+        (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= 250);
+
+    public static readonly Setting<Quantity> ReservedMemory = new("reservedMemory", "100Mi", "a size from 1Mi to 1Ti, such as 512Mi",
+        "The memory of each node that the scheduler does not give to pods.",
+        (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.FromBytes(1 << 20) && size <= Quantity.FromBytes(1L << 40));
+
+    public static ImmutableArray<Setting> All { get; } =
+        [NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory];
 
     /// <summary>Null if there is no such setting.</summary>
     public static Setting? Find(string name) => All.FirstOrDefault(setting => setting.Name == name);
@@ -46,6 +60,14 @@ public static class SettingTable
             seconds = span.Ticks / TimeSpan.TicksPerSecond;
             return parsed && span >= shortest && span <= longest;
         }
+    }
+
+    private static bool TryPorts(string text, out (int First, int Last) ports)
+    {
+        ports = text.Split('-') is [var first, var last] ? (Port(first), Port(last)) : default;
+        return ports.First > 0 && ports.First <= ports.Last;
+
+        static int Port(string digits) => ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
     }
 
     private static bool TryFlag(string text, out bool value)

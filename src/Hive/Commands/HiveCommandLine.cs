@@ -31,6 +31,7 @@ internal static class HiveCommandLine
             JoinCommand.Create(),
             TokenCommands.Create(),
             NodeCommands.Create(),
+            ConfigCommands.Create(),
             EncryptionCommands.Create(),
             CertificatesCommand.Create(),
             RecoverCommand.Create(),

@@ -165,6 +165,7 @@ internal static class ClusterCertificates
                 StringComparer.Ordinal),
             .. Loopback([Host(queen.Api)]), queen.Name, "localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc",
             "kubernetes.default.svc.cluster.local", ServiceRange.Kubernetes(cluster.ServiceRanges.Primary).ToString(),
+            .. cluster.NamesOf(queen).Where(name => name != queen.Name && name != "localhost"),
         ]);
 
     private static IEnumerable<(string Context, string Server)> Contexts(ClusterFile cluster)

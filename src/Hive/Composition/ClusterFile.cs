@@ -220,11 +220,15 @@ public sealed record ClusterFile
     public string? AuditPolicyFile => AuditPolicy is { } file ? Path.GetFullPath(Path.Combine(Folder, file)) : null;
 
     /// <summary>
-    /// Validity of certificates, as D.HH:MM:SS. Default: one year. Queens and drones renew theirs
+    /// Validity of certificates, such as <c>90d</c>. Default: one year. Queens and drones renew theirs
     /// at run time after two thirds of it.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? CertificateLife { get; set; }
+
+    /// <summary>Further DNS names and IP addresses in the certificates of the queens, such as those of a load balancer.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? CertificateNames { get; set; }
 
     /// <summary>
     /// Distinguishes a restored cluster from the original one. Null for a cluster that was not
@@ -253,28 +257,59 @@ public sealed record ClusterFile
     [JsonIgnore]
     public string Folder { get; private init; } = "";
 
+    /// <summary>A leading <c>~/</c> is the home folder, unless an earlier release has made a folder of that name.</summary>
     [JsonIgnore]
-    public string DataFolder => Path.GetFullPath(Path.Combine(Folder, Data));
+    public string DataFolder => Data.StartsWith("~/", StringComparison.Ordinal) && !Directory.Exists(Path.Combine(Folder, Data))
+        ? Path.GetFullPath(Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), Data[2..]))
+        : Path.GetFullPath(Path.Combine(Folder, Data));
+
+    /// <summary>The host names that the file had in place of addresses. Null if it was not read from a file.</summary>
+    private HostNames? Names { get; init; }
 
     /// <summary>Reads and checks the file.</summary>
     /// <exception cref="UsageException">It cannot be read or is invalid. The message names the
     /// field and its allowed values.</exception>
-    public static ClusterFile Load(string file)
+    /// <param name="isFounded">True if the cluster exists although this machine has none of its files yet.</param>
+    public static ClusterFile Load(string file, bool isFounded = false) =>
+        Load(file, isFounded, HostNames.OfMachine, line => Console.Error.WriteLine($"Warning: {line}"));
+
+    /// <param name="lookUp">Returns the addresses of a host name.</param>
+    /// <param name="warn">Receives the mistakes with which a cluster that exists keeps working.</param>
+    internal static ClusterFile Load(string file, bool isFounded, Func<string, IPAddress[]> lookUp, Action<string> warn)
     {
         ClusterFile cluster;
+        ClusterFileSyntax syntax;
         try
         {
-            cluster = JsonSerializer.Deserialize(File.ReadAllText(file), ClusterFileJson.Default.ClusterFile)
-                ?? throw new UsageException($"{file} is empty; it needs at least a name and one queen");
+            string text = File.ReadAllText(file);
+            if (text.AsSpan().IsWhiteSpace()) throw new UsageException($"{file} is empty; it needs at least a name and one queen");
+            syntax = new ClusterFileSyntax(file, Encoding.UTF8.GetBytes(text));
+            cluster = JsonSerializer.Deserialize(text, ClusterFileJson.Default.ClusterFile)!;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException)
         {
             throw new UsageException($"cannot read the cluster file {file}: {failure.Message}");
         }
-        cluster = cluster with { Folder = Path.GetDirectoryName(Path.GetFullPath(file)) ?? "/" };
-        if (cluster.Check() is { } problem) throw new UsageException($"{file}: {problem}");
+        var names = new HostNames(lookUp);
+        cluster = names.Resolve(cluster with
+        {
+            Folder = Path.GetDirectoryName(Path.GetFullPath(file)) ?? "/",
+            Names = names,
+            Queens = cluster.Queens ?? [],
+            Drones = [.. (cluster.Drones ?? []).Select(drone => drone with { Labels = drone.Labels ?? new(StringComparer.Ordinal) })],
+        });
+        if ((names.Problem ?? cluster.Check()) is { } problem) throw new UsageException(syntax.Locate(problem));
+        foreach (string mistake in syntax.Ignored.Concat(FoundingRules.Broken(cluster).Select(syntax.Locate)))
+        {
+            if (!isFounded && !File.Exists(ClusterCertificates.FolderOf(cluster).AuthorityFile)) throw new UsageException(mistake);
+            warn(mistake);
+        }
         return cluster;
     }
+
+    /// <summary>The host names under which clients may reach a queen, besides its own name.</summary>
+    public IEnumerable<string> NamesOf(QueenEntry queen) =>
+        queen.Listens.Select(address => Names?.NameOf(address)).OfType<string>().Concat(CertificateNames ?? []).Distinct();
 
     /// <summary>A cluster on one machine, with one queen and one drone (<c>hive dev</c>).</summary>
     /// <param name="address">Address for other machines. By default, they cannot reach it.</param>
@@ -313,7 +348,7 @@ public sealed record ClusterFile
     }
 
     /// <summary>The text of the file.</summary>
-    public string ToJson() => JsonSerializer.Serialize(this, ClusterFileJson.Default.ClusterFile);
+    public string ToJson() => JsonSerializer.Serialize(Names?.Restore(this) ?? this, ClusterFileJson.Default.ClusterFile);
 
     internal static ulong StableHash(string text)
     {
@@ -337,6 +372,10 @@ public sealed record ClusterFile
         if (CertificateLife < ShortestCertificateLife)
         {
             return $"\"certificateLife\" is {CertificateLife}; below {ShortestCertificateLife} certificates would expire before they are renewed";
+        }
+        if (CertificateNames?.FirstOrDefault(name => Uri.CheckHostName(name) == UriHostNameType.Unknown) is { } wrong)
+        {
+            return $"\"certificateNames\" has \"{wrong}\", which is neither a DNS name nor an IP address";
         }
         if (CheckRanges() is { } range) return range;
         if (LoadBalancerRange is { } balanced && LoadBalancers is null)
@@ -366,7 +405,7 @@ public sealed record ClusterFile
             {
                 if (!IPEndPoint.TryParse(address, out IPEndPoint? parsed) || parsed.Port == 0)
                 {
-                    return $"{what} \"{name}\": \"{address}\" is not ADDRESS:PORT";
+                    return $"{what} \"{name}\": \"{address}\" is not ADDRESS:PORT or NAME:PORT";
                 }
                 if (!addresses.Add(address)) return $"the address {address} is used twice";
             }
@@ -417,6 +456,6 @@ public sealed class UsageException(string message) : Exception(message);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, ReadCommentHandling = JsonCommentHandling.Skip,
-    AllowTrailingCommas = true, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
+    AllowTrailingCommas = true, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, Converters = [typeof(WrittenSpan)])]
 [JsonSerializable(typeof(ClusterFile))]
 internal sealed partial class ClusterFileJson : JsonSerializerContext;

@@ -25,7 +25,8 @@ internal sealed class DroneHost : IAsyncDisposable
     private readonly Task _renewing;
 
     private DroneHost(
-        ILogger log, DroneDaemon drone, NodeNetwork network, KubernetesClient client, CertificateRenewal renewal, bool removeAtExit)
+        ILogger log, DroneDaemon drone, NodeNetwork network, KubernetesClient client, CertificateRenewal renewal, KnownSettings settings,
+        bool removeAtExit)
     {
         _log = log;
         _drone = drone;
@@ -33,7 +34,7 @@ internal sealed class DroneHost : IAsyncDisposable
         _removeAtExit = removeAtExit;
         _client = client;
         Failure = ObserveAsync(drone);
-        _renewing = renewal.RunAsync(_stop.Token);
+        _renewing = Task.WhenAll(renewal.RunAsync(_stop.Token), settings.FollowAsync(client, _stop.Token));
     }
 
     /// <summary>Completes with the reason if this drone cannot continue.</summary>
@@ -51,10 +52,12 @@ internal sealed class DroneHost : IAsyncDisposable
     {
         await MemberCertificate.PrepareAsync(cluster, self, loggers.CreateLogger("drone"), cancellation);
         var queens = new KnownQueens(cluster, dataFolder, loggers.CreateLogger("drone"));
+        var settings = new KnownSettings(dataFolder, loggers.CreateLogger("drone"));
         DroneOptions options = OptionsOf(cluster, self, dataFolder, loggers.CreateLogger("drone")) with
         {
             RemovePodsAtExit = removePodsAtExit,
             Queens = queens.Addresses,
+            Settings = () => settings.Current,
         };
         await ListenAddresses.WaitUntilFreeAsync(self.Name, [self.Listen], ListenAddresses.Timeout, cancellation);
         // Agent and network share one connection.
@@ -76,7 +79,7 @@ internal sealed class DroneHost : IAsyncDisposable
             var renewal = new CertificateRenewal(options.Certificate,
                 new DroneCertificate(ClusterCertificates.FolderOf(cluster), self.Name, client), TimeProvider.System,
                 options.Log.CertificateNotRenewed);
-            return new DroneHost(options.Log, drone, network, client, renewal, removePodsAtExit);
+            return new DroneHost(options.Log, drone, network, client, renewal, settings, removePodsAtExit);
         }
         catch (Exception refused)
         {

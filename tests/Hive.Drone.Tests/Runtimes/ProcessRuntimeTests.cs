@@ -115,6 +115,23 @@ public sealed class ProcessAdoptionTests
     }
 
     [Fact]
+    public async Task Announced_restart_extends_the_deadline_of_fenced_pods_until_the_drone_is_back()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        await drone.UntilAsync("session", () => drone.Daemon.IsReady);
+        var deadline = new Hive.Drone.Shell.DeadlineFile(
+            Path.Combine(drone.Directory, "deadline"), Hive.Drone.Shell.NodeDescription.MachineBootId);
+        TimeSpan Left() => deadline.Read()!.Value - HeldUpStart.Boottime();
+
+        await drone.StopAsync();
+        Assert.InRange(Left(), TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(NodeAbsence.Seconds));
+
+        await drone.StartAgainAsync();
+        await drone.UntilAsync("the absence is withdrawn", () => drone.Queens.AwayUntil is null);
+        Assert.True(Left() < TimeSpan.FromMinutes(1), $"{Left()} are left");
+    }
+
+    [Fact]
     public async Task Invalid_pod_does_not_affect_other_pods()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();

@@ -179,7 +179,9 @@ public sealed class QueensInMemory : IQueenLink
     public Task<LinkAnswer<ImmutableArray<Service>>> ListServicesAsync(string @namespace, CancellationToken cancellation) =>
         Task.FromResult(LinkAnswer<ImmutableArray<Service>>.Of([]));
     public Task<LinkAnswer<string>> RequestTokenAsync(Pod pod, string audience, long expirationSeconds, CancellationToken cancellation) =>
-        Unreachable ? Away<string>() : Task.FromResult(LinkAnswer<string>.Of($"token-{++_tokens}"));
+        Unreachable ? Away<string>() : Task.FromResult(LinkAnswer<string>.Of($"{TokenPrefix}{++_tokens}"));
+
+    public string TokenPrefix { get; init; } = "token-";
 
     /// <summary>The last announced absence of the drone.</summary>
     public DateTimeOffset? AwayUntil { get; private set; }

@@ -31,6 +31,33 @@ public sealed class TokenKeeperTests
         Assert.Equal("token-3", await Get());
     }
 
+    [Fact]
+    public async Task Token_is_replaced_when_the_clock_goes_back()
+    {
+        var clock = new SetClock();
+        var tokens = new TokenKeeper(new QueensInMemory(), clock);
+        Pod pod = TestPods.Web("p");
+        Assert.Equal("token-1", (await tokens.GetAsync(pod, "", 3600, CancellationToken.None)).Value);
+        clock.Now -= TimeSpan.FromHours(2);
+        Assert.Equal("token-2", (await tokens.GetAsync(pod, "", 3600, CancellationToken.None)).Value);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(2, true)]
+    [InlineData(-2, true)]
+    public async Task Token_from_a_queen_with_a_wrong_clock_is_replaced_soon(int hours, bool isReplaced)
+    {
+        var clock = new SetClock();
+        byte[] claims = System.Text.Encoding.UTF8.GetBytes($$"""{"iat":{{clock.Now.AddHours(hours).ToUnixTimeSeconds()}}}""");
+        var queens = new QueensInMemory { TokenPrefix = $"head.{System.Buffers.Text.Base64Url.EncodeToString(claims)}." };
+        var tokens = new TokenKeeper(queens, clock);
+        Pod pod = TestPods.Web("p");
+        string? first = (await tokens.GetAsync(pod, "", 3600, CancellationToken.None)).Value;
+        clock.Now += TimeSpan.FromMinutes(1);
+        Assert.Equal(isReplaced, first != (await tokens.GetAsync(pod, "", 3600, CancellationToken.None)).Value);
+    }
+
     private sealed class SetClock : TimeProvider
     {
         public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch.AddYears(56);

@@ -49,7 +49,7 @@ internal static class QueenJoin
         // Use a temporary name, because the final name would mean that the machine has joined.
         string unfinished = Path.Combine(place.Folder, "joining.json");
         await File.WriteAllTextAsync(unfinished, $"{grant["cluster"]}", cancellation);
-        ClusterFile cluster = ClusterFile.Load(unfinished);
+        ClusterFile cluster = ClusterFile.Load(unfinished, isFounded: true);
         if (drone is not null)
         {
             cluster = cluster with { Drones = [drone] };

@@ -1,0 +1,84 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Hive.Api.Http;
+using Hive.Api.Storage;
+using Hive.Api.Verbs;
+using Hive.Objects;
+using Hive.Store;
+
+namespace Hive.Api.Settings;
+
+/// <summary>
+/// <c>/hive/v1/settings</c>: the cluster's settings. PATCH takes an object of names and texts, in
+/// which null restores a default, and changes all of them or none. Both methods answer with
+/// <c>chosen</c>, the settings that were set, and <c>problems</c>.
+/// </summary>
+public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits) : IEndpoint
+{
+    public const string Path = "/hive/v1/settings";
+
+    public async ValueTask<bool> TryServeAsync(ApiRequest request)
+    {
+        if (request.Path != Path) return false;
+        Outcome<ClusterSettings> outcome = request.IsMethod("GET") ? await ReadAsync(request.Cancellation)
+            : request.IsMethod("PATCH") ? await ChangeAsync(request) : StatusErrors.MethodNotAllowed;
+        if (!outcome.TryGet(out ClusterSettings? settings, out StatusError? error))
+        {
+            await request.RefuseAsync(error);
+            return true;
+        }
+        await request.AnswerLineAsync(200, new JsonObject
+        {
+            ["chosen"] = JsonNode.Parse(settings.ToJson()),
+            ["problems"] = new JsonArray([.. settings.Problems.Select(problem => (JsonNode)problem)]),
+        });
+        return true;
+    }
+
+    private async ValueTask<Outcome<ClusterSettings>> ReadAsync(CancellationToken cancellation) =>
+        (await store.FreshAsync(cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error) ? StoredSettings.Read(at) : error;
+
+    private async ValueTask<Outcome<ClusterSettings>> ChangeAsync(ApiRequest request)
+    {
+        if (!(await request.ReadBodyAsync()).TryGet(out byte[]? body, out StatusError? error)) return error;
+        if (!ChangesOf(body).TryGet(out List<(Setting Setting, string? Text)>? changes, out error)) return error;
+        for (int attempt = 0; attempt <= limits.ConflictRetries; attempt++)
+        {
+            if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? at, out error)) return error;
+            ClusterSettings settings = StoredSettings.Read(at);
+            if (settings.IsInherited)
+            {
+                return StatusErrors.BadRequest("a queen of an earlier release would ignore the settings; upgrade all queens first");
+            }
+            settings = changes.Aggregate(settings, (before, change) => before.With(change.Setting, change.Text));
+            var write = new TxnOperation(
+                [ObjectStorage.Unchanged(HiveKeys.Settings, at.Get(StoredSettings.Key)?.ModRevision ?? Revision.Zero)],
+                [new PutOperation(StoredSettings.Key, settings.ToJson())], []);
+            Outcome<ApplyResult> applied = await store.MutateAsync(new MutateCommand(write) { IsEssential = true }, request.Cancellation);
+            if (!ObjectWriter.Committed(applied).TryGet(out Revision? revision, out error)) return error;
+            if (revision is not null) return settings;
+        }
+        return StatusErrors.Unavailable("too many others change the settings at the same time; try again");
+    }
+
+    private static Outcome<List<(Setting Setting, string? Text)>> ChangesOf(byte[] body)
+    {
+        var changes = new List<(Setting, string?)>();
+        try
+        {
+            using var document = JsonDocument.Parse(body);
+            foreach (JsonProperty change in document.RootElement.EnumerateObject())
+            {
+                if (SettingTable.Find(change.Name) is not { } setting) return StatusErrors.BadRequest(SettingTable.Unknown(change.Name));
+                string? text = change.Value.GetString();
+                if (text is not null && setting.Check(text) is { } problem) return StatusErrors.BadRequest(problem);
+                changes.Add((setting, text));
+            }
+        }
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
+        {
+            return StatusErrors.BadRequest("the body must be a JSON object whose values are strings or null");
+        }
+        return changes;
+    }
+}

@@ -1,0 +1,85 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Hive.Api.Settings;
+using Hive.Client.Kubernetes;
+using Hive.Composition;
+using Hive.Objects;
+
+namespace Hive.Commands;
+
+/// <summary><c>hive config</c>: shows and changes the settings of a running cluster.</summary>
+internal static class ConfigCommands
+{
+    public static Command Create() => new("config", "Show or change the settings of the cluster") { Get(), Set(), Unset() };
+
+    private static Command Get()
+    {
+        var name = new Argument<string?>("name") { Description = "Print only the value of this setting", Arity = ArgumentArity.ZeroOrOne };
+        var command = new Command("get", "Show the settings with their defaults") { name };
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
+        {
+            Setting? only = parsed.GetValue(name) is { } word ? Named(word) : null;
+            ApiAnswer answer = await context.Client.GetAsync(SettingsEndpoint.Path, cancellation);
+            if (!answer.Ok) return Complain(answer);
+            if (only is null) PrintAll(answer);
+            else Console.WriteLine(ValueOf(answer, only));
+            foreach (JsonNode? problem in answer.Body?["problems"] as JsonArray ?? [])
+            {
+                await Console.Error.WriteLineAsync(TerminalText.Escape($"Warning: {problem}"));
+            }
+            return 0;
+        }));
+        return command;
+    }
+
+    private static Command Set()
+    {
+        var name = new Argument<string>("name") { Description = "Name of the setting" };
+        var value = new Argument<string>("value") { Description = "Its new value" };
+        var command = new Command("set", "Change a setting, without a restart") { name, value };
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed,
+            context => ChangeAsync(context, Named(parsed.GetRequiredValue(name)), parsed.GetRequiredValue(value), cancellation)));
+        return command;
+    }
+
+    private static Command Unset()
+    {
+        var name = new Argument<string>("name") { Description = "Name of the setting" };
+        var command = new Command("unset", "Give a setting its default again") { name };
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed,
+            context => ChangeAsync(context, Named(parsed.GetRequiredValue(name)), null, cancellation)));
+        return command;
+    }
+
+    private static async Task<int> ChangeAsync(CommandContext context, Setting setting, string? text, CancellationToken cancellation)
+    {
+        if (text is not null && setting.Check(text) is { } problem) throw new UsageException(problem);
+        ApiAnswer answer = await context.Client.PatchAsync(
+            SettingsEndpoint.Path, new JsonObject { [setting.Name] = text }, KubernetesClient.MergePatch, cancellation);
+        if (!answer.Ok) return Complain(answer);
+        Console.WriteLine($"{setting.Name} is {Shown(ValueOf(answer, setting))}. {setting.Description}");
+        return 0;
+    }
+
+    private static void PrintAll(ApiAnswer answer)
+    {
+        string[][] rows =
+        [
+            ["NAME", "VALUE", "DEFAULT"],
+            .. SettingTable.All.Select(setting => new[] { setting.Name, Shown(ValueOf(answer, setting)), Shown(setting.Default) }),
+        ];
+        int names = rows.Max(row => row[0].Length), values = rows.Max(row => row[1].Length);
+        foreach (string[] row in rows) Console.WriteLine($"{row[0].PadRight(names)}   {row[1].PadRight(values)}   {row[2]}");
+    }
+
+    private static int Complain(ApiAnswer answer) => answer.Code is 404 or 405
+        ? throw new UsageException("the queen that answered is of a release without settings; upgrade all queens first")
+        : CommandContext.Complain(answer, "settings");
+
+    private static Setting Named(string name) => SettingTable.Find(name) ?? throw new UsageException(SettingTable.Unknown(name));
+
+    private static string ValueOf(ApiAnswer answer, Setting setting) =>
+        TerminalText.Escape((string?)answer.Body?["chosen"]?[setting.Name] ?? setting.Default);
+
+    private static string Shown(string value) => value.Length == 0 ? "<none>" : value;
+}
