@@ -20,8 +20,8 @@ public readonly record struct LogTime(long Ticks) : IComparable<LogTime>
 }
 
 /// <summary>
-/// Wall-clock time. Never goes back along the log, but may stand still. Only for cron, certificates
-/// and printed times. Unit: 100 ns since 0001-01-01T00:00:00Z, like <see cref="DateTime.Ticks"/>.
+/// Wall-clock time. The stamps in the log never go back, but a clock reading may. Only for cron,
+/// certificates and printed times. Unit: 100 ns since 0001-01-01T00:00:00Z, like <see cref="DateTime.Ticks"/>.
 /// </summary>
 public readonly record struct WallTime(long Ticks) : IComparable<WallTime>
 {
