@@ -68,6 +68,34 @@ public sealed class CertificateRenewalTests : TimeProvider, IDisposable
     }
 
     [Fact]
+    public async Task Certificate_from_a_clock_that_was_ahead_is_replaced()
+    {
+        _now += TimeSpan.FromDays(300);
+        var own = new OwnCertificate(Issue());
+        var store = new Store { Present = own.Current };
+        store.Renewal = () => (store.Present = Issue(), (string?)null).Item2;
+        _now -= TimeSpan.FromDays(299);
+
+        await Renewal(own, store).StepAsync(CancellationToken.None);
+
+        Assert.True(own.Current.NotBefore < _now);
+    }
+
+    [Theory]
+    [InlineData(-10, true)]
+    [InlineData(-1000, false)]
+    public void Folder_replaces_a_certificate_from_the_future_unless_its_own_clock_is_impossible(int days, bool isReplaced)
+    {
+        DirectoryInfo path = Directory.CreateTempSubdirectory("hive-pki-");
+        var folder = new CertificateFolder(path.FullName);
+        var subject = new CertificateSubject("q1", "", []);
+        folder.Ensure(_authority, "q1", subject, CertificateUse.Server, _now.AddDays(300));
+
+        Assert.Equal(isReplaced, folder.Ensure(_authority, "q1", subject, CertificateUse.Server, _now.AddDays(300 + days)));
+        path.Delete(recursive: true);
+    }
+
+    [Fact]
     public void Certificates_issued_together_end_on_different_days()
     {
         int days = Enumerable.Range(0, 20).Select(_ => Issue().NotAfter.Date).Distinct().Count();

@@ -127,6 +127,9 @@ public sealed class CertificateAuthority : IDisposable
         return certificate.ExportCertificatePem();
     }
 
+    /// <summary>True if the time is before the authority was made. Then the clock is wrong, and not a certificate.</summary>
+    public bool IsYoungerThan(DateTimeOffset now) => CertificateLife.IsEarly(_certificate, now);
+
     public void Dispose() => _certificate.Dispose();
 
     private X509Certificate2 Sign(

@@ -83,7 +83,8 @@ public sealed class CertificateFolder(string path)
         if (Problem(name) is null)
         {
             using X509Certificate2 present = Load(name);
-            if (!CertificateLife.IsDue(present, now) && subject.HostsMissingIn(present).Count == 0) return false;
+            bool isFromFuture = CertificateLife.IsEarly(present, now) && !authority.IsYoungerThan(now);
+            if (!isFromFuture && !CertificateLife.IsDue(present, now) && subject.HostsMissingIn(present).Count == 0) return false;
         }
         Put(name, authority.Issue(subject, use, now));
         return true;

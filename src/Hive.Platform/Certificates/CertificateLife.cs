@@ -27,6 +27,9 @@ public static class CertificateLife
 
     public static TimeSpan Of(X509Certificate2 certificate) => certificate.NotAfter - IssuedAt(certificate);
 
+    /// <summary>True if the certificate is not valid yet. The clock was ahead when it was issued, or is behind now.</summary>
+    public static bool IsEarly(X509Certificate2 certificate, DateTimeOffset now) => now < certificate.NotBefore;
+
     /// <summary>
     /// True once two thirds of the validity have passed. The certificate should then be renewed.
     /// The last third is a reserve for failures.

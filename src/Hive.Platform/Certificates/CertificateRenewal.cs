@@ -50,7 +50,7 @@ public sealed class CertificateRenewal(OwnCertificate own, ICertificateStore sto
     public async Task StepAsync(CancellationToken cancellation)
     {
         TakeUp();
-        if (!CertificateLife.IsDue(own.Current, time.GetUtcNow())) return;
+        if (!CertificateLife.IsDue(own.Current, time.GetUtcNow()) && !IsEarly(own.Current)) return;
         string? problem = await store.RenewAsync(cancellation);
         TakeUp();
         if (problem is not null) Warn(problem);
@@ -58,17 +58,22 @@ public sealed class CertificateRenewal(OwnCertificate own, ICertificateStore sto
 
     private void TakeUp()
     {
-        if (store.Read() is { } present && present.NotAfter > own.Current.NotAfter) own.Replace(present);
+        if (store.Read() is not { } present) return;
+        // A certificate from a clock that was ahead ends later than the one that replaces it.
+        if (present.NotAfter > own.Current.NotAfter || (IsEarly(own.Current) && !IsEarly(present))) own.Replace(present);
     }
+
+    private bool IsEarly(X509Certificate2 certificate) => CertificateLife.IsEarly(certificate, time.GetUtcNow());
 
     private void Warn(string problem)
     {
         DateTimeOffset now = time.GetUtcNow();
         X509Certificate2 present = own.Current;
-        if (now - _warned < CertificateLife.Of(present) / WarningsPerLife) return;
+        if ((now - _warned).Duration() < CertificateLife.Of(present) / WarningsPerLife) return;
         _warned = now;
         TimeSpan left = present.NotAfter - now;
-        string when = left > TimeSpan.Zero
+        string when = IsEarly(present) ? "is not valid yet by this machine's clock"
+            : left > TimeSpan.Zero
             ? string.Create(CultureInfo.InvariantCulture, $"ends at {present.NotAfter.ToUniversalTime():u}, in {left.TotalDays:0.#} days")
             : string.Create(CultureInfo.InvariantCulture, $"ended at {present.NotAfter.ToUniversalTime():u}");
         warn($"the certificate of {present.Subject} {when}, and cannot be renewed: {problem}");
