@@ -57,7 +57,7 @@ internal static class RestoreCommand
     private static int Run(ParseResult parsed)
     {
         string file = Path.GetFullPath(parsed.GetValue(UpCommand.File) ?? "cluster.json");
-        ClusterFile cluster = ClusterFile.Load(file);
+        ClusterFile cluster = ClusterFile.Load(file, isFounded: true);
         foreach (QueenEntry queen in cluster.Queens) CheckEmpty(FolderOf(cluster, queen));
         KeyValueStore state = Read(Path.GetFullPath(parsed.GetValue(SnapshotFile) ?? ""), parsed.GetValue(To));
         if (parsed.GetValue(WithoutSecrets)) RemoveSecrets(state);
