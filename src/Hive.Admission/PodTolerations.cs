@@ -10,7 +10,10 @@ public sealed class PodTolerations : IAdmissionRule
 {
     public Status? Admit(AdmissionCall call)
     {
-        if (call.IsCreate && call.New is Pod pod) call.New = NodeFailureTolerations.Add(pod, call.Cluster.Settings.Get(SettingTable.EvictAfter));
+        if (call.IsCreate && call.New is Pod pod)
+        {
+            call.New = NodeFailureTolerations.Add(pod, call.Cluster.Settings.Get(SettingTable.EvictAfter));
+        }
         return null;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class ControlClock
         return Follow(reading);
     }
 
-    /// <summary>Takes the stamp of an applied entry, and returns the current time. The stamp's wall time may be from a wrong clock.</summary>
+    /// <summary>Takes the stamp of an applied entry, and returns the current time. Its wall time may be from a wrong clock.</summary>
     public Stamp Follow(Stamp applied)
     {
         if (applied.Log > _log) _log = applied.Log;

@@ -38,7 +38,8 @@ public sealed class SilentNodeTests
         var standIn = Assert.Single(_cluster.LivingPods, pod => pod.Name != old.Name);
         Assert.Equal(old.Name, standIn.Metadata.Annotations.Get(StandIns.Annotation));
         Assert.NotEqual(old.Spec.NodeName, standIn.Spec.NodeName);
-        Assert.Equal((1, 0), _cluster.Get<Deployment>("default", "web").Status is var status ? (status.Replicas, status.ReadyReplicas) : default);
+        var status = _cluster.Get<Deployment>("default", "web").Status;
+        Assert.Equal((1, 0), (status.Replicas, status.ReadyReplicas));
         _cluster.Run(8, _drones.Work);
         Assert.Equal(2, _cluster.LivingPods.Count);
         _cluster.Run(5, _drones.Work);

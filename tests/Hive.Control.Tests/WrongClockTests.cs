@@ -112,7 +112,8 @@ public sealed class WrongClockTests
         string end = _cluster.Now.Wall.ToTime().AddSeconds(600).ToString();
         _cluster.PutRaw(RegistryKeys.Of("secrets", "kube-system", "bootstrap-token-abcdef"), $$"""
             {"kind":"Secret","apiVersion":"v1","metadata":{"name":"bootstrap-token-abcdef","namespace":"kube-system","uid":"t"},
-             "type":"bootstrap.kubernetes.io/token","data":{"expiration":"{{Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(end))}}"} }
+             "type":"bootstrap.kubernetes.io/token",
+             "data":{"expiration":"{{Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(end))}}"} }
             """);
         _cluster.Run(2);
         WithWrongClock(1);

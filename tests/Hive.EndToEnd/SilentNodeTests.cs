@@ -66,5 +66,6 @@ public sealed class SilentNodeTests
         async () => (await OfAsync(cluster, app, Place)).Contains($"{node} True", StringComparison.Ordinal), $"{app} is ready on {node}");
 
     private static async Task<string> OfAsync(TestCluster cluster, string app, string fields) =>
-        (await cluster.KubectlAsync("get", "pods", "-l", $"app={app}", "-o", $"jsonpath={{range .items[*]}}{fields} {{end}}")).Output.Trim();
+        (await cluster.KubectlAsync("get", "pods", "-l", $"app={app}", "-o", $"jsonpath={{range .items[*]}}{fields} {{end}}"))
+            .Output.Trim();
 }

@@ -65,7 +65,8 @@ public sealed class DeploymentCheckerTests
 
     [Fact]
     public void Pod_and_its_stand_in_are_one_replica() =>
-        Assert.True(DeploymentChecker.Check([Pods(9, Pod(4, "a"), Pod(5, "b") with { StandsInFor = "web-a" }), Sets(9, Wants(3, 1))]).Valid);
+        Assert.True(DeploymentChecker.Check(
+            [Pods(9, Pod(4, "a"), Pod(5, "b") with { StandsInFor = "web-a" }), Sets(9, Wants(3, 1))]).Valid);
 
     [Fact]
     public void Second_stand_in_for_one_pod_is_rejected() => Found("surplus pod", "there are 2 of 1",

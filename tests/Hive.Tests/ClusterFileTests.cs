@@ -62,7 +62,8 @@ public sealed class ClusterFileTests : IDisposable
     [Fact]
     public void Host_name_stands_for_its_address_and_stays_in_the_file()
     {
-        ClusterFile cluster = Load("\"certificateNames\": [\"k8s.example\"]", Queen.Replace("10.0.0.1", "pi.lan", StringComparison.Ordinal));
+        ClusterFile cluster = Load("\"certificateNames\": [\"k8s.example\"]",
+            Queen.Replace("10.0.0.1", "pi.lan", StringComparison.Ordinal));
 
         Assert.Equal("10.0.0.7:6443", cluster.Queens[0].Api);
         Assert.Equal(["pi.lan", "k8s.example"], cluster.NamesOf(cluster.Queens[0]));

@@ -44,7 +44,8 @@ internal static class SurplusRule
     {
         if (now.Values.FirstOrDefault(f => !IsPod(f) && f.Uid == owner) is not { } replicaSet) return;
         ObjectFact[] living = [.. now.Values.Where(f => IsPod(f) && f.Counts && f.Owner == owner)];
-        ObjectFact[] present = [.. living.Where(f => !living.Any(other => f.Key.EndsWith("/" + other.StandsInFor, StringComparison.Ordinal)))];
+        ObjectFact[] present =
+            [.. living.Where(f => !living.Any(other => f.Key.EndsWith("/" + other.StandsInFor, StringComparison.Ordinal)))];
         if (present.Length > replicaSet.Replicas)
             found.Add("surplus pod", string.Create(CultureInfo.InvariantCulture,
                 $"at revision {revision} {string.Join(", ", made.Select(f => f.Key))} was made, and so there are {present.Length} of {replicaSet.Replicas} pods of {replicaSet.Key} (as of revision {replicaSet.Revision}): {string.Join(", ", present.Select(f => $"{f.Key} of revision {f.Revision}"))}"));

@@ -18,7 +18,10 @@ public sealed class Authorizer(NodeRestriction nodes, Published<AccessPolicy> po
     public AccessVerdict Decide(Caller user, AccessRequest request, bool loopback = false)
     {
         if (user.IsSuperuser) return new(true, "superuser");
-        if (user.NodeName.Length > 0 && request is { IsResource: false, Verb: "get", Path: SettingsEndpoint.Path }) return new(true, "drone");
+        if (user.NodeName.Length > 0 && request is { IsResource: false, Verb: "get", Path: SettingsEndpoint.Path })
+        {
+            return new(true, "drone");
+        }
         if (!request.IsResource && DecideOwnPath(user, request.Path, loopback) is { } own) return own;
         AccessVerdict byRoles = policy.Current.Decide(user, request);
         return byRoles.Allowed || user.NodeName.Length == 0 || !request.IsResource ? byRoles : nodes.Decide(user.NodeName, request);

@@ -17,7 +17,7 @@ internal sealed class TokenKeeper(IQueenLink link, TimeProvider clock)
     /// <summary>Even a token with a longer lifetime is renewed every day, as in Kubernetes.</summary>
     private static readonly TimeSpan LongestUse = TimeSpan.FromHours(24);
 
-    /// <summary>A token from a clock that differs by more than the first time is replaced after the second, because it may be invalid.</summary>
+    /// <summary>A token from a clock that differs by more than the first time may be invalid. It is replaced after the second.</summary>
     private static readonly TimeSpan UsualSkew = TimeSpan.FromMinutes(5), DoubtfulUse = TimeSpan.FromSeconds(30);
     private readonly Lock _gate = new();
     private readonly Dictionary<(PodUid Pod, string Audience, long Seconds), (string Token, DateTimeOffset RenewAt, DateTimeOffset Expires)> _tokens = [];

@@ -36,7 +36,7 @@ public static class SettingTable
 
     public static readonly Setting<Quantity> ReservedMemory = new("reservedMemory", "100Mi", "a size from 1Mi to 1Ti, such as 512Mi",
         "The memory of each node that the scheduler does not give to pods.",
-        (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.FromBytes(1 << 20) && size <= Quantity.FromBytes(1L << 40));
+        (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.Parse("1Mi") && size <= Quantity.Parse("1Ti"));
 
     public static ImmutableArray<Setting> All { get; } =
         [NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory];
@@ -67,7 +67,8 @@ public static class SettingTable
         ports = text.Split('-') is [var first, var last] ? (Port(first), Port(last)) : default;
         return ports.First > 0 && ports.First <= ports.Last;
 
-        static int Port(string digits) => ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
+        static int Port(string digits) =>
+            ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
     }
 
     private static bool TryFlag(string text, out bool value)

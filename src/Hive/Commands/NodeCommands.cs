@@ -36,7 +36,10 @@ internal static class NodeCommands
             {
                 return CommandContext.Complain(answer, "");
             }
-            if (answer.Ok && IsReady(answer.Body)) await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
+            if (answer.Ok && IsReady(answer.Body))
+            {
+                await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
+            }
             // Invalidate the certificate first. Otherwise the drone would register its node again.
             answer = await context.Client.SendAsync(HttpMethod.Post, $"/hive/v1/drones/{Uri.EscapeDataString(node)}/remove", null,
                 KubernetesClient.Json, KubernetesClient.Json, cancellation);

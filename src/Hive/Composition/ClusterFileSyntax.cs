@@ -43,7 +43,8 @@ internal sealed partial class ClusterFileSyntax
 
     /// <summary>The problem with its place, which is the line of the last key or value that it quotes.</summary>
     public string Locate(string problem) =>
-        At(Quoted().Matches(problem).Select(match => _lines.GetValueOrDefault(match.Groups[1].Value)).LastOrDefault(line => line > 0), problem);
+        At(Quoted().Matches(problem).Select(match => _lines.GetValueOrDefault(match.Groups[1].Value))
+            .LastOrDefault(line => line > 0), problem);
 
     private void ReadValue(ref Utf8JsonReader reader, JsonTypeInfo type, string what)
     {
@@ -109,7 +110,8 @@ internal sealed partial class ClusterFileSyntax
         }
         string? nearest = Spelling.Nearest(key, keys)
             ?? keys.FirstOrDefault(known => key.Length > 0 && known.StartsWith(key, StringComparison.OrdinalIgnoreCase));
-        return $"there is no key \"{key}\"; " + (nearest is null ? $"the keys are: {string.Join(", ", keys)}" : $"did you mean \"{nearest}\"?");
+        return $"there is no key \"{key}\"; "
+            + (nearest is null ? $"the keys are: {string.Join(", ", keys)}" : $"did you mean \"{nearest}\"?");
     }
 
     private static bool Fits(ref Utf8JsonReader reader, Type type) => reader.TokenType switch

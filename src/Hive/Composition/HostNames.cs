@@ -35,7 +35,8 @@ internal sealed class HostNames(Func<string, IPAddress[]> lookUp)
         ClusterFile resolved = Map(cluster, Resolve);
         // Debian maps the machine's own name to 127.0.1.1, where no other machine reaches it.
         string[] peers = [.. resolved.Queens.Select(queen => queen.Peer).Concat(resolved.Drones.Select(drone => drone.Listen))];
-        if (!peers.All(IsLoopback) && peers.FirstOrDefault(peer => IsLoopback(peer) && NameOf(peer) is not (null or "localhost")) is { } own)
+        if (!peers.All(IsLoopback)
+            && peers.FirstOrDefault(peer => IsLoopback(peer) && NameOf(peer) is not (null or "localhost")) is { } own)
         {
             Problem ??= $"\"{_written[own]}\" is {own} here, which other machines cannot reach; correct /etc/hosts, or write the address";
         }
@@ -56,7 +57,8 @@ internal sealed class HostNames(Func<string, IPAddress[]> lookUp)
             return address;
         }
         // The same choice on every machine, whatever order its resolver has.
-        IPAddress? found = _addresses.GetValueOrDefault(name) ?? lookUp(name).Where(one => !one.IsIPv6LinkLocal).OrderBy(IPAddress.IsLoopback)
+        IPAddress? found = _addresses.GetValueOrDefault(name)
+            ?? lookUp(name).Where(one => !one.IsIPv6LinkLocal).OrderBy(IPAddress.IsLoopback)
             .ThenBy(one => one.AddressFamily).ThenBy(one => one.ToString(), StringComparer.Ordinal).FirstOrDefault();
         if (found is null)
         {
@@ -69,7 +71,8 @@ internal sealed class HostNames(Func<string, IPAddress[]> lookUp)
         return resolved;
     }
 
-    private static bool IsLoopback(string address) => IPEndPoint.TryParse(address, out IPEndPoint? parsed) && IPAddress.IsLoopback(parsed.Address);
+    private static bool IsLoopback(string address) =>
+        IPEndPoint.TryParse(address, out IPEndPoint? parsed) && IPAddress.IsLoopback(parsed.Address);
 
     private static ClusterFile Map(ClusterFile cluster, Func<string, string> change) => cluster with
     {

@@ -65,7 +65,8 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
         var put = new PutOperation(key, pem);
         // A store without the certificate is new. So a store with the certificate and without settings is from an earlier release.
         var founding = new TxnOperation(
-            [Absent(key), Absent(StoredSettings.Key)], [put, new PutOperation(StoredSettings.Key, ClusterSettings.Defaults.ToJson())], [put]);
+            [Absent(key), Absent(StoredSettings.Key)],
+            [put, new PutOperation(StoredSettings.Key, ClusterSettings.Defaults.ToJson())], [put]);
         await queen.ProposeAsync(new MutateCommand(founding) { IsEssential = true }, cancellation);
     }
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Hive.Admission;
 using Hive.Api;
 using Hive.Composition;
 using Hive.Drone;
@@ -54,14 +53,20 @@ public sealed partial class ReferenceTests
             ["nesting of an object", Count(ObjectLimits.Depth), "400"],
             ["Kubernetes connections to one queen", Count(api.Connections), "fewer if the queen may open fewer files"],
             ["waiting time of a Kubernetes write", Time(api.WriteTimeout), "503 if it had no effect, 504 if that is unknown"],
-            ["pods on a node", Count(DroneLimits.PodsPerNode), "further pods go elsewhere, or wait"],
-            ["memory of a node that pods cannot request", Size(DroneLimits.ReservedMemoryBytes), "it is left to the system"],
             ["a container's log file", Size(DroneLimits.LogFileBytes), "it is rotated, and one old file is kept"],
             ["pause before a failed container restarts", Time(DroneLimits.LongestBackOff), "the pause no longer doubles"],
         ];
 
         new ReferencePage("limits").MustContain("limits", ReferencePage.Table(["what", "limit", "beyond it"], rows));
     }
+
+    [Fact]
+    public void Settings_are_those_of_the_table() =>
+        new ReferencePage("settings").MustContain("settings", ReferencePage.Table(["setting", "default", "values", "meaning"],
+            SettingTable.All.Select(setting => new[]
+            {
+                $"`{setting.Name}`", setting.Default.Length == 0 ? "none" : $"`{setting.Default}`", setting.Expected, setting.Description,
+            })));
 
     [Fact]
     public void History_has_the_bounds_that_the_page_names() =>
@@ -92,8 +97,8 @@ public sealed partial class ReferenceTests
     public void Ports_to_open_are_those_of_an_installed_machine()
     {
         ClusterFile machine = InstallCommand.OneMachine();
-        var services = new ServiceNetwork(machine.ServiceRanges);
-        int[] used = [.. PortsOf(machine), machine.Ingress.Http, machine.Ingress.Https, services.FirstNodePort, services.LastNodePort,
+        (int first, int last) = ClusterSettings.Defaults.Get(SettingTable.NodePortRange);
+        int[] used = [.. PortsOf(machine), machine.Ingress.Http, machine.Ingress.Https, first, last,
             .. FixedPortsOfTheNetwork()];
 
         string listed = string.Join(' ', new ReferencePage("ports").Rows.Select(row => row[0]).Where(cell => char.IsDigit(cell[0])));

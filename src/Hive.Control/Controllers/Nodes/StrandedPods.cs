@@ -12,7 +12,7 @@ internal static class StrandedPods
     /// </summary>
     public const int FencedSeconds = 4;
 
-    /// <summary>Too many changes can open a way for a stranded pod to watch them all. So its key is reconciled again after this pause.</summary>
+    /// <summary>These facts depend on too many objects to watch. So a pod that cannot move is looked at again after this pause.</summary>
     public static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>The resources that these facts depend on.</summary>
@@ -35,7 +35,8 @@ internal static class StrandedPods
     {
         if (Ownership.ControllerOf(pod) is not { Kind: "ReplicaSet" or "ReplicationController" }) return false;
         if (Fencing.HasIdentity(pod)) return false;
-        if (OwnerOf(view, pod) is ReplicaSet set && OwnerOf(view, set) is Deployment { Spec.Strategy.Type: DeploymentStrategyType.Recreate })
+        if (OwnerOf(view, pod) is ReplicaSet set
+            && OwnerOf(view, set) is Deployment { Spec.Strategy.Type: DeploymentStrategyType.Recreate })
         {
             return false;
         }

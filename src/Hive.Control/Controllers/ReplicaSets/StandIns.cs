@@ -46,7 +46,8 @@ public sealed class StandIns
         {
             var newest = replica[^1];
             bool isReplaced = standIns.IsOnReadyNode(newest) && PodRules.IsAvailable(newest, minReadySeconds, plan);
-            var returned = replica.Find(pod => pod != newest && standIns.IsOnReadyNode(pod) && (!isReplaced || PodRules.IsReady(pod.Value)));
+            var returned = replica.Find(
+                pod => pod != newest && standIns.IsOnReadyNode(pod) && (!isReplaced || PodRules.IsReady(pod.Value)));
             var kept = returned ?? (isReplaced ? newest : null);
             if (kept is null) standIns._covered[newest.Key] = replica[..^1];
             else plan.Pin(kept.Key);
@@ -81,7 +82,7 @@ public sealed class StandIns
             _pods.Living.Remove(pod);
             _plan.Pin(new ObjectKey(Resources.Nodes, "", pod.Value.Spec.NodeName));
             _plan.Tell(pod, EventWriting.Normal, "StandInCreated",
-                $"Node {pod.Value.Spec.NodeName} is not ready. This pod is deleted when its stand-in {_pods.Created[^1].Name} is available");
+                $"Node {pod.Value.Spec.NodeName} is not ready. This pod is deleted when stand-in {_pods.Created[^1].Name} is available");
         }
     }
 
