@@ -315,6 +315,15 @@ public sealed class NodeTests
     }
 
     [Fact]
+    public void Range_larger_than_a_16_has_subnets_for_more_than_256_nodes()
+    {
+        Cluster cluster = Cluster.Leading(new NodeIpamController(AddressRanges.Parse("10.64.0.0/12")));
+        for (int i = 100; i < 358; i++) cluster.Put(Samples.Node($"n{i}"));
+        cluster.Settle();
+        Assert.Equal("10.65.1.0/24", cluster.NodeOf("n357").Spec.PodCIDR);
+    }
+
+    [Fact]
     public void Node_with_memory_pressure_gets_no_new_pods()
     {
         _drones.Join(Samples.Node("n1"));

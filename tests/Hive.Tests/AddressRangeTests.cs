@@ -12,6 +12,7 @@ public sealed class AddressRangeTests : IDisposable
     [InlineData("10.42.0.0/16,fd42::/48", "10.43.0.0/16,fd43::/112", null)]
     [InlineData("10.42.0.0/16,fd42::/48", "10.43.0.0/16", null)]
     [InlineData("fd42:0:0:100::/56", "fd43::/112", null)]
+    [InlineData("10.64.0.0/12", "10.43.0.0/16", null)]
     [InlineData("10.42.0.0/20", "10.43.0.0/16", "\"podRange\" is \"10.42.0.0/20\"")]
     [InlineData("fd42::/64", "fd43::/112", "\"podRange\" is \"fd42::/64\"")]
     [InlineData("10.42.0.0/16,10.44.0.0/16", "10.43.0.0/16", "\"podRange\" is")]

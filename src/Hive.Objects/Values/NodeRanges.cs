@@ -10,7 +10,8 @@ public static class NodeRanges
     private const int PrefixIPv4 = 24, PrefixIPv6 = 64;
 
     /// <summary>True if the range can be divided among the nodes of a cluster.</summary>
-    public static bool CanSplit(IPNetwork range) => IsIPv4(range) ? range.PrefixLength == 16 : range.PrefixLength is >= 48 and <= 56;
+    public static bool CanSplit(IPNetwork range) =>
+        IsIPv4(range) ? range.PrefixLength is >= 8 and <= 16 : range.PrefixLength is >= 48 and <= 56;
 
     /// <summary>Number of nodes for which the range suffices.</summary>
     public static int Count(IPNetwork range) => 1 << (PrefixOf(range) - range.PrefixLength);

@@ -119,8 +119,8 @@ public sealed record ClusterFile
     public AddressRanges ServiceRanges => AddressRanges.Parse(ServiceRange);
 
     /// <summary>
-    /// Range of the pods' addresses in the same form: an IPv4 range /16, of which each node gets a
-    /// /24, and an IPv6 range from /48 to /56, of which each node gets a /64. If it is changed,
+    /// Range of the pods' addresses in the same form: an IPv4 range from /8 to /16, of which each node
+    /// gets a /24, and an IPv6 range from /48 to /56, of which each node gets a /64. If it is changed,
     /// existing nodes keep their part of the old range.
     /// </summary>
     public string PodRange { get; set; } = "10.42.0.0/16";
@@ -436,7 +436,7 @@ public sealed record ClusterFile
     {
         if (!AddressRanges.TryParse(PodRange, out AddressRanges? pods) || !pods.All.All(NodeRanges.CanSplit))
         {
-            return $"\"podRange\" is \"{PodRange}\"; it needs an IPv4 range such as 10.42.0.0/16, an IPv6 range from /48 to /56 such as fd42::/48, or both with a comma in between";
+            return $"\"podRange\" is \"{PodRange}\"; it needs an IPv4 range from /8 to /16 such as 10.42.0.0/16, an IPv6 range from /48 to /56 such as fd42::/48, or both with a comma in between";
         }
         if (!AddressRanges.TryParse(ServiceRange, out AddressRanges? services)
             || services.All.Any(range => ServiceRangeRules.Size(range) < FewestServices))

@@ -108,8 +108,8 @@ internal sealed partial class ClusterFileSyntax
         {
             return $"\"{key}\" is a setting of the running cluster; remove it here, and use `hive config set {key} VALUE`";
         }
-        string? nearest = Spelling.Nearest(key, keys)
-            ?? keys.FirstOrDefault(known => key.Length > 0 && known.StartsWith(key, StringComparison.OrdinalIgnoreCase));
+        string? nearest = keys.FirstOrDefault(known => key.Length > 0 && known.StartsWith(key, StringComparison.OrdinalIgnoreCase))
+            ?? Spelling.Nearest(key, keys);
         return $"there is no key \"{key}\"; "
             + (nearest is null ? $"the keys are: {string.Join(", ", keys)}" : $"did you mean \"{nearest}\"?");
     }
