@@ -4,6 +4,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static Hive.Drone.Tests.Support.Shown;
 
@@ -120,7 +121,7 @@ public sealed class ProcessAdoptionTests
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         await drone.UntilAsync("session", () => drone.Daemon.IsReady);
         var deadline = new Hive.Drone.Shell.DeadlineFile(
-            Path.Combine(drone.Directory, "deadline"), Hive.Drone.Shell.NodeDescription.MachineBootId);
+            Path.Combine(drone.Directory, "deadline"), Hive.Drone.Shell.NodeDescription.MachineBootId, NullLogger.Instance);
         TimeSpan Left() => deadline.Read()!.Value - HeldUpStart.Boottime();
 
         await drone.StopAsync();
