@@ -11,14 +11,16 @@ namespace Hive.Network.Kernel;
 /// </summary>
 internal sealed class NetworkOwner : IDisposable
 {
-    private const string Records = "/run/hive/networks";
+    private const string Records = "/run";
+    private const int LockTries = 10;
+    private static readonly TimeSpan LockAgainAfter = TimeSpan.FromMilliseconds(50);
     private readonly FileStream _record;
 
     private NetworkOwner(FileStream record) => _record = record;
 
     /// <summary>The start of the names of all records for this network namespace.</summary>
     private static string Prefix =>
-        string.Concat((new FileInfo("/proc/self/ns/net").LinkTarget ?? "").Where(char.IsAsciiDigit)) + "-";
+        $"hive-network-{string.Concat((new FileInfo("/proc/self/ns/net").LinkTarget ?? "").Where(char.IsAsciiDigit))}-";
 
     /// <summary>
     /// Removes the objects of drones whose folders are gone, and records this drone. The record is locked
@@ -30,7 +32,6 @@ internal sealed class NetworkOwner : IDisposable
         FileStream? record = null;
         try
         {
-            Directory.CreateDirectory(Records);
             foreach (string other in Directory.GetFiles(Records, Prefix + "*").Where(path => path != own))
             {
                 await RemoveIfAbandonedAsync(other, options.Log);
@@ -75,16 +76,15 @@ internal sealed class NetworkOwner : IDisposable
     /// <summary>Another drone that starts at the same time holds the lock while it reads the record.</summary>
     private static async Task<FileStream> LockAsync(string path)
     {
-        const int tries = 10;
         for (int i = 1; ; i++)
         {
             try
             {
                 return PrivateFiles.Open(path, FileMode.OpenOrCreate, FileShare.None);
             }
-            catch (IOException) when (i < tries && File.Exists(path))
+            catch (IOException) when (i < LockTries && File.Exists(path))
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(50));
+                await Task.Delay(LockAgainAfter);
             }
         }
     }
