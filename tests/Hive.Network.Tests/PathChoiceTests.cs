@@ -14,6 +14,8 @@ public sealed class PathChoiceTests
     // A network that comes back between the two probes of one round.
     [InlineData("---tw", true, false, false)]
     [InlineData("--tt", true, true, false)]
+    [InlineData("--tt-----", true, true, false)]
+    [InlineData("------tt", true, true, false)]
     [InlineData("--ttw-----w", true, true, false)]
     [InlineData("--ttw------", true, false, true)]
     public void Tunnel_is_used_only_after_it_worked_twice_while_the_plain_route_failed(string rounds, bool tries, bool uses, bool isBroken)

@@ -33,13 +33,15 @@ public readonly record struct PathChoice
         if (works) return this with { Failures = 0, TunnelSuccesses = 0 };
         int failures = Math.Min(Failures + 1, FailuresToReport);
         int successes = tunnelWorks ? Math.Min(TunnelSuccesses + 1, SuccessesToSwitch) : 0;
+        // The failures of the plain route must not count against the tunnel.
+        if (!UsesTunnel && successes == SuccessesToSwitch) return new PathChoice { TriesTunnel = true, UsesTunnel = true };
         return new PathChoice
         {
             Failures = failures,
             TunnelSuccesses = successes,
             TriesTunnel = TriesTunnel || failures >= FailuresToTry,
             // The other node has forgotten the tunnel after a reboot, and may be reachable without it now.
-            UsesTunnel = UsesTunnel ? tunnelWorks || failures < FailuresToReport : successes == SuccessesToSwitch,
+            UsesTunnel = UsesTunnel && (tunnelWorks || failures < FailuresToReport),
         };
     }
 }
