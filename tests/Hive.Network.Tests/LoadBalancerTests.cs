@@ -168,7 +168,7 @@ public sealed class LoadBalancerTests
                 await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(name));
             }
         }
-        catch (Exception stopped) when (stopped is SocketException or ObjectDisposedException)
+        catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
         {
             // The test has ended.
         }

@@ -79,7 +79,7 @@ public sealed class ProxyTests
             {
                 while (true) await server.SendAsync(Encoding.UTF8.GetBytes(name), (await server.ReceiveAsync()).RemoteEndPoint);
             }
-            catch (Exception stopped) when (stopped is SocketException or ObjectDisposedException)
+            catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
             {
                 // The test has ended.
             }
@@ -186,7 +186,7 @@ public sealed class ProxyTests
                     client.Shutdown(SocketShutdown.Send);
                 }
             }
-            catch (Exception stopped) when (stopped is SocketException or ObjectDisposedException)
+            catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
             {
                 // The test has ended.
             }

@@ -180,7 +180,7 @@ internal sealed class TwoNodes : IAsyncDisposable
                 echoes.Add(EchoAsync(client));
             }
         }
-        catch (Exception stopped) when (stopped is SocketException or ObjectDisposedException)
+        catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
         {
             // The test has ended.
         }
