@@ -37,6 +37,34 @@ public sealed class ClusterCertificateTests : IDisposable
     }
 
     [Fact]
+    public async Task Running_queen_renews_the_administrators_certificate_in_time()
+    {
+        var clock = new SetClock { Now = DateTimeOffset.UtcNow };
+        CertificateFolder folder = ClusterCertificates.Ensure(_cluster, clock.Now);
+        ClusterCertificates.WriteClients(_cluster, folder);
+        string queen = _cluster.Queens[0].Name;
+        var renewal = new CertificateRenewal(
+            new OwnCertificate(folder.Load(queen)), new QueenCertificate(_cluster, queen, clock), clock, Assert.Fail);
+
+        for (int day = 0; day < 8 * 365; day += 5, clock.Now += TimeSpan.FromDays(5))
+        {
+            await renewal.StepAsync(CancellationToken.None);
+
+            using X509Certificate2 admin = folder.Load(ClusterCertificates.Admin);
+            Assert.True(admin.NotAfter - clock.Now > TimeSpan.FromDays(100), $"day {day}: the certificate ends at {admin.NotAfter}");
+            Assert.Contains(Convert.ToBase64String(File.ReadAllBytes(folder.CertificateFile(ClusterCertificates.Admin))),
+                File.ReadAllText(Path.Combine(_cluster.DataFolder, "kubeconfig")), StringComparison.Ordinal);
+        }
+    }
+
+    private sealed class SetClock : TimeProvider
+    {
+        public DateTimeOffset Now { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => Now;
+    }
+
+    [Fact]
     public void Signer_ignores_the_names_in_the_request()
     {
         CertificateFolder folder = ClusterCertificates.Ensure(_cluster, DateTimeOffset.UtcNow);

@@ -84,6 +84,7 @@ public sealed class JoinTests
             pair => Assert.NotEqual(pair.Second, File.ReadAllText(Path.Combine(cluster.Pki, pair.First + ".crt"))));
         await cluster.LookAgainAsync();
         using KubernetesClient client = KubernetesClient.Connect(cluster.Profile);
+        Assert.Equal(200, (await client.GetAsync("/api/v1/nodes/drone-1", CancellationToken.None)).Code);
         Assert.True(await IsReadyAsync(client, "drone-1"), cluster.Printed("drone-1", "log"));
         Assert.True(cluster.IsRunning("queen-1") && cluster.IsRunning("drone-1"));
     }

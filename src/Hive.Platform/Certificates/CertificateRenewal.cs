@@ -9,6 +9,9 @@ public interface ICertificateStore
     /// <summary>Reads the stored certificate. Null if it cannot be read.</summary>
     X509Certificate2? Read();
 
+    /// <summary>True if <see cref="RenewAsync"/> also renews other certificates, and one of those is due.</summary>
+    bool IsAnotherDue() => false;
+
     /// <summary>Obtains and stores a new certificate.</summary>
     /// <returns>Null on success. Otherwise the reason and what to do.</returns>
     Task<string?> RenewAsync(CancellationToken cancellation);
@@ -50,7 +53,7 @@ public sealed class CertificateRenewal(OwnCertificate own, ICertificateStore sto
     public async Task StepAsync(CancellationToken cancellation)
     {
         TakeUp();
-        if (!CertificateLife.IsDue(own.Current, time.GetUtcNow()) && !IsEarly(own.Current)) return;
+        if (!CertificateLife.IsDue(own.Current, time.GetUtcNow()) && !IsEarly(own.Current) && !store.IsAnotherDue()) return;
         string? problem = await store.RenewAsync(cancellation);
         TakeUp();
         if (problem is not null) Warn(problem);

@@ -12,6 +12,13 @@ internal sealed class QueenCertificate(ClusterFile cluster, string name, TimePro
 
     public X509Certificate2? Read() => TryLoad(_folder, name);
 
+    /// <summary>The administrator's certificate has no process of its own, and its time differs from the queen's.</summary>
+    public bool IsAnotherDue()
+    {
+        using X509Certificate2? admin = _folder.HasAuthority ? TryLoad(_folder, ClusterCertificates.Admin) : null;
+        return admin is not null && CertificateLife.IsDue(admin, time.GetUtcNow());
+    }
+
     public async Task<string?> RenewAsync(CancellationToken cancellation)
     {
         if (!_folder.HasAuthority)
