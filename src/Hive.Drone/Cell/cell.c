@@ -50,7 +50,7 @@ __asm__(".globl _start\n_start:\n mov x29,#0\n mov x0,sp\n bl entry\n");
 enum { O_RDONLY = 0, O_WRONLY = 1, O_RDWR = 2, O_CREAT = 0100, O_TRUNC = 01000, O_APPEND = 02000, O_NONBLOCK = 04000, O_CLOEXEC = 02000000 };
 enum { SIGHUP = 1, SIGINT = 2, SIGKILL = 9, SIGPIPE = 13, SIGTERM = 15, SIGCHLD = 17 };
 enum { MS_RDONLY = 1, MS_REMOUNT = 32, MS_BIND = 4096, MS_REC = 16384, MS_SLAVE = 1 << 19 };
-enum { CLONE_NEWNS = 0x20000, CLONE_NEWNET = 0x40000000, POLLIN = 1, POLLHUP = 16, EINTR = 4, EAGAIN = 11, WNOHANG = 1, POLLOUT = 4, O_NOCTTY = 0400,
+enum { CLONE_NEWNS = 0x20000, CLONE_NEWNET = 0x40000000, POLLIN = 1, POLLHUP = 16, ENOENT = 2, EINTR = 4, EAGAIN = 11, WNOHANG = 1, POLLOUT = 4, O_NOCTTY = 0400,
        TIOCSCTTY = 0x540E, TIOCSWINSZ = 0x5414, TIOCSPTLCK = 0x40045431, TIOCGPTN = 0x80045430 };
 
 struct timespec { i64 sec, nsec; };
@@ -181,7 +181,7 @@ static void sample_web(char **env) {
 enum { MAX_ITEMS = 1024, MAX_BINDS = 256, MAX_CGROUPS = 16, MAX_LIMITS = 16, SPEC_BYTES = 1 << 20 };
 static char spec_text[SPEC_BYTES];
 static char *env_items[MAX_ITEMS + 1], *arg_items[MAX_ITEMS + 1];
-static struct { char *from, *to; int directory, readonly; } binds[MAX_BINDS];
+static struct { char *from, *to; int directory, readonly, optional; } binds[MAX_BINDS];
 static struct { int resource; u64 value; } limits[MAX_LIMITS];
 static char *cgroups[MAX_CGROUPS];
 static int env_count, arg_count, bind_count, limit_count, cgroup_count;
@@ -236,7 +236,7 @@ static void read_spec(const char *path) {
         else if (same(k, "rlimit") && limit_count < MAX_LIMITS) { limits[limit_count].resource = (int)parse(NEXT); limits[limit_count++].value = parse(NEXT); }
         else if (same(k, "bind") && bind_count < MAX_BINDS) {
             binds[bind_count].from = NEXT; binds[bind_count].to = NEXT; char *flags = NEXT;
-            for (; *flags; flags++) { if (*flags == 'd') binds[bind_count].directory = 1; if (*flags == 'r') binds[bind_count].readonly = 1; }
+            for (; *flags; flags++) { if (*flags == 'd') binds[bind_count].directory = 1; if (*flags == 'r') binds[bind_count].readonly = 1; if (*flags == 'o') binds[bind_count].optional = 1; }
             bind_count++;
         }
         else fail(1, "specification not understood", -22);
@@ -265,7 +265,7 @@ static void enter_root(int report) {
         if (len(merged) + len(binds[i].to) >= sizeof path - 2) fail(report, "path too long", -36);
         copy(copy(path, merged), binds[i].to);
         make_place(path, binds[i].directory);
-        if ((e = S(SYS_mount, binds[i].from, path, 0, MS_BIND | MS_REC, 0)) < 0) fail(report, binds[i].to, e);
+        if ((e = S(SYS_mount, binds[i].from, path, 0, MS_BIND | MS_REC, 0)) < 0 && !(binds[i].optional && e == -ENOENT)) fail(report, binds[i].to, e);
         if (binds[i].readonly && (e = S(SYS_mount, 0, path, 0, MS_BIND | MS_REMOUNT | MS_RDONLY, 0)) < 0) fail(report, binds[i].to, e);
     }
     if ((e = S(SYS_chroot, merged)) < 0) fail(report, "chroot", e);

@@ -425,7 +425,7 @@ public sealed class ProcessFenceTests
             string deadline = Path.Combine(directory, "deadline");
             ContainerSpec spec = await InSandboxAsync(runtime, deadline, ["sleep", "600"]);
             await File.WriteAllTextAsync(deadline, "99999999999999999 0 boot");
-            Assert.Equal(OrderResult.Done, (await runtime.StartContainerAsync(spec, CancellationToken.None)).Result);
+            Assert.Equal(OrderOutcome.Done, await runtime.StartContainerAsync(spec, CancellationToken.None));
             Assert.Equal(ContainerPhase.Running, (await runtime.ListOwnAsync(CancellationToken.None))[0].Containers[0].Phase);
             await File.WriteAllTextAsync(deadline, "1 0 boot");
             using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(10));

@@ -33,10 +33,11 @@ internal sealed class CellSpec
         foreach (string part in new[] { "upper", "work", "merged" }) Directory.CreateDirectory(Path.Combine(directory, part));
         Add("merged", Path.Combine(directory, "merged"));
         Add("overlay", $"lowerdir={image.Root},upperdir={Path.Combine(directory, "upper")},workdir={Path.Combine(directory, "work")}");
+        foreach (string kernel in new[] { "/proc", "/sys", "/dev" }) Add("bind", kernel, kernel, "d");
+        // These are optional, because the machine's mounts can be removed before the container starts.
+        foreach (MountSpec mount in image.IsHost ? HostMounts() : []) Add("bind", mount.Source, mount.Target, "do");
         var binds = new List<MountSpec>();
-        foreach (string kernel in new[] { "/proc", "/sys", "/dev" }) binds.Add(new MountSpec(kernel, kernel, false, true));
-        if (image.IsHost) binds.AddRange(HostMounts());
-        else if (File.Exists("/etc/resolv.conf")) binds.Add(new MountSpec("/etc/resolv.conf", "/etc/resolv.conf", true, false));
+        if (!image.IsHost && File.Exists("/etc/resolv.conf")) binds.Add(new MountSpec("/etc/resolv.conf", "/etc/resolv.conf", true, false));
         binds.AddRange(mounts.Select(m => m with { Target = InRoot(image.Root, m.Target) }).OrderBy(m => m.Target.Length)
             .ThenBy(m => m.Target, StringComparer.Ordinal));
         foreach (MountSpec bind in binds) Add("bind", bind.Source, bind.Target, (bind.IsDirectory ? "d" : "") + (bind.ReadOnly ? "r" : ""));

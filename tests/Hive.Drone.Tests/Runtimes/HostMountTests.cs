@@ -1,0 +1,27 @@
+using Hive.Drone.Runtimes;
+using Hive.Drone.Runtimes.Process;
+using Hive.Drone.Tests.Support;
+using Xunit;
+
+namespace Hive.Drone.Tests.Runtimes;
+
+/// <summary>Containers that see the machine's own file systems.</summary>
+public sealed class HostMountTests
+{
+    [Fact]
+    public async Task Container_starts_although_a_mount_of_the_machine_is_removed_meanwhile()
+    {
+        using var folder = new MountFolder();
+        var spec = new CellSpec();
+        spec.Add("log", folder["log"]).Add("exit", folder["exit"]).Add("state", folder["state"]).Add("arg", "/bin/true");
+        using (new MountFolder()) spec.Root(folder.Folder("container"), new ProcessImage("", "/", true, [], [], [], "/"), []);
+        spec.WriteTo(folder["spec"]);
+
+        ExecOutcome shim = await CellCommand.RunAsync(
+            BuiltInImages.Unpack(folder.Folder("programs")), ["shim", folder["spec"]], TimeSpan.FromMinutes(1), CancellationToken.None);
+
+        Assert.Equal((0, ""), (shim.ExitCode, shim.Output));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!File.Exists(folder["exit"])) await Task.Delay(20, limit.Token);
+    }
+}
