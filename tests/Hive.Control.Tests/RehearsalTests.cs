@@ -21,7 +21,7 @@ public sealed class RehearsalTests
         }, lost);
         var before = rehearsal.View.All<Pod>().Select(pod => pod.Value).ToList();
         Assert.True(rehearsal.Run(TimeSpan.FromMinutes(15)));
-        return Forecast.Between(before, [.. rehearsal.View.All<Pod>().Select(pod => pod.Value)]);
+        return Forecast.Between(before, [.. rehearsal.View.All<Pod>().Select(pod => pod.Value)], lost);
     }
 
     private static IEnumerable<ReadOnlyMemory<byte>> Prefixes =>
@@ -74,6 +74,20 @@ public sealed class RehearsalTests
 
         Assert.Equal("n2", Assert.Single(pods, pod => pod.Fate == PodFate.Ends).Node);
         Assert.NotEqual("n2", Assert.Single(pods, pod => pod.Fate == PodFate.Starts).Node);
+    }
+
+    [Fact]
+    public void Pods_of_the_only_node_end_with_it()
+    {
+        Join("n1", cpu: "2");
+        _cluster.Put(new Namespace { Metadata = new ObjectMeta { Name = "default" } });
+        _cluster.Put(Samples.Deployment("shop", 2));
+        _cluster.Settle();
+
+        var pods = Rehearse(_ => { }, "n1");
+
+        Assert.Equal(2, pods.Count(pod => pod is { Fate: PodFate.Ends, Node: "n1" }));
+        Assert.DoesNotContain(pods, pod => pod.Fate == PodFate.Starts);
     }
 
     [Fact]

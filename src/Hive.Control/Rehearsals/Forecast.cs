@@ -27,7 +27,9 @@ public sealed record RefusalForecast(string Namespace, string Workload, string R
 /// <summary>Computes how a rehearsal has changed the pods.</summary>
 public static class Forecast
 {
-    public static IReadOnlyList<PodForecast> Between(IReadOnlyCollection<Pod> before, IReadOnlyCollection<Pod> after)
+    /// <param name="lostNodes">Their pods end with them, also where the objects stay because no other node can run them.</param>
+    public static IReadOnlyList<PodForecast> Between(
+        IReadOnlyCollection<Pod> before, IReadOnlyCollection<Pod> after, IReadOnlyCollection<string> lostNodes)
     {
         var known = before.ToDictionary(pod => pod.Metadata.Uid, StringComparer.Ordinal);
         var left = after.Select(pod => pod.Metadata.Uid).ToHashSet(StringComparer.Ordinal);
@@ -35,7 +37,8 @@ public static class Forecast
         foreach (var pod in after)
         {
             var isNew = !known.TryGetValue(pod.Metadata.Uid, out var was);
-            if (pod.Metadata.DeletionTimestamp is not null && !isNew) pods.Add(Of(pod, PodFate.Ends));
+            bool isLost = lostNodes.Contains(pod.Spec.NodeName) && !PodRules.IsFinished(pod);
+            if ((pod.Metadata.DeletionTimestamp is not null || isLost) && !isNew) pods.Add(Of(pod, PodFate.Ends));
             else if (pod.Spec.NodeName.Length == 0 && !PodRules.IsFinished(pod)) pods.Add(Of(pod, PodFate.Pending));
             else if (isNew || was!.Spec.NodeName.Length == 0) pods.Add(Of(pod, PodFate.Starts));
         }

@@ -26,7 +26,7 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
         Revision begin = rehearsal.View.At;
         string? stopped = null;
         bool settled = rehearsal.Run(AtMost, () => (stopped = limitReached()) is not null);
-        IReadOnlyList<PodForecast> pods = Forecast.Between(before, Pods(rehearsal.View));
+        IReadOnlyList<PodForecast> pods = Forecast.Between(before, Pods(rehearsal.View), lostNodes);
         return Bytes(new JsonObject
         {
             ["settled"] = settled,
