@@ -99,7 +99,9 @@ internal sealed class CopyEndpoint(
     private static StatusError Forgotten(StoreSnapshot now)
     {
         string since = now.StampOf(now.OldestKept.Next) is { } oldest ? $" of {oldest.Wall.ToDateTime():yyyy-MM-ddTHH:mm:ssZ}" : "";
-        return StatusErrors.Expired(
-            $"the cluster's history begins at revision {now.OldestKept}{since}; `hive kv retention` changes how much is kept");
+        string advice = now.OldestKept.Value <= 1
+            ? "the cluster is not older than that, so name a later time"
+            : "name a later time; `hive kv retention` changes how much is kept from now on";
+        return StatusErrors.Expired($"the cluster's history begins at revision {now.OldestKept}{since}; {advice}");
     }
 }
