@@ -71,6 +71,16 @@ public sealed class ClusterFileTests : IDisposable
     }
 
     [Fact]
+    public void Port_without_TLS_beyond_loopback_is_refused_with_its_line()
+    {
+        string queen = Queen.Replace("}", ", \"etcdPlain\": \"0.0.0.0:2381\"}", StringComparison.Ordinal);
+
+        string message = Assert.Throws<UsageException>(() => Load("\"drones\": []", queen)).Message;
+
+        Assert.Contains("line 3: \"0.0.0.0:2381\" is not on loopback", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void List_that_is_null_is_empty() => Assert.Empty(Load("\"drones\": null").Drones);
 
     [Fact]

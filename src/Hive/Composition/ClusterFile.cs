@@ -416,6 +416,10 @@ public sealed record ClusterFile
             {
                 return $"queen \"{queen.Name}\": the id \"{given}\" is not a hexadecimal number";
             }
+            if (queen.EtcdPlain is { } plain && !IPAddress.IsLoopback(IPEndPoint.Parse(plain).Address))
+            {
+                return $"\"{plain}\" is not on loopback; etcdPlain has neither TLS nor credentials, so write 127.0.0.1:PORT or remove the key";
+            }
         }
         if (ApiAddressKeeper.Problem(this) is { } shared) return shared;
         foreach (DroneEntry drone in Drones)
