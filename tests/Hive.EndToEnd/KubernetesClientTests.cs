@@ -69,7 +69,7 @@ public sealed class KubernetesClientTests(KubernetesClientTests.World world) : I
             await world.BounceAsync(await world.Cluster.LeaderAsync());
             await process.StandardInput.WriteLineAsync("done");
         }
-        Assert.True(said[^1] == "ok", $"{string.Join('\n', said)}\n{await errors}");
+        Assert.True(said is [.., "ok"], $"{string.Join('\n', said)}\n{await errors}");
     }
 
     [Fact]

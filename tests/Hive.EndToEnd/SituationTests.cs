@@ -21,7 +21,9 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
 
         public async Task DisposeAsync() => await Cluster.DisposeAsync();
 
-        public async Task ApplyAsync(string manifest) => (await Cluster.KubectlOfAsync("kubectl", manifest, "apply", "-f", "-")).Must();
+        /// <summary>Without the first line, kubectl 1.32 takes a text that begins with a brace for JSON.</summary>
+        public async Task ApplyAsync(string manifest) =>
+            (await Cluster.KubectlOfAsync("kubectl", "---\n" + manifest, "apply", "-f", "-")).Must();
 
         /// <summary>Milli-processors that a node offers.</summary>
         public async Task<int> RoomAsync() =>

@@ -5,13 +5,19 @@
 const assert = require('node:assert');
 const readline = require('node:readline');
 const { PassThrough } = require('node:stream');
-const k8s = require('@kubernetes/client-node');
 
-const config = new k8s.KubeConfig();
-config.loadFromFile(process.argv[2]);
-const core = config.makeApiClient(k8s.CoreV1Api);
-const apps = config.makeApiClient(k8s.AppsV1Api);
-const objects = k8s.KubernetesObjectApi.makeApiClient(config);
+let k8s, config, core, apps, objects;
+
+// The client is an ES module, which Node.js 18 cannot require.
+async function connect() {
+  k8s = await import(require.resolve('@kubernetes/client-node'));
+  config = new k8s.KubeConfig();
+  config.loadFromFile(process.argv[2]);
+  core = config.makeApiClient(k8s.CoreV1Api);
+  apps = config.makeApiClient(k8s.AppsV1Api);
+  objects = k8s.KubernetesObjectApi.makeApiClient(config);
+}
+
 const namespace = 'javascript';
 const input = readline.createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 
@@ -100,6 +106,7 @@ async function informer() {
 }
 
 (async () => {
+  await connect();
   await core.createNamespace({ body: { metadata: { name: namespace } } });
   for (const part of [patches, commands, informer]) {
     await part();
