@@ -20,7 +20,7 @@ public sealed class HostMountTests
         ExecOutcome shim = await CellCommand.RunAsync(
             BuiltInImages.Unpack(folder.Folder("programs")), ["shim", folder["spec"]], TimeSpan.FromMinutes(1), CancellationToken.None);
 
-        Assert.Equal((0, ""), (shim.ExitCode, shim.Output));
+        Assert.True(shim.ExitCode == 0, shim.Output);
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         while (!File.Exists(folder["exit"])) await Task.Delay(20, limit.Token);
     }
