@@ -74,6 +74,22 @@ public sealed class SilentNodeTests
     }
 
     [Fact]
+    public void Old_pod_stays_if_its_stand_in_returns_without_being_ready()
+    {
+        var old = Strand(Web);
+        var standIn = _cluster.LivingPods.Single(pod => pod.Name != old.Name);
+        _drones.Lose(standIn.Spec.NodeName);
+        _cluster.Settle();
+
+        _drones.Return(standIn.Spec.NodeName);
+        _cluster.Settle();
+
+        Assert.Equal(new[] { old.Name, standIn.Name }.Order(), _cluster.LivingPods.Select(pod => pod.Name).Order());
+        _cluster.Run(3, _drones.Work);
+        Assert.Equal(standIn.Name, Assert.Single(_cluster.LivingPods).Name);
+    }
+
+    [Fact]
     public void Scaling_down_deletes_a_pod_together_with_its_stand_in()
     {
         Strand(Web);

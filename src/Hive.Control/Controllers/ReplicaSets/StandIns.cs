@@ -48,12 +48,14 @@ public sealed class StandIns
             bool isReplaced = standIns.IsOnReadyNode(newest) && PodRules.IsAvailable(newest, minReadySeconds, plan);
             var returned = replica.Find(
                 pod => pod != newest && standIns.IsOnReadyNode(pod) && (!isReplaced || PodRules.IsReady(pod.Value)));
-            var kept = returned ?? (isReplaced ? newest : null);
-            if (kept is null) standIns._covered[newest.Key] = replica[..^1];
-            else plan.Pin(kept.Key);
-            foreach (var pod in replica.Where(pod => pod != (kept ?? newest)))
+            var kept = returned ?? newest;
+            // A returned pod can be a stand-in itself. The pods before it stay until it is available.
+            bool isAvailable = returned is null ? isReplaced : PodRules.IsAvailable(returned, minReadySeconds, plan);
+            var covered = standIns._covered[kept.Key] = isAvailable ? [] : replica[..replica.IndexOf(kept)];
+            if (returned is not null || isReplaced) plan.Pin(kept.Key);
+            foreach (var pod in replica.Where(pod => pod != kept))
             {
-                if (kept is null || !pods.Delete(pod)) pods.Living.Remove(pod);
+                if (covered.Contains(pod) || !pods.Delete(pod)) pods.Living.Remove(pod);
             }
         }
         return standIns;
