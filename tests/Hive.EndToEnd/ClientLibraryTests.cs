@@ -16,7 +16,10 @@ public sealed class ClientLibraryTests(ClientLibraryTests.ThreeQueens world) : I
 
         public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(plain: true);
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async Task DisposeAsync()
+        {
+            if (Cluster is not null) await Cluster.DisposeAsync();
+        }
     }
 
     private static readonly string Scripts = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Clients");

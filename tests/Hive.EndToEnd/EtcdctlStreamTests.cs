@@ -18,8 +18,8 @@ public sealed class EtcdctlStreamTests(EtcdctlStreamTests.Both world) : IClassFi
 
         public async Task DisposeAsync()
         {
-            await Etcd.DisposeAsync();
-            await Cluster.DisposeAsync();
+            if (Etcd is not null) await Etcd.DisposeAsync();
+            if (Cluster is not null) await Cluster.DisposeAsync();
         }
     }
 

@@ -15,7 +15,10 @@ public sealed class EtcdctlTests(EtcdctlTests.ThreeQueens world) : IClassFixture
 
         public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync();
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async Task DisposeAsync()
+        {
+            if (Cluster is not null) await Cluster.DisposeAsync();
+        }
     }
 
     public static TheoryData<string> Queens => ["queen-1", "queen-2", "queen-3"];

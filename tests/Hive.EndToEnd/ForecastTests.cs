@@ -55,7 +55,10 @@ public sealed class ForecastTests(ForecastTests.World world) : IClassFixture<For
                 "all pods run");
         }
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async Task DisposeAsync()
+        {
+            if (Cluster is not null) await Cluster.DisposeAsync();
+        }
     }
 
     [Fact]

@@ -27,7 +27,10 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
             await UntilWellAsync(Machines);
         }
 
-        public async Task DisposeAsync() => await Machines.DisposeAsync();
+        public async Task DisposeAsync()
+        {
+            if (Machines is not null) await Machines.DisposeAsync();
+        }
     }
 
     [Fact]

@@ -23,7 +23,10 @@ public sealed class KubernetesClientTests(KubernetesClientTests.World world) : I
 
         public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(drones: 1);
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async Task DisposeAsync()
+        {
+            if (Cluster is not null) await Cluster.DisposeAsync();
+        }
 
         /// <summary>A kubeconfig for one queen alone, as clients have behind no load balancer.</summary>
         public string KubeconfigOf(string queen)

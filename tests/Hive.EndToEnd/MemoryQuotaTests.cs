@@ -21,7 +21,10 @@ public sealed class MemoryQuotaTests : IAsyncLifetime
     public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(
         drones: 1, environment: new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "10000000" });
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        if (_cluster is not null) await _cluster.DisposeAsync();
+    }
 
     [Fact]
     public async Task No_queen_ends_and_deleting_makes_room()

@@ -19,7 +19,10 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
 
         public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(queens: 1, drones: 2);
 
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+        public async Task DisposeAsync()
+        {
+            if (Cluster is not null) await Cluster.DisposeAsync();
+        }
 
         /// <summary>Without the first line, kubectl 1.32 takes a text that begins with a brace for JSON.</summary>
         public async Task ApplyAsync(string manifest) =>

@@ -31,8 +31,8 @@ public sealed class StreamWorld : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        await Cluster.DisposeAsync();
-        await _engine.DisposeAsync();
+        if (Cluster is not null) await Cluster.DisposeAsync();
+        if (_engine is not null) await _engine.DisposeAsync();
     }
 
     public static string Node(string runtime) => $"drone-{Array.IndexOf(Runtimes, runtime) + 1}";

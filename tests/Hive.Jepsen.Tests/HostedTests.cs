@@ -18,6 +18,7 @@ public sealed class HostedTests : IDisposable
     [InlineData("trap 'exit 3' TERM; echo up >&2; while :; do sleep 0.01; done", true)]
     public async Task Process_that_ends_by_SIGTERM_is_a_crash_after_its_first_output(string script, bool isCrash)
     {
+        Needs.Program("kill");
         var hosted = new Hosted("it", _logs, ("/bin/sh", ["-c", script]));
         hosted.Start();
         if (script.Contains("echo up", StringComparison.Ordinal))
@@ -37,6 +38,7 @@ public sealed class HostedTests : IDisposable
     [Fact]
     public async Task Process_ended_by_several_faults_restarts_after_the_last_fault()
     {
+        Needs.Program("kill");
         var hosted = new Hosted("it", _logs, ("/bin/sh", ["-c", "trap 'exit 0' TERM; echo up >&2; while :; do sleep 0.01; done"]));
         hosted.Start();
         await UntilAsync(() => new FileInfo(hosted.Log) is { Exists: true, Length: > 0 });

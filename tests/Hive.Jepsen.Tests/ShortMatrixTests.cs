@@ -22,6 +22,7 @@ public sealed class ShortMatrixTests(ITestOutputHelper output)
     [InlineData("register", "partition", 9, 5)]
     public async Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed, int members = 3)
     {
+        Needs.Program("kill");
         if (nemesis == "partition") Needs.Program("nft");
         DirectoryInfo store = Directory.CreateTempSubdirectory("hive-jepsen-store-");
         var options = new RunOptions

@@ -10,7 +10,10 @@ public sealed class SmallCluster : IAsyncLifetime
 
     public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(queens: 1, drones: 1);
 
-    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        if (Cluster is not null) await Cluster.DisposeAsync();
+    }
 }
 
 /// <summary>The output of the command line, and the exit codes that scripts use.</summary>

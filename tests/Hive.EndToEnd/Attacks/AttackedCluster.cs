@@ -44,7 +44,7 @@ public sealed class AttackedCluster : IAsyncLifetime
     public async Task DisposeAsync()
     {
         foreach (HttpClient client in _clients) client.Dispose();
-        await Cluster.DisposeAsync();
+        if (Cluster is not null) await Cluster.DisposeAsync();
     }
 
     /// <summary>
