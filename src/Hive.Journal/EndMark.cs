@@ -6,16 +6,16 @@ namespace Hive.Journal;
 /// <summary>
 /// A small file outside the journal. It states that the member has run, the number of its last
 /// durable batch, and whether it has lost data. A journal that ends before that batch is damaged or
-/// an old copy. Thread-safe.
+/// an old copy, and so is one of another generation. Thread-safe.
 /// </summary>
 /// <remarks>
 /// 40 bytes, little endian: "HiveMrk3"; u64 cluster; u64 member; u64 batch; u8 <see cref="MemberMemory"/>;
-/// u8 1 if the member's state must be discarded; two zeros; u32 CRC-32C of these fields. The digit is
-/// the format level.
+/// u8 1 if the member's state must be discarded; u16 <see cref="JournalGeneration"/>; u32 CRC-32C of
+/// these fields. The digit is the format level.
 /// </remarks>
 public sealed class EndMark : IDisposable
 {
-    private const int Bytes = 40, LevelAt = 7, ChecksumAt = 36;
+    private const int Bytes = 40, LevelAt = 7, GenerationAt = 34, ChecksumAt = 36;
 
     private readonly Lock _gate = new();
     private readonly IDisk _disk;
@@ -23,6 +23,7 @@ public sealed class EndMark : IDisposable
     private readonly JournalIdentity _identity;
     private IDiskFile? _file;
     private int _unsyncedBatches;
+    private ushort _generation;
 
     private EndMark(IDisk disk, string path, JournalIdentity identity) => (_disk, _path, _identity) = (disk, path, identity);
 
@@ -66,6 +67,34 @@ public sealed class EndMark : IDisposable
     }
 
     /// <summary>
+    /// Gives the journal a new generation, durably. The mark must not claim that the member has its
+    /// past, because a crash in between leaves two different generations.
+    /// </summary>
+    /// <param name="random">A random number. A counter would begin again when the mark is lost.</param>
+    public DiskStatus BeginGeneration(IDisk journalDisk, ulong random)
+    {
+        lock (_gate)
+        {
+            Invariant.Check(Memory is MemberMemory.Lost or MemberMemory.Blank);
+            ushort next = (ushort)(1 + (random % ushort.MaxValue));
+            if (next == _generation) next = (ushort)(1 + (next % ushort.MaxValue));
+            if (JournalGeneration.Write(journalDisk, next) != DiskStatus.Ok) return DiskStatus.NoSpace;
+            _generation = next;
+            return Store(Memory!.Value, IsCondemned);
+        }
+    }
+
+    /// <summary>False if the member relies on a journal of another generation. A missing mark takes this one.</summary>
+    internal bool Accepts(ushort generation)
+    {
+        lock (_gate)
+        {
+            if (Memory is null) _generation = generation;
+            return _generation == generation || Memory is MemberMemory.Lost or MemberMemory.Blank;
+        }
+    }
+
+    /// <summary>
     /// Notes a durable batch. The note survives the end of the process at once, and a power cut after
     /// the next sync. If there is no space, the older number stays, which is still true.
     /// </summary>
@@ -106,7 +135,9 @@ public sealed class EndMark : IDisposable
         UnknownFormatException.ThrowIfAbove(bytes[LevelAt] - '0', _path);
         var owner = new JournalIdentity(new ClusterId(U64(bytes, 8)), new MemberId(U64(bytes, 16)));
         Exists = owner == _identity;
-        if (Exists) (Batch, Memory, IsCondemned) = (U64(bytes, 24), (MemberMemory)bytes[32], bytes[33] != 0);
+        if (!Exists) return;
+        (Batch, Memory, IsCondemned) = (U64(bytes, 24), (MemberMemory)bytes[32], bytes[33] != 0);
+        _generation = BinaryPrimitives.ReadUInt16LittleEndian(bytes[GenerationAt..]);
     }
 
     private DiskStatus Store(MemberMemory memory, bool isCondemned)
@@ -134,7 +165,8 @@ public sealed class EndMark : IDisposable
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[8..], _identity.Cluster.Value);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[16..], _identity.Member.Value);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[24..], Batch);
-        (bytes[32], bytes[33], bytes[34], bytes[35]) = ((byte)memory, isCondemned ? (byte)1 : (byte)0, 0, 0);
+        (bytes[32], bytes[33]) = ((byte)memory, isCondemned ? (byte)1 : (byte)0);
+        BinaryPrimitives.WriteUInt16LittleEndian(bytes[GenerationAt..], _generation);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], Checksums.Extend(uint.MaxValue, bytes[..ChecksumAt]));
         return bytes;
     }

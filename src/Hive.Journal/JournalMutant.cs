@@ -16,4 +16,7 @@ internal enum JournalMutant : byte
 
     /// <summary>Accepts a journal that ends before its mark.</summary>
     EndMarkIgnored,
+
+    /// <summary>Accepts a copy of the journal from before the member lost its data, if it has enough batches.</summary>
+    GenerationIgnored,
 }

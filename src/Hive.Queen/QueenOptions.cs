@@ -19,6 +19,9 @@ public sealed record QueenOptions
     /// </summary>
     public MarkPlace? Mark { get; init; }
 
+    /// <summary>The source of the journal's generations. A simulation replaces it.</summary>
+    internal Func<ulong> NextRandom { get; init; } = () => (ulong)Random.Shared.NextInt64();
+
     public required ClusterId Cluster { get; init; }
 
     /// <summary>The id of this member.</summary>

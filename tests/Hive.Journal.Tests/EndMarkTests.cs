@@ -60,6 +60,56 @@ public class EndMarkTests
         Assert.True(Open(old).Opening.EndsBeforeMark);
     }
 
+    private static MemoryDisk Rebuilt(ulong entries, ulong random, MemoryDisk? earlier = null)
+    {
+        var disk = new MemoryDisk();
+        if (earlier is not null) CopyMark(earlier, disk);
+        disk.CreateDirectory(Segment.Directory);
+        using (var mark = EndMark.Open(disk, MarkFile, Identity))
+        {
+            mark.Set(earlier is null ? MemberMemory.Blank : MemberMemory.Lost);
+            Assert.Equal(DiskStatus.Ok, mark.BeginGeneration(disk, random));
+        }
+        using (var mark = EndMark.Open(Written(entries, disk), MarkFile, Identity)) mark.Set(MemberMemory.Intact);
+        return disk;
+    }
+
+    private static void CopyMark(MemoryDisk from, MemoryDisk to) =>
+        to.Replace(MarkFile, from.Files.Single(file => file.Key == MarkFile).Value.Bytes);
+
+    [Theory]
+    [InlineData(1, 2, false)]
+    [InlineData(1, 1, true)]
+    [InlineData(ushort.MaxValue - 1, ushort.MaxValue - 1, true)]
+    public void Longer_copy_from_before_a_rebuild_is_found(ulong firstRandom, ulong secondRandom, bool keptMark)
+    {
+        MemoryDisk old = Rebuilt(20, firstRandom), rebuilt = Rebuilt(3, secondRandom, keptMark ? old : null);
+        Assert.False(Open(rebuilt.Copy()).Opening.EndsBeforeMark);
+        CopyMark(rebuilt, old);
+        Assert.True(Open(old).Opening.EndsBeforeMark);
+    }
+
+    [Fact]
+    public void Longer_copy_from_an_earlier_release_is_found()
+    {
+        MemoryDisk old = Written(20);
+        CopyMark(Rebuilt(3, random: 0), old);
+        Assert.True(Open(old).Opening.EndsBeforeMark);
+    }
+
+    [Fact]
+    public void New_mark_takes_the_generation_of_the_journal()
+    {
+        MemoryDisk disk = Rebuilt(3, random: 5);
+        disk.Delete(MarkFile);
+        using (var mark = EndMark.Open(disk, MarkFile, Identity))
+        {
+            Journal.Open(disk, Identity, Small, FaultPoint.None, mark).Journal!.Dispose();
+            mark.Set(MemberMemory.Unconfirmed);
+        }
+        Assert.False(Open(disk).Opening.EndsBeforeMark);
+    }
+
     [Fact]
     public void Power_cut_is_no_loss_and_leaves_the_mark_a_bounded_distance_behind()
     {

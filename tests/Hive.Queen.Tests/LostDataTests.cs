@@ -10,7 +10,7 @@ public sealed class LostDataTests
     private const int Keys = 20;
     private static readonly QueenLimits Limits = new() { FoundingWaitTicks = 300, SnapshotEntries = 15, TrailingEntries = 2 };
 
-    public enum Loss { Folder, WholeDisk, LastBlock, LastBlockAndMark, Journal, Snapshots, OldCopy }
+    public enum Loss { Folder, WholeDisk, LastBlock, LastBlockAndMark, Journal, Snapshots, OldCopy, CopyFromBeforeRebuild }
 
     private static string MarkOf(LocalCluster cluster, int at) => cluster.DirectoryOf(at) + ".mark";
 
@@ -54,7 +54,7 @@ public sealed class LostDataTests
             return;
         }
         Directory.Delete(Path.Combine(folder, loss switch { Loss.Journal => "journal", Loss.Snapshots => "snapshots", _ => "" }), true);
-        if (loss == Loss.OldCopy) Directory.Move(folder + ".old", folder);
+        if (loss is Loss.OldCopy or Loss.CopyFromBeforeRebuild) Directory.Move(folder + ".old", folder);
     }
 
     private static async Task AllKeysAreThere(LocalCluster cluster)
@@ -77,12 +77,17 @@ public sealed class LostDataTests
     [InlineData(Loss.Journal)]
     [InlineData(Loss.Snapshots)]
     [InlineData(Loss.OldCopy)]
+    [InlineData(Loss.CopyFromBeforeRebuild)]
     public async Task Member_that_lost_data_waits_with_a_lagging_one_for_the_third(Loss loss)
     {
         await using LocalCluster cluster = await StartAsync(3);
+        // That copy has more batches than the rebuilt journal will have.
+        for (int i = 0; loss == Loss.CopyFromBeforeRebuild && i < 10 * Keys; i++) await cluster.MustPutAsync(1, "early", "v");
         await cluster.KillAsync(1);
         Copy(cluster.DirectoryOf(1), cluster.DirectoryOf(1) + ".old");
+        if (loss == Loss.CopyFromBeforeRebuild) Lose(cluster, 1, Loss.Folder);
         await cluster.StartMemberAsync(1);
+        await Rebuilt(cluster);
         await cluster.KillAsync(2);
         for (int i = 0; i < Keys; i++) await cluster.MustPutAsync(0, $"k{i}", "v");
         await cluster.KillAsync(0);

@@ -131,7 +131,7 @@ internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom r
     {
         string[] files = [.. disk.Files.Where(name => name != SimDisk.MarkFile)];
         if (files.Length == 0) return;
-        string? last = files.LastOrDefault(name => name.StartsWith("journal/", StringComparison.Ordinal));
+        string? last = files.LastOrDefault(name => name.EndsWith(".seg", StringComparison.Ordinal));
         Damage(disk, last is not null && random.OneIn(2) ? last : random.Pick(files));
     }
 

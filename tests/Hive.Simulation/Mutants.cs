@@ -82,6 +82,7 @@ internal enum Mutant
     RecallForgetsFloor,
     EmptyFolderFounds,
     EndMarkIgnored,
+    GenerationIgnored,
     MissingMarkTrusted,
     OnlyBatchesHaveLevels,
 

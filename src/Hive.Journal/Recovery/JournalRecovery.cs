@@ -58,9 +58,12 @@ internal sealed class JournalRecovery(IDisk disk, JournalIdentity identity, Jour
         };
     }
 
-    private bool EndsBeforeMark() =>
-        mark is not null && limits.Mutant != JournalMutant.EndMarkIgnored
-        && (_replay.LastBatch < mark.Batch || (_replay.LastBatch == mark.Batch && _replay.Remaining > 0));
+    private bool EndsBeforeMark()
+    {
+        if (mark is null || limits.Mutant == JournalMutant.EndMarkIgnored) return false;
+        if (!mark.Accepts(JournalGeneration.Read(disk)) && limits.Mutant != JournalMutant.GenerationIgnored) return true;
+        return _replay.LastBatch < mark.Batch || (_replay.LastBatch == mark.Batch && _replay.Remaining > 0);
+    }
 
     /// <summary>Searches the rest of the journal once, from the first place that cannot be read.</summary>
     private bool HasLaterRecord(int at, ReadOnlySpan<byte> bytes, int position)

@@ -98,6 +98,7 @@ internal sealed class QueenStorage : IDisposable
                 files = FoundFiles.Open(options, snapshots, mark);
             }
             if (mark.Memory != decision.Memory) Need(mark.Set(decision.Memory));
+            if (decision.Memory is MemberMemory.Lost or MemberMemory.Blank) Need(mark.BeginGeneration(options.Disk, options.NextRandom()));
             if (decision.Memory != MemberMemory.Intact) RebuildText.Start(facts, decision, options);
             Need(level.Raise(level.Level ?? FirstLevelOf(files)));
             Need(level.Raise(MemberAttributes.LevelOf(files.Metadata!.Membership)));

@@ -97,9 +97,7 @@ internal sealed class SimDisk(SimRandom random) : IDisk
     /// </summary>
     public bool Rot(string directory)
     {
-        var candidates = new List<SimFile>();
-        foreach (var (name, file) in _durableNames)
-            if (name.StartsWith(directory + "/", StringComparison.Ordinal)) candidates.Add(file);
+        List<SimFile> candidates = DataFiles(directory);
         return candidates.Count > 0 && random.Pick(candidates).Rot(random);
     }
 
@@ -109,11 +107,14 @@ internal sealed class SimDisk(SimRandom random) : IDisk
     /// </summary>
     public bool Misdirect(string directory)
     {
-        var candidates = new List<SimFile>();
-        foreach (var (name, file) in _durableNames)
-            if (name.StartsWith(directory + "/", StringComparison.Ordinal)) candidates.Add(file);
+        List<SimFile> candidates = DataFiles(directory);
         return candidates.Count > 0 && random.Pick(candidates).MoveTo(random.Pick(candidates), random);
     }
+
+    /// <summary>The generation is written once, so these faults cannot hit it. <see cref="AmnesiaNemesis"/> damages it.</summary>
+    private List<SimFile> DataFiles(string directory) => [.. _durableNames
+        .Where(pair => pair.Key.StartsWith(directory + "/", StringComparison.Ordinal) && pair.Key != JournalGeneration.Path)
+        .Select(pair => pair.Value)];
 
     /// <summary>The names of all files. The methods from here to <see cref="Restore"/> are for a machine that is off.</summary>
     public IReadOnlyList<string> Files => [.. _names.Keys];

@@ -239,6 +239,7 @@ internal sealed class SimMember : IFaultPoints
         {
             Disk = Disk,
             Mark = new MarkPlace(Disk, SimDisk.MarkFile, SimDisk.MarkFile),
+            NextRandom = () => Incarnation,
             PeerListen = IsKnownToBeNew ? null : AnyPort,
             Cluster = new ClusterId(0x51),
             Self = Id,
