@@ -29,6 +29,21 @@ public abstract class SharedBarrierTests : ServerFixture
             foreach (var get in others.Append(first)) Assert.Equal("1", Text((await get.WaitAsync(Timeout)).Response!.Kvs.Single().Value));
             Assert.Equal(before + 2, Queen.Reads);
         }
+
+        [Fact]
+        public async Task Gets_share_a_barrier_although_their_streams_have_not_ended()
+        {
+            await PutAsync("a", "1");
+            Queen.HoldReads = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var before = Queen.Reads;
+            var gets = Enumerable.Range(0, 5)
+                .Select(_ => Client.Open<RangeRequest, RangeResponse>("/etcdserverpb.KV/Range", RangeResponse.Parser)).ToList();
+            foreach (var get in gets) await get.SendAsync(new RangeRequest { Key = Bytes("a") });
+            await UntilAsync(async () => await CallsInProgressAsync() == gets.Count);
+            Queen.HoldReads.SetResult();
+            foreach (var get in gets) Assert.Equal("1", Text((await get.NextAsync())!.Kvs.Single().Value));
+            Assert.InRange(Queen.Reads, before + 1, before + 2);
+        }
     }
 
     public sealed class WithoutAnswer : SharedBarrierTests

@@ -39,7 +39,8 @@ internal sealed class GrpcStream(
     protected override bool IsReady => route.Method is null || IsStreamed || IsOverBudget || HasWholeRequest
         || GrpcFrame.IsDecided(Body.Written, services.Limits);
 
-    private bool BeginsWithBarrier => route.Method?.BeginsWithBarrier is { } test && HasWholeRequest && !IsOverBudget
+    /// <summary>The message is enough, because some clients end the stream in a later frame.</summary>
+    private bool BeginsWithBarrier => route.Method?.BeginsWithBarrier is { } test && !IsOverBudget
         && GrpcFrame.TryReadOnly(Body.Written, out var request) && test(request);
 
     protected override bool IsWanted => base.IsWanted || IsStreamed;
