@@ -6,6 +6,7 @@ namespace Hive.Platform;
 /// </summary>
 public sealed class DirectoryLock : IDisposable
 {
+    private const int WouldBlock = 11;
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
     private readonly FileStream _file;
@@ -33,6 +34,26 @@ public sealed class DirectoryLock : IDisposable
         {
             if (TryTake(directory) is { } taken) return taken;
             await Task.Delay(Poll, TimeProvider.System, cancellation);
+        }
+    }
+
+    /// <summary>Waits while another process holds the lock. Writes nothing, so the directory may be read-only.</summary>
+    public static async Task WaitUntilFreeAsync(string directory, CancellationToken cancellation)
+    {
+        while (IsHeld(directory)) await Task.Delay(Poll, TimeProvider.System, cancellation);
+    }
+
+    private static bool IsHeld(string directory)
+    {
+        try
+        {
+            // On Linux this is flock with LOCK_SH.
+            File.OpenHandle(Path.Combine(directory, "lock")).Dispose();
+            return false;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return failure.HResult == WouldBlock;
         }
     }
 

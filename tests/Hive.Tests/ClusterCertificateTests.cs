@@ -37,6 +37,19 @@ public sealed class ClusterCertificateTests : IDisposable
     }
 
     [Fact]
+    public async Task Queen_waits_while_the_drone_beside_it_writes_the_other_certificates()
+    {
+        CertificateFolder folder = ClusterCertificates.Ensure(_cluster, DateTimeOffset.UtcNow);
+        Task start;
+        using (Hive.Platform.DirectoryLock.TryTake(folder.Path))
+        {
+            start = Hive.Local.LocalEntry.EnsureCertificateAsync(_cluster, _cluster.Queens[0].Name, CancellationToken.None);
+            Assert.False(start.IsCompleted);
+        }
+        await start.WaitAsync(TimeSpan.FromSeconds(20));
+    }
+
+    [Fact]
     public async Task Running_queen_renews_the_administrators_certificate_in_time()
     {
         var clock = new SetClock { Now = DateTimeOffset.UtcNow };

@@ -44,7 +44,13 @@ internal static class LocalEntry
     public static async Task EnsureCertificateAsync(ClusterFile cluster, string name, CancellationToken cancellation)
     {
         CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
-        if (folder.Has(name) || !cluster.IsOnLoopback) return;
+        if (!cluster.IsOnLoopback) return;
+        if (folder.Has(name))
+        {
+            // The process that made this certificate may still be writing the other files.
+            await DirectoryLock.WaitUntilFreeAsync(folder.Path, cancellation);
+            return;
+        }
         WritableFolder.Ensure(cluster.DataFolder, WritableFolder.InClusterFile);
         PrivateFiles.CreateFolder(folder.Path);
         // Queen and drone may start at the same moment, and both need the same authority.

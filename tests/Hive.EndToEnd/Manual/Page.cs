@@ -19,13 +19,27 @@ internal static partial class Page
 
         // A failed command must not leave the page's background jobs running.
         string script = "trap 'jobs -p | xargs -r kill' EXIT\n" + Blocks(text, "sh");
-        ToolResult result = await Tool.RunAsync("bash", ["-e", "-c", script], environment, folder: folder);
+        ToolResult result = await RunWithLogsAsync(script, folder, environment);
 
         Assert.True(result.ExitCode == 0, result.All);
         foreach (string line in expected)
         {
             string pattern = string.Join(".*", line.Split("...").Select(part => Regex.Escape(part.Trim())));
             Assert.True(Regex.IsMatch(result.Output, $"^{pattern}$", RegexOptions.Multiline), $"no line \"{line}\" in: {result.All}");
+        }
+    }
+
+    /// <summary>If the script does not end, the logs of its background jobs tell why.</summary>
+    private static async Task<ToolResult> RunWithLogsAsync(string script, string folder, IReadOnlyDictionary<string, string> environment)
+    {
+        try
+        {
+            return await Tool.RunAsync("bash", ["-e", "-c", script], environment, folder: folder);
+        }
+        catch (TimeoutException late)
+        {
+            IEnumerable<string> logs = Directory.GetFiles(folder, "*.log").Select(log => $"{log}:\n{File.ReadAllText(log)}");
+            throw new TimeoutException(string.Join('\n', logs.Prepend(late.Message)), late);
         }
     }
 
