@@ -58,6 +58,9 @@ internal static partial class LogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Clients may refuse {Member}, because {Problem}: {Remedy}")]
     public static partial void CertificateOutdated(this ILogger log, string member, string problem, string remedy);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Member} serves a new certificate. Its names from the settings: {Names}")]
+    public static partial void CertificateRenamed(this ILogger log, string member, string names);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Stopped")]
     public static partial void Stopped(this ILogger log);
 

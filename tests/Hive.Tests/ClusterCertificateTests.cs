@@ -94,6 +94,21 @@ public sealed class ClusterCertificateTests : IDisposable
     }
 
     [Fact]
+    public void Names_of_the_settings_outlast_a_renewal_and_are_not_given_to_a_drone()
+    {
+        CertificateFolder folder = ClusterCertificates.Ensure(_cluster, DateTimeOffset.UtcNow);
+        ClusterCertificates.Rename(_cluster, ["lb", "10.0.0.7"], DateTimeOffset.UtcNow);
+
+        ClusterCertificates.Ensure(_cluster, DateTimeOffset.UtcNow.AddDays(300));
+
+        using X509Certificate2 renewed = folder.Load("queen-1"), drone = X509Certificate2.CreateFromPem(
+            new ClusterSigner(_cluster, folder, TimeProvider.System).SignNode(Request(), "n1", IPAddress.Parse("10.0.0.7")).Value);
+        Assert.True(renewed.NotBefore > DateTime.Now.AddDays(200));
+        Assert.Contains("lb", NamesOf(renewed));
+        Assert.Equal(["n1"], NamesOf(drone));
+    }
+
+    [Fact]
     public void Machine_without_the_key_of_the_authority_creates_no_new_authority()
     {
         CertificateFolder folder = ClusterCertificates.Ensure(_cluster, DateTimeOffset.UtcNow);

@@ -23,6 +23,7 @@ public sealed class ConfigTests(SmallCluster small) : IClassFixture<SmallCluster
     [InlineData("evictAftre", "1m", "did you mean \"evictAfter\"?")]
     [InlineData("nodeTimeout", "1s", "from 3s to 5m")]
     [InlineData("nodePortRange", "9-8", "such as 20000-32767")]
+    [InlineData("certificateNames", "k8s.example,10.0.0.256", "cannot have the entry \"10.0.0.256\"")]
     public async Task Mistake_is_refused_by_command_and_server_and_changes_nothing(string name, string value, string problem)
     {
         ToolResult refused = await Cluster.HiveAsync("config", "set", name, value);

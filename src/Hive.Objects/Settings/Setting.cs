@@ -9,7 +9,7 @@ namespace Hive.Objects;
 public abstract record Setting(string Name, string Default, string Expected, string Description)
 {
     /// <summary>Why the text is not a value of this setting. Null if it is one.</summary>
-    public string? Check(string text) => TryRead(text, out _) ? null : $"{Name} cannot be \"{text}\"; it needs {Expected}";
+    public virtual string? Check(string text) => TryRead(text, out _) ? null : $"{Name} cannot be \"{text}\"; it needs {Expected}";
 
     internal abstract bool TryRead(string text, [NotNullWhen(true)] out object? value);
 }
@@ -18,7 +18,7 @@ public abstract record Setting(string Name, string Default, string Expected, str
 public delegate bool SettingParser<T>(string text, [MaybeNullWhen(false)] out T value);
 
 /// <inheritdoc/>
-public sealed record Setting<T>(string Name, string Default, string Expected, string Description, SettingParser<T> Parse)
+public record Setting<T>(string Name, string Default, string Expected, string Description, SettingParser<T> Parse)
     : Setting(Name, Default, Expected, Description) where T : notnull
 {
     internal override bool TryRead(string text, [NotNullWhen(true)] out object? value)

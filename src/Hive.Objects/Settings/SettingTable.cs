@@ -38,8 +38,15 @@ public static class SettingTable
         "The memory of each node that the scheduler does not give to pods.",
         (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.Parse("1Mi") && size <= Quantity.Parse("1Ti"));
 
+    public static readonly ListSetting<string> CertificateNames = new("certificateNames", 100,
+        "DNS names and addresses, such as k8s.example.com,192.168.1.9",
+        "Further names in the certificates of the queens, such as those of a load balancer. Those of the cluster file stay. "
+        + "A queen needs ca.key to issue its certificate again.", entry => AddressText.Address(entry)?.ToString() ?? DnsNames.Read(entry));
+
     public static ImmutableArray<Setting> All { get; } =
-        [NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory];
+    [
+        NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, CertificateNames,
+    ];
 
     /// <summary>Null if there is no such setting.</summary>
     public static Setting? Find(string name) => All.FirstOrDefault(setting => setting.Name == name);

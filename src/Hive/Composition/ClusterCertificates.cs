@@ -18,6 +18,11 @@ internal static class ClusterCertificates
     /// <summary>File name of the key pair that signs service account tokens.</summary>
     public const string ServiceAccounts = "service-accounts";
 
+    /// <summary>A copy of the names from the settings, so that `hive certs` and renewals keep them without asking the store.</summary>
+    private const string NamesFile = "queen-names";
+
+    private const CertificateUse QueenUse = CertificateUse.Server | CertificateUse.Client;
+
     public static CertificateFolder FolderOf(ClusterFile cluster) => new(Path.Combine(cluster.DataFolder, "pki"));
 
     /// <summary>
@@ -98,13 +103,41 @@ internal static class ClusterCertificates
         if (Issue(cluster, folder, now)) WriteClients(cluster, folder);
     }
 
+    /// <summary>
+    /// Gives the certificates of all queens in the folder these names from the settings, in place of the earlier ones.
+    /// The caller must have locked the folder.
+    /// </summary>
+    public static void Rename(ClusterFile cluster, IReadOnlyList<string> names, DateTimeOffset now)
+    {
+        CertificateFolder folder = FolderOf(cluster);
+        if (!names.SequenceEqual(NamesOfSettings(folder)))
+        {
+            using CertificateAuthority authority = folder.LoadAuthorityWithKey(cluster.CertificateLife);
+            foreach (QueenEntry queen in cluster.Queens)
+            {
+                folder.Put(queen.Name, authority.Issue(QueenSubject(cluster, queen, names), QueenUse, now));
+            }
+            // Last, so that the step is repeated after a crash.
+            folder.WritePrivate(NamesFile, string.Join('\n', names));
+        }
+        Renew(cluster, now);
+    }
+
+    /// <summary>The names that the queens' certificates in this folder have from the settings.</summary>
+    public static string[] NamesOfSettings(CertificateFolder folder)
+    {
+        string file = Path.Combine(folder.Path, NamesFile);
+        return File.Exists(file) ? [.. File.ReadAllLines(file).Select(SettingTable.CertificateNames.ParseEntry).OfType<string>()] : [];
+    }
+
     /// <returns>True if the administrator has a new certificate.</returns>
     private static bool Issue(ClusterFile cluster, CertificateFolder folder, DateTimeOffset now)
     {
         using CertificateAuthority authority = folder.LoadAuthorityWithKey(cluster.CertificateLife);
+        string[] names = NamesOfSettings(folder);
         foreach (QueenEntry queen in cluster.Queens)
         {
-            folder.Ensure(authority, queen.Name, QueenSubject(cluster, queen), CertificateUse.Server | CertificateUse.Client, now);
+            folder.Ensure(authority, queen.Name, QueenSubject(cluster, queen, names), QueenUse, now);
         }
         foreach (DroneEntry drone in cluster.Drones)
         {
@@ -167,6 +200,12 @@ internal static class ClusterCertificates
             "kubernetes.default.svc.cluster.local", ServiceRange.Kubernetes(cluster.ServiceRanges.Primary).ToString(),
             .. cluster.NamesOf(queen).Where(name => name != queen.Name && name != "localhost"),
         ]);
+
+    private static CertificateSubject QueenSubject(ClusterFile cluster, QueenEntry queen, IEnumerable<string> further)
+    {
+        CertificateSubject subject = QueenSubject(cluster, queen);
+        return subject with { Hosts = [.. subject.Hosts.Union(further, StringComparer.OrdinalIgnoreCase)] };
+    }
 
     private static IEnumerable<(string Context, string Server)> Contexts(ClusterFile cluster)
     {

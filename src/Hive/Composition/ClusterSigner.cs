@@ -39,11 +39,19 @@ internal sealed class ClusterSigner(ClusterFile cluster, CertificateFolder folde
     public bool HoldsKey => folder.HasAuthority;
 
     public Outcome<string> SignNode(string requestPem, string node, IPAddress address) =>
-        Sign(authority => authority.Sign(requestPem, ClusterCertificates.DroneSubject(cluster, node, address),
+        Sign(authority => authority.Sign(requestPem, SubjectOf(node, address),
             CertificateUse.Client | CertificateUse.Server, time.GetUtcNow()));
 
     public Outcome<string> SignClient(string requestPem, TimeSpan? life) =>
         Sign(authority => authority.SignClient(requestPem, life, time.GetUtcNow()));
+
+    /// <summary>Leaves out the further names of the queens. A drone that calls through a load balancer seems to have its address.</summary>
+    private CertificateSubject SubjectOf(string node, IPAddress address)
+    {
+        CertificateSubject subject = ClusterCertificates.DroneSubject(cluster, node, address);
+        IEnumerable<string> ofQueens = ClusterCertificates.NamesOfSettings(folder).Concat(cluster.CertificateNames ?? []);
+        return subject with { Hosts = [.. subject.Hosts.Except(ofQueens, StringComparer.OrdinalIgnoreCase)] };
+    }
 
     private Outcome<string> Sign(Func<CertificateAuthority, string> sign)
     {

@@ -136,7 +136,8 @@ internal sealed class QueenHost : IAsyncDisposable
             var clients = new ClientFiles(current, self, certificates, log);
             return new QueenHost(
                 log, directory, queen, etcd, api, control, announcement.RunAsync, warmUp.RunAsync, renewal.RunAsync,
-                keys.RunAsync, clients.RunAsync, new ApiAddressKeeper(queen, shared, log).RunAsync)
+                keys.RunAsync, clients.RunAsync, new ApiAddressKeeper(queen, shared, log).RunAsync,
+                new CertificateNameKeeper(queen, cluster, self.Name, tls.Own, log).RunAsync)
             { Failure = failure.Task, Audit = audit, OwnApi = ownApi };
         }
         catch (Exception refused)

@@ -1,0 +1,31 @@
+using System.Collections.Immutable;
+
+namespace Hive.Objects;
+
+/// <summary>A setting whose entries are separated by commas or white space. It is empty by default.</summary>
+/// <param name="Most">The maximum number of entries.</param>
+/// <param name="ParseEntry">Gets an entry in lower case. Returns null if the entry is not allowed.</param>
+public sealed record ListSetting<T>(string Name, int Most, string Entries, string Description, Func<string, T?> ParseEntry)
+    : Setting<ImmutableArray<T>>(Name, "", $"at most {Most} {Entries}", Description,
+        (text, out list) => TryParse(text, Most, ParseEntry, out list))
+    where T : class
+{
+    /// <inheritdoc/>
+    public override string? Check(string text)
+    {
+        string[] entries = Split(text);
+        if (entries.Length > Most) return $"{Name} cannot have {entries.Length} entries; it takes {Expected}";
+        return entries.FirstOrDefault(entry => ParseEntry(entry.ToLowerInvariant()) is null) is { } wrong
+            ? $"{Name} cannot have the entry \"{wrong}\"; it takes {Expected}"
+            : null;
+    }
+
+    private static string[] Split(string text) => text.Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+
+    private static bool TryParse(string text, int most, Func<string, T?> parseEntry, out ImmutableArray<T> list)
+    {
+        T?[] entries = [.. Split(text.ToLowerInvariant()).Select(parseEntry)];
+        list = [.. entries.OfType<T>().Distinct()];
+        return entries.Length <= most && !entries.Contains(null);
+    }
+}
