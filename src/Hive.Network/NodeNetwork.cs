@@ -49,6 +49,9 @@ public sealed record NodeNetworkOptions
     /// <summary>Told which queens live, whenever Services or their endpoints have changed.</summary>
     public Action<IReadOnlyList<Uri>> QueensSeen { get; init; } = _ => { };
 
+    /// <summary>The cluster's settings as last known. Call <see cref="NodeNetwork.SettingsChanged"/> after a change.</summary>
+    public Func<ClusterSettings> Settings { get; init; } = () => ClusterSettings.Defaults;
+
     public required ILogger Log { get; init; }
 
     public TimeProvider Clock { get; init; } = TimeProvider.System;
@@ -144,6 +147,9 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// <summary>The Services of a namespace as last heard; null before all were heard.</summary>
     public ImmutableArray<Service>? ServicesOf(string space) =>
         _services.IsComplete ? [.. _services.All().Where(s => s.Metadata.Namespace == space)] : null;
+
+    /// <summary>Applies <see cref="NodeNetworkOptions.Settings"/> again.</summary>
+    public void SettingsChanged() => Wake();
 
     /// <summary>Checks what this machine supports, and starts.</summary>
     public static async Task<NodeNetwork> StartAsync(KubernetesClient client, NodeNetworkOptions options, CancellationToken cancellation)
@@ -346,6 +352,8 @@ public sealed class NodeNetwork : IAsyncDisposable
     {
         if (_pods?.Gateway is not { } gateway || ClusterDns is not { } clusterAddress) return true;
         var at = new IPEndPoint(gateway, DnsPort);
+        ClusterSettings settings = _options.Settings();
+        var names = new ClusterNames(_services.All(), _slices.All(), _nodes.All(), settings);
         if (!at.Equals(_dnsAddress))
         {
             if (_dns is not null) await _dns.DisposeAsync();
@@ -361,7 +369,8 @@ public sealed class NodeNetwork : IAsyncDisposable
                 return false;
             }
         }
-        _dns!.Names = new ClusterNames(_services.All(), _slices.All(), _nodes.All());
+        _dns!.Upstream.Forwarders = settings.Get(SettingTable.DnsForwarders);
+        _dns.Names = names;
         return true;
     }
 }

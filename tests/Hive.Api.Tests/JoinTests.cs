@@ -100,6 +100,16 @@ public sealed class JoinTests(ApiFixture api) : IClassFixture<ApiFixture>
     }
 
     [Fact]
+    public async Task Node_name_of_a_Service_in_another_cluster_domain_is_rejected()
+    {
+        await ApiFixture.SendAsync(api.Admin, HttpMethod.Patch, "/hive/v1/settings", """{"clusterDomain":"k8s.test"}""");
+        string token = await TokenAsync("domain", DateTimeOffset.UtcNow.AddHours(1));
+
+        await JoinAsync(token, Body("web.shop.svc.k8s.test"), HttpStatusCode.BadRequest);
+        await JoinAsync(token, Body("pi.k8s.test"), HttpStatusCode.OK);
+    }
+
+    [Fact]
     public async Task Name_of_a_live_drone_is_rejected_until_its_session_has_ended()
     {
         string token = await TokenAsync("alive1", DateTimeOffset.UtcNow.AddHours(1));

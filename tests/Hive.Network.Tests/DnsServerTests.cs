@@ -108,6 +108,78 @@ public sealed class DnsServerTests : IAsyncLifetime, IDisposable
         Assert.Equal(DnsCode.NoSuchName, DnsMessage.CodeOf(await AskAsync("other")));
     }
 
+    [Fact]
+    public async Task Longest_zone_chooses_the_forwarder_and_a_change_ends_cached_answers()
+    {
+        Assert.Equal("192.0.2.1", Addresses(await AskAsync("one.test")));
+
+        Use(SettingTable.DnsForwarders, $"{_second.At},corp.test={_first.At},lab.corp.test={_second.At}");
+
+        Assert.Equal("192.0.2.2", Addresses(await AskAsync("one.test")));
+        Assert.Equal("192.0.2.1", Addresses(await AskAsync("a.corp.test")));
+        Assert.Equal("192.0.2.2", Addresses(await AskAsync("a.lab.corp.test")));
+        Assert.Equal("192.0.2.2", Addresses(await AskAsync("notcorp.test")));
+    }
+
+    [Fact]
+    public async Task Name_of_a_zone_never_goes_to_other_servers()
+    {
+        Use(SettingTable.DnsForwarders, $"corp.test={_second.At}");
+        _second.Code = DnsCode.ServerFailure;
+
+        Assert.Equal(DnsCode.ServerFailure, DnsMessage.CodeOf(await AskAsync("a.corp.test")));
+        Assert.Equal("192.0.2.1", Addresses(await AskAsync("one.test")));
+    }
+
+    [Theory]
+    [InlineData("NAS.home.arpa", DnsType.A, "10.0.0.5")]
+    [InlineData("nas.home.arpa", DnsType.Aaaa, "fd00::5")]
+    [InlineData("below.nas.home.arpa", DnsType.A, "192.0.2.1")]
+    [InlineData("a.b.apps.lan", DnsType.A, "10.0.0.5")]
+    [InlineData("own.apps.lan", DnsType.A, "10.0.0.6")]
+    [InlineData("own.apps.lan", DnsType.Aaaa, "")]
+    [InlineData("apps.lan", DnsType.A, "192.0.2.1")]
+    [InlineData("twice.lan", DnsType.A, "10.0.0.5")]
+    [InlineData("out.lan", DnsType.A, "192.0.2.1")]
+    [InlineData("shop.lan", DnsType.A, "10.43.0.9")]
+    public async Task Own_record_is_answered_before_any_server_is_asked(string name, DnsType type, string expected)
+    {
+        Use(SettingTable.DnsRecords, "nas.home.arpa=10.0.0.5,nas.home.arpa=fd00::5,*.apps.lan=nas.home.arpa,own.apps.lan=10.0.0.6,"
+            + "twice.lan=x.apps.lan,out.lan=one.test,shop.lan=web.default.svc.cluster.local");
+
+        Assert.Equal(expected, Addresses(await AskAsync(name, type)));
+    }
+
+    [Fact]
+    public async Task Circle_of_a_record_and_a_Service_fails()
+    {
+        Use(SettingTable.DnsRecords, "circle.lan=out.default.svc.cluster.local");
+
+        Assert.Equal(DnsCode.ServerFailure, DnsMessage.CodeOf(await AskAsync("circle.lan")));
+    }
+
+    [Theory]
+    [InlineData("k8s.home.arpa")]
+    [InlineData("local")]
+    [InlineData("svc.cluster.local")]
+    public async Task Service_has_its_name_in_the_new_and_in_the_usual_domain(string domain)
+    {
+        Use(SettingTable.ClusterDomain, domain);
+
+        Assert.Equal("10.43.0.9", Addresses(await AskAsync($"web.default.svc.{domain}")));
+        Assert.Equal("10.43.0.9", Addresses(await AskAsync("web.default.svc.cluster.local")));
+        Assert.Equal(DnsCode.NoSuchName, DnsMessage.CodeOf(await AskAsync($"other.default.svc.{domain}")));
+        Assert.Equal($"web.default.svc.{domain}", Pointed("9.0.43.10.in-addr.arpa"));
+    }
+
+    [Fact]
+    public void Address_of_an_own_record_has_its_name()
+    {
+        Use(SettingTable.DnsRecords, "*.apps.lan=10.0.0.5,nas.lan=10.0.0.5");
+
+        Assert.Equal("nas.lan", Pointed("5.0.0.10.in-addr.arpa"));
+    }
+
     public Task DisposeAsync() => _server.DisposeAsync().AsTask();
 
     public void Dispose()
@@ -118,6 +190,21 @@ public sealed class DnsServerTests : IAsyncLifetime, IDisposable
 
     private static Service Headless(string name) =>
         new() { Metadata = new ObjectMeta { Name = name, Namespace = "default" }, Spec = new ServiceSpec { ClusterIP = "None" } };
+
+    private void Use(Setting setting, string text)
+    {
+        ClusterSettings settings = ClusterSettings.Defaults.With(setting, text);
+        Assert.Empty(settings.Problems);
+        _server.Upstream.Forwarders = settings.Get(SettingTable.DnsForwarders);
+        _server.Names = new ClusterNames(
+        [
+            Headless("web") with { Spec = new ServiceSpec { ClusterIP = "10.43.0.9" } },
+            Headless("out") with { Spec = new ServiceSpec { Type = ServiceType.ExternalName, ExternalName = "circle.lan" } },
+        ], [], [], settings);
+    }
+
+    private string Pointed(string name) =>
+        Assert.IsType<DnsRecord.Pointer>(Assert.Single(_server.Names!.Find(new DnsQuestion(name, DnsType.Ptr))!.Records)).Target;
 
     private static string Addresses(byte[] response) => string.Join(' ', DnsMessage.ReadAddresses(response).Select(a => a.Address));
 

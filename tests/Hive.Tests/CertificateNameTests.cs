@@ -23,6 +23,11 @@ public sealed class CertificateNameTests
         await AllAsync(cluster, "k8s.example", isValid: true);
         await AllAsync(cluster, "192.0.2.9", isValid: true);
 
+        (await cluster.HiveAsync("config", "set", "clusterDomain", "one.test")).Must();
+        (await cluster.HiveAsync("config", "set", "clusterDomain", "two.test")).Must();
+        await AllAsync(cluster, "kubernetes.default.svc.two.test", isValid: true);
+        await AllAsync(cluster, "kubernetes.default.svc.one.test", isValid: true);
+
         (await cluster.HiveAsync("config", "unset", "certificateNames")).Must();
         await AllAsync(cluster, "k8s.example", isValid: false);
         await AllAsync(cluster, "file.example", isValid: true);

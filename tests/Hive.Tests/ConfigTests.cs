@@ -38,6 +38,28 @@ public sealed class ConfigTests(SmallCluster small) : IClassFixture<SmallCluster
     }
 
     [Fact]
+    public async Task Domain_that_would_hide_a_record_is_refused()
+    {
+        await HiveAsync("config", "set", "dnsRecords", "nas.lan=192.168.1.5");
+
+        (await Cluster.HiveAsync("config", "set", "clusterDomain", "lan")).MustFail("nas.lan in dnsRecords is in the cluster's domain lan");
+
+        Assert.Equal("cluster.local", (await HiveAsync("config", "get", "clusterDomain")).Trim());
+    }
+
+    [Fact]
+    public async Task Drone_of_a_release_without_settings_is_named()
+    {
+        using KubernetesClient client = Cluster.Kubernetes();
+        const string Old = """{"metadata":{"name":"old"},"status":{"nodeInfo":{"kubeletVersion":"v1.33.0+hive0.1.0"}}}""";
+        Assert.True((await client.CreateAsync("/api/v1/nodes", JsonNode.Parse(Old)!.AsObject(), default)).Ok);
+
+        ToolResult set = (await Cluster.HiveAsync("config", "set", "dnsForwarders", "corp.test=127.0.0.1:5353")).Must();
+
+        Assert.EndsWith("until they are upgraded: old", set.Error.Trim(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Service_gets_its_node_port_from_the_range_and_keeps_it_when_the_range_changes()
     {
         await HiveAsync("config", "set", "nodePortRange", "8100-8100");

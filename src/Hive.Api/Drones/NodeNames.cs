@@ -9,15 +9,16 @@ namespace Hive.Api.Drones;
 /// </summary>
 public static class NodeNames
 {
-    private static readonly string[] Reserved = ["localhost", "kubernetes", "svc", "cluster.local"];
+    private static readonly string[] Reserved = ["localhost", "kubernetes", "svc", ClusterDomains.Usual];
 
     /// <summary>Null if the name is allowed, otherwise the reason why not.</summary>
     /// <param name="queens">Names of the queens.</param>
-    public static string? Problem(string? name, IEnumerable<string> queens)
+    /// <param name="domains">The cluster's DNS domains. Machines may have names in them, but not below <c>svc</c>.</param>
+    public static string? Problem(string? name, IEnumerable<string> queens, IEnumerable<string> domains)
     {
         if (string.IsNullOrEmpty(name) || Names.Subdomain(name) is not null) return "node must be a lower-case DNS name";
         if (IPAddress.TryParse(name, out _)) return $"a node cannot have the name {name}: it is an address";
-        bool reserved = Reserved.Any(word => name == word || name.EndsWith("." + word, StringComparison.Ordinal))
+        bool reserved = Reserved.Concat(domains.Select(domain => "svc." + domain)).Any(zone => DnsNames.IsIn(name, zone))
             || name.StartsWith("kubernetes.", StringComparison.Ordinal);
         if (reserved) return $"a node cannot have the name {name}: it is reserved for the cluster's own services";
         return queens.Contains(name, StringComparer.Ordinal) ? $"a node cannot have the name {name}: a queen has it" : null;

@@ -1,6 +1,8 @@
 using System.Net;
 using Hive.Api.Authentication;
 using Hive.Api.Http;
+using Hive.Api.Storage;
+using Hive.Objects;
 using Hive.Queen;
 
 namespace Hive.Api.Drones;
@@ -16,7 +18,8 @@ public sealed class NodeSigning(IQueen queen, ApiServerOptions options, Sessions
 
     public async ValueTask<Outcome<JoinAnswer>> JoinAsync(ApiRequest request, JoinRequest body)
     {
-        if (NodeNames.Problem(body.Node, queen.Status.Members.Select(member => member.Name)) is { } problem)
+        IEnumerable<string> domains = ClusterDomains.Of(StoredSettings.Read(queen.Store.Snapshot()));
+        if (NodeNames.Problem(body.Node, queen.Status.Members.Select(member => member.Name), domains) is { } problem)
         {
             return StatusErrors.BadRequest(problem);
         }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
@@ -13,7 +14,7 @@ namespace Hive.Api.Settings;
 /// which null restores a default, and changes all of them or none. Both methods answer with
 /// <c>chosen</c>, the settings that were set, and <c>problems</c>.
 /// </summary>
-public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits) : IEndpoint
+public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits, IPAddress clusterDns) : IEndpoint
 {
     public const string Path = "/hive/v1/settings";
 
@@ -45,12 +46,12 @@ public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits) : IEnd
         for (int attempt = 0; attempt <= limits.ConflictRetries; attempt++)
         {
             if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? at, out error)) return error;
-            ClusterSettings settings = StoredSettings.Read(at);
+            ClusterSettings? settings = StoredSettings.Read(at);
             if (settings.IsInherited)
             {
                 return StatusErrors.BadRequest("a queen of an earlier release would ignore the settings; upgrade all queens first");
             }
-            settings = changes.Aggregate(settings, (before, change) => before.With(change.Setting, change.Text));
+            if (!Changed(settings, changes).TryGet(out settings, out error)) return error;
             var write = new TxnOperation(
                 [ObjectStorage.Unchanged(HiveKeys.Settings, at.Get(StoredSettings.Key)?.ModRevision ?? Revision.Zero)],
                 [new PutOperation(StoredSettings.Key, settings.ToJson())], []);
@@ -59,6 +60,16 @@ public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits) : IEnd
             if (revision is not null) return settings;
         }
         return StatusErrors.Unavailable("too many others change the settings at the same time; try again");
+    }
+
+    private Outcome<ClusterSettings> Changed(ClusterSettings before, List<(Setting Setting, string? Text)> changes)
+    {
+        ClusterSettings after = ClusterDomains.KeepFormer(
+            before, changes.Aggregate(before, (settings, change) => settings.With(change.Setting, change.Text)));
+        // A conflict that was written through the etcd port must not block other changes.
+        return DnsConflicts.Of(after, clusterDns).Except(DnsConflicts.Of(before, clusterDns)).FirstOrDefault() is { } conflict
+            ? StatusErrors.BadRequest(conflict)
+            : after;
     }
 
     private static Outcome<List<(Setting Setting, string? Text)>> ChangesOf(byte[] body)

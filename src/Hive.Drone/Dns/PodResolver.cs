@@ -7,15 +7,15 @@ namespace Hive.Drone.Dns;
 /// <summary>Determines how a pod resolves names, from its dnsPolicy and dnsConfig. Pure.</summary>
 public static class PodResolver
 {
-    private const string Zone = "cluster.local";
-
     // Limits of Kubernetes. Resolvers use at most three name servers.
     private const int MaxServers = 3, MaxSearches = 32;
 
     /// <param name="clusterServer">Address of the cluster's DNS server. Null if there is none; pods
     /// then use the machine's servers.</param>
     /// <param name="machine">The machine's own configuration.</param>
-    public static ResolverConfiguration Of(Pod pod, IPAddress? clusterServer, ResolverConfiguration machine)
+    /// <param name="zone">The pod's cluster domain.</param>
+    public static ResolverConfiguration Of(
+        Pod pod, IPAddress? clusterServer, ResolverConfiguration machine, string zone = ClusterDomains.Usual)
     {
         PodSpec spec = pod.Spec;
         bool usesCluster = spec.DnsPolicy == DNSPolicy.ClusterFirstWithHostNet
@@ -24,7 +24,7 @@ public static class PodResolver
             spec.DnsPolicy == DNSPolicy.None ? ResolverConfiguration.Empty
             : usesCluster && clusterServer is not null
                 ? new ResolverConfiguration([clusterServer.ToString()],
-                    [$"{pod.Metadata.Namespace}.svc.{Zone}", $"svc.{Zone}", Zone, .. machine.Searches], ["ndots:5"])
+                    [$"{pod.Metadata.Namespace}.svc.{zone}", $"svc.{zone}", zone, .. machine.Searches], ["ndots:5"])
             : spec.HostNetwork ? machine : machine with { Servers = Reachable(machine.Servers, clusterServer) };
         if (spec.DnsConfig is { } own)
         {

@@ -14,7 +14,7 @@ namespace Hive.Drone.Shell;
 /// Everything that is mounted in a container: volumes, hosts file, resolv.conf, and the file for
 /// the termination message.
 /// </summary>
-internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPaths, IPAddress? clusterDns)
+internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPaths, IPAddress? clusterDns, Func<ClusterSettings> settings)
 {
     private const string HostsPath = "/etc/hosts";
     private const string ResolverPath = "/etc/resolv.conf";
@@ -55,11 +55,12 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
         }
         mounts.Add(new MountSpec(LastWords(order),
             order.Container.TerminationMessagePath is { Length: > 0 } path ? path : "/dev/termination-log", false, false));
+        string domain = DomainOf(order.Pod);
         if (!order.Container.VolumeMounts.Any(m => m.MountPath == HostsPath))
         {
-            mounts.Add(new MountSpec(HostsFile(order, podAddress), HostsPath, false, false));
+            mounts.Add(new MountSpec(HostsFile(order, podAddress, domain), HostsPath, false, false));
         }
-        if (ResolverFile(order) is { } resolver && !order.Container.VolumeMounts.Any(m => m.MountPath == ResolverPath))
+        if (ResolverFile(order, domain) is { } resolver && !order.Container.VolumeMounts.Any(m => m.MountPath == ResolverPath))
         {
             mounts.Add(new MountSpec(resolver, ResolverPath, false, false));
         }
@@ -111,18 +112,29 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
         return file;
     }
 
+    /// <summary>The pod's cluster domain. A file remembers it unless it is the usual one, which earlier releases wrote too.</summary>
+    private string DomainOf(PodUid pod)
+    {
+        string folder = volumes.PodDirectory(pod), file = Path.Combine(folder, "domain");
+        string? earlier = File.Exists(file) ? File.ReadAllText(file)
+            : Directory.EnumerateFiles(folder, "etc-*").Any() ? ClusterDomains.Usual : null;
+        string domain = PodDomain.Of(settings(), earlier);
+        if (domain != (earlier ?? ClusterDomains.Usual)) File.WriteAllText(file, domain);
+        return domain;
+    }
+
     /// <summary>
     /// Null: use the runtime's default. Without a cluster DNS server on this node, a pod resolves
     /// names like its machine.
     /// </summary>
-    private string? ResolverFile(Order.StartContainer order)
+    private string? ResolverFile(Order.StartContainer order, string domain)
     {
         if (clusterDns is null && order.Of.Pod.Spec.DnsPolicy != DNSPolicy.None) return null;
         ResolverConfiguration machine = File.Exists(ResolverPath)
             ? ResolverConfiguration.Read(File.ReadAllText(ResolverPath))
             : ResolverConfiguration.Empty;
         string file = Path.Combine(volumes.PodDirectory(order.Pod), "etc-resolv.conf");
-        File.WriteAllText(file, PodResolver.Of(order.Of.Pod, clusterDns, machine).ToString());
+        File.WriteAllText(file, PodResolver.Of(order.Of.Pod, clusterDns, machine, domain).ToString());
         return file;
     }
 
@@ -130,11 +142,11 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
     /// One file for all containers of the pod. It is updated in place, because running containers
     /// have it mounted.
     /// </summary>
-    private string HostsFile(Order.StartContainer order, AddressPair podAddress)
+    private string HostsFile(Order.StartContainer order, AddressPair podAddress, string domain)
     {
         string file = Path.Combine(volumes.PodDirectory(order.Pod), "etc-hosts");
         string ofMachine = order.Of.Pod.Spec.HostNetwork && File.Exists(HostsPath) ? File.ReadAllText(HostsPath) : "";
-        File.WriteAllText(file, HostsText.Of(order.Of.Pod, podAddress, ContainerSpecs.HostnameOf(order.Of.Pod), ofMachine));
+        File.WriteAllText(file, HostsText.Of(order.Of.Pod, podAddress, ContainerSpecs.HostnameOf(order.Of.Pod), ofMachine, domain));
         return file;
     }
 }

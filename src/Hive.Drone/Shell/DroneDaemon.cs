@@ -121,7 +121,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         var sources = new ObjectSources(link, Facts, options.KnownServices);
         var volumes = new VolumeKeeper(options.DataDirectory, sources, new TokenKeeper(link, options.Clock),
             new ClaimedVolumes(link, options.DataDirectory));
-        var mounts = new ContainerMounts(volumes, new SubPathMounts(volumes, runtime.SharesFiles), options.ClusterDns);
+        var mounts = new ContainerMounts(volumes, new SubPathMounts(volumes, runtime.SharesFiles), options.ClusterDns, options.Settings);
         var specs = new ContainerSpecs(
             runtime, mounts, sources, new RuntimeHandlers(link), deadline.Path, Path.Combine(options.DataDirectory, "seccomp"),
             description.MemoryBytes);

@@ -17,7 +17,8 @@ public static class HostsText
         "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\nfe00::0\tip6-localnet\nfe00::0\tip6-mcastprefix\nfe00::1\tip6-allnodes\nfe00::2\tip6-allrouters\n";
 
     /// <param name="ofMachine">The machine's own file, for a pod on its network.</param>
-    public static string Of(Pod pod, AddressPair addresses, string hostname, string ofMachine)
+    /// <param name="zone">The pod's cluster domain.</param>
+    public static string Of(Pod pod, AddressPair addresses, string hostname, string ofMachine, string zone = ClusterDomains.Usual)
     {
         var text = new StringBuilder();
         if (pod.Spec.HostNetwork)
@@ -27,7 +28,7 @@ public static class HostsText
         else
         {
             text.Append(Managed).Append(Standard);
-            string domain = pod.Spec.Subdomain.Length > 0 ? $"{hostname}.{pod.Spec.Subdomain}.{pod.Namespace}.svc.cluster.local\t" : "";
+            string domain = pod.Spec.Subdomain.Length > 0 ? $"{hostname}.{pod.Spec.Subdomain}.{pod.Namespace}.svc.{zone}\t" : "";
             foreach (string address in addresses.All) text.Append(address).Append('\t').Append(domain).Append(hostname).Append('\n');
         }
         if (pod.Spec.HostAliases.Count == 0) return text.ToString();

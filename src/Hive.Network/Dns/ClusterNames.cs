@@ -10,16 +10,22 @@ namespace Hive.Network.Dns;
 /// </summary>
 public sealed class ClusterNames
 {
-    /// <summary>The DNS zone of every cluster.</summary>
-    public const string Zone = "cluster.local";
+    /// <summary>The DNS zone that every cluster answers.</summary>
+    public const string Zone = ClusterDomains.Usual;
     private const string Reverse = ".in-addr.arpa", ReverseIPv6 = ".ip6.arpa";
     private readonly ImmutableDictionary<string, Service> _services;
     private readonly ILookup<string, EndpointSlice> _slices;
     private readonly ImmutableDictionary<string, string> _byAddress;
     private readonly ImmutableDictionary<string, IPAddress[]> _nodes;
+    private readonly ImmutableArray<string> _zones;
+    private readonly OwnNames _own;
 
-    public ClusterNames(IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node>? nodes = null)
+    /// <param name="settings">The source of the domains and of own records. Null: the defaults.</param>
+    public ClusterNames(
+        IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node>? nodes = null, ClusterSettings? settings = null)
     {
+        settings ??= ClusterSettings.Defaults;
+        (_zones, _own) = (ClusterDomains.Of(settings), new OwnNames(settings.Get(SettingTable.DnsRecords)));
         _nodes = (nodes ?? []).ToImmutableDictionary(node => node.Name, Routes.NodeRange.AddressesOf, StringComparer.Ordinal);
         _services = services.ToImmutableDictionary(Key, StringComparer.Ordinal);
         _slices = slices.ToLookup(s => $"{s.Metadata.Namespace}/{s.Metadata.Labels.Get("kubernetes.io/service-name")}",
@@ -31,29 +37,44 @@ public sealed class ClusterNames
             {
                 foreach ((Endpoint endpoint, IPAddress address, _) in EndpointsOf(service))
                 {
-                    names.TryAdd(address.ToString(), $"{HostOf(endpoint, address)}.{NameOf(service)}");
+                    names.TryAdd(address.ToString(), $"{HostOf(endpoint, address)}.{NameOf(service, _zones[0])}");
                 }
             }
             else
             {
-                foreach (IPAddress address in AddressesOf(service)) names.TryAdd(address.ToString(), NameOf(service));
+                foreach (IPAddress address in AddressesOf(service)) names.TryAdd(address.ToString(), NameOf(service, _zones[0]));
             }
         }
+        foreach ((string address, string name) in _own.Reversed()) names.TryAdd(address, name);
         _byAddress = names.ToImmutable();
     }
 
     /// <summary>Null if the name does not belong to the cluster.</summary>
     public DnsAnswer? Find(DnsQuestion question)
     {
-        if (question.Name.EndsWith(".arpa", StringComparison.Ordinal)) return FindAddress(question);
-        if (question.Name == Zone)
+        DnsAnswer? answer = null;
+        // One domain may lie inside another one, so a name that is missing in the first may exist in the next.
+        foreach (string zone in _zones)
+        {
+            if (!DnsNames.IsIn(question.Name, zone)) continue;
+            answer = FindIn(zone, question);
+            if (answer.Code != DnsCode.NoSuchName) break;
+        }
+        return answer ?? FindAddress(question) ?? _own.Find(question);
+    }
+
+    /// <summary>The longest of the cluster's domains that has the name. Null if none has it.</summary>
+    public string? ZoneOf(string name) => _zones.Where(zone => DnsNames.IsIn(name, zone)).MaxBy(zone => zone.Length);
+
+    private DnsAnswer FindIn(string zone, DnsQuestion question)
+    {
+        if (question.Name == zone)
         {
             return question.Type is DnsType.Ns or DnsType.Any
-                ? Found(new DnsRecord.Pointer(Zone, DnsType.Ns, "ns.dns." + Zone))
-                : question.Type == DnsType.Soa ? Found(new DnsRecord.Authority(Zone)) : DnsAnswer.Nothing;
+                ? Found(new DnsRecord.Pointer(zone, DnsType.Ns, "ns.dns." + zone))
+                : question.Type == DnsType.Soa ? Found(new DnsRecord.Authority(zone)) : DnsAnswer.Nothing;
         }
-        if (!question.Name.EndsWith("." + Zone, StringComparison.Ordinal)) return null;
-        return question.Name[..^(Zone.Length + 1)].Split('.') switch
+        return question.Name[..^(zone.Length + 1)].Split('.') switch
         {
             ["dns-version"] => question.Type is DnsType.Txt or DnsType.Any
                 ? Found(new DnsRecord.Text(question.Name, "1.1.0"))
@@ -63,10 +84,10 @@ public sealed class ClusterNames
                 ? DnsAnswer.Nothing
                 : DnsAnswer.NoSuchName,
             [var address, _, "pod"] => FindPod(question, address),
-            [var name, var space, "svc"] when Get(space, name) is { } service => FindService(question, service),
+            [var name, var space, "svc"] when Get(space, name) is { } service => FindService(question, service, zone),
             [var host, var name, var space, "svc"] when Get(space, name) is { } service => FindHost(question, service, host),
             [var port, var transport, var name, var space, "svc"] when Get(space, name) is { } service =>
-                FindPort(question, service, port, transport),
+                FindPort(question, service, zone, port, transport),
             _ => DnsAnswer.NoSuchName,
         };
     }
@@ -79,11 +100,11 @@ public sealed class ClusterNames
 
     private static string Key(Service service) => $"{service.Metadata.Namespace}/{service.Metadata.Name}";
 
-    private static string NameOf(Service service) => $"{service.Metadata.Name}.{service.Metadata.Namespace}.svc.{Zone}";
+    private static string NameOf(Service service, string zone) => $"{service.Metadata.Name}.{service.Metadata.Namespace}.svc.{zone}";
 
     private static bool IsHeadless(Service service) => service.Spec.ClusterIP == "None";
 
-    private DnsAnswer FindService(DnsQuestion question, Service service)
+    private DnsAnswer FindService(DnsQuestion question, Service service, string zone)
     {
         if (service.Spec.Type == ServiceType.ExternalName)
         {
@@ -97,7 +118,7 @@ public sealed class ClusterNames
         {
             DnsType.A or DnsType.Aaaa or DnsType.Any =>
                 Addresses(question, IsHeadless(service) ? EndpointsOf(service).Select(e => e.Address) : AddressesOf(service)),
-            DnsType.Srv => FindPort(question, service, "*", "*"),
+            DnsType.Srv => FindPort(question, service, zone, "*", "*"),
             _ => DnsAnswer.Nothing,
         };
     }
@@ -112,7 +133,7 @@ public sealed class ClusterNames
         return Addresses(question, found);
     }
 
-    private DnsAnswer FindPort(DnsQuestion question, Service service, string port, string transport)
+    private DnsAnswer FindPort(DnsQuestion question, Service service, string zone, string port, string transport)
     {
         bool Matches(string name, string? protocol) =>
             port == "*" || (port.StartsWith('_') && transport.StartsWith('_') && name == port[1..]
@@ -120,7 +141,7 @@ public sealed class ClusterNames
 
         var servers = new List<DnsRecord>();
         var addresses = new SortedDictionary<string, DnsRecord>(StringComparer.Ordinal);
-        string name = NameOf(service);
+        string name = NameOf(service, zone);
         if (!IsHeadless(service))
         {
             foreach (ServicePort match in service.Spec.Ports.Where(p => Matches(p.Name, p.Protocol)))
@@ -205,7 +226,7 @@ public sealed class ClusterNames
     private static DnsAnswer Found(DnsRecord record) => new(DnsCode.Ok, [record], []);
 
     /// <summary>Those of the addresses that are of the type in the question.</summary>
-    private static DnsAnswer Addresses(DnsQuestion question, IEnumerable<IPAddress> addresses) =>
+    internal static DnsAnswer Addresses(DnsQuestion question, IEnumerable<IPAddress> addresses) =>
         new(DnsCode.Ok, [.. addresses.Distinct().Where(a => question.Type == DnsType.Any || question.Type == DnsRecord.TypeOf(a))
             .Select(a => new DnsRecord.Address(question.Name, a))], []);
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Text;
+using Hive.Objects;
 
 namespace Hive.Network.Dns;
 
@@ -243,8 +244,10 @@ public static class DnsMessage
                 bytes.AddRange(value1);
                 break;
             case DnsRecord.Authority:
-                WriteName(bytes, "ns.dns." + record.Name);
-                WriteName(bytes, "hostmaster." + record.Name);
+                // The name of an own record may be too long for further labels.
+                string zone = record.Name.Length <= ClusterDomains.LongestDomain ? record.Name : ClusterDomains.Usual;
+                WriteName(bytes, "ns.dns." + zone);
+                WriteName(bytes, "hostmaster." + zone);
                 foreach (uint value in new[] { 1u, 7200u, 1800u, 86400u, DnsRecord.UsualLife })
                 {
                     Add(bytes, (ushort)(value >> 16));

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Hive.Objects;
 
 namespace Hive.Network.Dns;
 
@@ -33,10 +34,12 @@ internal sealed class DnsServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// The names of the cluster. Null until they are known; until then, queries for them fail and
+    /// The names of the cluster. Null until they are known; until then, queries fail and
     /// clients repeat them.
     /// </summary>
     public ClusterNames? Names { get; set; }
+
+    public Upstream Upstream => _upstream;
 
     /// <exception cref="SocketException">The address or port is not available.</exception>
     public static DnsServer Start(IPEndPoint at, Upstream upstream)
@@ -171,21 +174,22 @@ internal sealed class DnsServer : IAsyncDisposable
     {
         if (DnsMessage.TryRead(request) is not { } query) return null;
         int limit = tcp ? ushort.MaxValue : query.Limit;
-        if (!query.IsInternet) return DnsMessage.Write(request, query, new DnsAnswer(DnsCode.Refused, [], []), ClusterNames.Zone, limit);
-        bool isOurs = query.Question.Name == ClusterNames.Zone
-            || query.Question.Name.EndsWith("." + ClusterNames.Zone, StringComparison.Ordinal);
-        DnsAnswer? answer = Names is { } names ? names.Find(query.Question) : isOurs ? Failure : null;
+        ClusterNames? names = Names;
+        string zone = names?.ZoneOf(query.Question.Name) ?? query.Question.Name;
+        if (!query.IsInternet) return DnsMessage.Write(request, query, new DnsAnswer(DnsCode.Refused, [], []), zone, limit);
+        if (names is null) return DnsMessage.Write(request, query, Failure, zone, limit);
+        DnsAnswer? answer = names.Find(query.Question);
         // Most clients use the first address, so a fixed order would send all of them to one pod.
         if (answer is { Records.Count: > 1 }) answer = answer with { Records = [.. answer.Records.Shuffle()] };
         if (answer is { Records: [DnsRecord.Pointer { Type: DnsType.Cname } alias] } && query.Question.Type is DnsType.A or DnsType.Aaaa)
         {
-            answer = await FollowAsync(answer, alias, query.Question.Type);
+            answer = await FollowAsync(names, alias, query.Question.Type);
         }
-        if (answer is not null) return DnsMessage.Write(request, query, answer, ClusterNames.Zone, limit);
+        if (answer is not null) return DnsMessage.Write(request, query, answer, zone, limit);
         byte[]? response = await _upstream.AskAsync(request, query, tcp, _stop.Token);
-        DnsAnswer? node = response is null || DnsMessage.CodeOf(response) != DnsCode.Ok ? Names?.FindNode(query.Question) : null;
+        DnsAnswer? node = response is null || DnsMessage.CodeOf(response) != DnsCode.Ok ? names.FindNode(query.Question) : null;
         if (node is null && response is not null) return response;
-        return DnsMessage.Write(request, query, node ?? Failure, ClusterNames.Zone, limit);
+        return DnsMessage.Write(request, query, node ?? Failure, zone, limit);
     }
 
     private static DnsAnswer Failure { get; } = new(DnsCode.ServerFailure, [], []);
@@ -194,20 +198,25 @@ internal sealed class DnsServer : IAsyncDisposable
     /// Adds the addresses of the target name, because the resolvers in pods do not ask a second
     /// time.
     /// </summary>
-    private async Task<DnsAnswer> FollowAsync(DnsAnswer answer, DnsRecord.Pointer alias, DnsType type)
+    private async Task<DnsAnswer> FollowAsync(ClusterNames names, DnsRecord.Pointer alias, DnsType type)
     {
+        List<DnsRecord> records = [alias];
+        while (names.Find(new DnsQuestion(alias.Target, type)) is { } known)
+        {
+            if (known.Records is not [DnsRecord.Pointer { Type: DnsType.Cname } next])
+            {
+                return new DnsAnswer(DnsCode.Ok, [.. records, .. known.Records.Shuffle()], []);
+            }
+            if (records.Count == OwnRecord.MostAliases) return Failure;
+            records.Add(alias = next);
+        }
         var question = new DnsQuestion(alias.Target, type);
-        if (Names?.Find(question) is { } known) return answer with { Records = [alias, .. known.Records] };
         byte[] request = DnsMessage.WriteQuestion((ushort)Random.Shared.Next(ushort.MaxValue), question);
         byte[]? response = DnsMessage.TryRead(request) is { } query
             ? await _upstream.AskAsync(request, query, tcp: false, _stop.Token)
             : null;
-        return response is null
-            ? answer
-            : answer with
-            {
-                Records = [alias, .. DnsMessage.ReadAddresses(response)
-                    .Select(a => new DnsRecord.Address(alias.Target, a.Address) { Life = a.Life })],
-            };
+        records.AddRange(DnsMessage.ReadAddresses(response).Select(a => new DnsRecord.Address(question.Name, a.Address) { Life = a.Life }));
+        if (response is null || DnsMessage.CodeOf(response) != DnsCode.Ok) records.AddRange(names.FindNode(question)?.Records ?? []);
+        return new DnsAnswer(DnsCode.Ok, records, []);
     }
 }

@@ -1,15 +1,17 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Hive.Drone.Dns;
+using Hive.Objects;
 
 namespace Hive.Network.Dns;
 
 /// <summary>
-/// Forwards queries for other names to the machine's DNS servers, in their order. A silent server is
-/// asked last until it answers again. Caches the answers for a short time.
+/// Forwards queries for other names to the <see cref="Forwarders"/> or else to the machine's DNS servers, in
+/// their order. A silent server is asked last until it answers again. Caches the answers for a short time.
 /// </summary>
 /// <param name="servers">Is called for each query that is forwarded, because the machine's servers can change.</param>
 internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
@@ -23,7 +25,6 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
 
     /// <summary>The size of an OPT record without options. Responses to options, such as cookies, are for one client only.</summary>
     private const int LongestKeptOptions = 11;
-    private const int Port = 53;
     private const string Configuration = "/etc/resolv.conf";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
@@ -32,11 +33,14 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
     /// time-to-live in its answers.
     /// </summary>
     private static readonly TimeSpan LongestKept = TimeSpan.FromSeconds(30);
-    private readonly ConcurrentDictionary<(DnsQuestion Question, bool Tcp, string Options), (byte[] Response, long Until)> _kept = [];
+    private readonly ConcurrentDictionary<Key, (byte[] Response, long Until)> _kept = [];
 
     /// <summary>The silent servers, each with the last query that tests it again.</summary>
     private readonly ConcurrentDictionary<(IPEndPoint Server, bool Tcp), Task> _silent = [];
     private int _waiting;
+
+    /// <summary>The servers of the cluster's settings. After a change, no earlier response is used.</summary>
+    public ImmutableArray<DnsForwarder> Forwarders { get; set; } = [];
 
     /// <summary>The DNS servers in resolv.conf.</summary>
     /// <param name="self">The address that pods use for DNS. It is left out, even if the file contains it.</param>
@@ -45,21 +49,21 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
         if (!File.Exists(Configuration)) return [];
         return [.. ResolverConfiguration.Read(File.ReadAllText(Configuration)).Servers.Select(
             s => IPAddress.TryParse(s, out IPAddress? address) ? address : null)
-            .OfType<IPAddress>().Where(a => !a.Equals(self)).Select(a => new IPEndPoint(a, Port))];
+            .OfType<IPAddress>().Where(a => !a.Equals(self)).Select(a => new IPEndPoint(a, DnsForwarder.UsualPort))];
     }
 
     /// <summary>Returns the response with the client's id and spelling. Null if no DNS server answers.</summary>
     public async Task<byte[]?> AskAsync(ReadOnlyMemory<byte> request, DnsQuery query, bool tcp, CancellationToken cancellation)
     {
         // The client's flags and options decide about the size and the records of a response.
-        var key = (query.Question, tcp, Convert.ToHexString([request.Span[3], .. request.Span[query.QuestionEnd..]]));
+        var key = new Key(query.Question, tcp, Convert.ToHexString([request.Span[3], .. request.Span[query.QuestionEnd..]]), Forwarders);
         if (_kept.TryGetValue(key, out (byte[] Response, long Until) known) && clock.GetTimestamp() < known.Until)
         {
             return ForClient(known.Response, request.Span, query);
         }
         try
         {
-            if (Interlocked.Increment(ref _waiting) > MostWaiting || await ForwardAsync(request, tcp, cancellation) is not { } response)
+            if (Interlocked.Increment(ref _waiting) > MostWaiting || await ForwardAsync(request, key, cancellation) is not { } response)
             {
                 return null;
             }
@@ -73,9 +77,12 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
     }
 
     /// <summary>The first response that is no failure. If all servers fail, the last failure.</summary>
-    private async Task<byte[]?> ForwardAsync(ReadOnlyMemory<byte> request, bool tcp, CancellationToken cancellation)
+    private async Task<byte[]?> ForwardAsync(ReadOnlyMemory<byte> request, Key key, CancellationToken cancellation)
     {
-        ILookup<bool, IPEndPoint> isSilent = servers().ToLookup(server => _silent.ContainsKey((server, tcp)));
+        bool tcp = key.Tcp;
+        IPEndPoint[] chosen = DnsForwarder.ServersFor(key.Question.Name, key.Forwarders);
+        if (chosen.Length == 0) chosen = servers();
+        ILookup<bool, IPEndPoint> isSilent = chosen.ToLookup(server => _silent.ContainsKey((server, tcp)));
         byte[]? failure = null;
         foreach (IPEndPoint server in isSilent[false].Concat(isSilent[true]))
         {
@@ -138,7 +145,7 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
         }
     }
 
-    private void Keep((DnsQuestion Question, bool Tcp, string Options) key, byte[] response)
+    private void Keep(Key key, byte[] response)
     {
         DnsCode code = DnsMessage.CodeOf(response);
         bool truncated = (response[2] & 2) != 0;
@@ -158,6 +165,9 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
         if (echoed.Length >= name.Length && Ascii.EqualsIgnoreCase(echoed[..name.Length], name)) name.CopyTo(echoed);
         return own;
     }
+
+    /// <param name="Forwarders">Compared by identity.</param>
+    private readonly record struct Key(DnsQuestion Question, bool Tcp, string Options, ImmutableArray<DnsForwarder> Forwarders);
 }
 
 /// <summary>DNS messages over TCP, each after its length in two bytes.</summary>

@@ -8,6 +8,9 @@ namespace Hive.Objects;
 /// <param name="Description">The text of the reference page.</param>
 public abstract record Setting(string Name, string Default, string Expected, string Description)
 {
+    /// <summary>True if drones carry the setting out. Those of release 0.1.0 do not.</summary>
+    public bool IsForDrones { get; init; }
+
     /// <summary>Why the text is not a value of this setting. Null if it is one.</summary>
     public virtual string? Check(string text) => TryRead(text, out _) ? null : $"{Name} cannot be \"{text}\"; it needs {Expected}";
 

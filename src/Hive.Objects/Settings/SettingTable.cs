@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
 namespace Hive.Objects;
@@ -32,20 +33,45 @@ public static class SettingTable
 
     public static readonly Setting<int> MaxPods = new("maxPods", "110", "a number from 1 to 250",
         "How many pods each node accepts. Running pods stay.",
-        (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= 250);
+        (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= 250)
+    { IsForDrones = true };
 
     public static readonly Setting<Quantity> ReservedMemory = new("reservedMemory", "100Mi", "a size from 1Mi to 1Ti, such as 512Mi",
         "The memory of each node that the scheduler does not give to pods.",
-        (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.Parse("1Mi") && size <= Quantity.Parse("1Ti"));
+        (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.Parse("1Mi") && size <= Quantity.Parse("1Ti"))
+    { IsForDrones = true };
 
     public static readonly ListSetting<string> CertificateNames = new("certificateNames", 100,
         "DNS names and addresses, such as k8s.example.com,192.168.1.9",
         "Further names in the certificates of the queens, such as those of a load balancer. Those of the cluster file stay. "
         + "A queen needs ca.key to issue its certificate again.", entry => AddressText.Address(entry)?.ToString() ?? DnsNames.Read(entry));
 
+    public static readonly Setting<string> ClusterDomain = new("clusterDomain", ClusterDomains.Usual,
+        $"a DNS name of at most {ClusterDomains.LongestDomain} characters, such as k8s.example.com",
+        "The DNS domain of Services and pods. Applies to new pods. The names in cluster.local and in formerDomains work too.",
+        TryDomain)
+    { IsForDrones = true };
+
+    public static readonly ListSetting<string> FormerDomains = new("formerDomains", 16, "DNS names",
+        "Domains that are still answered for older pods. A change of clusterDomain adds the replaced one. "
+        + "Remove it when those pods are gone.", ClusterDomains.Read)
+    { IsForDrones = true };
+
+    public static readonly ListSetting<DnsForwarder> DnsForwarders = new("dnsForwarders", 100,
+        "entries [ZONE=]ADDRESS[:PORT], such as 9.9.9.9,corp.example=10.0.0.53:5353",
+        "The servers that answer names outside the cluster. The longest zone that has a name counts, then the entries without a zone, "
+        + "then the machine's resolv.conf.", DnsForwarder.Read)
+    { IsForDrones = true };
+
+    public static readonly ListSetting<OwnRecord> DnsRecords = new("dnsRecords", 1000,
+        "entries NAME=ADDRESS or NAME=NAME, such as nas.lan=192.168.1.5,*.apps.lan=nas.lan",
+        "Names that the cluster's DNS answers itself. Repeat a name to give it several addresses.", OwnRecord.Read)
+    { IsForDrones = true };
+
     public static ImmutableArray<Setting> All { get; } =
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, CertificateNames,
+        ClusterDomain, FormerDomains, DnsForwarders, DnsRecords,
     ];
 
     /// <summary>Null if there is no such setting.</summary>
@@ -77,6 +103,9 @@ public static class SettingTable
         static int Port(string digits) =>
             ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
     }
+
+    private static bool TryDomain(string text, [MaybeNullWhen(false)] out string domain) =>
+        (domain = ClusterDomains.Read(text)) is not null;
 
     private static bool TryFlag(string text, out bool value)
     {

@@ -10,6 +10,11 @@ namespace Hive.Commands;
 /// <summary><c>hive config</c>: shows and changes the settings of a running cluster.</summary>
 internal static class ConfigCommands
 {
+    private const string WithoutSettings = "0.1.0";
+
+    /// <summary>Longer values are cut in the table of all settings.</summary>
+    private const int WidestValue = 60;
+
     public static Command Create() => new("config", "Show or change the settings of the cluster") { Get(), Set(), Unset() };
 
     private static Command Get()
@@ -58,7 +63,19 @@ internal static class ConfigCommands
             SettingsEndpoint.Path, new JsonObject { [setting.Name] = text }, KubernetesClient.MergePatch, cancellation);
         if (!answer.Ok) return Complain(answer);
         Console.WriteLine($"{setting.Name} is {Shown(ValueOf(answer, setting))}. {setting.Description}");
+        if (setting.IsForDrones && text is not null) await WarnOfOldDronesAsync(context, cancellation);
         return 0;
+    }
+
+    private static async Task WarnOfOldDronesAsync(CommandContext context, CancellationToken cancellation)
+    {
+        ApiAnswer nodes = await context.Client.GetAsync("/api/v1/nodes", cancellation);
+        string[] old = [.. (nodes.Body?["items"] as JsonArray ?? [])
+            .Where(node => HiveRelease.FromKubernetes((string?)node?["status"]?["nodeInfo"]?["kubeletVersion"]).Version == WithoutSettings)
+            .Select(node => $"{node?["metadata"]?["name"]}")];
+        if (old.Length == 0) return;
+        await Console.Error.WriteLineAsync(TerminalText.Escape(
+            $"Warning: drones of release {WithoutSettings} ignore this setting until they are upgraded: {string.Join(", ", old)}"));
     }
 
     private static void PrintAll(ApiAnswer answer)
@@ -66,7 +83,7 @@ internal static class ConfigCommands
         string[][] rows =
         [
             ["NAME", "VALUE", "DEFAULT"],
-            .. SettingTable.All.Select(setting => new[] { setting.Name, Shown(ValueOf(answer, setting)), Shown(setting.Default) }),
+            .. SettingTable.All.Select(setting => new[] { setting.Name, Cut(Shown(ValueOf(answer, setting))), Shown(setting.Default) }),
         ];
         int names = rows.Max(row => row[0].Length), values = rows.Max(row => row[1].Length);
         foreach (string[] row in rows) Console.WriteLine($"{row[0].PadRight(names)}   {row[1].PadRight(values)}   {row[2]}");
@@ -80,6 +97,8 @@ internal static class ConfigCommands
 
     private static string ValueOf(ApiAnswer answer, Setting setting) =>
         TerminalText.Escape((string?)answer.Body?["chosen"]?[setting.Name] ?? setting.Default);
+
+    private static string Cut(string value) => value.Length <= WidestValue ? value : value[..(WidestValue - 3)] + "...";
 
     private static string Shown(string value) => value.Length == 0 ? "<none>" : value;
 }

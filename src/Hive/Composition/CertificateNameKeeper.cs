@@ -76,7 +76,12 @@ internal sealed class CertificateNameKeeper(IQueen queen, ClusterFile cluster, s
         (_settled, _lastProblem) = ((names, own.Current), null);
     }
 
-    private string[] Wanted() => [.. StoredSettings.Read(queen.Store.Snapshot()).Get(SettingTable.CertificateNames)];
+    private string[] Wanted()
+    {
+        ClusterSettings settings = StoredSettings.Read(queen.Store.Snapshot());
+        IEnumerable<string> domains = ClusterDomains.Of(settings).Where(domain => domain != ClusterDomains.Usual);
+        return [.. settings.Get(SettingTable.CertificateNames).Union(domains.Select(ClusterCertificates.ApiNameIn))];
+    }
 
     private void Warn(string problem, string remedy)
     {

@@ -197,9 +197,12 @@ internal static class ClusterCertificates
             .. new SortedSet<string>([Host(queen.Api), Host(queen.Etcd), Host(queen.Peer), Host(cluster.ApiAddress ?? queen.Api)],
                 StringComparer.Ordinal),
             .. Loopback([Host(queen.Api)]), queen.Name, "localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc",
-            "kubernetes.default.svc.cluster.local", ServiceRange.Kubernetes(cluster.ServiceRanges.Primary).ToString(),
+            ApiNameIn(ClusterDomains.Usual), ServiceRange.Kubernetes(cluster.ServiceRanges.Primary).ToString(),
             .. cluster.NamesOf(queen).Where(name => name != queen.Name && name != "localhost"),
         ]);
+
+    /// <summary>The full name of the Service <c>kubernetes</c>.</summary>
+    public static string ApiNameIn(string domain) => "kubernetes.default.svc." + domain;
 
     private static CertificateSubject QueenSubject(ClusterFile cluster, QueenEntry queen, IEnumerable<string> further)
     {

@@ -34,7 +34,7 @@ internal sealed class DroneHost : IAsyncDisposable
         _removeAtExit = removeAtExit;
         _client = client;
         Failure = ObserveAsync(drone);
-        _renewing = Task.WhenAll(renewal.RunAsync(_stop.Token), settings.FollowAsync(client, _stop.Token));
+        _renewing = Task.WhenAll(renewal.RunAsync(_stop.Token), settings.FollowAsync(client, network.SettingsChanged, _stop.Token));
     }
 
     /// <summary>Completes with the reason if this drone cannot continue.</summary>
@@ -127,6 +127,7 @@ internal sealed class DroneHost : IAsyncDisposable
         ServiceRanges = cluster.ServiceRanges,
         DataDirectory = options.DataDirectory,
         Ingress = cluster.Ingress,
+        Settings = options.Settings,
         Log = log,
     };
 

@@ -2,6 +2,7 @@ using System.Text;
 using Hive.Api.Settings;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Composition;
@@ -14,6 +15,7 @@ internal sealed class KnownSettings
     private readonly string _file;
     private readonly ILogger _log;
     private volatile ClusterSettings _current = ClusterSettings.Defaults;
+    private bool _isUnwritten;
 
     public KnownSettings(string dataFolder, ILogger log)
     {
@@ -32,14 +34,15 @@ internal sealed class KnownSettings
     public ClusterSettings Current => _current;
 
     /// <summary>Runs until cancelled. While no queen answers, the settings stay as they are.</summary>
-    public async Task FollowAsync(KubernetesClient client, CancellationToken cancellation)
+    /// <param name="changed">Is called after <see cref="Current"/> has changed.</param>
+    public async Task FollowAsync(KubernetesClient client, Action changed, CancellationToken cancellation)
     {
         try
         {
             while (true)
             {
                 ApiAnswer answer = await client.GetAsync(SettingsEndpoint.Path, cancellation);
-                if (answer.Ok && answer.Body?["chosen"] is { } chosen) Keep(Encoding.UTF8.GetBytes(chosen.ToJsonString()));
+                if (answer.Ok && answer.Body?["chosen"] is { } chosen) Keep(Encoding.UTF8.GetBytes(chosen.ToJsonString()), changed);
                 // A queen of an earlier release refuses the request.
                 await Task.Delay(answer.Ok || answer.Code == 403 ? AskEvery : RetryAfter, TimeProvider.System, cancellation);
             }
@@ -50,18 +53,30 @@ internal sealed class KnownSettings
         }
     }
 
-    private void Keep(byte[] json)
+    private void Keep(byte[] json, Action changed)
     {
-        if (json.AsSpan().SequenceEqual(_current.ToJson())) return;
-        Take(json);
+        bool isNew = !json.AsSpan().SequenceEqual(_current.ToJson());
+        if (isNew)
+        {
+            Take(json);
+            changed();
+        }
+        if (!isNew && !_isUnwritten) return;
         try
         {
-            File.WriteAllBytes(_file + ".new", json);
+            using (FileStream file = PrivateFiles.Open(_file + ".new", FileMode.Create))
+            {
+                file.Write(json);
+                // The file matters most after a power cut, when the queens may still be away.
+                file.Flush(flushToDisk: true);
+            }
             File.Move(_file + ".new", _file, overwrite: true);
+            _isUnwritten = false;
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            _log.SettingsNotKept(unwritable.Message);
+            if (!_isUnwritten) _log.SettingsNotKept(unwritable.Message);
+            _isUnwritten = true;
         }
     }
 
