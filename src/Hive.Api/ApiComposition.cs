@@ -114,8 +114,8 @@ internal sealed class ApiComposition : IAsyncDisposable
             new ImageEndpoint(storage, store, _dialer),
             new EncryptionEndpoint(queen, options.Storage, options.KeyFile, new SecretRewriter(store, options.Storage)),
             new SettingsEndpoint(store, limits, ServiceRange.Dns(options.ServiceRanges.Primary)),
-            new DroneEndpoint(sessions, new StatusBatches(storage, store, limits), new NodeSigning(queen, options, sessions), removed,
-                new PolicyFeed(_networkPolicies, store, limits, time)),
+            new DroneEndpoint(sessions, new StatusBatches(storage, store, limits), new NodeSigning(queen, options, sessions, removed),
+                removed, new PolicyFeed(_networkPolicies, store, limits, time)),
             new TaskEndpoint(queen, store, limits, time),
             .. options.Rehearsals is { } rehearsals
                 ? [new BranchEndpoint(queen, _branches, rehearsals, limits, time)]

@@ -99,9 +99,10 @@ public sealed class MishapTests
         Damage(pki, "ca.crt", "");
         await JoinAndStopAsync();
         (await cluster.HiveAsync("node", "remove", "far")).Must();
-        // A removal voids the certificates of its own second too.
-        long removed = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-        await Tool.EventuallyAsync(() => Task.FromResult(DateTimeOffset.UtcNow.ToUnixTimeSeconds() > removed), "the next second");
+        (await cluster.HiveAsync("node", "remove", "far")).Must();
+        (await cluster.HiveAsync("node", "remove", "never")).MustFail("not found");
+        // The record of a queen whose clock is a day ahead.
+        (await cluster.HiveAsync("kv", "put", "/hive/removed/far", $"{DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeSeconds()}")).Must();
         await JoinAndStopAsync();
 
         Assert.Equal("rows", await File.ReadAllTextAsync(kept));

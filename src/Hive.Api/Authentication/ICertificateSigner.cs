@@ -15,9 +15,10 @@ public interface ICertificateSigner
     /// Signs the public key of a request for the drone of a node. Ignores the subject and names in
     /// the request: the certificate contains the node's name and address.
     /// </summary>
+    /// <param name="removal">The certificate's <see cref="Hive.Platform.Certificates.RemovalMark"/>.</param>
     /// <returns>The certificate (PEM). An error if the request is malformed, or if this queen does
     /// not have the authority's key.</returns>
-    Outcome<string> SignNode(string requestPem, string node, IPAddress address);
+    Outcome<string> SignNode(string requestPem, string node, IPAddress address, long removal = 0);
 
     /// <summary>True if this queen has the authority's key.</summary>
     bool HoldsKey { get; }

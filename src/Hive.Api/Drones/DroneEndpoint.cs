@@ -27,10 +27,12 @@ public sealed class DroneEndpoint(
         {
             ["drones", var node, "policies"] when request.IsMethod("GET") =>
                 await AnswerAsync(request, await policies.FindAsync(request, node)),
+            ["drones", var node, "remove"] when request.IsMethod("GET") =>
+                await AnswerAsync(request, await removed.FindAsync(node, request.Cancellation)),
             _ when !request.IsMethod("POST") => StatusErrors.MethodNotAllowed,
             ["join"] => await AnswerAsync<JoinRequest, JoinAnswer>(request, body => signing.JoinAsync(request, body)),
             ["drones", var node, "certificate"] => await AnswerAsync<CertificateBody, JoinAnswer>(request,
-                body => new(signing.Renew(request, node, body))),
+                body => signing.RenewAsync(request, node, body)),
             ["drones", var node, "remove"] => await AnswerAsync(request, await removed.RemoveAsync(node, request.Cancellation)),
             ["drones", var node, "session"] => await AnswerAsync<SessionRequest, SessionAnswer>(request,
                 body => sessions.OpenAsync(node, body, request.Cancellation)),

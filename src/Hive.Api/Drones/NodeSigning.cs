@@ -3,6 +3,7 @@ using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Platform.Certificates;
 using Hive.Queen;
 
 namespace Hive.Api.Drones;
@@ -11,7 +12,7 @@ namespace Hive.Api.Drones;
 /// Issues certificates to drones. The first one requires a join token, later ones the current
 /// certificate.
 /// </summary>
-public sealed class NodeSigning(IQueen queen, ApiServerOptions options, Sessions sessions)
+public sealed class NodeSigning(IQueen queen, ApiServerOptions options, Sessions sessions, RemovedNodes removed)
 {
     /// <summary>The authority's certificate, with which a joining machine recognises the queens.</summary>
     public AuthorityAnswer Authority => new(options.Signer.AuthorityPem);
@@ -30,18 +31,23 @@ public sealed class NodeSigning(IQueen queen, ApiServerOptions options, Sessions
             return StatusErrors.Conflict("nodes", "", body.Node!,
                 $"a drone with this name is running in the cluster: choose another name, or stop that drone and run `hive node remove {body.Node}`");
         }
-        return Sign(request, body.Node!, body.Csr);
+        return Sign(request, body.Node!, body.Csr, await removed.MarkAsync(body.Node!, request.Cancellation));
     }
 
-    public Outcome<JoinAnswer> Renew(ApiRequest request, string node, CertificateBody body) => Sign(request, node, body.Csr);
+    public async ValueTask<Outcome<JoinAnswer>> RenewAsync(ApiRequest request, string node, CertificateBody body) =>
+        Sign(request, node, body.Csr,
+            request.Http.Connection.ClientCertificate is { } shown && CertificateNames.NodeOf(CertificateNames.Of(shown).CommonName) == node
+                ? removed.MarkOfRenewal(node, shown)
+                : await removed.MarkAsync(node, request.Cancellation));
 
-    private Outcome<JoinAnswer> Sign(ApiRequest request, string node, string? csr)
+    private Outcome<JoinAnswer> Sign(ApiRequest request, string node, string? csr, Outcome<long> mark)
     {
+        if (!mark.TryGet(out long removal, out StatusError? error)) return error;
         if (string.IsNullOrEmpty(csr)) return StatusErrors.BadRequest("csr must be a certificate signing request in PEM");
         IPAddress address = request.Http.Connection.RemoteIpAddress ?? IPAddress.Loopback;
         if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
-        Outcome<string> signed = options.Signer.SignNode(csr, node, address);
-        return signed.TryGet(out string? certificate, out StatusError? error)
+        Outcome<string> signed = options.Signer.SignNode(csr, node, address, removal);
+        return signed.TryGet(out string? certificate, out error)
             ? new JoinAnswer(certificate, options.Signer.AuthorityPem, [.. options.QueenUrls()], options.ClusterFile())
             : error;
     }

@@ -26,15 +26,49 @@ public sealed class RemovedNodes(ObjectStorage storage, StoreClient store, TimeP
         return written.TryGet(out _, out StatusError? error) ? new RemoveAnswer(node, now) : error;
     }
 
+    /// <summary>The node's last removal.</summary>
+    public async ValueTask<Outcome<RemoveAnswer>> FindAsync(string node, CancellationToken cancellation)
+    {
+        if (!(await store.FreshAsync(cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
+        return Last(at, node) is { } removal ? new RemoveAnswer(node, removal.Seconds) : StatusErrors.NotFound("removals", "", node);
+    }
+
+    /// <summary>The <see cref="RemovalMark"/> for the certificate of a joining node.</summary>
+    public async ValueTask<Outcome<long>> MarkAsync(string node, CancellationToken cancellation) =>
+        (await store.FreshAsync(cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error) ? Last(at, node)?.Mark ?? 0 : error;
+
+    /// <summary>The mark for the successor of a certificate. A removal since the request was authenticated refuses it.</summary>
+    public Outcome<long> MarkOfRenewal(string node, X509Certificate2 present)
+    {
+        long local = Last(storage.Local, node)?.Mark ?? 0;
+        // This queen's store may be behind the one that has marked the present certificate.
+        return Judge(node, present) is { } error ? error : Math.Max(local, RemovalMark.Of(present) ?? 0);
+    }
+
     /// <summary>Why a drone's certificate is invalid. Null if it is valid.</summary>
     public StatusError? Judge(string node, X509Certificate2 certificate)
     {
-        if (storage.Local.Get(KeySpace.Bytes(HiveKeys.RemovedNode(node))) is not { } record) return null;
-        if (!long.TryParse(record.Value.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long removed)) return null;
-        if (CertificateLife.IssuedAt(certificate).ToUnixTimeSeconds() > removed) return null;
+        if (Last(storage.Local, node) is not { } removal) return null;
+        long? mark = RemovalMark.Of(certificate);
+        // A later mark than the store knows is from before a restore. Then only the times can tell, as without a mark.
+        bool byTime = mark is null || mark > removal.Mark;
+        if (byTime ? CertificateLife.IssuedAt(certificate).ToUnixTimeSeconds() > removal.Seconds : mark == removal.Mark) return null;
+        var removed = DateTimeOffset.FromUnixTimeSeconds(removal.Seconds);
+        string future = byTime && removed > time.GetUtcNow()
+            ? $". That time is in the future: before `hive certs` can help, correct the clocks and run `hive node remove {node}` again"
+            : "";
         return StatusErrors.Unauthorized with
         {
-            Message = $"Unauthorized: node {node} was removed from the cluster at {DateTimeOffset.FromUnixTimeSeconds(removed):u}; `hive token create` on a queen prints a command with which this machine can join again",
+            Message = $"Unauthorized: node {node} was removed from the cluster at {removed:u}; "
+                + $"`hive token create` on a queen prints a command with which this machine can join again{future}",
         };
     }
+
+    private static Removal? Last(StoreSnapshot at, string node) =>
+        at.Get(KeySpace.Bytes(HiveKeys.RemovedNode(node))) is { } record
+            && long.TryParse(record.Value.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long seconds)
+            ? new Removal(seconds, record.ModRevision.Value)
+            : null;
+
+    private sealed record Removal(long Seconds, long Mark);
 }

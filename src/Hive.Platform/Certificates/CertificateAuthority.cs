@@ -98,13 +98,14 @@ public sealed class CertificateAuthority : IDisposable
     /// Ignores the subject and extensions in the request, so a client cannot obtain a certificate for
     /// another name.
     /// </summary>
+    /// <param name="serial">Null: a random one.</param>
     /// <exception cref="CryptographicException">The text is not a signing request, or its signature
     /// is wrong.</exception>
-    public string Sign(string signingRequestPem, CertificateSubject subject, CertificateUse use, DateTimeOffset now)
+    public string Sign(string signingRequestPem, CertificateSubject subject, CertificateUse use, DateTimeOffset now, byte[]? serial = null)
     {
         var asked = CertificateRequest.LoadSigningRequestPem(signingRequestPem, HashAlgorithmName.SHA256);
         var request = new CertificateRequest(subject.ToDistinguishedName(), asked.PublicKey, HashAlgorithmName.SHA256);
-        using X509Certificate2 certificate = Sign(request, subject.Hosts, use, now);
+        using X509Certificate2 certificate = Sign(request, subject.Hosts, use, now, serial: serial);
         return certificate.ExportCertificatePem();
     }
 
@@ -114,7 +115,7 @@ public sealed class CertificateAuthority : IDisposable
     /// </summary>
     /// <param name="life">Requested validity. Limited to that of other certificates.</param>
     /// <exception cref="CryptographicException">See
-    /// <see cref="Sign(string, CertificateSubject, CertificateUse, DateTimeOffset)"/>.</exception>
+    /// <see cref="Sign(string, CertificateSubject, CertificateUse, DateTimeOffset, byte[])"/>.</exception>
     public string SignClient(string signingRequestPem, TimeSpan? life, DateTimeOffset now)
     {
         var asked = CertificateRequest.LoadSigningRequestPem(signingRequestPem, HashAlgorithmName.SHA256);
@@ -133,7 +134,8 @@ public sealed class CertificateAuthority : IDisposable
     public void Dispose() => _certificate.Dispose();
 
     private X509Certificate2 Sign(
-        CertificateRequest request, IReadOnlyList<string> hosts, CertificateUse use, DateTimeOffset now, TimeSpan? life = null)
+        CertificateRequest request, IReadOnlyList<string> hosts, CertificateUse use, DateTimeOffset now, TimeSpan? life = null,
+        byte[]? serial = null)
     {
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
@@ -149,7 +151,7 @@ public sealed class CertificateAuthority : IDisposable
         // Uses a signature generator, because the request may have another kind of key than the authority. For example, openssl
         // makes RSA keys.
         return request.Create(_certificate.SubjectName, X509SignatureGenerator.CreateForECDsa(key), now - CertificateLife.ClockSkew, end,
-            RandomNumberGenerator.GetBytes(16));
+            serial ?? RandomNumberGenerator.GetBytes(16));
     }
 
     private static X509Extension AlternativeNames(IReadOnlyList<string> hosts)

@@ -31,8 +31,10 @@ internal static class NodeCommands
             string node = parsed.GetValue(name) ?? "", path = $"/api/v1/nodes/{Uri.EscapeDataString(node)}";
             var closed = new JsonObject { ["spec"] = new JsonObject { ["unschedulable"] = true } };
             ApiAnswer answer = await context.Client.PatchAsync(path, closed, KubernetesClient.MergePatch, cancellation);
-            // The pods of a Node that was deleted may wait for this command.
-            if (!answer.Ok && !(answer.Code == 404 && await HasPodsAsync(context, node, cancellation)))
+            // The pods of a Node that was deleted may wait for this command. A removal with a wrong time can be repeated.
+            bool isKnown = answer.Ok || (answer.Code == 404
+                && (await HasPodsAsync(context, node, cancellation) || (await context.Client.GetAsync(RemovalOf(node), cancellation)).Ok));
+            if (!isKnown)
             {
                 return CommandContext.Complain(answer, "");
             }
@@ -41,7 +43,7 @@ internal static class NodeCommands
                 await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
             }
             // Invalidate the certificate first. Otherwise the drone would register its node again.
-            answer = await context.Client.SendAsync(HttpMethod.Post, $"/hive/v1/drones/{Uri.EscapeDataString(node)}/remove", null,
+            answer = await context.Client.SendAsync(HttpMethod.Post, RemovalOf(node), null,
                 KubernetesClient.Json, KubernetesClient.Json, cancellation);
             if (!answer.Ok) return CommandContext.Complain(answer, node);
             answer = await context.Client.DeleteAsync(path, null, cancellation);
@@ -51,6 +53,8 @@ internal static class NodeCommands
         }));
         return command;
     }
+
+    private static string RemovalOf(string node) => $"/hive/v1/drones/{Uri.EscapeDataString(node)}/remove";
 
     private static string PodsOf(string node) => $"/api/v1/pods?fieldSelector={Uri.EscapeDataString("spec.nodeName=" + node)}";
 

@@ -38,9 +38,9 @@ internal sealed class ClusterSigner(ClusterFile cluster, CertificateFolder folde
 
     public bool HoldsKey => folder.HasAuthority;
 
-    public Outcome<string> SignNode(string requestPem, string node, IPAddress address) =>
+    public Outcome<string> SignNode(string requestPem, string node, IPAddress address, long removal = 0) =>
         Sign(authority => authority.Sign(requestPem, SubjectOf(node, address),
-            CertificateUse.Client | CertificateUse.Server, time.GetUtcNow()));
+            CertificateUse.Client | CertificateUse.Server, time.GetUtcNow(), RemovalMark.Serial(removal)));
 
     public Outcome<string> SignClient(string requestPem, TimeSpan? life) =>
         Sign(authority => authority.SignClient(requestPem, life, time.GetUtcNow()));

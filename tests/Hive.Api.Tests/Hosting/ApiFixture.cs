@@ -47,6 +47,9 @@ public sealed class ApiFixture : IAsyncLifetime
     /// <summary>If null, encryption keys cannot be changed.</summary>
     public EncryptionKeyFile? KeyFile { get; init; }
 
+    /// <summary>The server's clock. Set it before the server starts.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public Uri Address => new($"https://127.0.0.1:{_server.Endpoint.Port}");
 
     public HttpClient Admin { get; private set; } = null!;
@@ -61,6 +64,7 @@ public sealed class ApiFixture : IAsyncLifetime
             ServiceAccountKey = ECDsa.Create(ECCurve.NamedCurves.nistP256),
             QueenUrls = () => ["https://127.0.0.1:6443"],
             Limits = Limits,
+            Time = Time,
             Audit = Audit,
             AuditPolicy = AuditPolicy,
             Storage = Storage,

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Api.Authentication;
 using Hive.Api.Http;
+using Hive.Platform.Certificates;
 
 namespace Hive.Api.Tests.Hosting;
 
@@ -33,13 +34,13 @@ public sealed class TestAuthority : ICertificateSigner
         return X509CertificateLoader.LoadPkcs12(signed.CopyWithPrivateKey(key).Export(X509ContentType.Pkcs12), null);
     }
 
-    public Outcome<string> SignNode(string requestPem, string node, IPAddress address)
+    public Outcome<string> SignNode(string requestPem, string node, IPAddress address, long removal = 0)
     {
         try
         {
             CertificateRequest asked = CertificateRequest.LoadSigningRequestPem(requestPem, HashAlgorithmName.SHA256);
             return Sign(new CertificateRequest(Name($"system:node:{node}", ["system:nodes"]), asked.PublicKey, HashAlgorithmName.SHA256),
-                DateTimeOffset.UtcNow.AddHours(12)).ExportCertificatePem();
+                DateTimeOffset.UtcNow.AddHours(12), RemovalMark.Serial(removal)).ExportCertificatePem();
         }
         catch (Exception broken) when (broken is CryptographicException or ArgumentException)
         {
@@ -57,7 +58,7 @@ public sealed class TestAuthority : ICertificateSigner
             DateTimeOffset.UtcNow + (life ?? TimeSpan.FromHours(12))).ExportCertificatePem();
     }
 
-    private X509Certificate2 Sign(CertificateRequest request, DateTimeOffset until)
+    private X509Certificate2 Sign(CertificateRequest request, DateTimeOffset until, byte[]? serial = null)
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
@@ -68,7 +69,7 @@ public sealed class TestAuthority : ICertificateSigner
             [new Oid("1.3.6.1.5.5.7.3.2"), new Oid("1.3.6.1.5.5.7.3.1")], false));
         var generator = X509SignatureGenerator.CreateForECDsa(_key);
         return request.Create(Certificate.SubjectName, generator, DateTimeOffset.UtcNow.AddHours(-1), until,
-            RandomNumberGenerator.GetBytes(12));
+            serial ?? RandomNumberGenerator.GetBytes(12));
     }
 
     private static X500DistinguishedName Name(string commonName, string[] organizations)
