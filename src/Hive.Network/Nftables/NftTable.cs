@@ -5,15 +5,20 @@ namespace Hive.Network.Nftables;
 
 /// <summary>
 /// One nftables table that this drone owns. Changes are written as differences. The table is read
-/// back after any program has changed the packet filter, and is written again if it was deleted or
-/// replaced, or if it has another number of rules or elements. Not thread-safe.
+/// back after any program has changed the packet filter, and is written again if it differs from what
+/// the kernel held right after the last write. Not thread-safe.
 /// </summary>
 /// <param name="skeleton">Replaces the table by its fixed part. Each rule is one line.</param>
 internal sealed class NftTable(NftFamily family, string name, string skeleton, Repairs repairs)
 {
+    private const int MostListings = 4;
+
     /// <summary>Null if the content of the kernel's table is unknown.</summary>
     private NftContents? _inForce;
     private ulong? _handle;
+
+    /// <summary>The kernel's form of <see cref="_inForce"/>. Null until it was read.</summary>
+    private long? _digest;
     private uint? _checkedAt;
     private bool _isDamaged;
 
@@ -26,9 +31,11 @@ internal sealed class NftTable(NftFamily family, string name, string skeleton, R
         if (_inForce is { } present)
         {
             string difference = NftContents.Difference(name, present, wanted);
-            if (difference.Length == 0 || await NftCommand.ApplyAsync(difference, cancellation) is null)
+            if (difference.Length == 0) return null;
+            // Without this check, another program's change would pass for a part of the difference.
+            if (!Check() && await NftCommand.ApplyAsync(difference, cancellation) is null)
             {
-                _inForce = wanted;
+                Remember(wanted);
                 return null;
             }
             // A difference fails if another program has removed what it refers to.
@@ -38,10 +45,11 @@ internal sealed class NftTable(NftFamily family, string name, string skeleton, R
         string whole = skeleton + NftContents.Difference(name, new NftContents(), wanted);
         if (await NftCommand.ApplyAsync(whole, cancellation) is { } problem) return problem;
         using NetlinkSocket kernel = NetlinkSocket.Open(NetlinkSocket.Netfilter);
-        (_inForce, _handle) = (wanted, NftRequests.HandleOf(kernel, family.Family, name));
+        _handle = NftRequests.HandleOf(kernel, family.Family, name);
         WholeWrites++;
         if (_isDamaged) repairs.Add($"the nftables table {family.Table} {name}");
         _isDamaged = false;
+        Remember(wanted);
         return null;
     }
 
@@ -53,20 +61,29 @@ internal sealed class NftTable(NftFamily family, string name, string skeleton, R
     {
         if (_inForce is not { } expected) return _isDamaged;
         using NetlinkSocket kernel = NetlinkSocket.Open(NetlinkSocket.Netfilter);
-        uint generation = NftRequests.Generation(kernel);
-        if (generation == _checkedAt) return false;
-        if (NftRequests.HandleOf(kernel, family.Family, name) is { } handle && handle == _handle)
+        if (NftRequests.Generation(kernel) == _checkedAt) return false;
+        NftListing? previous = null;
+        for (int attempt = 0; attempt < MostListings; attempt++)
         {
-            if (HasCounts(kernel, expected))
+            uint generation = NftRequests.Generation(kernel);
+            NftListing found = NftRequests.List(kernel, family.Family, name);
+            // A listing can skip entries while a transaction is applied or a set grows. Two equal listings have not.
+            bool isRepeated = found.Digest == previous?.Digest;
+            bool isSame = _digest is null ? isRepeated || NftRequests.Generation(kernel) == generation : found.Digest == _digest;
+            if (isSame && found.Handle is { } handle && handle == _handle && HasCounts(found, expected))
             {
-                _checkedAt = generation;
+                (_digest, _checkedAt) = (found.Digest, generation);
                 return false;
             }
-            // A listing can skip entries while a transaction is applied. The next check lists again.
-            if (NftRequests.Generation(kernel) != generation) return false;
+            if (isRepeated)
+            {
+                (_inForce, _isDamaged) = (null, true);
+                return true;
+            }
+            previous = found;
         }
-        (_inForce, _isDamaged) = (null, true);
-        return true;
+        // The next check lists again.
+        return false;
     }
 
     public async Task RemoveAsync()
@@ -75,14 +92,19 @@ internal sealed class NftTable(NftFamily family, string name, string skeleton, R
         (_inForce, _isDamaged) = (null, false);
     }
 
-    private bool HasCounts(NetlinkSocket kernel, NftContents expected)
+    /// <summary>Reads the digest of what was just written. Only nft knows the kernel's form of a rule.</summary>
+    private void Remember(NftContents written)
     {
-        Dictionary<string, int> found = NftRequests.CountRules(kernel, family.Family, name);
+        (_inForce, _digest, _checkedAt) = (written, null, null);
+        Check();
+    }
+
+    private bool HasCounts(NftListing found, NftContents expected)
+    {
         KeyValuePair<string, int>[] rules = [.. CountRules(skeleton)
             .Concat(expected.Chains.Select(chain => KeyValuePair.Create(chain.Key, chain.Value.Length))).Where(chain => chain.Value > 0)];
-        return found.Count == rules.Length && rules.All(chain => found.GetValueOrDefault(chain.Key) == chain.Value)
-            && expected.Elements.CountBy(element => element.Key.Set)
-                .All(set => NftRequests.CountElements(kernel, family.Family, name, set.Key) == set.Value);
+        return found.Rules.Count == rules.Length && rules.All(chain => found.Rules.GetValueOrDefault(chain.Key) == chain.Value)
+            && expected.Elements.CountBy(element => element.Key.Set).All(set => found.Elements.GetValueOrDefault(set.Key) == set.Value);
     }
 
     private static Dictionary<string, int> CountRules(string script)

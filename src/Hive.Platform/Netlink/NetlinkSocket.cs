@@ -178,13 +178,13 @@ internal static class NetlinkAttributes
         return default;
     }
 
-    public static int Count(ReadOnlySpan<byte> attributes)
+    /// <summary>Passes the value of each attribute.</summary>
+    public static void ForEach(ReadOnlySpan<byte> attributes, Action<ReadOnlySpan<byte>> take)
     {
-        int count = 0;
-        for (; attributes.Length >= 4 && MemoryMarshal.Read<ushort>(attributes) is >= 4 and var length; count++)
+        while (attributes.Length >= 4 && MemoryMarshal.Read<ushort>(attributes) is >= 4 and var length && length <= attributes.Length)
         {
+            take(attributes[4..length]);
             attributes = attributes[Math.Min(attributes.Length, (length + 3) & ~3)..];
         }
-        return count;
     }
 }

@@ -7,9 +7,10 @@ namespace Hive.Platform.Netlink;
 /// <summary>Reads the state of nftables. Needs a socket for <see cref="NetlinkSocket.Netfilter"/>.</summary>
 internal static class NftRequests
 {
-    private const ushort GetTable = 0xa01, GetRule = 0xa07, GetElements = 0xa0d, GetGeneration = 0xa10, Dump = 0x300;
+    private const ushort GetTable = 0xa01, GetChain = 0xa04, GetRule = 0xa07, GetSet = 0xa0a, GetElements = 0xa0d, GetGeneration = 0xa10;
     private const ushort TableName = 1, TableFlags = 2, TableHandle = 4, RuleChain = 2, SetName = 2, Elements = 3, GenerationId = 1;
-    private const int HeaderBytes = 4, Dormant = 1;
+    private const ushort ChainName = 3, ChainHook = 4, ChainPolicy = 5, Expressions = 4, SetFlags = 3, SetHandle = 16, Dump = 0x300;
+    private const int HeaderBytes = 4, Dormant = 1, Anonymous = 1, Dynamic = 0x20;
 
     /// <summary>A number that grows with each transaction of any program in this network namespace.</summary>
     public static uint Generation(NetlinkSocket socket)
@@ -35,26 +36,43 @@ internal static class NftRequests
         return handle;
     }
 
-    /// <summary>The number of rules in each chain that has any.</summary>
-    public static Dictionary<string, int> CountRules(NetlinkSocket socket, AddressFamily family, string table)
+    /// <summary>Reads a table. Entries can be missing or doubled if a transaction is applied meanwhile.</summary>
+    public static NftListing List(NetlinkSocket socket, AddressFamily family, string table)
     {
-        var counts = new Dictionary<string, int>(StringComparer.Ordinal);
-        AskIfPresent(socket, About(GetRule, Dump, family, table), attributes =>
+        var listing = new NftListing(HandleOf(socket, family, table));
+        AskIfPresent(socket, About(GetChain, Dump, family, table), chain =>
         {
-            string chain = Encoding.UTF8.GetString(NetlinkAttributes.Find(attributes, RuleChain).TrimEnd((byte)0));
-            counts[chain] = counts.GetValueOrDefault(chain) + 1;
+            // The kernel lists the chains of all tables.
+            if (Text(chain, TableName) != table) return;
+            listing.Add(Text(chain, ChainName), 0, NetlinkAttributes.Find(chain, ChainHook), NetlinkAttributes.Find(chain, ChainPolicy));
         });
-        return counts;
+        AskIfPresent(socket, About(GetRule, Dump, family, table), rule =>
+        {
+            string chain = Text(rule, RuleChain);
+            int place = listing.Rules[chain] = listing.Rules.GetValueOrDefault(chain) + 1;
+            listing.Add(chain, place, NetlinkAttributes.Find(rule, Expressions));
+        });
+        var named = new List<string>();
+        AskIfPresent(socket, About(GetSet, Dump, family, table), set =>
+        {
+            // The elements of a set inside a rule cannot change. Another set of the same name has another handle.
+            listing.Add(Text(set, SetName), 0, NetlinkAttributes.Find(set, SetHandle));
+            int flags = NetlinkAttributes.Find(set, SetFlags) is { IsEmpty: false } bits ? BinaryPrimitives.ReadInt32BigEndian(bits) : 0;
+            if ((flags & (Anonymous | Dynamic)) == 0) named.Add(Text(set, SetName));
+        });
+        foreach (string set in named) ListElements(socket, About(GetElements, Dump, family, table).Add(SetName, set), set, listing);
+        return listing;
     }
 
-    /// <summary>The number of elements in a set or map. Zero if it is missing.</summary>
-    public static int CountElements(NetlinkSocket socket, AddressFamily family, string table, string set)
-    {
-        int count = 0;
-        AskIfPresent(socket, About(GetElements, Dump, family, table).Add(SetName, set),
-            attributes => count += NetlinkAttributes.Count(NetlinkAttributes.Find(attributes, Elements)));
-        return count;
-    }
+    private static void ListElements(NetlinkSocket socket, NetlinkMessage question, string set, NftListing listing) =>
+        AskIfPresent(socket, question, part => NetlinkAttributes.ForEach(NetlinkAttributes.Find(part, Elements), element =>
+        {
+            listing.Add(set, 0, element);
+            listing.Elements[set] = listing.Elements.GetValueOrDefault(set) + 1;
+        }));
+
+    private static string Text(ReadOnlySpan<byte> attributes, ushort type) =>
+        Encoding.UTF8.GetString(NetlinkAttributes.Find(attributes, type).TrimEnd((byte)0));
 
     private static NetlinkMessage About(ushort type, ushort flags, AddressFamily family, string table) =>
         new NetlinkMessage(type, flags, [RouteRequests.NumberOf(family), 0, 0, 0]).Add(TableName, table);
