@@ -79,6 +79,9 @@ public sealed record DroneOptions
     /// <summary>Returns the cluster's current settings: the same instance as long as none changes.</summary>
     public Func<ClusterSettings> Settings { get; init; } = () => ClusterSettings.Defaults;
 
+    /// <summary>See <see cref="Pods.NodeFacts.AllowedSysctls"/>.</summary>
+    public IReadOnlyList<string> AllowedSysctls { get; init; } = [];
+
     /// <summary>Taints with which the Node is created.</summary>
     public IReadOnlyList<Taint> Taints { get; init; } = [];
 

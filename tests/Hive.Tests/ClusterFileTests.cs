@@ -27,6 +27,8 @@ public sealed class ClusterFileTests : IDisposable
     [InlineData("\"certificateNames\": [\"k8s example\"]", "neither a DNS name nor an IP address")]
     [InlineData("\"drones\": [{\"name\": \"d\", \"listen\": \"nowhere:10250\"}]", "`getent hosts nowhere`")]
     [InlineData("\"drones\": [{\"name\": \"d\", \"listen\": \"self:10250\"}]", "correct /etc/hosts")]
+    [InlineData("\"drones\": [{\"name\": \"d\", \"listen\": \"10.0.0.1:1\", \"taints\": [\"a=b\"]}]", "is not KEY[=VALUE]:EFFECT")]
+    [InlineData("\"drones\": [{\"name\": \"d\", \"listen\": \"10.0.0.1:1\", \"allowedSysctls\": [\"kernel.*\"]}]", "of its own")]
     [InlineData("audit: true", "this is not JSON")]
     public void Mistake_is_told_with_its_line(string line, string problem) => AssertRefused(line, problem);
 

@@ -113,7 +113,11 @@ public sealed class DroneDaemon : IAsyncDisposable
         var shared = new SharedImages(Path.Combine(options.DataDirectory, "shared-images"));
         var peers = new ImagePeers(runtime, shared, link, options);
         var description = new NodeDescription(options, runtime, shared);
-        var facts = new NodeFacts(options.NodeName, description.HostAddress, runtime.Name) { Room = description.Room() };
+        var facts = new NodeFacts(options.NodeName, description.HostAddress, runtime.Name)
+        {
+            Room = description.Room(),
+            AllowedSysctls = options.AllowedSysctls,
+        };
         var deadline = new DeadlineFile(Path.Combine(options.DataDirectory, "deadline"), machineBoot, options.Log);
         var node = new DroneNode(facts, journal.State, deadline.Read(),
             new DroneNow(HostCalls.Boottime(), new WallTime(DateTime.UtcNow.Ticks)));

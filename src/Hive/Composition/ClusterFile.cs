@@ -86,6 +86,14 @@ public sealed record DroneEntry
     public string? Socket { get; set; }
 
     public SortedDictionary<string, string> Labels { get; set; } = new(StringComparer.Ordinal);
+
+    /// <summary>Taints with which the Node is created, as <c>KEY[=VALUE]:EFFECT</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Taints { get; set; }
+
+    /// <summary>Further kernel parameters that pods may set on this machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? AllowedSysctls { get; set; }
 }
 
 /// <summary>
@@ -431,6 +439,12 @@ public sealed record ClusterFile
             if (drone.Socket is { } socket && !socket.StartsWith('/'))
             {
                 return $"drone \"{drone.Name}\": socket \"{socket}\" is no absolute path";
+            }
+            if (WrittenTaint.Problem(drone.Taints ?? []) is { } taint) return $"drone \"{drone.Name}\": {taint}";
+            if (drone.AllowedSysctls?.FirstOrDefault(name => !Hive.Drone.Pods.SysctlRules.CanBeAllowed(name)) is { } sysctl)
+            {
+                return $"drone \"{drone.Name}\": \"{sysctl}\" is no kernel parameter that each pod has of its own; "
+                    + "those are net.*, kernel.shm*, kernel.msg*, kernel.sem and fs.mqueue.*";
             }
         }
         return null;

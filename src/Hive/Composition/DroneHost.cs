@@ -154,6 +154,8 @@ internal sealed class DroneHost : IAsyncDisposable
             ContainerdSocket = self.Socket ?? ContainerdSocket(),
             IsDualStack = cluster.PodRanges.IsDualStack,
             Labels = StringMap.FromPairs(self.Labels),
+            Taints = [.. (self.Taints ?? []).Select(WrittenTaint.Read).OfType<Taint>()],
+            AllowedSysctls = self.AllowedSysctls ?? [],
             Log = log,
             MetricsSources = [new ProcessFigures()],
             PrintTask = Console.WriteLine,
