@@ -248,6 +248,24 @@ public sealed class SilentNodeTests
     }
 
     [Fact]
+    public void Machine_that_came_back_after_a_power_cut_and_then_dies_gets_stand_ins_at_once()
+    {
+        _cluster.Put(Samples.Deployment("web", 3));
+        _cluster.Run(4, _drones.Work);
+        _cluster.Lead();
+        _cluster.Run(3);
+        foreach (string node in (string[])["n1", "n2", "n3"]) _drones.Lose(node);
+        _cluster.Settle();
+        foreach (string node in (string[])["n1", "n2", "n3"]) _drones.Return(node);
+        _cluster.Run(20, _drones.Work);
+
+        _drones.Lose("n3");
+        _cluster.Run(3, _drones.Work);
+
+        Assert.Equal(3, _cluster.LivingPods.Count(pod => PodRules.IsReady(pod) && pod.Spec.NodeName != "n3"));
+    }
+
+    [Fact]
     public void Node_that_dies_together_with_the_leader_is_no_cold_start()
     {
         _cluster.Put(Samples.Deployment("web", 3));

@@ -67,6 +67,9 @@ public sealed class NodeDrainController : IController
     {
         private readonly SortedDictionary<string, Zone> _zones = new(StringComparer.Ordinal);
         private readonly long _grace = view.Settings.Get(SettingTable.ColdStartGrace);
+
+        /// <summary>The sessions from before a power cut look alive for at most these seconds of a leadership.</summary>
+        private readonly long _oldSessions = view.Settings.Get(SettingTable.NodeTimeout) + 1;
         private bool _someReady;
 
         /// <summary>A session is older than this leadership. So not all machines have restarted together with the queens.</summary>
@@ -117,8 +120,7 @@ public sealed class NodeDrainController : IController
             if (IsInColdStart(node)) return EvictionHold.ColdStart;
             if (zone.IsAtFault) return EvictionHold.ZoneDown;
             if (IsDraining(node)) return null;
-            // The sessions from before a power cut look alive until they expire.
-            if (WasMissedByLeader(node, view.Settings.Get(SettingTable.NodeTimeout) + 1)) return EvictionHold.NewLeader;
+            if (WasMissedByLeader(node, _oldSessions)) return EvictionHold.NewLeader;
             return zone.Recent >= NodesPerWindow ? EvictionHold.Paced : null;
         }
 
@@ -128,7 +130,9 @@ public sealed class NodeDrainController : IController
             {
                 return !plan.Timers.HasCertainlyPassed(node, EvictionHold.Of(node.Value)!.LastTransitionTime ?? default, _grace);
             }
-            return _grace > 0 && (EvictionHold.NoReadyNode.IsOn(node.Value) || (!_someSurvived && WasMissedByLeader(node, _grace)));
+            // A node that is lost later than this has come back after the power cut, so its loss is an ordinary failure.
+            long late = Math.Min(_grace, 2 * _oldSessions);
+            return _grace > 0 && (EvictionHold.NoReadyNode.IsOn(node.Value) || (!_someSurvived && WasMissedByLeader(node, late)));
         }
 
         /// <summary>True in the first seconds of a leadership, for an older node without a session.</summary>
