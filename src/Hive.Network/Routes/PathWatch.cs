@@ -10,10 +10,13 @@ namespace Hive.Network.Routes;
 /// </summary>
 internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, TimeProvider clock)
 {
-    private const int MostNamed = 5;
+    private const int MostNamed = 5, LossesToReport = 6;
     private static readonly TimeSpan WorkingEvery = TimeSpan.FromSeconds(10);
     public static readonly TimeSpan RoundEvery = TimeSpan.FromSeconds(1);
     private Dictionary<NodePath, long> _workedAt = [];
+
+    /// <summary>The paths whose last probe has lost its large packet, with the number of such probes in a row.</summary>
+    private Dictionary<NodePath, int> _losses = [];
 
     /// <summary>Probes the paths that are due, and tells the pod network the results.</summary>
     public async Task ProbeAsync(CancellationToken cancellation)
@@ -24,22 +27,38 @@ internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, 
         NodePath[] paths = [.. all.Where(path => ready.Contains(path.To.Node))];
         _workedAt = _workedAt.Where(known => clock.GetElapsedTime(known.Value) < WorkingEvery).ToDictionary();
         NodePath[] due = [.. paths.Where(path => !_workedAt.ContainsKey(path))];
-        (bool Works, bool TunnelWorks)[] results = await Task.WhenAll(due.Select(path => path.ProbeAsync(cancellation)));
+        (PathState State, bool TunnelWorks)[] results = await Task.WhenAll(due.Select(path => path.ProbeAsync(cancellation)));
         cancellation.ThrowIfCancellationRequested();
-        foreach ((NodePath path, (bool works, bool tunnelWorks)) in due.Zip(results))
+        var losses = new Dictionary<NodePath, int>();
+        foreach ((NodePath path, (PathState state, bool tunnelWorks)) in due.Zip(results))
         {
-            if (works) _workedAt[path] = clock.GetTimestamp();
-            pods.Probed(path, works, tunnelWorks);
+            if (state == PathState.Works) _workedAt[path] = clock.GetTimestamp();
+            if (state == PathState.LosesLargePackets) losses[path] = Math.Min(_losses.GetValueOrDefault(path) + 1, LossesToReport);
+            // The tunnel would lose large packets too, so such a path keeps its way.
+            pods.Probed(path, state != PathState.Silent, tunnelWorks);
         }
-        pods.ReportPaths(Describe([.. paths.Where(pods.IsBroken)]));
+        _losses = losses;
+        pods.ReportPaths(Describe(
+            [.. paths.Where(pods.IsBroken)], [.. paths.Where(path => losses.GetValueOrDefault(path) == LossesToReport)]));
     }
 
-    private static string Describe(NodePath[] broken)
+    private static string Describe(NodePath[] broken, NodePath[] narrow)
     {
-        if (broken.Length == 0) return "";
-        string named = string.Join(", ", broken.Take(MostNamed)
-            .Select(path => $"{path.To.Node} ({path.To.Pods} at {path.To.Address}, connected {path.Way})"));
-        return $"the pods' network of these nodes does not answer: {named}{(broken.Length > MostNamed ? ", and others" : "")}. "
-            + $"Allow UDP port {NodeTunnel.Port} and the pods' addresses between the nodes; `hive doctor` names a firewall on a node";
+        var problems = new List<string>();
+        if (broken.Length > 0)
+        {
+            problems.Add($"the pods' network of these nodes does not answer: {Name(broken)}. "
+                + $"Allow UDP port {NodeTunnel.Port} and the pods' addresses between the nodes; `hive doctor` names a firewall on a node");
+        }
+        if (narrow.Length > 0)
+        {
+            problems.Add($"large packets to these nodes are lost: {Name(narrow)}. "
+                + "Lower the MTU of the nodes' interfaces to what the network carries, and restart the pods");
+        }
+        return string.Join("; ", problems);
     }
+
+    private static string Name(NodePath[] paths) => string.Join(", ", paths.Take(MostNamed)
+        .Select(path => $"{path.To.Node} ({path.To.Pods} at {path.To.Address}, connected {path.Way})"))
+        + (paths.Length > MostNamed ? ", and others" : "");
 }

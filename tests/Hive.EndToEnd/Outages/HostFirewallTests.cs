@@ -31,8 +31,8 @@ public sealed class HostFirewallTests(Shop shop)
               iif lo accept; ct state established,related accept; ip saddr 10.217.0.0/24 accept; }; }'
             """);
 
-        await shop.Cluster.EventuallyAsync(async () => await ConditionAsync("status") == "True", "drone-1 reports the path");
-        Assert.Contains("drone-2 (10.42.", await ConditionAsync("message"), StringComparison.Ordinal);
+        await shop.Cluster.EventuallyAsync(async () => await shop.PathConditionAsync("status") == "True", "drone-1 reports the path");
+        Assert.Contains("drone-2 (10.42.", await shop.PathConditionAsync("message"), StringComparison.Ordinal);
         ToolResult doctor = await Tool.RunAsync("nsenter",
             [$"--net={shop.Site.Place(2)}", Tool.Hive, "doctor", "--profile", Path.Combine(shop.Cluster.Folder, "client.json")]);
         Assert.Contains("on drone-1, the pods' network of these nodes does not answer: drone-2", doctor.All, StringComparison.Ordinal);
@@ -42,9 +42,6 @@ public sealed class HostFirewallTests(Shop shop)
             StringComparison.Ordinal);
 
         await shop.Site.RunAsync(2, "nft delete table inet own");
-        await shop.Cluster.EventuallyAsync(async () => await ConditionAsync("status") == "False", "the path works again");
+        await shop.Cluster.EventuallyAsync(async () => await shop.PathConditionAsync("status") == "False", "the path works again");
     }
-
-    private Task<string> ConditionAsync(string field) => shop.Cluster.KubectlAsync(
-        "get", "node", "drone-1", "-o", $"jsonpath={{.status.conditions[?(@.type==\"PodNetworkDegraded\")].{field}}}");
 }

@@ -86,6 +86,10 @@ public sealed class Shop : IAsyncLifetime
             what => events.Contains(what, StringComparison.Ordinal) && Cluster.Log.Contains(what, StringComparison.Ordinal));
     }, $"the repair of {string.Join(", ", restored)} is reported");
 
+    /// <summary>A field of the condition in which drone-1 reports its paths.</summary>
+    public Task<string> PathConditionAsync(string field) => Cluster.KubectlAsync(
+        "get", "node", "drone-1", "-o", $"jsonpath={{.status.conditions[?(@.type==\"PodNetworkDegraded\")].{field}}}");
+
     public async Task DisposeAsync()
     {
         if (Site is not null) await Site.DisposeAsync();
