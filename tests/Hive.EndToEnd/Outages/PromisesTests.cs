@@ -1,0 +1,55 @@
+using Hive.EndToEnd.Outages.Suite;
+using Xunit;
+
+namespace Hive.EndToEnd.Outages;
+
+/// <summary>The outage suite must reject the harm that it exists to find.</summary>
+public sealed class PromisesTests
+{
+    /// <param name="faults">Troubles with their machines. Each lasts from second 100 to 200.</param>
+    [Theory]
+    [InlineData("QueenKilled:1 QueenKilled:2 QueenKilled:3", HarmKind.FailedPage, 1, 110, false)]
+    [InlineData("QueenKilled:1 QueenKilled:2 QueenKilled:3", HarmKind.FailedOrder, 1, 110, false)]
+    [InlineData("QueenKilled:1 QueenKilled:2 QueenKilled:3", HarmKind.Restart, 2, 110, false)]
+    [InlineData("Unplugged:2", HarmKind.Restart, 2, 110, false)]
+    [InlineData("Unplugged:2", HarmKind.Replacement, 2, 110, false)]
+    [InlineData("Unplugged:2", HarmKind.FailedJobPod, 2, 110, false)]
+    [InlineData("PowerOff:3", HarmKind.FailedPage, 1, 110, true)]
+    [InlineData("PowerOff:3", HarmKind.FailedPage, 1, 130, false)]
+    [InlineData("PowerOff:3", HarmKind.FailedOrder, 1, 130, false)]
+    [InlineData("PowerOff:3 QueenKilled:2", HarmKind.FailedPage, 1, 130, true)]
+    [InlineData("PowerOff:3 DroneKilled:1", HarmKind.FailedPage, 1, 130, true)]
+    [InlineData("PowerOff:2", HarmKind.FailedOrder, 1, 130, true)]
+    [InlineData("PowerOff:2", HarmKind.FailedOrder, 1, 260, false)]
+    [InlineData("PowerOff:2", HarmKind.Restart, 2, 130, true)]
+    [InlineData("PowerOff:2", HarmKind.Restart, 1, 130, false)]
+    [InlineData("PowerOff:2", HarmKind.Replacement, 2, 130, false)]
+    [InlineData("PowerOff:2", HarmKind.OpenPolicy, 2, 201, false)]
+    [InlineData("PowerOff:2 DiskFull:2", HarmKind.LostRow, 2, 130, false)]
+    [InlineData("DiskFull:2", HarmKind.Crash, 2, 130, false)]
+    [InlineData("DroneKilled:2", HarmKind.FailedPage, 2, 110, false)]
+    [InlineData("EngineFrozen:2", HarmKind.Restart, 2, 130, false)]
+    [InlineData("EngineKilled:2", HarmKind.Restart, 2, 130, false)]
+    [InlineData("FirewallFlushed:2", HarmKind.OpenPolicy, 2, 210, true)]
+    [InlineData("FirewallFlushed:2", HarmKind.OpenPolicy, 2, 230, false)]
+    [InlineData("ClockAhead:1", HarmKind.FailedOrder, 1, 110, false)]
+    public void Harm_is_allowed_only_if_a_fault_explains_it(string faults, HarmKind kind, int machine, int second, bool isAllowed)
+    {
+        Fault[] parsed =
+            [.. faults.Split(' ').Select(word => new Fault(Enum.Parse<Trouble>(word[..^2]), word[^1] - '0', Seconds(100, 200)))];
+
+        Assert.Equal(isAllowed, new Promises(parsed, Runtime.Containerd).Allow(new Harm(kind, machine, Seconds(second, second), "")));
+    }
+
+    [Theory]
+    [InlineData(240, true)]
+    [InlineData(250, false)]
+    public void Flushed_firewall_may_stay_open_until_its_drone_is_back(int second, bool isAllowed)
+    {
+        Fault[] faults = [new(Trouble.DroneKilled, 2, Seconds(90, 200)), new(Trouble.FirewallFlushed, 2, Seconds(100, 100))];
+
+        Assert.Equal(isAllowed, new Promises(faults, Runtime.Process).Allow(new Harm(HarmKind.OpenPolicy, 2, Seconds(second, second), "")));
+    }
+
+    private static Period Seconds(int from, int until) => new(TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(until));
+}

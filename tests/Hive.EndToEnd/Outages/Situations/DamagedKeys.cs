@@ -1,0 +1,19 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Outages.Situations;
+
+internal sealed class DamagedKeys() : Situation(
+    "damaged-keys", 2, "a power cut leaves a queen's certificate and a drone's key empty")
+{
+    /// <summary>On a full disk, no new files could be written.</summary>
+    public override bool MayBeCombined => false;
+
+    public override Task RunAsync(Scene scene) => scene.Machine.SufferAsync(Trouble.PowerOff, async () =>
+    {
+        foreach (string file in (string[])[$"queen-{scene.Machine.Number}.crt", $"{scene.Machine.Node}.key"])
+        {
+            await File.Open(Path.Combine(scene.Machine.Disk, "pki", file), FileMode.Truncate).DisposeAsync();
+        }
+        await scene.LastAsync();
+    });
+}

@@ -1,0 +1,9 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Outages.Situations;
+
+internal sealed class DroneKilled() : Situation(
+    "drone-killed", 15, "a drone is killed")
+{
+    public override Task RunAsync(Scene scene) => scene.Machine.SufferAsync(Trouble.DroneKilled, scene.LastAsync);
+}

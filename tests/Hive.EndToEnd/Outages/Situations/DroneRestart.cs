@@ -1,0 +1,9 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Outages.Situations;
+
+internal sealed class DroneRestart() : Situation(
+    "drone-restart", 5, "a drone is stopped in order, as for an upgrade")
+{
+    public override Task RunAsync(Scene scene) => scene.Machine.SufferAsync(Trouble.DroneStopped, scene.LastAsync);
+}

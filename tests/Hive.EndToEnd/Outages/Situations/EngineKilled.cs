@@ -1,0 +1,11 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Outages.Situations;
+
+internal sealed class EngineKilled() : Situation(
+    "engine-killed", 20, "a machine's engine is killed")
+{
+    public override bool NeedsEngine => true;
+
+    public override Task RunAsync(Scene scene) => scene.Machine.SufferAsync(Trouble.EngineKilled, scene.LastAsync);
+}

@@ -1,0 +1,9 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Outages.Situations;
+
+internal sealed class QueensAway() : Situation(
+    "queens-away", 30, "all queens are killed")
+{
+    public override Task RunAsync(Scene scene) => scene.Rack.AllSufferAsync(Trouble.QueenKilled, scene.LastAsync);
+}

@@ -1,0 +1,103 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using Hive.Client.Connections;
+
+namespace Hive.EndToEnd.Outages.Suite;
+
+/// <summary>A pod, as the API shows it.</summary>
+/// <param name="Machine">0 if the pod has no node.</param>
+/// <param name="Container">Changes with each start of its container.</param>
+public sealed record PodState(
+    string Name, string Uid, string App, int Machine, string Phase, bool IsReady, string Address, string Container)
+{
+    public bool HasEnded => Phase is "Succeeded" or "Failed";
+
+    public static PodState Of(JsonNode pod) => new(
+        $"{pod["metadata"]!["name"]}", $"{pod["metadata"]!["uid"]}", $"{pod["metadata"]!["labels"]?["app"]}",
+        $"{pod["spec"]!["nodeName"]}" is [.., var digit] ? digit - '0' : 0, $"{pod["status"]?["phase"]}",
+        ClusterView.Conditions(pod).Contains("Ready") && pod["metadata"]!["deletionTimestamp"] is null, $"{pod["status"]?["podIP"]}",
+        $"{pod["status"]?["containerStatuses"]?[0]?["containerID"]}");
+}
+
+/// <summary>Reads the cluster's state from any queen that answers. It starts no program, so it can be asked often.</summary>
+public sealed class ClusterView : IDisposable
+{
+    private readonly Caller _caller;
+    private int _queen = 1;
+
+    public ClusterView(Site site, string profileFile)
+    {
+        var profile = ClientProfile.Load(profileFile);
+        _caller = new Caller(site, new SslClientAuthenticationOptions
+        {
+            ClientCertificates = [X509Certificate2.CreateFromPemFile(profile.CertificateFile!, profile.KeyFile)],
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(profile.AuthorityFile!) },
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        });
+    }
+
+    /// <summary>The types of an object's conditions that are true.</summary>
+    public static string[] Conditions(JsonNode item) =>
+        [.. (item["status"]?["conditions"]?.AsArray() ?? []).Where(c => $"{c!["status"]}" == "True").Select(c => $"{c!["type"]}")];
+
+    /// <summary>Null if the queen that was asked has not answered. The next call then asks another one.</summary>
+    public async Task<JsonNode?> GetAsync(string path)
+    {
+        int queen = _queen;
+        (bool ok, string text) = await _caller.AskAsync($"https://{Site.Address(queen)}:{Rack.ApiPort}{path}");
+        if (!ok) _queen = queen % Rack.Size + 1;
+        return ok ? JsonNode.Parse(text) : null;
+    }
+
+    /// <inheritdoc cref="GetAsync"/>
+    public async Task<JsonNode[]?> NodesAsync() => Items(await GetAsync("/api/v1/nodes"));
+
+    /// <inheritdoc cref="GetAsync"/>
+    public async Task<PodState[]?> PodsAsync() => Items(await GetAsync("/api/v1/namespaces/default/pods"))?.Select(PodState.Of).ToArray();
+
+    /// <summary>The machine whose queen leads, or null.</summary>
+    public async Task<int?> LeaderAsync() => (await Task.WhenAll(Enumerable.Range(1, Rack.Size).Select(async machine =>
+        await AskStoreAsync(machine, "maintenance/status", "{}") is (true, var text) && JsonNode.Parse(text) is { } status
+            && $"{status["leader"]}" == $"{status["header"]!["member_id"]}" ? machine : (int?)null))).Max();
+
+    /// <summary>Null if each queen answers a linearizable read.</summary>
+    public async Task<string?> QueensProblemAsync()
+    {
+        for (int machine = 1; machine <= Rack.Size; machine++)
+        {
+            if (await AskStoreAsync(machine, "kv/range", """{"key": "YQ=="}""") is (false, var text)) return $"queen-{machine}: {text}";
+        }
+        return null;
+    }
+
+    /// <summary>Null if no queen has found a state that differs from its own.</summary>
+    public async Task<string?> StatesProblemAsync()
+    {
+        for (int machine = 1; machine <= Rack.Size; machine++)
+        {
+            string metrics = (await _caller.AskAsync($"https://{Site.Address(machine)}:{Rack.EtcdPort}/metrics")).Text;
+            if (!metrics.Split('\n').Contains("hive_state_differing_members 0")) return $"queen-{machine} does not report equal states";
+        }
+        return null;
+    }
+
+    /// <summary>Null if all nodes are ready, and have no other condition and no taint.</summary>
+    public async Task<string?> NodesProblemAsync() => await NodesAsync() is not { Length: Rack.Size } nodes
+        ? "not all nodes are listed"
+        : nodes.Where(node => Conditions(node) is not ["Ready"] || node["spec"]?["taints"] is JsonArray { Count: > 0 })
+            .Select(node => $"{node["metadata"]!["name"]} has the conditions [{string.Join(", ", Conditions(node))}] and the taints "
+                + (node["spec"]?["taints"]?.ToJsonString() ?? "[]"))
+            .FirstOrDefault();
+
+    public void Dispose() => _caller.Dispose();
+
+    private static JsonNode[]? Items(JsonNode? list) => list?["items"]!.AsArray().OfType<JsonNode>().ToArray();
+
+    private Task<(bool Ok, string Text)> AskStoreAsync(int machine, string method, string request) =>
+        _caller.AskAsync($"https://{Site.Address(machine)}:{Rack.EtcdPort}/v3/{method}", request);
+}

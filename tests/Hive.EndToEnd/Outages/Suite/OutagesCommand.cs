@@ -1,0 +1,85 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Hive.EndToEnd.World;
+
+namespace Hive.EndToEnd.Outages.Suite;
+
+/// <summary><c>./test outages</c>: runs rounds, and ends with one line of counts. After a failure it goes on with a new cluster.</summary>
+internal sealed class OutagesCommand(Invocation call, string logs)
+{
+    private const int Misuse = 2, Interrupted = 130;
+    private readonly Lock _output = new();
+    private readonly List<string> _failed = [];
+    private int _passed;
+
+    public static async Task<int> Main(string[] arguments)
+    {
+        using var stop = new CancellationTokenSource();
+        void Interrupt(PosixSignalContext signal)
+        {
+            signal.Cancel = true;
+            stop.Cancel();
+        }
+        using PosixSignalRegistration first = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt),
+            second = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interrupt);
+        try
+        {
+            var call = Invocation.Parse(arguments);
+            Needs.Root();
+            string name = string.Create(CultureInfo.InvariantCulture, $"{DateTime.Now:yyyyMMdd-HHmmss}-{Environment.ProcessId}");
+            string logs = Directory.CreateDirectory(Path.Combine(Tool.Repository, "artifacts", "outages", name)).FullName;
+            return await new OutagesCommand(call, logs).RunAsync(stop.Token);
+        }
+        catch (Exception) when (stop.IsCancellationRequested)
+        {
+            return Interrupted;
+        }
+        catch (Exception refusal) when (refusal is FormatException or UnmetNeedException)
+        {
+            await Console.Error.WriteLineAsync(
+                refusal is FormatException ? $"{refusal.Message}\n\n{Invocation.Usage}" : $"the outage suite {refusal.Message}");
+            return Misuse;
+        }
+    }
+
+    private async Task<int> RunAsync(CancellationToken cancellation)
+    {
+        Say($"logs are in {logs}{(call.Seed is { } seed ? $"; the seed is {seed}" : "")}");
+        TimeSpan start = Period.Now;
+        using IEnumerator<(Act[] Acts, string Repeat)> rounds = call.Rounds.TakeWhile(_ => Period.Now - start < call.Limit).GetEnumerator();
+        while (rounds.MoveNext())
+        {
+            await using var cluster = new Rounds(
+                new RackOptions(call.Runtime, call.Program, Path.Combine(logs, $"cluster-{_failed.Count + 1}")), line => Say($"   {line}"));
+            while (await PassesAsync(cluster, rounds.Current.Acts, rounds.Current.Repeat, cancellation))
+            {
+                if (!rounds.MoveNext()) break;
+            }
+        }
+        foreach (string repeat in _failed) Say($"to repeat a failure: ./test outages {repeat}");
+        Say($"{(Period.Now - start).TotalMinutes:0.0} minutes");
+        Console.WriteLine($"{_passed} passed, {_failed.Count} failed, 0 skipped");
+        return _failed.Count == 0 ? 0 : 1;
+    }
+
+    private async Task<bool> PassesAsync(Rounds cluster, Act[] acts, string repeat, CancellationToken cancellation)
+    {
+        Say($"== round {_passed + _failed.Count + 1}: {string.Join<Act>(" + ", acts)}");
+        string[] broken = await cluster.RunAsync(acts, cancellation);
+        foreach (string promise in broken) Say($"   FAILED: {promise}");
+        Say(broken.Length == 0 ? "   passed" : $"   to repeat it: ./test outages {repeat}");
+        if (broken.Length == 0) _passed++;
+        else _failed.Add(repeat);
+        return broken.Length == 0;
+    }
+
+    private void Say(string text)
+    {
+        string line = string.Create(CultureInfo.InvariantCulture, $"{DateTime.Now:HH:mm:ss} {text}");
+        lock (_output)
+        {
+            Console.WriteLine(line);
+            File.AppendAllLines(Path.Combine(logs, "run.log"), [line]);
+        }
+    }
+}

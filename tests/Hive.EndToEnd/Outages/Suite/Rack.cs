@@ -1,0 +1,154 @@
+using System.Text.Json.Nodes;
+using Hive.EndToEnd.World;
+using Hive.Jepsen.Members;
+
+namespace Hive.EndToEnd.Outages.Suite;
+
+/// <param name="Program">The <c>hive</c> under test.</param>
+/// <param name="Logs">The folder for the logs of all services.</param>
+/// <param name="Settings">Settings of the cluster that differ from the defaults.</param>
+public sealed record RackOptions(Runtime Runtime, string Program, string Logs, params (string Name, string Value)[] Settings);
+
+/// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
+public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDisposable
+{
+    public const int Size = 3, ApiPort = 6443, EtcdPort = 2379;
+    private readonly string _folder = Directory.CreateTempSubdirectory("hive-outages-").FullName;
+    private readonly List<Machine> _machines = [];
+    private readonly List<Fault> _faults = [];
+    private bool _hasStarted;
+
+    /// <summary>The folder with the suite's scripts.</summary>
+    public static string Files { get; } = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Outages", "Suite");
+
+    public RackOptions Options => options;
+
+    public IReadOnlyList<Machine> Machines => _machines;
+
+    public Site Site { get; private set; } = null!;
+
+    public ClusterView View { get; private set; } = null!;
+
+    private string Image => Path.Combine(_folder, "image");
+
+    private string Profile => Path.Combine(_folder, "first", "client.json");
+
+    /// <summary>Returns when the drones are starting.</summary>
+    public async Task StartAsync(CancellationToken cancellation)
+    {
+        Needs.Installed("/bin/busybox", "kubectl", "nft", FalseClock.FindLibrary() ?? "libfaketime");
+        Site = await Site.StartAsync(machines: Size);
+        Directory.CreateDirectory(options.Logs);
+        string first = Directory.CreateDirectory(Path.GetDirectoryName(Profile)!).FullName;
+        await File.WriteAllTextAsync(Path.Combine(first, "cluster.json"), Describe().ToJsonString(), cancellation);
+        (await Tool.RunAsync(options.Program, ["certs", "--cluster", Path.Combine(first, "cluster.json")])).Must();
+        (await Tool.RunAsync(Path.Combine(Files, "Application", "image"), [Image])).Must();
+        View = new ClusterView(Site, Profile);
+        for (int number = 1; number <= Size; number++) await AddMachineAsync(number, first);
+        await AllSufferAsync(Trouble.DroneKilled, async () =>
+        {
+            await Task.WhenAll(_machines.Select(machine => machine.StartAsync()));
+            await Task.WhenAll(_machines.Select(machine => Wait.UntilAsync(() => LoadImageAsync(machine), cancellation)));
+            await Wait.UntilAsync(View.QueensProblemAsync, cancellation);
+            foreach ((string name, string value) in options.Settings) (await HiveAsync("config", "set", name, value)).Must();
+        });
+        _hasStarted = true;
+    }
+
+    /// <summary>All machines have a trouble while <paramref name="meanwhile"/> runs.</summary>
+    public Task AllSufferAsync(Trouble trouble, Func<Task> meanwhile) => SufferAsync(_machines, trouble, meanwhile);
+
+    /// <summary>These machines get a trouble at the same time, and have it while <paramref name="meanwhile"/> runs.</summary>
+    public static async Task SufferAsync(IReadOnlyList<Machine> machines, Trouble trouble, Func<Task> meanwhile)
+    {
+        var all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        int missing = machines.Count;
+        Task[] suffering = [.. machines.Select(machine => machine.SufferAsync(trouble, () =>
+        {
+            if (Interlocked.Decrement(ref missing) == 0) all.SetResult();
+            return over.Task;
+        }))];
+        try
+        {
+            await await Task.WhenAny([all.Task, .. suffering]);
+            await meanwhile();
+        }
+        finally
+        {
+            over.SetResult();
+            await Task.WhenAll(suffering);
+        }
+    }
+
+    /// <summary>The faults that have ended since the last call.</summary>
+    public Fault[] TakeFaults()
+    {
+        lock (_faults)
+        {
+            Fault[] taken = [.. _faults];
+            _faults.Clear();
+            return taken;
+        }
+    }
+
+    public Task<ToolResult> HiveAsync(params string[] arguments) =>
+        Tool.RunAsync("nsenter", [$"--net={Site.Place(Site.Client)}", options.Program, .. arguments, "--profile", Profile]);
+
+    public Task<ToolResult> KubectlAsync(string? input, params string[] arguments) => Tool.RunAsync("nsenter",
+        [$"--net={Site.Place(Site.Client)}", "kubectl", "--kubeconfig", Path.Combine(_folder, "first", "kubeconfig"),
+            "--cache-dir", _folder, .. arguments],
+        input: input);
+
+    public async ValueTask DisposeAsync()
+    {
+        View?.Dispose();
+        await Task.WhenAll(_machines.Select(machine => machine.DisposeAsync().AsTask()));
+        if (Site is not null) await Site.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task AddMachineAsync(int number, string firstFiles)
+    {
+        var machine = new Machine(Site, number, Path.Combine(_folder, $"machine-{number}"), options.Logs, (trouble, during) =>
+        {
+            if (!_hasStarted) return;
+            say($"machine {number}: {trouble} {(during is null ? "begins" : "ends")}");
+            if (during is null) return;
+            lock (_faults) _faults.Add(new Fault(trouble, number, during.Value));
+        });
+        _machines.Add(machine);
+        await machine.MountDiskAsync();
+        (await Tool.RunAsync("cp", ["-a", firstFiles + "/.", machine.Disk])).Must();
+        string file = Path.Combine(machine.Disk, "cluster.json");
+        machine.Install(Machine.Queen, options.Program, "queen", "--cluster", file, "--name", $"queen-{number}");
+        machine.Install(Machine.Drone, options.Program, "drone", "--cluster", file, "--name", machine.Node);
+        Engines.Install(machine, options.Runtime);
+    }
+
+    /// <returns>The problem, for example while the engine is starting.</returns>
+    private async Task<string?> LoadImageAsync(Machine machine) =>
+        await machine.RunAsync(Engines.LoadImage(machine, options.Runtime, Image)) is { ExitCode: not 0 } failed ? failed.All : null;
+
+    private JsonObject Describe() => new()
+    {
+        ["name"] = "outages",
+        ["data"] = ".",
+        ["queens"] = ForEach((number, address) => new JsonObject
+        {
+            ["name"] = $"queen-{number}",
+            ["peer"] = $"{address}:2380",
+            ["etcd"] = $"{address}:{EtcdPort}",
+            ["api"] = $"{address}:{ApiPort}",
+        }),
+        ["drones"] = ForEach((number, address) => new JsonObject
+        {
+            ["name"] = SiteCluster.Drone(number),
+            ["listen"] = $"{address}:10250",
+            ["runtime"] = Engines.Choice(options.Runtime),
+        }),
+    };
+
+    private static JsonArray ForEach(Func<int, string, JsonNode> describe) =>
+        [.. Enumerable.Range(1, Size).Select(number => describe(number, Site.Address(number)))];
+}

@@ -1,0 +1,41 @@
+namespace Hive.EndToEnd.Outages.Suite;
+
+/// <summary>What a <see cref="Situation"/> acts on.</summary>
+/// <param name="Machine">The machine that is hit, if the situation needs one.</param>
+/// <param name="Leader">The machine whose queen led when the round began.</param>
+/// <param name="IsAlone">False if other situations run at the same time.</param>
+public sealed record Scene(
+    Rack Rack, Application Application, Traffic Traffic, Machine Machine, Machine Leader, TimeSpan Length, bool IsAlone, Action<string> Say,
+    CancellationToken Cancellation)
+{
+    public Machine[] Others => [.. Rack.Machines.Where(other => other != Machine)];
+
+    /// <summary>Lets the situation's length pass.</summary>
+    public Task LastAsync() => Task.Delay(Length, Cancellation);
+
+    public Task PauseAsync(int seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Cancellation);
+
+    /// <summary>Waits until there is no problem. Does nothing beside other situations, because they may prevent that.</summary>
+    public Task ExpectAsync(Func<Task<string?>> findProblem) =>
+        IsAlone ? Wait.UntilAsync(findProblem, Cancellation, Promises.Start * 2) : Task.CompletedTask;
+
+    /// <summary>Expects that orders succeed at all machines.</summary>
+    public Task ExpectServingAsync() => ExpectAsync(Application.ServingProblemAsync);
+
+    /// <summary>Expects that a condition of the machine's node is true, or that it is not.</summary>
+    public Task ExpectConditionAsync(string type, bool isTrue) => ExpectAsync(async () =>
+        await Rack.View.GetAsync($"/api/v1/nodes/{Machine.Node}") is { } node && ClusterView.Conditions(node).Contains(type) == isTrue
+            ? null
+            : $"the condition {type} of {Machine.Node} is not {isTrue}");
+
+    /// <summary>Keeps the machine off for the situation's length, and expects that a new web pod serves meanwhile.</summary>
+    public async Task DieAsync()
+    {
+        string[] known = [.. IsAlone ? (await Application.PodsAsync(Cancellation)).Select(pod => pod.Name) : []];
+        TimeSpan cut = Period.Now;
+        TimeSpan[] Answers() => [.. Traffic.FirstAnswers.ExceptBy(known, first => first.Key).Select(first => first.Value - cut)];
+        await Machine.SufferAsync(Trouble.PowerOff, () => Task.WhenAll(
+            LastAsync(), ExpectAsync(() => Task.FromResult(Answers().Length > 0 ? null : "no web pod stands in for the dead machine's"))));
+        if (IsAlone) Say($"a new web pod served {Answers().Min().TotalSeconds:0.0} s after the power cut");
+    }
+}

@@ -1,0 +1,66 @@
+using Hive.EndToEnd.Outages.Situations;
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.World;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Hive.EndToEnd.Outages;
+
+/// <summary>One short round of the outage suite, and the parts of its command that need no cluster.</summary>
+public sealed class SuiteTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Machine_serves_again_after_a_power_cut_without_queens_and_loses_no_row()
+    {
+        string logs = Path.Combine(Tool.Repository, "artifacts", "test-logs", "outages");
+        // On a busy test machine, a drone may be silent for longer than the default.
+        var options = new RackOptions(Runtime.Process, Tool.Hive, logs, ("nodeTimeout", "1m"));
+        await using var rounds = new Rounds(options, output.WriteLine) { ExcusesRequests = true };
+
+        string[] broken = await rounds.RunAsync([new Act(new RebootWithoutQueens(), 2, TimeSpan.Zero)], CancellationToken.None);
+
+        Assert.True(broken.Length == 0, string.Join('\n', broken));
+    }
+
+    [Fact]
+    public void Printed_arguments_repeat_a_round()
+    {
+        (Act[] Acts, string Repeat)[] rounds =
+        [
+            .. Invocation.Parse(["random", "--runtime", "docker"]).Rounds.Take(50),
+            .. Invocation.Parse(["all", "--machine", "leader", "--seconds", "600"]).Rounds,
+        ];
+
+        Assert.All(rounds, round => Assert.Equal(round.Acts, Invocation.Parse(round.Repeat.Split(' ')).Rounds.Single().Acts));
+    }
+
+    [Fact]
+    public void Random_rounds_use_every_situation_and_combine_only_those_that_allow_it()
+    {
+        Act[][] rounds = [.. Enumerable.Range(1, 500).Select(round => Plan.Draw(seed: 1, round, Runtime.Docker))];
+
+        Assert.Empty(Situation.All.Except(rounds.SelectMany(acts => acts).Select(act => act.Situation)));
+        Assert.Contains(rounds, acts => acts.Length == 3);
+        Assert.All(rounds.Where(acts => acts.Length > 1).SelectMany(acts => acts), act => Assert.True(act.Situation.MayBeCombined));
+    }
+
+    [Theory]
+    [InlineData("--seconds 3", "name a situation")]
+    [InlineData("flood", "there is no situation \"flood\"")]
+    [InlineData("engine-killed", "needs --runtime docker or containerd")]
+    [InlineData("all --seed 1", "--seed is not an option")]
+    [InlineData("random --seconds 1", "--seconds is not an option")]
+    [InlineData("node-gap --machine 4", "from 1 to 3")]
+    [InlineData("node-gap --seconds", "needs exactly one value")]
+    [InlineData("node-gap --runtime podman", "there is no runtime")]
+    public void Wrong_arguments_are_named(string arguments, string message) => Assert.Contains(
+        message, Assert.Throws<FormatException>(() => Invocation.Parse(arguments.Split(' '))).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void Page_of_the_suite_lists_every_situation()
+    {
+        string page = File.ReadAllText(Path.Combine(Rack.Files, "..", "README.md"));
+
+        Assert.All(Situation.All, situation => Assert.Contains($"| `{situation.Name}` |", page, StringComparison.Ordinal));
+    }
+}
