@@ -16,7 +16,7 @@ internal static class RuntimeSelection
 {
     private const string Docker = "docker", Process = "process", Containerd = "containerd";
 
-    /// <param name="mayBeSilent">Return the Docker engine that this drone has used so far, even if it does not answer.</param>
+    /// <param name="mayBeSilent">Return the engine that this drone has used so far, even if it does not answer.</param>
     /// <exception cref="DroneStartException">The chosen runtime is not available.</exception>
     public static async Task<IContainerRuntime> OpenAsync(
         DroneOptions options, string machineBoot, bool mayBeSilent, CancellationToken cancellation)
@@ -27,7 +27,7 @@ internal static class RuntimeSelection
         string cluster = options.Authority.GetCertHashString(HashAlgorithmName.SHA256)[..16].ToLowerInvariant();
         IContainerRuntime? engine = options.Runtime switch
         {
-            RuntimeChoice.Containerd => await OpenContainerdAsync(options, cluster, cancellation),
+            RuntimeChoice.Containerd => await OpenContainerdAsync(options, cluster, mayBeSilent && before == Containerd, cancellation),
             RuntimeChoice.Process => null,
             _ => await OpenDockerAsync(options, cluster, mayBeSilent && before == Docker, cancellation),
         };
@@ -56,11 +56,20 @@ internal static class RuntimeSelection
     private static bool HasContainers(string folder) => new ProcessPaths(folder).Pods is var pods && Directory.Exists(pods)
         && Directory.EnumerateDirectories(pods).SelectMany(Directory.EnumerateDirectories).Any();
 
-    private static async Task<IContainerRuntime> OpenContainerdAsync(DroneOptions options, string cluster, CancellationToken cancellation)
+    private static async Task<IContainerRuntime> OpenContainerdAsync(
+        DroneOptions options, string cluster, bool isKept, CancellationToken cancellation)
     {
-        Opened<ContainerdRuntime> opened = await ContainerdRuntime.ConnectAsync(
-            options.ContainerdSocket, Path.Combine(options.DataDirectory, Containerd), cluster, options.NodeName, cancellation);
-        return opened.Value ?? throw new DroneStartException(opened.Problem);
+        var containerd = new ContainerdRuntime(
+            options.ContainerdSocket, Path.Combine(options.DataDirectory, Containerd), cluster, options.NodeName);
+        if (await containerd.GreetAsync(cancellation) is not { } problem) return containerd;
+        if (isKept)
+        {
+            // Its pods may still run, and they need the drone for DNS and for the rules of Services.
+            options.Log.Notice($"this drone has used containerd so far, and is not ready until that answers ({problem})");
+            return containerd;
+        }
+        await containerd.DisposeAsync();
+        throw new DroneStartException(problem);
     }
 
     /// <summary>Null if the process runtime is to be used.</summary>

@@ -33,6 +33,23 @@ public sealed class PausedContainerdTests(ContainerdEngine engine)
         await drone.UntilAsync("the engine works again", () => IsReady(drone, "later"), 60);
         Assert.True(Of(drone, "pod") is { RestartCount: 0, Ready: true });
     }
+
+    [Fact]
+    public async Task Drone_that_has_used_containerd_starts_without_it_and_waits()
+    {
+        string socket = engine.Socket + ".late";
+        File.CreateSymbolicLink(socket, engine.Socket);
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, socket);
+        await drone.StopAsync();
+        File.Delete(socket);
+
+        await drone.StartAgainAsync();
+
+        await drone.UntilAsync("not ready", () => LateDockerTests.ReadyOf(drone)?.Message == "the container runtime does not answer", 60);
+        drone.Queens.Put(TestPods.Shell("pod", "exec sleep 600", c => c with { Image = engine.Shell }));
+        File.CreateSymbolicLink(socket, engine.Socket);
+        await drone.UntilAsync("the pod is ready", () => IsReady(drone, "pod"), 60);
+    }
 }
 
 [Collection("engine")]
@@ -92,7 +109,7 @@ public sealed class LateDockerTests(DockerEngine engine) : IDisposable
 
     public void Dispose() => File.Delete(_socket);
 
-    private static NodeCondition? ReadyOf(DroneUnderTest drone) => drone.Queens.Node?.Status.Conditions.First(c => c.Type == "Ready");
+    internal static NodeCondition? ReadyOf(DroneUnderTest drone) => drone.Queens.Node?.Status.Conditions.First(c => c.Type == "Ready");
 
     /// <summary>Returns the request.</summary>
     private static async Task<string> AnswerAsync(Socket listener, string status, string body)

@@ -48,8 +48,8 @@ public sealed class ContainerdImageTests(ContainerdEngine engine)
         try
         {
             await using DockerRuntime docker = (await DockerRuntime.TryConnectAsync(other.Socket, "", "", CancellationToken.None))!;
-            await using ContainerdRuntime containerd = (await ContainerdRuntime.ConnectAsync(engine.Socket, folder, "", "",
-                CancellationToken.None)).Value!;
+            await using var containerd = new ContainerdRuntime(engine.Socket, folder, "", "");
+            Assert.Null(await containerd.GreetAsync(CancellationToken.None));
             await engine.ImportAsync("local/there:1", "0");
             await other.ImportAsync("local/back:1", "7");
 

@@ -23,76 +23,67 @@ public sealed class ContainerdRuntime : IContainerRuntime
     private readonly ContainerdConnection _containerd;
     private readonly ContainerdImages _images;
     private readonly ContainerdObserver _observer;
-    private readonly PodConfigs _configs;
     private readonly EngineStarts _starts = new(ids => ContainerProcesses.TryKill(ids));
+    private readonly RuntimeNode _node;
+    private readonly string _socketPath, _logs;
+    private PodConfigs _configs;
 
-    private ContainerdRuntime(ContainerdConnection containerd, ContainerdImages images, RuntimeNode node, PodConfigs configs,
-        string version)
+    /// <summary>Does not ask containerd yet.</summary>
+    /// <param name="folder">For the logs of containers.</param>
+    /// <param name="cluster">Identity of the cluster, so that clusters may share a containerd.</param>
+    public ContainerdRuntime(string socketPath, string folder, string cluster, string node)
     {
-        (_containerd, _images, _configs, Version) = (containerd, images, configs, version);
-        _observer = new ContainerdObserver(containerd, node, _starts);
+        (_socketPath, _logs, _node) = (socketPath, Path.Combine(folder, "logs"), new RuntimeNode(cluster, node));
+        _containerd = new ContainerdConnection(socketPath);
+        _images = new ContainerdImages(_containerd);
+        _configs = new PodConfigs(_node, _logs, "/hive");
+        _observer = new ContainerdObserver(_containerd, _node, _starts);
     }
 
     public string Name => "containerd";
-    public string Version { get; }
+
+    /// <summary>Empty until containerd has answered.</summary>
+    public string Version { get; private set; } = "";
+
     public ImmutableArray<string> Notes =>
         ["a frozen drone cannot stop unique pods on containerd: its pods' processes are containerd's; fence at the resource with the session lease where that matters"];
 
-    /// <summary>Connects, and prepares containerd for Hive's pods.</summary>
-    /// <param name="cluster">Identity of the cluster, so that clusters may share a containerd.</param>
-    /// <param name="folder">For the logs of containers.</param>
-    /// <returns>The runtime, or why containerd cannot be used.</returns>
-    public static async Task<Opened<ContainerdRuntime>> ConnectAsync(string socketPath, string folder, string cluster, string node,
-        CancellationToken cancellation)
+    /// <summary>Asks for containerd's settings, and prepares it for Hive's pods.</summary>
+    /// <returns>Null, or why containerd cannot be used.</returns>
+    public async Task<string?> GreetAsync(CancellationToken cancellation)
     {
-        if (!File.Exists(socketPath)) return Failed($"no containerd answers at {socketPath}: there is no such socket");
-        var containerd = new ContainerdConnection(socketPath);
-        string problem;
+        if (!File.Exists(_socketPath)) return $"no containerd answers at {_socketPath}: there is no such socket";
         try
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             limit.CancelAfter(FirstAnswer);
-            ContainerdAnswer<Cri.VersionResponse> version = await containerd.AskAsync(containerd.Pods.VersionAsync,
+            ContainerdAnswer<Cri.VersionResponse> version = await _containerd.AskAsync(_containerd.Pods.VersionAsync,
                 new Cri.VersionRequest(), limit.Token);
-            ContainerdAnswer<Cri.StatusResponse> status = await containerd.AskAsync(containerd.Pods.StatusAsync,
+            ContainerdAnswer<Cri.StatusResponse> status = await _containerd.AskAsync(_containerd.Pods.StatusAsync,
                 new Cri.StatusRequest { Verbose = true }, limit.Token);
-            if (version.Value is { } known && status.Value is { } state)
-            {
-                JsonNode? settings = state.Info.TryGetValue("config", out string? config) ? JsonNode.Parse(config) : null;
-                problem = await PodLinkage.InstallAsync(containerd, settings, cancellation);
-                if (problem.Length == 0)
-                {
-                    var images = new ContainerdImages(containerd);
-                    if ((string?)settings?["sandboxImage"] is { Length: > 0 } pause)
-                    {
-                        await images.EnsureSandboxImageAsync(pause, cancellation);
-                    }
-                    bool isSystemd = (bool?)settings?["containerd"]?["runtimes"]?["runc"]?["options"]?["SystemdCgroup"] == true;
-                    var own = new RuntimeNode(cluster, node);
-                    return new ContainerdRuntime(containerd, images, own,
-                        new PodConfigs(own, Path.Combine(folder, "logs"), isSystemd ? "hive.slice" : "/hive"), known.RuntimeVersion);
-                }
-            }
-            else
+            if (version.Value is not { } known || status.Value is not { } state)
             {
                 StatusCode code = version.Ok ? status.Code : version.Code;
-                problem = code == StatusCode.Unimplemented
-                    ? $"containerd at {socketPath} does not serve Kubernetes' runtime interface: take \"cri\" out of disabled_plugins in /etc/containerd/config.toml and restart it"
-                    : $"containerd at {socketPath} refuses: {version.Message}{status.Message}";
+                return code == StatusCode.Unimplemented
+                    ? $"containerd at {_socketPath} does not serve Kubernetes' runtime interface: take \"cri\" out of disabled_plugins in /etc/containerd/config.toml and restart it"
+                    : $"containerd at {_socketPath} refuses: {version.Message}{status.Message}";
             }
+            JsonNode? settings = state.Info.TryGetValue("config", out string? config) ? JsonNode.Parse(config) : null;
+            if (await PodLinkage.InstallAsync(_containerd, settings, cancellation) is { Length: > 0 } problem) return problem;
+            if ((string?)settings?["sandboxImage"] is { Length: > 0 } pause) await _images.EnsureSandboxImageAsync(pause, cancellation);
+            bool isSystemd = (bool?)settings?["containerd"]?["runtimes"]?["runc"]?["options"]?["SystemdCgroup"] == true;
+            if (isSystemd) _configs = new PodConfigs(_node, _logs, "hive.slice");
+            Version = known.RuntimeVersion;
+            return null;
         }
         catch (RuntimeUnavailableException silent)
         {
-            problem = silent.Message;
+            return silent.Message;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            problem = $"containerd at {socketPath} does not answer within {FirstAnswer.TotalSeconds} s";
+            return $"containerd at {_socketPath} does not answer within {FirstAnswer.TotalSeconds} s";
         }
-        containerd.Dispose();
-        return Failed(problem);
-
-        static Opened<ContainerdRuntime> Failed(string why) => Opened<ContainerdRuntime>.Failed(why);
     }
 
     public Task<RuntimeImage?> FindImageAsync(string reference, CancellationToken cancellation) =>
@@ -188,7 +179,10 @@ public sealed class ContainerdRuntime : IContainerRuntime
         return Settled(removed);
     }
 
-    public Task<ImmutableArray<ObservedPod>> ListOwnAsync(CancellationToken cancellation) => _observer.ListAsync(cancellation);
+    public async Task<ImmutableArray<ObservedPod>> ListOwnAsync(CancellationToken cancellation) =>
+        Version.Length == 0 && await GreetAsync(cancellation) is { } problem
+            ? throw new RuntimeUnavailableException(problem)
+            : await _observer.ListAsync(cancellation);
 
     public Task WaitForChangeAsync(TimeSpan timeout, CancellationToken cancellation) => _observer.WaitForChangeAsync(timeout, cancellation);
 
