@@ -1,0 +1,65 @@
+# shellcheck shell=bash
+# The guest: starts, stops and commands it. The caller sets `image` and `work`, and runs in a network namespace of its own.
+: "${image:?}" "${work:?}"
+outside=10.78.0.1 inside=10.78.0.2
+qemu=
+
+# Without hardware virtualization, a boot takes minutes.
+patience=900
+
+# eventually WHAT COMMAND... : repeats the command until it succeeds. At the deadline it fails, with the last output.
+eventually() {
+  local what=$1 deadline=$((SECONDS + patience))
+  until "${@:2}" >"$work/last" 2>&1; do
+    if [ $SECONDS -ge $deadline ]; then
+      cat "$work/last"
+      fail "not within $patience s: $what"
+    fi
+    sleep 1
+  done
+}
+
+# guest COMMAND : runs a line of shell in the guest.
+guest() {
+  ssh -F none -i "$image/key" -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=error \
+    -o ConnectTimeout=20 -o ServerAliveInterval=10 -o ServerAliveCountMax=6 \
+    -o ControlMaster=auto -o ControlPath="$work/ssh" -o ControlPersist=600 "root@$inside" "$@"
+}
+
+hang_up() { ssh -F none -o ControlPath="$work/ssh" -O exit "root@$inside" 2>/dev/null || true; }
+
+create_machine() {
+  ip link set lo up
+  ip tuntap add tap0 mode tap
+  ip address add $outside/24 dev tap0
+  ip link set tap0 up
+  qemu-img create -q -f qcow2 -F raw -b "$image/disk" "$work/disk"
+}
+
+switch_on() {
+  local processor=(-accel tcg -cpu Nehalem)
+  [ ! -w /dev/kvm ] || processor=(-accel kvm -cpu host)
+  qemu-system-x86_64 "${processor[@]}" -m 2048 -nodefaults -display none -serial "file:$work/console" \
+    -kernel "$image/kernel" -initrd "$image/initrd" -drive "file=$work/disk,if=virtio" -device virtio-rng-pci \
+    -append "root=/dev/vda rw console=ttyS0 net.ifnames=0 mitigations=off quiet systemd.default_timeout_start_sec=$patience" \
+    -netdev tap,id=n,ifname=tap0,script=no,downscript=no -device virtio-net-pci,netdev=n,romfile= &
+  qemu=$!
+  eventually "the guest has booted" guest true
+}
+
+# The guest loses its page cache, but nothing that has reached its disk.
+cut_power() {
+  [ -n "$qemu" ] || return 0
+  kill -KILL "$qemu" 2>/dev/null || true
+  wait "$qemu" 2>/dev/null || true
+  qemu=
+  hang_up
+}
+
+reboot_machine() {
+  local boot
+  boot=$(guest cat /proc/sys/kernel/random/boot_id)
+  guest systemctl reboot || true
+  hang_up
+  eventually "the guest has booted again" guest "! grep -q $boot /proc/sys/kernel/random/boot_id"
+}
