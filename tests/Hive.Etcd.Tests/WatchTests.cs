@@ -26,8 +26,8 @@ public sealed class WatchTests : ServerFixture
         Assert.Equal((0, 2), (created.WatchId, created.Header.Revision));
 
         await PutAsync("a", "1");
-        await DeleteAsync("a");
         var put = await watch.NextAsync();
+        await DeleteAsync("a");
         Assert.Equal("1", Text(put!.Events.Single().Kv.Value));
         Assert.Equal(3, put.Header.Revision);
         var delete = (await watch.NextAsync())!.Events.Single();
