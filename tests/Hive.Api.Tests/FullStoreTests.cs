@@ -58,6 +58,18 @@ public sealed class FullStoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Node_reports_its_conditions_but_cannot_grow_without_bound()
+    {
+        const string Status = "/api/v1/nodes/n/status";
+        static string Pressure(int bytes) =>
+            $$$"""{"status":{"conditions":[{"type":"DiskPressure","status":"True","message":"{{{new string('x', bytes)}}}"}]}}""";
+        await _api.PostAsync("/api/v1/nodes", """{"metadata":{"name":"n"}}""");
+        _api.Queen.Space = Exhausted;
+        for (int bytes = 0; bytes <= 63_000; bytes += 3000) await _api.PatchAsync(Status, Pressure(bytes));
+        await _api.PatchAsync(Status, Pressure(66_000), expected: HttpStatusCode.InsufficientStorage);
+    }
+
+    [Fact]
     public async Task Write_whose_answer_was_lost_is_not_reported_as_refused()
     {
         _api.Queen.LoseAnswers = 1;

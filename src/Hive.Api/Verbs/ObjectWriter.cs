@@ -23,6 +23,9 @@ public sealed class ObjectWriter(
     ObjectStorage storage, VersionedObjects objects, StoreClient store, WebhookAdmission admission, FieldOwners fields, EventLeases leases,
     ApiLimits limits, TimeProvider time)
 {
+    /// <summary>Bounds what a node can add to a full store by many small updates.</summary>
+    private const int EssentialNodeBytes = 64 * 1024;
+
     /// <summary>Creates an object. Its name may be empty if it has a generateName.</summary>
     public async ValueTask<Outcome<HiveObject>> CreateAsync(
         KindDefinition kind, HiveObject value, WriteIntent intent, CancellationToken cancellation)
@@ -116,7 +119,7 @@ public sealed class ObjectWriter(
             Outcome<Revision?> committed = removes
                 ? await RemoveAsync(kind, call.New, current, cancellation)
                 : await CommitAsync(call, encoded, at, current.ModifiedAt, current.Kv.Lease,
-                    encoded.Length - current.Kv.Value.Length <= CommandGrowth.SmallUpdateBytes && MakesRoom(call), cancellation);
+                    IsEssential(call, encoded.Length, current.Kv.Value.Length), cancellation);
             if (!committed.TryGet(out Revision? revision, out error)) return error;
             if (revision is { } written) return new WriteAnswer(Admitted(call, intent, WithRevision(call.New, written)), removes);
             if (pinned) return StatusErrors.Modified(kind.Plural, kind.Group, name);
@@ -161,6 +164,13 @@ public sealed class ObjectWriter(
         new(kind, old, value, subresource, intent.User.AsWriter(), new SnapshotReader(storage, at), store.Identifiers.Uid(),
             Time.From(time.GetUtcNow()))
         { IsDelete = isDelete, IsShown = intent.IsShown, DryRun = intent.DryRun };
+
+    /// <summary>
+    /// True for an update that passes when the store or this queen's disk is full. A node must be
+    /// able to report the full disk that it shares with the queen.
+    /// </summary>
+    private static bool IsEssential(AdmissionCall call, int bytes, int oldBytes) => bytes - oldBytes <= CommandGrowth.SmallUpdateBytes
+        && (MakesRoom(call) || (call is { New: Node, Subresource: "status" } && bytes <= EssentialNodeBytes));
 
     /// <summary>True for an update that leads to deletions: it scales down, or removes a finalizer.</summary>
     private static bool MakesRoom(AdmissionCall call) =>
