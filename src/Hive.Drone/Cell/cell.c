@@ -77,10 +77,11 @@ static char *number(char *to, u64 v, int width) {
 }
 static u64 parse(const char *s) { u64 v = 0; while (*s >= '0' && *s <= '9') v = v * 10 + (u64)(*s++ - '0'); return v; }
 static i64 fork_plain(void) { return S(SYS_clone, SIGCHLD); }
-static i64 wait_ms(struct pollfd *f, int n, i64 ms) {
+static i64 wait_masked(struct pollfd *f, int n, i64 ms, const u64 *blocked) {
     struct timespec t = { ms / 1000, ms % 1000 * 1000000 };
-    return S(SYS_ppoll, f, n, ms < 0 ? 0 : &t, 0, 8);
+    return S(SYS_ppoll, f, n, ms < 0 ? 0 : &t, blocked, 8);
 }
+static i64 wait_ms(struct pollfd *f, int n, i64 ms) { return wait_masked(f, n, ms, 0); }
 static void on_signal(int signal, void (*handler)(int)) {
     struct ksigaction a = { handler, 0x04000000, 0, 0 };
 #if defined(__x86_64__)
@@ -465,6 +466,13 @@ static void join_groups(void) {
         if (fd >= 0) { say((int)fd, "0"); S(SYS_close, fd); }
     }
 }
+static void wake(int signal) { (void)signal; }
+// Reaps all children that have ended, orphans of the program too. Returns whether the program is one of them.
+static int has_ended(i64 program, int *status) {
+    int found = 0, one;
+    for (i64 ended; (ended = S(SYS_wait4, -1, &one, WNOHANG, 0)) > 0;) if (ended == program) { *status = one; found = 1; }
+    return found;
+}
 static void supervise(int report) {
     int out[2], err[2], started[2]; i64 e;
     S(SYS_setsid); S(SYS_prctl, 36, 1);
@@ -506,6 +514,9 @@ static void supervise(int report) {
     if (program_input >= 0) S(SYS_fcntl, program_input, 4, O_NONBLOCK);
     int pidfd = (int)S(SYS_pidfd_open, child, 0), status = 0, fenced = 0;
     i64 pause = deadline_path ? 250 : pidfd < 0 ? 200 : -1;
+    // The end of an orphan interrupts the wait below, and no other call.
+    u64 child_signal = 1UL << (SIGCHLD - 1), no_signal = 0;
+    S(SYS_rt_sigprocmask, 0, &child_signal, 0, 8); on_signal(SIGCHLD, wake);
     for (;;) {
         struct pollfd f[5 + MAX_CLIENTS] = { { streams[0].fd, POLLIN, 0 }, { streams[1].fd, POLLIN, 0 }, { pidfd, POLLIN, 0 }, { listener, POLLIN, 0 }, { -1, POLLOUT, 0 } };
         int behind = anybody_behind();
@@ -516,7 +527,7 @@ static void supervise(int report) {
             f[5 + i].fd = held && !is_behind(&clients[i]) ? -1 : clients[i].fd;
             f[5 + i].events = (short)((held ? 0 : POLLIN) | (is_behind(&clients[i]) ? POLLOUT : 0));
         }
-        wait_ms(f, 5 + MAX_CLIENTS, behind && (pause < 0 || pause > 1000) ? 1000 : pause);
+        wait_masked(f, 5 + MAX_CLIENTS, behind && (pause < 0 || pause > 1000) ? 1000 : pause, &no_signal);
         for (int i = 0; i < MAX_CLIENTS; i++) {
             if (f[5 + i].revents & ~POLLOUT && clients[i].fd >= 0 && !is_held(&clients[i])) hear(&clients[i]);
             if ((f[4].revents || program_input < 0) && is_held(&clients[i])) take_message(&clients[i]);
@@ -525,8 +536,7 @@ static void supervise(int report) {
         if (f[3].revents) accept_client();
         for (int i = 0; i < 2; i++) if (f[i].revents && streams[i].fd >= 0 && !anybody_behind()) pump(&streams[i]);
         if (!fenced && deadline_path && past_deadline()) { fenced = 1; S(SYS_kill, -child, SIGKILL); }
-        if (S(SYS_wait4, child, &status, WNOHANG, 0) == child) break;
-        while (S(SYS_wait4, -1, 0, WNOHANG, 0) > 0) { }
+        if (has_ended(child, &status)) break;
     }
     S(SYS_kill, -child, SIGKILL);
     for (int i = 0; i < 2; i++) {

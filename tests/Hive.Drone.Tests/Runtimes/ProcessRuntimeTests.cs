@@ -286,6 +286,16 @@ public sealed class ProcessEndTests
     }
 
     [Fact]
+    public async Task Orphans_of_a_silent_program_leave_no_zombies()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        // The entry of a zombie in /proc stays until its parent has waited for it.
+        drone.Queens.Put(TestPods.Shell("parent",
+            "id=$(sleep 1 >/dev/null 2>&1 & echo $!); test -e /proc/self || exit; while [ -e /proc/$id ]; do sleep 0.1; done; exit 7"));
+        await drone.UntilAsync("the orphan is gone", () => Of(drone, "parent")?.LastState.Terminated?.ExitCode == 7);
+    }
+
+    [Fact]
     public async Task Liveness_probe_by_command_restarts_a_container_that_fails_it()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
