@@ -29,14 +29,26 @@ internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom r
         if (random.OneIn(4)) _copies[member.Id] = member.Disk.CopyFolder();
         else if (random.OneIn(4)) Forget(member);
         else if (random.OneIn(3)) ForgetNewTerm();
+        else if (random.OneIn(4)) ReturnToLostFolder(member);
         else ForgetWhatOthersLack(member);
+    }
+
+    /// <summary>The member rebuilds itself in an empty folder, and then gets its earlier folder back, which has more batches.</summary>
+    private void ReturnToLostFolder(SimMember member)
+    {
+        if (IsOver || member.IsRetired || !IsOnlyLoss(member)) return;
+        member.Crash();
+        var earlier = member.Disk.CopyFolder();
+        Forget(member, []);
+        member.Start();
+        timeline.After(random.Between(LongestAnswers, LongestLag), () => ForgetWhatOthersLack(member, earlier));
     }
 
     /// <summary>
     /// Some members lag, so that the victim belongs to a bare majority. When it has lost its data, the
     /// rest of that majority is away, and the members that lagged are back.
     /// </summary>
-    private void ForgetWhatOthersLack(SimMember victim)
+    private void ForgetWhatOthersLack(SimMember victim, IReadOnlyList<(string, SimFile)>? folder = null)
     {
         if (cluster.Leader is not { } leader) return;
         var voters = leader.Membership.Voters;
@@ -47,7 +59,7 @@ internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom r
         network.Part(holders, others, lag);
         timeline.After(lag, () =>
         {
-            if (!Forget(victim)) return;
+            if (!(folder is null ? Forget(victim) : Forget(victim, folder))) return;
             MemberId[] away = [.. holders.Where(id => id != victim.Id)];
             victim.Start();
             // Either side may be the one that the victim meets first, or all may answer it before they go away.
@@ -112,6 +124,17 @@ internal sealed class AmnesiaNemesis(Timeline timeline, Trace trace, SimRandom r
         else for (int files = random.Between(1, 4); files > 0; files--) Damage(member.Disk);
         if (losesMark && member.Disk.Files.Contains(SimDisk.MarkFile)) Damage(member.Disk, SimDisk.MarkFile);
         trace.Event("amnesia", member.Id.Value, isAll ? 1u : 0, losesMark ? 1u : 0);
+        return true;
+    }
+
+    /// <summary>Replaces the member's folder, and leaves its mark.</summary>
+    private bool Forget(SimMember member, IReadOnlyList<(string, SimFile)> folder)
+    {
+        if (IsOver || member.IsRetired || !IsOnlyLoss(member)) return false;
+        member.Crash();
+        member.Remembers = false;
+        member.Disk.Restore(folder);
+        trace.Event("amnesia", member.Id.Value, folder.Count == 0 ? 1u : 0, 0);
         return true;
     }
 
