@@ -12,7 +12,7 @@ namespace Hive.EndToEnd.Outages.Suite;
 public sealed class Machine : IAsyncDisposable
 {
     public const string Queen = "queen", Drone = "drone", Engine = "engine";
-    private const string DiskSize = "512m";
+    private const int DiskMebibytes = 512;
     private readonly SemaphoreSlim _turn = new(1);
     private readonly List<Trouble> _troubles = [Trouble.PowerOff];
     private readonly Site _site;
@@ -37,7 +37,8 @@ public sealed class Machine : IAsyncDisposable
 
     private string Ballast => Path.Combine(Disk, "ballast");
 
-    public async Task MountDiskAsync() => (await Tool.RunAsync("mount", ["-t", "tmpfs", "-o", $"size={DiskSize}", "tmpfs", Disk])).Must();
+    public async Task MountDiskAsync() =>
+        (await Tool.RunAsync("mount", ["-t", "tmpfs", "-o", $"size={DiskMebibytes}m", "tmpfs", Disk])).Must();
 
     /// <summary>Adds a service, which starts with the machine. Programs in Go do not notice the machine's clock.</summary>
     public void Install(string service, params string[] command)
@@ -142,7 +143,8 @@ public sealed class Machine : IAsyncDisposable
                 break;
             case Trouble.DiskFull:
                 // dd fails when the disk is full.
-                if (Has(trouble)) await Tool.RunAsync("dd", ["if=/dev/zero", $"of={Ballast}", "bs=1M", "oflag=append", "conv=notrunc"]);
+                string[] filling = ["if=/dev/zero", $"of={Ballast}", "bs=1M", $"count={DiskMebibytes}", "oflag=append", "conv=notrunc"];
+                if (Has(trouble)) await Tool.RunAsync("dd", filling);
                 else File.Delete(Ballast);
                 break;
             case Trouble.ClockAhead or Trouble.ClockBehind:
