@@ -13,7 +13,7 @@ public sealed class NftServiceProxy : IServiceProxy
 {
     private readonly NftFamily _family;
     private readonly NftTable _table;
-    private readonly UdpTranslations _udp;
+    private readonly FlowTranslations _flows;
     private readonly SemaphoreSlim _turn = new(1, 1);
     private ServiceTable? _wanted;
 
@@ -21,7 +21,7 @@ public sealed class NftServiceProxy : IServiceProxy
     {
         _family = NftFamily.Of(family);
         _table = new NftTable(_family, names.Table("services"), ServiceRuleset.Skeleton(names, _family), repairs);
-        _udp = new UdpTranslations(family);
+        _flows = new FlowTranslations(family);
     }
 
     public string Name => "nftables";
@@ -52,7 +52,7 @@ public sealed class NftServiceProxy : IServiceProxy
             _wanted = next ?? _wanted;
             if (_wanted is null || (next is null && !_table.Check())) return null;
             return await _table.ApplyAsync(ServiceRuleset.Write(_wanted), cancellation)
-                ?? _udp.Apply(UdpFrontsOf(_wanted), _table.WholeWrites);
+                ?? _flows.Apply(UdpFrontsOf(_wanted), _table.WholeWrites);
         }
         finally
         {
@@ -60,17 +60,17 @@ public sealed class NftServiceProxy : IServiceProxy
         }
     }
 
-    private static Dictionary<UdpFront, IPEndPoint[]> UdpFrontsOf(ServiceTable table)
+    private static Dictionary<Front, IPEndPoint[]> UdpFrontsOf(ServiceTable table)
     {
-        var fronts = new Dictionary<UdpFront, IPEndPoint[]>();
+        var fronts = new Dictionary<Front, IPEndPoint[]>();
         foreach (ServicePortRule rule in table.Rules.Where(rule => rule.Transport == Transport.Udp))
         {
             IPEndPoint[] backends = [.. rule.Backends.Select(backend => new IPEndPoint(backend.Address, backend.Port))];
             foreach (IPAddress address in rule.ClusterAddresses.Concat(rule.ExternalAddresses).Concat(rule.BalancerAddresses))
             {
-                fronts.TryAdd(new UdpFront(address, rule.Port), backends);
+                fronts.TryAdd(new Front(address, rule.Port), backends);
             }
-            if (rule.NodePort != 0) fronts.TryAdd(new UdpFront(null, rule.NodePort), backends);
+            if (rule.NodePort != 0) fronts.TryAdd(new Front(null, rule.NodePort), backends);
         }
         return fronts;
     }

@@ -9,7 +9,7 @@ namespace Hive.Platform.Netlink;
 /// <param name="To">Where the client sends.</param>
 /// <param name="Server">Where the packets arrive.</param>
 /// <param name="SeenAs">The client's address as the server sees it.</param>
-internal readonly record struct UdpFlow(IPEndPoint From, IPEndPoint To, IPEndPoint Server, IPEndPoint SeenAs);
+internal readonly record struct Flow(IPEndPoint From, IPEndPoint To, IPEndPoint Server, IPEndPoint SeenAs);
 
 /// <summary>
 /// Requests about tracked connections of the kernel (conntrack). They need a socket for
@@ -23,7 +23,7 @@ internal static class FlowRequests
     private const byte Udp = 17;
 
     /// <summary>Removes tracked UDP flows. The next packet of each flow is then translated again.</summary>
-    public static void ForgetUdp(NetlinkSocket socket, AddressFamily addresses, Func<UdpFlow, bool> isStale)
+    public static void Forget(NetlinkSocket socket, AddressFamily addresses, Func<Flow, bool> isStale)
     {
         var found = new List<byte[]>();
         byte family = RouteRequests.NumberOf(addresses);
@@ -33,7 +33,7 @@ internal static class FlowRequests
             ReadOnlySpan<byte> original = NetlinkAttributes.Find(body.Span[4..], Original),
                 reply = NetlinkAttributes.Find(body.Span[4..], Reply);
             if (NetlinkAttributes.Find(NetlinkAttributes.Find(original, Ports), Protocol) is not [Udp]) return;
-            var flow = new UdpFlow(End(original, 0), End(original, 1), End(reply, 0), End(reply, 1));
+            var flow = new Flow(End(original, 0), End(original, 1), End(reply, 0), End(reply, 1));
             if (isStale(flow)) found.Add(original.ToArray());
         });
         foreach (byte[] original in found)

@@ -6,25 +6,25 @@ namespace Hive.Network.Nftables;
 
 /// <summary>An address and a UDP port that lead to backends.</summary>
 /// <param name="Address">Null: all addresses of this machine.</param>
-internal readonly record struct UdpFront(IPAddress? Address, int Port);
+internal readonly record struct Front(IPAddress? Address, int Port);
 
 /// <summary>
 /// Keeps the kernel's UDP flows in line with the rules of one table. A flow keeps the translation of
 /// its first packet for as long as packets follow, even if there was no rule at that time. So each
 /// flow that contradicts a new or changed rule must be removed. Not thread-safe.
 /// </summary>
-internal sealed class UdpTranslations(AddressFamily family)
+internal sealed class FlowTranslations(AddressFamily family)
 {
-    private Dictionary<UdpFront, IPEndPoint[]> _inForce = [];
+    private Dictionary<Front, IPEndPoint[]> _inForce = [];
     private int _wholeWrites;
 
     /// <summary>Call this after the rules are in force. Returns null, or what failed; the next call then tries again.</summary>
     /// <param name="wholeWrites"><see cref="NftTable.WholeWrites"/>. After a whole write, all rules count as new.</param>
     /// <param name="lacksSource">Finds flows that began without a translation of their source that they need.</param>
-    public string? Apply(Dictionary<UdpFront, IPEndPoint[]> wanted, int wholeWrites, Func<UdpFlow, bool>? lacksSource = null)
+    public string? Apply(Dictionary<Front, IPEndPoint[]> wanted, int wholeWrites, Func<Flow, bool>? lacksSource = null)
     {
         bool isNew = wholeWrites != _wholeWrites;
-        Dictionary<UdpFront, IPEndPoint[]> changed = wanted.Keys.Union(_inForce.Keys)
+        Dictionary<Front, IPEndPoint[]> changed = wanted.Keys.Union(_inForce.Keys)
             .Where(front => isNew || !wanted.GetValueOrDefault(front, []).SequenceEqual(_inForce.GetValueOrDefault(front, [])))
             .ToDictionary(front => front, front => wanted.GetValueOrDefault(front, []));
         try
@@ -40,13 +40,13 @@ internal sealed class UdpTranslations(AddressFamily family)
     }
 
     private void Forget(
-        Dictionary<UdpFront, IPEndPoint[]> wanted, Dictionary<UdpFront, IPEndPoint[]> changed, Func<UdpFlow, bool>? lacksSource)
+        Dictionary<Front, IPEndPoint[]> wanted, Dictionary<Front, IPEndPoint[]> changed, Func<Flow, bool>? lacksSource)
     {
         using NetlinkSocket routes = NetlinkSocket.Open(), flows = NetlinkSocket.Open(NetlinkSocket.Netfilter);
         HashSet<IPAddress> local = [.. RouteRequests.ListAddresses(routes, "", family).Select(own => own.Address)];
-        FlowRequests.ForgetUdp(flows, family, flow =>
+        FlowRequests.Forget(flows, family, flow =>
         {
-            var front = new UdpFront(flow.To.Address, flow.To.Port);
+            var front = new Front(flow.To.Address, flow.To.Port);
             // A rule for one address takes precedence over a rule for all addresses of the machine.
             if (!wanted.ContainsKey(front) && !changed.ContainsKey(front) && local.Contains(flow.To.Address))
             {
