@@ -4,14 +4,15 @@ using Hive.Platform.Netlink;
 
 namespace Hive.Network.Nftables;
 
-/// <summary>An address and a UDP port that lead to backends.</summary>
+/// <summary>An address and a port that lead to backends.</summary>
 /// <param name="Address">Null: all addresses of this machine.</param>
-internal readonly record struct Front(IPAddress? Address, int Port);
+internal readonly record struct Front(IPAddress? Address, int Port, bool IsTcp = false);
 
 /// <summary>
-/// Keeps the kernel's UDP flows in line with the rules of one table. A flow keeps the translation of
+/// Keeps the kernel's flows in line with the rules of one table. A flow keeps the translation of
 /// its first packet for as long as packets follow, even if there was no rule at that time. So each
-/// flow that contradicts a new or changed rule must be removed. Not thread-safe.
+/// UDP flow that contradicts a new or changed rule must be removed. So must each unanswered TCP
+/// connection, or a new one from the same port would go to the dead backend too. Not thread-safe.
 /// </summary>
 internal sealed class FlowTranslations(AddressFamily family)
 {
@@ -25,7 +26,7 @@ internal sealed class FlowTranslations(AddressFamily family)
     {
         bool isNew = wholeWrites != _wholeWrites;
         Dictionary<Front, IPEndPoint[]> changed = wanted.Keys.Union(_inForce.Keys)
-            .Where(front => isNew || !wanted.GetValueOrDefault(front, []).SequenceEqual(_inForce.GetValueOrDefault(front, [])))
+            .Where(front => isNew || MayContradict(_inForce.GetValueOrDefault(front, []), wanted.GetValueOrDefault(front, [])))
             .ToDictionary(front => front, front => wanted.GetValueOrDefault(front, []));
         try
         {
@@ -35,9 +36,13 @@ internal sealed class FlowTranslations(AddressFamily family)
         }
         catch (NetlinkException failure)
         {
-            return $"UDP clients may have to wait, because their old flows cannot be deleted from the kernel: {failure.Message}";
+            return $"clients may have to wait, because their old flows cannot be deleted from the kernel: {failure.Message}";
         }
     }
+
+    /// <summary>A further backend contradicts no flow, so it does not cost a listing of all flows.</summary>
+    private static bool MayContradict(IPEndPoint[] before, IPEndPoint[] now) =>
+        !before.SequenceEqual(now) && (before.Length == 0 || before.Except(now).Any());
 
     private void Forget(
         Dictionary<Front, IPEndPoint[]> wanted, Dictionary<Front, IPEndPoint[]> changed, Func<Flow, bool>? lacksSource)
@@ -46,7 +51,7 @@ internal sealed class FlowTranslations(AddressFamily family)
         HashSet<IPAddress> local = [.. RouteRequests.ListAddresses(routes, "", family).Select(own => own.Address)];
         FlowRequests.Forget(flows, family, flow =>
         {
-            var front = new Front(flow.To.Address, flow.To.Port);
+            var front = new Front(flow.To.Address, flow.To.Port, flow.IsTcp);
             // A rule for one address takes precedence over a rule for all addresses of the machine.
             if (!wanted.ContainsKey(front) && !changed.ContainsKey(front) && local.Contains(flow.To.Address))
             {

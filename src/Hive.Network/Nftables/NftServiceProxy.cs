@@ -52,7 +52,7 @@ public sealed class NftServiceProxy : IServiceProxy
             _wanted = next ?? _wanted;
             if (_wanted is null || (next is null && !_table.Check())) return null;
             return await _table.ApplyAsync(ServiceRuleset.Write(_wanted), cancellation)
-                ?? _flows.Apply(UdpFrontsOf(_wanted), _table.WholeWrites);
+                ?? _flows.Apply(FrontsOf(_wanted), _table.WholeWrites);
         }
         finally
         {
@@ -60,17 +60,18 @@ public sealed class NftServiceProxy : IServiceProxy
         }
     }
 
-    private static Dictionary<Front, IPEndPoint[]> UdpFrontsOf(ServiceTable table)
+    private static Dictionary<Front, IPEndPoint[]> FrontsOf(ServiceTable table)
     {
         var fronts = new Dictionary<Front, IPEndPoint[]>();
-        foreach (ServicePortRule rule in table.Rules.Where(rule => rule.Transport == Transport.Udp))
+        foreach (ServicePortRule rule in table.Rules.Where(rule => rule.Transport != Transport.Sctp))
         {
+            bool isTcp = rule.Transport == Transport.Tcp;
             IPEndPoint[] backends = [.. rule.Backends.Select(backend => new IPEndPoint(backend.Address, backend.Port))];
             foreach (IPAddress address in rule.ClusterAddresses.Concat(rule.ExternalAddresses).Concat(rule.BalancerAddresses))
             {
-                fronts.TryAdd(new Front(address, rule.Port), backends);
+                fronts.TryAdd(new Front(address, rule.Port, isTcp), backends);
             }
-            if (rule.NodePort != 0) fronts.TryAdd(new Front(null, rule.NodePort), backends);
+            if (rule.NodePort != 0) fronts.TryAdd(new Front(null, rule.NodePort, isTcp), backends);
         }
         return fronts;
     }

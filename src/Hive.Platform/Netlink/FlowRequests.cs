@@ -4,12 +4,12 @@ using System.Net.Sockets;
 
 namespace Hive.Platform.Netlink;
 
-/// <summary>A tracked UDP flow. The kernel translates all its packets as it translated the first one.</summary>
+/// <summary>A tracked flow. The kernel translates all its packets as it translated the first one.</summary>
 /// <param name="From">The client.</param>
 /// <param name="To">Where the client sends.</param>
 /// <param name="Server">Where the packets arrive.</param>
 /// <param name="SeenAs">The client's address as the server sees it.</param>
-internal readonly record struct Flow(IPEndPoint From, IPEndPoint To, IPEndPoint Server, IPEndPoint SeenAs);
+internal readonly record struct Flow(IPEndPoint From, IPEndPoint To, IPEndPoint Server, IPEndPoint SeenAs, bool IsTcp);
 
 /// <summary>
 /// Requests about tracked connections of the kernel (conntrack). They need a socket for
@@ -20,27 +20,37 @@ internal static class FlowRequests
     private const ushort List = 0x101, Delete = 0x102, Dump = 0x300, Nested = 0x8000;
     private const ushort Original = 1, Reply = 2, Addresses = 1, Ports = 2, SourceAddress = 1, SourceAddressIPv6 = 3,
         Protocol = 1, SourcePort = 2;
-    private const byte Udp = 17;
+    private const ushort Status = 3;
+    private const byte Tcp = 6, Udp = 17, SeenReply = 2;
 
-    /// <summary>Removes tracked UDP flows. The next packet of each flow is then translated again.</summary>
+    /// <summary>
+    /// Removes tracked UDP flows, and TCP connections that were never answered. The next packet of
+    /// each is then translated again.
+    /// </summary>
     public static void Forget(NetlinkSocket socket, AddressFamily addresses, Func<Flow, bool> isStale)
     {
-        var found = new List<byte[]>();
+        var found = new List<(byte[] Original, bool IsTcp)>();
         byte family = RouteRequests.NumberOf(addresses);
         ushort source = addresses == AddressFamily.InterNetwork ? SourceAddress : SourceAddressIPv6;
         socket.Ask(new NetlinkMessage(List, Dump, [family, 0, 0, 0]), (_, body) =>
         {
             ReadOnlySpan<byte> original = NetlinkAttributes.Find(body.Span[4..], Original),
                 reply = NetlinkAttributes.Find(body.Span[4..], Reply);
-            if (NetlinkAttributes.Find(NetlinkAttributes.Find(original, Ports), Protocol) is not [Udp]) return;
-            var flow = new Flow(End(original, 0), End(original, 1), End(reply, 0), End(reply, 1));
-            if (isStale(flow)) found.Add(original.ToArray());
+            if (NetlinkAttributes.Find(NetlinkAttributes.Find(original, Ports), Protocol) is not [(Tcp or Udp) and var protocol]) return;
+            if (protocol == Tcp && IsAnswered(body.Span)) return;
+            var flow = new Flow(End(original, 0), End(original, 1), End(reply, 0), End(reply, 1), protocol == Tcp);
+            if (isStale(flow)) found.Add((original.ToArray(), flow.IsTcp));
         });
-        foreach (byte[] original in found)
+        foreach ((byte[] original, bool isTcp) in found)
         {
+            NetlinkMessage About(ushort type) =>
+                new NetlinkMessage(type, NewFlags.None, [family, 0, 0, 0]).Add(Original | Nested, original);
             try
             {
-                socket.Send(new NetlinkMessage(Delete, NewFlags.None, [family, 0, 0, 0]).Add(Original | Nested, original));
+                // A long listing leaves time for an answer, and the connection would then break.
+                bool isAnswered = false;
+                if (isTcp) socket.Ask(About(List), (_, body) => isAnswered = IsAnswered(body.Span));
+                if (!isAnswered) socket.Send(About(Delete));
             }
             catch (NetlinkException gone) when (gone.Error == NetlinkException.NoEntry)
             {
@@ -54,4 +64,7 @@ internal static class FlowRequests
             BinaryPrimitives.ReadUInt16BigEndian(
                 NetlinkAttributes.Find(NetlinkAttributes.Find(tuple, Ports), (ushort)(SourcePort + side))));
     }
+
+    private static bool IsAnswered(ReadOnlySpan<byte> entry) =>
+        (BinaryPrimitives.ReadUInt32BigEndian(NetlinkAttributes.Find(entry[4..], Status)) & SeenReply) != 0;
 }
