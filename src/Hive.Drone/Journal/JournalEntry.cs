@@ -81,7 +81,9 @@ public sealed class JournalState
             PodRecord record = pod.Record with { KillBy = null };
             foreach ((string name, ContainerRecord container) in pod.Record.Containers)
             {
-                record = record with { Containers = record.Containers.SetItem(name, container with { NotBefore = null }) };
+                // The end of the machine is no crash of the container. A kubelet also forgets its back-off.
+                ContainerRecord fresh = container with { NotBefore = null, FailureLevel = 0 };
+                record = record with { Containers = record.Containers.SetItem(name, fresh) };
             }
             Pods[uid] = pod with { Record = record };
         }

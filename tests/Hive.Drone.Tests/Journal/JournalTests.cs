@@ -88,6 +88,7 @@ public sealed class JournalTests
         state.Apply(new JournalEntry.Booted("boot-2"));
         Assert.Null(state.Pods[Pod.Uid].Record.KillBy);
         Assert.Null(state.Pods[Pod.Uid].Record.Of("web").NotBefore);
+        Assert.Equal(0, state.Pods[Pod.Uid].Record.Of("web").FailureLevel);
         Assert.Equal(3, state.Pods[Pod.Uid].Record.Of("web").Attempt);
     }
 
@@ -101,6 +102,7 @@ public sealed class JournalTests
             Seen = 3,
             Settled = 2,
             NotBefore = new HostTime(9),
+            FailureLevel = 2,
             LastExit = new ExitRecord(1, 0, "Error", "", new WallTime(1), new WallTime(2), "id"),
         }),
     };
