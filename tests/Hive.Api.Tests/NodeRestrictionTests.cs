@@ -133,6 +133,26 @@ public sealed class NodeRestrictionTests(ApiFixture api) : IClassFixture<ApiFixt
         Assert.Equal(172_800, (int)given["spec"]!["expirationSeconds"]!);
     }
 
+    [Theory]
+    [InlineData(3607, "[]", 31_536_000)]
+    [InlineData(3600, "[]", 3600)]
+    [InlineData(3607, """["vault"]""", 3607)]
+    public async Task Default_token_of_a_pod_outlives_its_stated_end(int seconds, string audiences, int life)
+    {
+        string name = $"life-{seconds}-{life}";
+        await api.PostAsync("/api/v1/namespaces/default/serviceaccounts", $$$"""{"metadata":{"name":"{{{name}}}"}}""");
+        await api.PostAsync(Pods, $$$"""{"metadata":{"name":"{{{name}}}"},"spec":{"serviceAccountName":"{{{name}}}",{{{Containers}}}}}""");
+
+        JsonNode given = await api.PostAsync($"/api/v1/namespaces/default/serviceaccounts/{name}/token", $$$"""
+            {"spec":{"boundObjectRef":{"apiVersion":"v1","kind":"Pod","name":"{{{name}}}"},
+            "expirationSeconds":{{{seconds}}},"audiences":{{{audiences}}} }}
+            """);
+
+        JsonNode claims = JsonNode.Parse(System.Buffers.Text.Base64Url.DecodeFromChars($"{given["status"]!["token"]}".Split('.')[1]))!;
+        Assert.Equal(life, (long)claims["exp"]! - (long)claims["iat"]!);
+        Assert.Equal(seconds, ((DateTimeOffset)given["status"]!["expirationTimestamp"]!).ToUnixTimeSeconds() - (long)claims["iat"]!);
+    }
+
     [Fact]
     public async Task Drone_can_read_secrets_of_ingresses_only_in_the_namespace_of_the_ingress()
     {

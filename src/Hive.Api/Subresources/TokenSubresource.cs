@@ -25,6 +25,12 @@ public sealed class TokenSubresource(
     /// </summary>
     private const long LongestForNodeSeconds = 48 * 3600;
 
+    /// <summary>
+    /// The lifetime that every pod requests by default. As in Kubernetes, such a token works for a
+    /// year or until its pod is gone, because some programs read it only once.
+    /// </summary>
+    private const long StretchedSeconds = 3607;
+
     public async ValueTask<StatusError?> RunAsync(ResourceCall call)
     {
         if (!call.Media.TryGet(out MediaChoice media, out StatusError? error)) return error;
@@ -57,16 +63,18 @@ public sealed class TokenSubresource(
         }
         if (await reviews.CreateAsync(call, call.Name, asked, options.DryRun) is { } refused) return refused;
         DateTimeOffset now = time.GetUtcNow();
+        bool isStretched = pod is not null && seconds == StretchedSeconds && asked.Spec.Audiences.All(tokens.Audiences.Contains);
         var claims = new TokenClaims(
             call.Namespace, call.Name, account.Value.Metadata.Uid,
             asked.Spec.Audiences.Count > 0 ? [.. asked.Spec.Audiences] : tokens.Audiences,
-            now, now.AddSeconds(seconds), pod?.Metadata.Name ?? "", pod?.Metadata.Uid ?? "", pod?.Spec.NodeName ?? "",
+            now, now.AddSeconds(isStretched ? LongestSeconds : seconds),
+            pod?.Metadata.Name ?? "", pod?.Metadata.Uid ?? "", pod?.Spec.NodeName ?? "",
             SecretName: secret?.Metadata.Name ?? "", SecretUid: secret?.Metadata.Uid ?? "");
         TokenRequest answer = asked with
         {
             Metadata = new ObjectMeta { Name = call.Name, Namespace = call.Namespace, CreationTimestamp = Time.From(now) },
             Spec = asked.Spec with { ExpirationSeconds = seconds, Audiences = claims.Audiences },
-            Status = new TokenRequestStatus { Token = tokens.Issue(claims), ExpirationTimestamp = Time.From(claims.Expires) },
+            Status = new TokenRequestStatus { Token = tokens.Issue(claims), ExpirationTimestamp = Time.From(now.AddSeconds(seconds)) },
         };
         await negotiation.WriteAsync(call.Request, media with { Shape = ObjectShape.Full }, answer, 201);
         return null;
