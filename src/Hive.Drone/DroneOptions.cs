@@ -73,6 +73,9 @@ public sealed record DroneOptions
     /// </summary>
     public Func<string, ImmutableArray<Service>?> KnownServices { get; init; } = _ => null;
 
+    /// <summary>What this machine lacks to run the cluster's pods, or empty. The node is not ready meanwhile.</summary>
+    public Func<string> Obstacle { get; init; } = () => "";
+
     /// <summary>Labels of the Node, in addition to those that every node has.</summary>
     public StringMap Labels { get; init; } = StringMap.Empty;
 

@@ -102,6 +102,9 @@ public sealed class NodeNetwork : IAsyncDisposable
     private IPEndPoint? _dnsAddress;
     private bool _isRemoved;
 
+    /// <summary>Why there is no pod network although this process may make one. Empty otherwise.</summary>
+    private string _lack = "";
+
     private NodeNetwork(
         KubernetesClient client, NodeNames names, PodNetwork? pods, IReadOnlyList<IServiceProxy> proxies, NodeNetworkOptions options)
     {
@@ -148,6 +151,17 @@ public sealed class NodeNetwork : IAsyncDisposable
     public ImmutableArray<Service>? ServicesOf(string space) =>
         _services.IsComplete ? [.. _services.All().Where(s => s.Metadata.Namespace == space)] : null;
 
+    /// <summary>
+    /// Why the node must get no pods, or empty. Without the pod network, the pods of other machines
+    /// could not reach them, and no policy would hold.
+    /// </summary>
+    public string Obstacle() => _lack.Length > 0 && _nodes.All().Any(IsOtherMachine)
+        ? $"the pod network cannot start ({_lack}); install nftables, and restart the drone"
+        : "";
+
+    private bool IsOtherMachine(Node node) => node.Name != _options.Node
+        && NodeRange.AddressesOf(node) is [var address, ..] && !IPAddress.IsLoopback(address) && !address.Equals(_options.Address);
+
     /// <summary>Applies <see cref="NodeNetworkOptions.Settings"/> again.</summary>
     public void SettingsChanged() => Wake();
 
@@ -155,7 +169,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     public static async Task<NodeNetwork> StartAsync(KubernetesClient client, NodeNetworkOptions options, CancellationToken cancellation)
     {
         var names = new NodeNames(options.Cluster, options.Node);
-        (PodNetwork? pods, string problem) = await PodNetwork.TryOpenAsync(names, options, cancellation);
+        (PodNetwork? pods, string problem, bool isPermitted) = await PodNetwork.TryOpenAsync(names, options, cancellation);
         if (pods is null) options.Log.NoPodNetwork(problem);
         if (pods is null && options.ServiceRanges.Families[0] == IPFamily.IPv6)
         {
@@ -175,7 +189,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             else if (isIPv4) proxies.Add(new UserspaceServiceProxy(IPAddress.Any));
             if (kernel is null) options.Log.ServicesByUserspace(refusal);
         }
-        return new NodeNetwork(client, names, pods, proxies, options);
+        return new NodeNetwork(client, names, pods, proxies, options) { _lack = isPermitted ? problem : "" };
     }
 
     /// <summary>Removes what a stopped drone has left in the kernel.</summary>

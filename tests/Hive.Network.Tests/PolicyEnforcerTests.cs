@@ -59,7 +59,7 @@ public sealed class PolicyEnforcerTests : IDisposable
             };
             var names = new NodeNames(node, node);
             var client = new KubernetesClient(new QueenPool([new Uri("https://queen")], new Answering(answer)));
-            (PodNetwork? pods, string problem) = await PodNetwork.TryOpenAsync(names, options, CancellationToken.None);
+            (PodNetwork? pods, string problem, _) = await PodNetwork.TryOpenAsync(names, options, CancellationToken.None);
             Assert.True(pods is not null, problem);
             return new Enforced(directory, client, pods, new PolicyEnforcer(client, pods, names, options));
         }

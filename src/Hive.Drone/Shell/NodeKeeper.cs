@@ -87,7 +87,8 @@ internal sealed class NodeKeeper
     /// <summary>The reason why pods cannot start here now. Empty if the node is ready.</summary>
     private string Problem() =>
         !_loop.RuntimeWell ? "the container runtime does not answer"
-        : _options.Network is { Problem: { Length: > 0 } problem } ? $"the pod network is not ready: {problem}" : "";
+        : _options.Network is { Problem: { Length: > 0 } problem } ? $"the pod network is not ready: {problem}"
+        : _options.Obstacle();
 
     /// <summary>Requests that the node's status is sent again.</summary>
     public void PostAgain()

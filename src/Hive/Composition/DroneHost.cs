@@ -74,6 +74,7 @@ internal sealed class DroneHost : IAsyncDisposable
             {
                 Network = network.Pods,
                 ClusterDns = network.ClusterDns,
+                Obstacle = network.Obstacle,
                 KnownServices = network.ServicesOf
             }, new HttpQueenLink(client, options.Clock, ownsClient: false), cancellation);
             var renewal = new CertificateRenewal(options.Certificate,

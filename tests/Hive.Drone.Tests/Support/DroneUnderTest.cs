@@ -75,7 +75,8 @@ public sealed class DroneUnderTest : IAsyncDisposable
             DataDirectory = Directory,
             Log = Log,
         };
-        (_network, string problem) = await PodNetwork.TryOpenAsync(new NodeNames(cluster, options.Node), options, CancellationToken.None);
+        (_network, string problem, _) =
+            await PodNetwork.TryOpenAsync(new NodeNames(cluster, options.Node), options, CancellationToken.None);
         if (_network is null) throw new InvalidOperationException(problem);
         IPNetwork range = IPNetwork.Parse(FreeRanges.Next("10.215") + ".0/24");
         await _network.ApplyAsync([new NodeRange(options.Node, options.Address, range)], CancellationToken.None);

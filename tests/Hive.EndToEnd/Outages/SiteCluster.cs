@@ -80,11 +80,13 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
         "all nodes are Ready");
 
     /// <summary>Starts the queen or a drone.</summary>
-    public void Start(string name)
+    /// <param name="path">Where it finds programs. Null: where the test does.</param>
+    public void Start(string name, string? path = null)
     {
+        string[] program = path is null ? [Tool.Hive] : ["env", $"PATH={path}", Tool.Hive];
         string[] command = name == Queen ? ["queen"] : ["drone", "--remove-pods-at-exit"];
         Process process = _running[name] = Tool.Start(
-            "nsenter", [$"--net={site.Place(name[^1] - '0')}", Tool.Hive, .. command, "--cluster", ClusterFile, "--name", name]);
+            "nsenter", [$"--net={site.Place(name[^1] - '0')}", .. program, .. command, "--cluster", ClusterFile, "--name", name]);
         void Take(object sender, DataReceivedEventArgs line)
         {
             lock (_log) _log.Append(name).Append(": ").AppendLine(line.Data);

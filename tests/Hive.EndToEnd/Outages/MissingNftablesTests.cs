@@ -1,0 +1,26 @@
+using Xunit;
+
+namespace Hive.EndToEnd.Outages;
+
+/// <summary>One of two machines lacks the program nft.</summary>
+public sealed class MissingNftablesTests
+{
+    [Fact]
+    public async Task Node_is_not_ready_and_names_the_remedy()
+    {
+        await using Site site = await Site.StartAsync();
+        SiteCluster cluster = await site.StartClusterAsync(Site.Address(1), Site.Address(2));
+        string drone = SiteCluster.Drone(2);
+
+        await cluster.KillAsync(drone);
+        cluster.Start(drone, path: "/usr/bin:/bin");
+
+        await cluster.EventuallyAsync(async () =>
+            await cluster.KubectlAsync("get", "node", drone, "-o", """jsonpath={.status.conditions[?(@.type=="Ready")]}""") is var ready
+            && ready.Contains("install nftables", StringComparison.Ordinal) && ready.Contains("False", StringComparison.Ordinal),
+            "the node says what it lacks");
+        await cluster.KillAsync(drone);
+        cluster.Start(drone);
+        await cluster.WaitUntilReadyAsync();
+    }
+}
