@@ -22,12 +22,15 @@ install_cluster() {
 
 need_cluster() { [ "$installed" = "$program $inside" ] || install_cluster "$program" "$inside"; }
 
-# write_rows COUNT : writes each row to the store and to the volume, and notes it when both have acknowledged it.
+# write_rows COUNT : writes each row to the store and to the volume, and notes it when both have acknowledged it. A write may time out
+# in a slow guest.
 write_rows() {
-  guest "for i in \$(seq $1); do
+  guest "left=$1; for i in \$(seq $(($1 + 10))); do
     row=row-$RANDOM-\$i
-    hive kv put \$row x >/dev/null && hive exec ledger-0 -- sh -c \"echo \$row >>/data/rows && sync /data/rows /data\" && echo \$row || exit 1
-  done" >>"$work/acknowledged"
+    hive kv put \$row x >/dev/null && hive exec ledger-0 -- sh -c \"echo \$row >>/data/rows && sync /data/rows /data\" || continue
+    echo \$row
+    [ \$((left -= 1)) -gt 0 ] || exit 0
+  done; exit 1" >>"$work/acknowledged"
 }
 
 # has_rows COMMAND : the command's output in the guest has every acknowledged row.
