@@ -40,6 +40,26 @@ public sealed class LoadBalancerTests
     }
 
     [Fact]
+    public void Address_of_a_node_is_not_assigned_and_is_taken_back()
+    {
+        static Node At(string address) => new()
+        {
+            Metadata = new ObjectMeta { Name = address, Uid = address },
+            Status = new NodeStatus { Addresses = [new NodeAddress { Type = NodeAddressType.InternalIP, Address = address }] },
+        };
+        var cluster = WithRange("192.168.1.1-192.168.1.3");
+        cluster.Put(At("192.168.1.1"));
+        cluster.Put(Balanced("a"));
+        cluster.Put(Balanced("b", asked: "192.168.1.1"));
+        cluster.Settle();
+        Assert.Equal(("192.168.1.2", ""), (AddressOf(cluster, "a"), AddressOf(cluster, "b")));
+
+        cluster.Put(At("192.168.1.2"));
+        cluster.Settle();
+        Assert.Equal("192.168.1.3", AddressOf(cluster, "a"));
+    }
+
+    [Fact]
     public void Load_balancer_without_an_address_range_stays_pending_with_an_event()
     {
         var cluster = WithRange(null);

@@ -52,6 +52,22 @@ public sealed class LoadBalancerTests
         Assert.Equal(["b"], new[] { "a", "b", "c" }.Where(name => !AnnouncementRule.Of(name, [local], [slice], nodes).IsEmpty));
     }
 
+    [Theory]
+    [InlineData("192.168.1.1", false)]
+    [InlineData("192.168.1.2", true)]
+    public void Only_an_address_that_no_node_has_is_announced_and_closed_for_other_ports(string address, bool isTaken)
+    {
+        Node node = Node("a", true);
+        node = node with { Status = node.Status with { Addresses = [new NodeAddress { Type = "InternalIP", Address = "192.168.1.1" }] } };
+        Service service = Balanced("web", address);
+        service = service with { Spec = service.Spec with { ClusterIP = "10.43.0.7", Ports = [new ServicePort { Port = 80 }] } };
+
+        NftContents rules = ServiceRuleset.Write(ServiceTable.Build([service], [], new EndpointReach("a", [node])));
+
+        Assert.Equal(isTaken, rules.Elements.ContainsKey(("balancers", address)));
+        Assert.Equal(isTaken, !AnnouncementRule.Of("a", [service], [], [node]).IsEmpty);
+    }
+
     [Fact]
     public void Source_ranges_apply_only_to_the_load_balancer_address()
     {

@@ -39,6 +39,9 @@ public sealed class ClusterFileTests : IDisposable
     [InlineData("\"drones\": [{\"name\": \"admin\", \"listen\": \"10.0.0.1:1\"}]", "one of Hive's own files")]
     [InlineData("\"drones\": [{\"name\": \"Pi_1\", \"listen\": \"10.0.0.1:1\"}]", "needs lower-case letters")]
     [InlineData("\"podRange\": \"10.43.0.0/16\"", "overlap")]
+    [InlineData("\"podRange\": \"10.0.0.0/16\"", "\"podRange\" contains 10.0.0.")]
+    [InlineData("\"serviceRange\": \"10.0.0.0/16\"", "\"serviceRange\" contains 10.0.0.")]
+    [InlineData("\"loadBalancerRange\": \"10.0.0.0/24\"", "\"loadBalancerRange\" contains 10.0.0.")]
     public void Mistake_that_earlier_releases_accepted_stops_only_a_new_cluster(string line, string problem)
     {
         AssertRefused(line, problem);

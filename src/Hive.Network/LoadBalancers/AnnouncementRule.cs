@@ -26,6 +26,7 @@ public static class AnnouncementRule
         Service[] balanced = [.. services.Where(s => s.Spec.Type == ServiceType.LoadBalancer && s.Status.LoadBalancer.Ingress.Count > 0)];
         if (balanced.Length == 0) return [];
         string[] ready = [.. nodes.Where(IsCandidate).Select(node => node.Metadata.Name)];
+        HashSet<IPAddress> ofNodes = [.. nodes.SelectMany(Routes.NodeRange.AddressesOf)];
         ILookup<string, EndpointSlice> byService = slices.ToLookup(ServiceKeys.Of, StringComparer.Ordinal);
         var own = ImmutableArray.CreateBuilder<IPAddress>();
         foreach (Service service in balanced)
@@ -41,7 +42,7 @@ public static class AnnouncementRule
             foreach (LoadBalancerIngress entry in service.Status.LoadBalancer.Ingress)
             {
                 if (!IPAddress.TryParse(entry.Ip, out IPAddress? address) || address.AddressFamily != AddressFamily.InterNetwork
-                    || own.Contains(address))
+                    || own.Contains(address) || ofNodes.Contains(address))
                 {
                     continue;
                 }

@@ -78,6 +78,10 @@ public static class ServiceRuleset
     {
         var contents = new NftContents { Family = NftFamily.Of(table.Family) };
         foreach (ServicePortRule rule in table.Rules) Write(contents, rule);
+        foreach (IPAddress address in table.Rules.SelectMany(rule => rule.BalancerAddresses).Except(table.NodeAddresses))
+        {
+            contents.Claim(Balancers, $"{address}");
+        }
         return contents;
     }
 
@@ -85,7 +89,6 @@ public static class ServiceRuleset
     {
         string transport = rule.Transport.ToString().ToLowerInvariant();
         string nodePort = $"{transport} . {rule.NodePort}";
-        foreach (IPAddress address in rule.BalancerAddresses) contents.Claim(Balancers, $"{address}");
         if (rule.Backends.IsEmpty)
         {
             foreach (IPAddress address in rule.ClusterAddresses.Concat(rule.ExternalAddresses).Concat(rule.BalancerAddresses))

@@ -29,6 +29,9 @@ public sealed class EndpointReach
     /// <summary>True if the endpoint runs on this node.</summary>
     public bool IsLocal(Objects.Endpoint endpoint) => endpoint.NodeName == _self;
 
+    /// <summary>True if this is the own address of a node.</summary>
+    public bool IsOfNode(IPAddress address) => address.ToString() is var text && _nodes.Values.Any(node => node.Addresses.Contains(text));
+
     /// <summary>True if packets to this address arrive at this endpoint and at no other.</summary>
     public bool Reaches(Objects.Endpoint endpoint, IPAddress address)
     {

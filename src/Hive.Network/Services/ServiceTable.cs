@@ -15,6 +15,9 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
 
     public AddressFamily Family { get; init; } = AddressFamily.InterNetwork;
 
+    /// <summary>Addresses of load balancers that belong to nodes. Other ports there stay open.</summary>
+    public ImmutableArray<IPAddress> NodeAddresses { get; init; } = [];
+
     private static readonly TimeSpan UsualAffinity = TimeSpan.FromHours(3);
 
     /// <summary>
@@ -49,7 +52,11 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                 rules.Add(RuleOf(service, port, transport, $"{key}/{(port.Name.Length > 0 ? port.Name : port.Port)}", backends, family));
             }
         }
-        return new ServiceTable([.. rules.OrderBy(r => r.Name, StringComparer.Ordinal).ThenBy(r => r.Transport)]) { Family = family };
+        return new ServiceTable([.. rules.OrderBy(r => r.Name, StringComparer.Ordinal).ThenBy(r => r.Transport)])
+        {
+            Family = family,
+            NodeAddresses = [.. rules.SelectMany(rule => rule.BalancerAddresses).Distinct().Where(reach.IsOfNode)],
+        };
     }
 
     /// <summary>False for a Service whose addresses are all of the other family. Its node ports are not open in this one.</summary>

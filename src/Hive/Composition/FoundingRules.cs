@@ -29,7 +29,32 @@ internal static class FoundingRules
         {
             yield return $"\"serviceRange\" ({cluster.ServiceRange}) and \"podRange\" ({cluster.PodRange}) overlap; choose separate ranges";
         }
+        foreach (string mistake in RangesWithMachines(cluster)) yield return mistake;
+        string[] peers = [.. cluster.Queens.Select(queen => queen.Peer)];
+        if (peers.FirstOrDefault(IsLoopback) is { } local && !peers.All(IsLoopback))
+        {
+            yield return $"\"{local}\" is on loopback, where the other queens cannot reach it; write the machine's address or name";
+        }
     }
+
+    private static IEnumerable<string> RangesWithMachines(ClusterFile cluster)
+    {
+        IPAddress[] machines = [.. cluster.Queens.SelectMany(queen => queen.Listens).Concat(cluster.Drones.Select(drone => drone.Listen))
+            .Append(cluster.ApiAddress).OfType<string>().Select(listen => IPEndPoint.Parse(listen).Address)];
+        (string Key, Func<IPAddress, bool> Contains)[] ranges =
+        [
+            ("podRange", address => cluster.PodRanges.All.Any(range => range.Contains(address))),
+            ("serviceRange", address => cluster.ServiceRanges.All.Any(range => range.Contains(address))),
+            ("loadBalancerRange", address => cluster.LoadBalancers?.Contains(address.ToString()) == true),
+        ];
+        foreach ((string key, Func<IPAddress, bool> contains) in ranges)
+        {
+            if (machines.FirstOrDefault(contains) is not { } used) continue;
+            yield return $"\"{key}\" contains {used}, at which a queen or drone listens; choose a range without the machines' addresses";
+        }
+    }
+
+    private static bool IsLoopback(string address) => IPAddress.IsLoopback(IPEndPoint.Parse(address).Address);
 
     private static bool IsUnspecified(string address) =>
         IPEndPoint.Parse(address).Address is var host && (host.Equals(IPAddress.Any) || host.Equals(IPAddress.IPv6Any));

@@ -6,7 +6,7 @@ namespace Hive.Control.Controllers;
 /// Assigns addresses from the cluster's range to Services of type LoadBalancer. A Service keeps its
 /// address as long as it is in the range. All Services share one key, so that two Services are
 /// never assigned the same address at the same time. Services of other classes, and all Services if
-/// there is no range, are left to other programs.
+/// there is no range, are left to other programs. The address of a node or queen is never assigned.
 /// </summary>
 public sealed class LoadBalancerController(AddressSpan? range) : IController
 {
@@ -29,18 +29,26 @@ public sealed class LoadBalancerController(AddressSpan? range) : IController
         {
             if (IsConcerned(change.Was<Service>()) || IsConcerned(change.Is<Service>())) wake.Add(Together);
         }),
+        new(Resources.Nodes, static (in change, _, wake) =>
+        {
+            if (!AddressesOf(change.Was<Node>()).SequenceEqual(AddressesOf(change.Is<Node>()))) wake.Add(Together);
+        }),
+        Watch.Fixed(Resources.Queens, Together),
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
         if (key != Together) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        var taken = new SortedSet<string>(StringComparer.Ordinal);
+        var machines = new SortedSet<string>(
+            view.All<Node>().SelectMany(node => AddressesOf(node.Value)).Concat(view.All<QueenRecord>().Select(one => one.Value.Address)),
+            StringComparer.Ordinal);
+        var taken = new SortedSet<string>(machines, StringComparer.Ordinal);
         var waiting = new List<Stored<Service>>();
         foreach (var service in view.All<Service>())
         {
             taken.UnionWith(service.Value.Spec.ExternalIPs);
-            if (IsOurs(service.Value) && !Keeps(service.Value)) waiting.Add(service);
+            if (IsOurs(service.Value) && !Keeps(service.Value, machines)) waiting.Add(service);
             else if (service.Value.Spec.Type == ServiceType.LoadBalancer)
             {
                 taken.UnionWith(service.Value.Status.LoadBalancer.Ingress.Select(entry => entry.Ip));
@@ -68,11 +76,15 @@ public sealed class LoadBalancerController(AddressSpan? range) : IController
     private static bool IsOurs(Service service) =>
         service.Spec.Type == ServiceType.LoadBalancer && service.Spec.LoadBalancerClass is null or "" or Class;
 
-    private bool Keeps(Service service)
+    private static IEnumerable<string> AddressesOf(Node? node) =>
+        node?.Status.Addresses.Where(own => own.Type == NodeAddressType.InternalIP).Select(own => own.Address) ?? [];
+
+    private bool Keeps(Service service, SortedSet<string> machines)
     {
         string present = service.Status.LoadBalancer.Ingress.FirstOrDefault()?.Ip ?? "";
         // If there is no range, another program may have assigned the address.
         if (range is null) return present.Length > 0;
+        if (machines.Contains(present)) return false;
         return range.Contains(present) && service.Spec.LoadBalancerIP is var asked && (asked.Length == 0 || asked == present);
     }
 
@@ -92,12 +104,12 @@ public sealed class LoadBalancerController(AddressSpan? range) : IController
                 return ("", "AddressNotInRange", $"The address {asked} in spec.loadBalancerIP is not in the cluster's range {range}");
             }
             return taken.Contains(asked)
-                ? ("", "AddressTaken", $"The address {asked} in spec.loadBalancerIP belongs to another Service")
+                ? ("", "AddressTaken", $"The address {asked} in spec.loadBalancerIP belongs to another Service or to a machine")
                 : (asked, "", "");
         }
         string? free = range.All().FirstOrDefault(address => !taken.Contains(address));
         return free is null
-            ? ("", "NoFreeAddress", $"All addresses of the cluster's range {range} belong to other Services")
+            ? ("", "NoFreeAddress", $"All addresses of the cluster's range {range} belong to other Services or to machines")
             : (free, "", "");
     }
 
