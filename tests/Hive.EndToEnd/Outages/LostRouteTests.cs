@@ -21,6 +21,15 @@ public sealed class LostRouteTests(Shop shop)
     }
 
     [Fact]
+    public async Task Forwarding_returns_on_single_interfaces()
+    {
+        await shop.Site.RunAsync(2, "cd /proc/sys/net/ipv4/conf; for link in eth0 hv*; do echo 0 >$link/forwarding; done");
+
+        await shop.WorksAsync();
+        await shop.ReportsRepairOfAsync("net.ipv4.conf.");
+    }
+
+    [Fact]
     public async Task Pod_is_connected_again_without_a_restart_after_its_interface_was_deleted()
     {
         string link = (await shop.Site.RunAsync(2, $"ip -oneline route get {shop.Web.Address}")).Split(' ')[2];
