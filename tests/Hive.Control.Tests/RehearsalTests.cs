@@ -132,6 +132,31 @@ public sealed class RehearsalTests
     }
 
     [Fact]
+    public void Report_names_a_volume_on_a_node_that_is_gone()
+    {
+        var there = new NodeSelectorRequirement { Key = "kubernetes.io/hostname", Operator = NodeSelectorOperator.In, Values = ["gone"] };
+        var nodes = new NodeSelector { NodeSelectorTerms = [new NodeSelectorTerm { MatchExpressions = [there] }] };
+        _cluster.Put(Samples.Node("other"));
+        _cluster.Put(new PersistentVolume
+        {
+            Metadata = new ObjectMeta { Name = "disk", Uid = "disk" },
+            Spec = new PersistentVolumeSpec { NodeAffinity = new VolumeNodeAffinity { Required = nodes } },
+        });
+        _cluster.Put(new PersistentVolumeClaim
+        {
+            Metadata = new ObjectMeta { Namespace = "default", Name = "data", Uid = "data" },
+            Spec = new PersistentVolumeClaimSpec { VolumeName = "disk" },
+            Status = new PersistentVolumeClaimStatus { Phase = PersistentVolumeClaimPhase.Bound },
+        });
+        var volume = new Volume { Name = "data", PersistentVolumeClaim = new() { ClaimName = "data" } };
+
+        var report = PlacementReport.Of(_cluster.View, Samples.Pod("db", Samples.Spec() with { Volumes = [volume] }), []);
+
+        Assert.Equal("", report.Best);
+        Assert.Equal(["a volume of the pod is on another node"], Assert.Single(report.Nodes).Reasons);
+    }
+
+    [Fact]
     public void Report_contains_the_pods_that_would_be_displaced()
     {
         _cluster.Put(Samples.Node("n1", cpu: "2"));

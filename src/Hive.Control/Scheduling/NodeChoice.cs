@@ -8,7 +8,7 @@ internal sealed class NodeChoice(SchedulerCache cache, IView view)
     /// <summary>Null: a volume of the pod is not there yet.</summary>
     public PodShape? ShapeOf(Stored<Pod> pod, out string missing)
     {
-        var (judged, problem) = VolumePlacement.Of(view, pod, IsPlaced);
+        var (judged, problem) = VolumePlacement.Of(view, pod.Value, IsPlaced);
         missing = problem.Length == 0 ? "" : $"0/{cache.Columns.Count} nodes are available: {problem}.";
         return problem.Length == 0 ? cache.Parked.ShapeOf(judged) : null;
     }

@@ -15,6 +15,8 @@ public sealed record DisplacementReport(string Node, IReadOnlyList<ObjectKey> En
 /// priority have ended. Null if none are preempted.</param>
 public sealed record PlacementReport(string Best, IReadOnlyList<NodeVerdict> Nodes, DisplacementReport? Room)
 {
+    private const string VolumeElsewhere = "a volume of the pod is on another node";
+
     /// <summary>
     /// Repeats the scheduler's decision for a pod on this view, and reports the verdict for each
     /// node. The pod itself is ignored, so the report also explains the node of a running pod.
@@ -39,7 +41,8 @@ public sealed record PlacementReport(string Best, IReadOnlyList<NodeVerdict> Nod
             nodes.Place(placed);
             if (placed.Shape.Affinity?.PodAntiAffinity is not null) placedWithRules++;
         }
-        var shape = shapes.ShapeOf(pod);
+        var withoutVolumes = shapes.ShapeOf(pod);
+        var shape = shapes.ShapeOf(VolumePlacement.Of(view, pod, static _ => false).Pod);
         var others = shape.LooksAtOtherPods || placedWithRules > 0 ? PodTopology.Of(nodes, shape) : null;
         var best = Placement.Best(nodes, pod.Metadata.Uid, shape, others, view.At);
         var zones = Placement.ZonesOf(nodes, shape);
@@ -49,7 +52,9 @@ public sealed record PlacementReport(string Best, IReadOnlyList<NodeVerdict> Nod
             if (nodes.At(slot) is not { } row) continue;
             var verdict = Feasibility.Judge(nodes, slot, shape, others);
             var score = verdict == Verdict.Fits ? Placement.Score(nodes, slot, shape, others, zones) : 0;
-            verdicts.Add(new NodeVerdict(row.Name, [.. FilterSummary.Reasons(nodes, slot, shape, verdict)], score));
+            bool lacksVolume = verdict == Verdict.Selector && NodeMatching.Matches(row.Node.Value, withoutVolumes);
+            string[] reasons = lacksVolume ? [VolumeElsewhere] : [.. FilterSummary.Reasons(nodes, slot, shape, verdict)];
+            verdicts.Add(new NodeVerdict(row.Name, reasons, score));
         }
         verdicts.Sort(static (left, right) => string.CompareOrdinal(left.Node, right.Node));
         return new PlacementReport(best < 0 ? "" : nodes.At(best)!.Name, verdicts,

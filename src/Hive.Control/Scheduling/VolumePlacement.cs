@@ -14,9 +14,8 @@ public static class VolumePlacement
     /// </summary>
     /// <param name="isPlaced">Returns true for pods that have a node, even if the view does not
     /// show it yet.</param>
-    public static (Pod Pod, string Problem) Of(IView view, Stored<Pod> stored, Func<Stored<Pod>, bool> isPlaced)
+    public static (Pod Pod, string Problem) Of(IView view, Pod pod, Func<Stored<Pod>, bool> isPlaced)
     {
-        var pod = stored.Value;
         foreach (var volume in pod.Spec.Volumes)
         {
             if (PodClaims.NameOf(pod.Name, volume) is not { } name) continue;
