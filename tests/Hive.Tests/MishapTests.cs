@@ -98,8 +98,23 @@ public sealed class MishapTests
         Damage(pki, "far.key", "");
         Damage(pki, "ca.crt", "");
         await JoinAndStopAsync();
-        (await cluster.HiveAsync("node", "remove", "far")).Must();
-        (await cluster.HiveAsync("node", "remove", "far")).Must();
+        string removed = (await cluster.HiveAsync("node", "remove", "far")).Must().Output;
+        Assert.Contains("its pods may still run", removed, StringComparison.Ordinal);
+        Assert.Contains("holds no volume", removed, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(kept + ".yaml", """
+            apiVersion: v1
+            kind: PersistentVolume
+            metadata: {name: rows}
+            spec:
+              capacity: {storage: 1Mi}
+              accessModes: [ReadWriteOnce]
+              local: {path: /rows}
+              claimRef: {namespace: shop, name: rows}
+              nodeAffinity:
+                required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [far]}]}]}
+            """);
+        (await cluster.HiveAsync("apply", "-f", kept + ".yaml")).Must();
+        Assert.Contains("claims: shop/rows.", (await cluster.HiveAsync("node", "remove", "far")).Must().Output, StringComparison.Ordinal);
         (await cluster.HiveAsync("node", "remove", "never")).MustFail("not found");
         // The record of a queen whose clock is a day ahead.
         (await cluster.HiveAsync("kv", "put", "/hive/removed/far", $"{DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeSeconds()}")).Must();

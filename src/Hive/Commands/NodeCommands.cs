@@ -38,7 +38,8 @@ internal static class NodeCommands
             {
                 return CommandContext.Complain(answer, "");
             }
-            if (answer.Ok && IsReady(answer.Body))
+            bool isReady = answer.Ok && IsReady(answer.Body);
+            if (isReady)
             {
                 await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
             }
@@ -48,10 +49,28 @@ internal static class NodeCommands
             if (!answer.Ok) return CommandContext.Complain(answer, node);
             answer = await context.Client.DeleteAsync(path, null, cancellation);
             if (!answer.Ok && answer.Code != 404) return CommandContext.Complain(answer, node);
-            Console.WriteLine($"{node} was removed. Stop Hive on that machine; its data folder can be deleted");
+            Console.WriteLine(isReady
+                ? $"{node} was removed. Stop Hive on that machine."
+                : $"{node} was removed. It did not answer, so its pods may still run: switch it off, or run `hive uninstall` there.");
+            Console.WriteLine(DescribeVolumes(node, await context.Client.GetAsync("/api/v1/persistentvolumes", cancellation)));
             return 0;
         }));
         return command;
+    }
+
+    /// <summary>Local volumes lie in the node's data folder, so they decide whether it can be deleted.</summary>
+    private static string DescribeVolumes(string node, ApiAnswer volumes)
+    {
+        static IEnumerable<JsonNode> Each(JsonNode? list) => (list as JsonArray ?? []).OfType<JsonNode>();
+        bool IsHere(JsonNode volume) => Each(volume["spec"]?["nodeAffinity"]?["required"]?["nodeSelectorTerms"])
+            .SelectMany(term => Each(term["matchExpressions"])).SelectMany(rule => Each(rule["values"])).Any(name => $"{name}" == node);
+        if (!volumes.Ok) return "Its data folder may hold volumes. Look at `hive get pv` before you delete it.";
+        string[] claims = [.. Each(volumes.Body?["items"]).Where(IsHere).Select(volume => volume["spec"]!["claimRef"]).OfType<JsonNode>()
+            .Select(claim => $"{claim["namespace"]}/{claim["name"]}")];
+        return claims.Length == 0
+            ? "Its data folder holds no volume, and can be deleted."
+            : $"That machine has the data of these claims: {string.Join(", ", claims)}. "
+                + "Their pods wait until it joins again, or until you delete the claims.";
     }
 
     private static string RemovalOf(string node) => $"/hive/v1/drones/{Uri.EscapeDataString(node)}/remove";
