@@ -53,6 +53,7 @@ must_be_well() {
 
 # The processes of all pods. The list changes if a container is restarted.
 pod_processes() { guest "pgrep -f 'sample-we[b]|^[^ ]*sleep infinit[y]' | sort -n | xargs"; }
+web_processes() { guest "pgrep -f 'sample-we[b]' | sort -n | xargs"; }
 
 # join_neighbour : a second node outside the guest, with one pod.
 join_neighbour() {
