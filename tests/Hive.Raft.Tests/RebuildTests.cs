@@ -68,6 +68,28 @@ public class RebuildTests
     }
 
     [Fact]
+    public void Member_rebuilds_although_a_deposed_leader_gave_it_a_log_as_long_as_the_one_that_it_lost()
+    {
+        StillCluster cluster = Committed(3);
+        cluster.Isolated.Add(1);
+        cluster.Do(1, node => node.Propose(Precious, 2));
+        for (int turn = 0; turn < 200 && cluster[3].Node.CommitIndex < new LogIndex(3); turn++) Run(cluster, 1, 2, 3);
+        ulong leader = cluster[2].Node.Role == RaftRole.Leader ? 2UL : 3UL, victim = 5 - leader;
+        Run(cluster, 3, leader);
+        Wipe(cluster, victim, 3, MemberMemory.Lost);
+        cluster.Isolated.Clear();
+        cluster.Isolated.Add(leader);
+        Run(cluster, 3, 1);
+        Assert.Equal(cluster.EntryOf(1, 3).Term, cluster.EntryOf(victim, 3).Term);
+
+        cluster.Isolated.Clear();
+        Run(cluster, 100, leader, 1, victim);
+
+        Assert.False(cluster[victim].Node.IsRebuilding);
+        Assert.Equal(cluster.EntryOf(leader, 3).Term, cluster.EntryOf(victim, 3).Term);
+    }
+
+    [Fact]
     public void Rebuilding_member_gives_a_leader_no_majority_for_writes_or_reads()
     {
         StillCluster cluster = Committed(3);

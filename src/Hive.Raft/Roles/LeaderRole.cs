@@ -212,10 +212,10 @@ internal sealed class LeaderRole : Role
         if (response.HintTerm.Value > 0) hint = Core.Log.LastNotAbove(hint, response.HintTerm).Index;
         // The answer rejects an index that the member had acknowledged. Either it says that it lost its log, or the current
         // probe shows this. Later answers about the same loss are outdated; without this check, each would cause a full resend.
-        bool denied = response.Index <= peer.Match && response.HintIndex < peer.Match;
+        bool denied = response.Index <= peer.Match && hint < peer.Match;
         if (denied && (response.LostLog || peer.IsProbedAt(response.Index)))
         {
-            peer.LostLog(response.HintIndex);
+            peer.LostLog(hint);
             _sendDue = true;
         }
         else if (peer.Rejected(response.Index, hint))
