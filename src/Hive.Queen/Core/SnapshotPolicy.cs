@@ -37,19 +37,17 @@ internal sealed class SnapshotPolicy(QueenLimits limits, LogView log)
         return true;
     }
 
-    public void Captured(LogIndex index)
-    {
-        // A snapshot from the leader is newer than the captured state.
-        if (index <= log.Snapshot.Index) _underWay = false;
-        else _captured = index;
-    }
+    public void Captured(LogIndex index) => _captured = index;
 
     /// <summary>Returns the index of the captured state once, when it should be written.</summary>
     public LogIndex? TakeCaptured()
     {
         LogIndex? captured = _captured;
         _captured = null;
-        return captured;
+        if (captured is not { } index || index > log.Snapshot.Index) return captured;
+        // A snapshot from the leader is newer than the captured state.
+        _underWay = false;
+        return null;
     }
 
     public void Taken(SnapshotMetadata? snapshot)
@@ -81,6 +79,7 @@ internal sealed class SnapshotPolicy(QueenLimits limits, LogView log)
     {
         LogIndex? through = _compactThrough;
         _compactThrough = null;
-        return through;
+        // A snapshot from the leader may have replaced the log in the same round.
+        return through >= log.FirstIndex ? through : null;
     }
 }
