@@ -66,6 +66,11 @@ public sealed class StartTests : IDisposable
     }
 
     [Fact]
+    public void Member_that_has_run_and_has_neither_journal_nor_mark_knows_that_it_lost_data() => Assert.All(
+        AllFacts().Where(facts => facts is { HadMark: true, Marked: null, HasJournal: false }),
+        facts => Assert.Equal(MemberMemory.Lost, StartDecision.Of(facts).Memory));
+
+    [Fact]
     public void Member_without_peers_never_discards_files() =>
         Assert.DoesNotContain(AllFacts(), facts => !facts.CanHavePeers && StartDecision.Of(facts).Action == StartAction.Discard);
 

@@ -59,6 +59,8 @@ internal readonly record struct StartDecision(StartAction Action, MemberMemory M
             return hasRun ? MemberMemory.Lost : MemberMemory.Blank;
         }
         if (facts.Marked is { } known) return known;
+        // The journal may have been the only file that named the other members.
+        if (facts is { HasJournal: false, HadMark: true }) return MemberMemory.Lost;
         // Earlier releases kept no mark, and neither does a folder that was restored from a backup.
         bool neverMarked = facts is { HasJournal: true, HadMark: false };
         return neverMarked ? MemberMemory.Intact : MemberMemory.Unconfirmed;
