@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Commands.TimeTravel;
 using Hive.EndToEnd.World;
+using Hive.Timeline;
 using Xunit;
 
 namespace Hive.Tests;

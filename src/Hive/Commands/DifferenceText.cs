@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
+using Hive.Timeline;
 
 namespace Hive.Commands;
 
@@ -25,7 +26,10 @@ internal static class DifferenceText
             case { Before: { } before, After: { } after }:
                 output.WriteLine($"~ {key}");
                 if (before.Lease != after.Lease) output.WriteLine($"    lease: {before.Lease:x} -> {after.Lease:x}");
-                if (ValueText.Json(before.Value) is { } old && ValueText.Json(after.Value) is { } now) WriteFields(output, "", old, now);
+                if (ValueText.Json(before.Value) is { } old && ValueText.Json(after.Value) is { } now)
+                {
+                    WriteFields(output, FieldChanges.Between(old, now));
+                }
                 else if (!before.Value.AsSpan().SequenceEqual(after.Value))
                 {
                     WriteLines(output, '-', ValueText.Of(before.Value));
@@ -44,30 +48,18 @@ internal static class DifferenceText
         return item;
     }
 
-    /// <summary>Prints one line for each field that differs.</summary>
-    public static void WriteFields(TextWriter output, JsonNode? before, JsonNode? after) => WriteFields(output, "", before, after);
+    /// <summary>Prints one line for each field, and the changed lines of a text.</summary>
+    public static void WriteFields(TextWriter output, IEnumerable<FieldChange> changes)
+    {
+        foreach (FieldChange change in changes)
+        {
+            output.WriteLine(change.IsText ? $"    {change.Path}:" : $"    {change}");
+            foreach (string line in change.Lines()) output.WriteLine($"      {line}");
+        }
+    }
 
     private static void WriteLines(TextWriter output, char sign, string text)
     {
         foreach (string line in text.Split('\n')) output.WriteLine($"  {sign} {line}");
     }
-
-    private static void WriteFields(TextWriter output, string path, JsonNode? before, JsonNode? after)
-    {
-        if (JsonNode.DeepEquals(before, after)) return;
-        if (before is JsonObject left && after is JsonObject right)
-        {
-            foreach (string name in left.Select(f => f.Key).Union(right.Select(f => f.Key)).Order(StringComparer.Ordinal))
-            {
-                WriteFields(output, $"{path}.{name}", left[name], right[name]);
-            }
-        }
-        else if (before is JsonArray from && after is JsonArray to && from.Count == to.Count)
-        {
-            for (int i = 0; i < from.Count; i++) WriteFields(output, $"{path}[{i}]", from[i], to[i]);
-        }
-        else output.WriteLine($"    {(path.Length == 0 ? "." : path)}: {Text(before)} -> {Text(after)}");
-    }
-
-    private static string Text(JsonNode? node) => node?.ToJsonString() ?? "(none)";
 }

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Commands.TimeTravel;
 using Hive.Objects;
+using Hive.Timeline;
 
 namespace Hive.Commands.Copying;
 

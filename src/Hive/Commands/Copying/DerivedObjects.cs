@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Hive.Commands.TimeTravel;
+using Hive.Timeline;
 
 namespace Hive.Commands.Copying;
 

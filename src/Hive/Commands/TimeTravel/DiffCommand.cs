@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Composition;
 using Hive.Objects;
+using Hive.Timeline;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -121,7 +122,7 @@ internal static class DiffCommand
         if (JsonNode.DeepEquals(before, after)) return null;
         (before, after) = ObjectContent.Shown(before, after);
         output.WriteLine($"~ {label}");
-        DifferenceText.WriteFields(output, before, after);
+        DifferenceText.WriteFields(output, FieldChanges.OfObject(then, now));
         change["before"] = before;
         change["after"] = after;
         return change;

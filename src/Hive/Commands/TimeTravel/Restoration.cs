@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Volumes;
+using Hive.Timeline;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -92,8 +93,7 @@ internal sealed class Restoration(CommandContext context, IEnumerable<RestoreSte
         }
         Console.WriteLine($"{(step.Now is null ? '+' : step.Then is null ? '-' : '~')} {step.Key}");
         if (step.Then is null || step.Now is null) return;
-        (JsonObject before, JsonObject after) = ObjectContent.Shown(ObjectContent.Of(step.Now), ObjectContent.Of(step.Then));
-        DifferenceText.WriteFields(Console.Out, before, after);
+        DifferenceText.WriteFields(Console.Out, FieldChanges.OfObject(step.Now, step.Then));
     }
 
     private async Task<ApiAnswer> SendAsync(RestoreStep step, bool dryRun, CancellationToken cancellation)

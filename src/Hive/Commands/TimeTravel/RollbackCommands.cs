@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Composition;
 using Hive.Objects;
+using Hive.Timeline;
 
 namespace Hive.Commands.TimeTravel;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Commands.TimeTravel;
 using Hive.Objects;
+using Hive.Timeline;
 
 namespace Hive.Commands.Volumes;
 

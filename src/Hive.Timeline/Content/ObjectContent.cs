@@ -1,12 +1,12 @@
 using System.Text.Json.Nodes;
 
-namespace Hive.Commands.TimeTravel;
+namespace Hive.Timeline;
 
 /// <summary>
 /// Separates the fields that users set from those that the cluster fills in. Only the first kind is
-/// compared between versions and restored. Pure.
+/// compared between versions and restored.
 /// </summary>
-internal static class ObjectContent
+public static class ObjectContent
 {
     /// <summary>Metadata fields that users set.</summary>
     private static readonly string[] OwnMetadata = ["name", "namespace", "labels", "annotations"];

@@ -1,0 +1,18 @@
+namespace Hive.Timeline;
+
+/// <summary>Selects entries of the timeline. A part that is null selects all.</summary>
+/// <param name="Namespace">Empty selects the entries outside namespaces.</param>
+/// <param name="Resource">The plural, such as <c>deployments</c>.</param>
+public sealed record TimelineQuery(string? Namespace = null, string? Group = null, string? Resource = null, string? Name = null)
+{
+    public DateTimeOffset? Since { get; init; }
+
+    public static TimelineQuery Of(ObjectName subject) => new(subject.Namespace, subject.Group, subject.Resource, subject.Name);
+}
+
+/// <summary>Reads the timeline. It does not check rights.</summary>
+public interface ITimeline
+{
+    /// <summary>The newest entry comes first. Entries are read as the caller enumerates them.</summary>
+    IEnumerable<TimelineEntry> Read(TimelineQuery query);
+}
