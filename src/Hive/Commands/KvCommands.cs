@@ -22,7 +22,7 @@ internal static class KvCommands
 
     private static Command Get()
     {
-        var at = new Option<string?>("--at", "--rev") { Description = $"Read the state at this point in time: {Moment.Forms}" };
+        var at = new Option<string?>("--at", "--rev") { Description = $"Read the state at this point in time: {MomentText.Forms}" };
         var limit = new Option<long>("--limit") { Description = "Maximum number of results" };
         var keysOnly = new Option<bool>("--keys-only") { Description = "Without values" };
         var command = new Command("get", "Read a key") { Key, Prefix, at, limit, keysOnly, Form };

@@ -28,7 +28,7 @@ internal static class RestoreCommand
     };
     private static readonly Option<string?> To = new("--to")
     {
-        Description = $"With an archive: the point in time to restore: {Moment.Forms}. Default: its end",
+        Description = $"With an archive: the point in time to restore: {MomentText.Forms}. Default: its end",
     };
     private static readonly Option<long> Above = new("--above")
     {

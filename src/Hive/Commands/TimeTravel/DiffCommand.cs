@@ -18,7 +18,7 @@ internal static class DiffCommand
         Description = "TYPE, TYPE NAME... or TYPE/NAME...; default: all objects of the namespace",
         Arity = ArgumentArity.ZeroOrMore,
     };
-    private static readonly Option<string> From = new("--from") { Description = $"The older point: {Moment.Forms}", Required = true };
+    private static readonly Option<string> From = new("--from") { Description = $"The older point: {MomentText.Forms}", Required = true };
     private static readonly Option<string?> To = new("--to") { Description = "The newer point (default: now)" };
     private static readonly Option<string> Form = new("--output", "-o")
     {

@@ -48,7 +48,7 @@ internal static class KeyHistoryCommands
 
     public static Command Diff()
     {
-        var from = new Option<string>("--from") { Description = $"The older point: {Moment.Forms}", Required = true };
+        var from = new Option<string>("--from") { Description = $"The older point: {MomentText.Forms}", Required = true };
         var to = new Option<string?>("--to") { Description = "The newer point (default: now)" };
         var command = new Command("diff",
             "Show the keys that differ between two points in time. Exit code 0: no changes, 1: changes, 2: an error")
@@ -77,7 +77,7 @@ internal static class KeyHistoryCommands
 
     public static Command Restore()
     {
-        var to = new Option<string>("--to") { Description = $"The point in time to restore: {Moment.Forms}", Required = true };
+        var to = new Option<string>("--to") { Description = $"The point in time to restore: {MomentText.Forms}", Required = true };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only show what would change" };
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask" };
         var command = new Command("restore", "Restore all keys of a prefix to an earlier state, in one transaction")

@@ -9,7 +9,7 @@ namespace Hive.Commands.TimeTravel;
 internal static class PastCluster
 {
     /// <summary>The option for commands that only read.</summary>
-    public static readonly Option<string?> At = new("--at") { Description = $"Show the state at this point in time: {Moment.Forms}" };
+    public static readonly Option<string?> At = new("--at") { Description = $"Show the state at this point in time: {MomentText.Forms}" };
 
     /// <summary>
     /// Returns a context that reads the cluster at an earlier time. It shares the connections of

@@ -23,7 +23,7 @@ internal static class RollbackCommands
 
     public static Command CreateRollback()
     {
-        var to = new Option<string>("--to") { Description = $"The point in time to restore: {Moment.Forms}", Required = true };
+        var to = new Option<string>("--to") { Description = $"The point in time to restore: {MomentText.Forms}", Required = true };
         var prune = new Option<bool>("--prune") { Description = "Also delete objects that were created in the namespace since then" };
         var command = new Command("rollback",
             "Restore objects, or a whole namespace, to an earlier state. Shows the changes, and asks before it makes them.\nThe data in volumes does not change") { What, to, CommandContext.Namespace, prune, DryRun, Yes };
