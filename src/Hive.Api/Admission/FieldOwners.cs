@@ -23,17 +23,14 @@ public sealed class FieldOwners(VersionedObjects objects, TimeProvider time)
     {
         if (intent.Applies || intent.User.NodeName.Length > 0) return null;
         IReadOnlyList<ManagedFieldsEntry> given = call.New.Metadata.ManagedFields, owners = [];
+        if (intent.KeepsOwners && call.Subresource.Length == 0) return given.All(IsReadable) ? null : Unreadable(call);
         HiveObject? before = call.Old;
         // A client may change the owners, for example when it switches to server-side apply. One empty entry removes them all.
         bool setsOwners = before is not null && call.Subresource.Length == 0 && given.Count > 0;
         bool resets = setsOwners && given is [var only] && only == new ManagedFieldsEntry();
         if (setsOwners && !resets && !given.SequenceEqual(before!.Metadata.ManagedFields))
         {
-            if (!given.All(IsReadable))
-            {
-                return StatusErrors.Invalid(call.Kind.Kind, call.Kind.Group, call.New.Metadata.Name, CauseType.FieldValueInvalid,
-                    "metadata.managedFields", "Invalid value: the field sets cannot be read");
-            }
+            if (!given.All(IsReadable)) return Unreadable(call);
             before = before with { Metadata = before.Metadata with { ManagedFields = given } };
         }
         if (!resets)
@@ -91,6 +88,9 @@ public sealed class FieldOwners(VersionedObjects objects, TimeProvider time)
         }
         return conflicts.Count == 0 ? after : after with { Metadata = after.Metadata with { ManagedFields = owners } };
     }
+
+    private static StatusError Unreadable(AdmissionCall call) => StatusErrors.Invalid(call.Kind.Kind, call.Kind.Group,
+        call.New.Metadata.Name, CauseType.FieldValueInvalid, "metadata.managedFields", "Invalid value: the field sets cannot be read");
 
     private static bool IsReadable(ManagedFieldsEntry entry)
     {

@@ -23,6 +23,9 @@ public sealed record WriteIntent(
     /// <inheritdoc cref="Hive.Admission.AdmissionCall.Options"/>
     public JsonObject? Options { get; init; }
 
+    /// <summary>The field owners in the object are stored as they are. An undo restores the former owners with it.</summary>
+    public bool KeepsOwners { get; init; }
+
     /// <summary>For writes of the API server itself.</summary>
     public static WriteIntent OfServer(Caller user, string fieldManager) =>
         new(user, DryRun: false, fieldManager, static _ => { }, new SortedDictionary<string, string>(StringComparer.Ordinal));
@@ -42,6 +45,7 @@ public sealed record WriteOptions(bool DryRun, FieldValidation Validation, strin
     public WriteIntent Of(ApiRequest request) => new(request.User, DryRun, FieldManager, request.Warn, request.Annotations)
     {
         Options = Shown(request.Query),
+        KeepsOwners = request.Query.Flag("keepOwners"),
     };
 
     /// <summary>The options that the client has set, for webhooks and policies.</summary>

@@ -4,6 +4,7 @@ using Hive.Client.Kubernetes;
 using Hive.Composition;
 using Hive.Objects;
 using Hive.Timeline;
+using ResourceCatalog = Hive.Client.Kubernetes.ResourceCatalog;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -15,7 +16,7 @@ internal static class DiffCommand
 {
     private static readonly Argument<string[]> What = new("what")
     {
-        Description = "TYPE, TYPE NAME... or TYPE/NAME...; default: all objects of the namespace",
+        Description = "TYPE, TYPE NAME... or TYPE/NAME...; default: all objects of the namespace, and with -A all of the cluster",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private static readonly Option<string> From = new("--from") { Description = $"The older point: {MomentText.Forms}", Required = true };
@@ -55,13 +56,14 @@ internal static class DiffCommand
             return CommandContext.Misused;
         }
         string[] words = parsed.GetValue(What) ?? [];
+        string? @namespace = parsed.GetValue(CommandContext.AllNamespaces) ? null : context.NamespaceOf(parsed);
         IReadOnlyList<(ApiResource Resource, string? Name)> targets = words.Length > 0
             ? await GetCommand.TargetsAsync(context, words, cancellation)
-            : [.. NamespaceContent.Kinds(await context.CatalogAsync(cancellation)).Select(kind => (kind, (string?)null))];
-        ApiResource[] kinds = [.. targets.Select(target => target.Resource).Distinct()];
-        string? @namespace = parsed.GetValue(CommandContext.AllNamespaces) ? null : context.NamespaceOf(parsed);
-        var before = await NamespaceContent.ReadAsync(older, kinds, @namespace, cancellation);
-        var after = await NamespaceContent.ReadAsync(newer, kinds, @namespace, cancellation);
+            : AllKinds(await older.CatalogAsync(cancellation), await newer.CatalogAsync(cancellation), @namespace is null);
+        var content = new NamespaceContent([.. targets.Select(target => target.Resource).Distinct()], @namespace);
+        var before = await content.ReadAsync(older, cancellation);
+        var after = await content.ReadAsync(newer, cancellation);
+        if (content.Forbidden is { } kinds) await Console.Error.WriteLineAsync($"Not compared, because you may not list them: {kinds}");
         foreach ((ApiResource resource, string? name) in targets)
         {
             if (name is null || before.Values.Concat(after.Values).Any(found => found.Key.Resource == resource && found.Key.Name == name))
@@ -88,6 +90,14 @@ internal static class DiffCommand
             Console.WriteLine(changes.Count == 0 ? "No difference." : $"{changes.Count} object{(changes.Count == 1 ? "" : "s")} changed.");
         }
         return changes.Count == 0 ? 0 : 1;
+    }
+
+    /// <summary>The kinds of both points in time, because a definition may have been deleted between them.</summary>
+    private static (ApiResource, string?)[] AllKinds(ResourceCatalog older, ResourceCatalog newer, bool isWholeCluster)
+    {
+        var both = new ResourceCatalog([.. newer.Resources, .. older.Resources]);
+        IEnumerable<ApiResource> outside = isWholeCluster ? NamespaceContent.Kinds(both, isNamespaced: false) : [];
+        return [.. NamespaceContent.Kinds(both, isNamespaced: true).Concat(outside).Select(kind => (kind, (string?)null))];
     }
 
     /// <exception cref="UsageException">The older point is the newer one.</exception>

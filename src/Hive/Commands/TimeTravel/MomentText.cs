@@ -7,7 +7,7 @@ namespace Hive.Commands.TimeTravel;
 internal static class MomentText
 {
     public const string Forms =
-        "a revision (417), how long ago (10m, 2d), a local time (03:00, \"yesterday 22:00\") or a time with its zone (2026-11-25T20:00:00Z)";
+        "a revision (417), how long ago (10m, 2d), a local time (03:00, \"yesterday 22:00\"), or 2026-11-25T20:00:00Z";
 
     /// <summary>A time that was printed by a machine whose clock is this much ahead is not yet the future.</summary>
     private static readonly TimeSpan Skew = TimeSpan.FromMinutes(1);

@@ -10,6 +10,15 @@ internal sealed record ObjectKey(ApiResource Resource, string Namespace, string 
 {
     public string Path => Resource.ObjectPath(Namespace, Name);
 
+    public bool IsNamespace => Resource is { Group: "", Plural: "namespaces" };
+
+    public bool IsClaim => Resource is { Group: "", Plural: "persistentvolumeclaims" };
+
+    public bool IsDefinition => Resource is { Group: "apiextensions.k8s.io", Plural: "customresourcedefinitions" };
+
+    /// <summary>The words that name it in a command.</summary>
+    public string Words => Namespace is "" or "default" ? $"{this}" : $"-n {Namespace} {this}";
+
     /// <summary><c>deployment.apps/web</c>.</summary>
     public override string ToString() => $"{Resource.QualifiedSingular}/{Name}";
 }
@@ -18,27 +27,33 @@ internal sealed record ObjectKey(ApiResource Resource, string Namespace, string 
 /// Reads the objects that users have created. Leaves out those that controllers create and will
 /// create again.
 /// </summary>
-internal static class NamespaceContent
+/// <param name="namespace">Null: all namespaces.</param>
+internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @namespace)
 {
     private const int PageSize = 500;
 
     /// <summary>Kinds that only the cluster writes, and often.</summary>
     private static readonly string[] Records = ["events", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
-        "controllerrevisions.apps"];
+        "controllerrevisions.apps", "certificatesigningrequests.certificates.k8s.io", "volumeattachments.storage.k8s.io",
+        "csinodes.storage.k8s.io", "csistoragecapacities.storage.k8s.io", "ipaddresses.networking.k8s.io"];
 
-    /// <summary>All kinds in namespaces that can be read and created.</summary>
-    public static IReadOnlyList<ApiResource> Kinds(ResourceCatalog catalog) =>
+    private readonly SortedSet<string> _forbidden = new(StringComparer.Ordinal);
+
+    /// <summary>The kinds that were skipped because the user may not list them. Null if there are none.</summary>
+    public string? Forbidden => _forbidden.Count == 0 ? null : string.Join(", ", _forbidden);
+
+    /// <summary>All kinds, inside or outside namespaces, that can be read and created.</summary>
+    public static IReadOnlyList<ApiResource> Kinds(ResourceCatalog catalog, bool isNamespaced) =>
     [
-        .. catalog.Resources.Where(
-            resource => resource.Namespaced && resource.Verbs.Contains("list") && resource.Verbs.Contains("create") && !IsRecord(resource))
+        .. catalog.Resources.Where(resource => resource.Namespaced == isNamespaced && resource.Verbs.Contains("list")
+                && resource.Verbs.Contains("create") && !IsRecord(resource))
             .DistinctBy(resource => (resource.Group, resource.Plural)),
     ];
 
     /// <summary>Objects, sorted by path.</summary>
-    /// <param name="namespace">Null: all namespaces.</param>
-    /// <exception cref="UsageException">A kind could not be listed.</exception>
-    public static async Task<SortedDictionary<string, (ObjectKey Key, JsonObject Value)>> ReadAsync(
-        CommandContext context, IEnumerable<ApiResource> kinds, string? @namespace, CancellationToken cancellation)
+    /// <exception cref="UsageException">A kind could not be listed, or the user may list none.</exception>
+    public async Task<SortedDictionary<string, (ObjectKey Key, JsonObject Value)>> ReadAsync(
+        CommandContext context, CancellationToken cancellation)
     {
         var found = new SortedDictionary<string, (ObjectKey, JsonObject)>(StringComparer.Ordinal);
         foreach (ApiResource kind in kinds)
@@ -50,14 +65,14 @@ internal static class NamespaceContent
                     $"{kind.CollectionPath(@namespace)}?limit={PageSize}{(next.Length > 0 ? $"&continue={Uri.EscapeDataString(next)}" : "")}";
                 ApiAnswer answer = await context.Client.GetAsync(path, cancellation);
                 // The kind may not have existed at that time.
-                if (answer.Code == 404) break;
+                if (answer.Code == 404 || (answer.Code == 403 && Skips(kind))) break;
                 if (!answer.Ok || answer.Body is null) throw new UsageException($"{kind.Plural} cannot be listed: {answer.Message}");
                 foreach (JsonObject item in (answer.Body["items"] as JsonArray ?? []).OfType<JsonObject>())
                 {
-                    if (ObjectContent.HasController(item)) continue;
+                    var key = new ObjectKey(kind, (string?)item["metadata"]?["namespace"] ?? "", (string?)item["metadata"]?["name"] ?? "");
+                    if (IsDerived(key, item)) continue;
                     item["apiVersion"] = kind.GroupVersion;
                     item["kind"] = kind.Kind;
-                    var key = new ObjectKey(kind, (string?)item["metadata"]?["namespace"] ?? "", (string?)item["metadata"]?["name"] ?? "");
                     found[key.Path] = (key, item);
                 }
                 next = (string?)answer.Body["metadata"]?["continue"] ?? "";
@@ -67,7 +82,19 @@ internal static class NamespaceContent
         return found;
     }
 
-    private static bool IsRecord(ApiResource resource) =>
-        resource.Plural == "events" || Records.Contains(
-            resource.Group.Length == 0 ? resource.Plural : $"{resource.Plural}.{resource.Group}");
+    /// <summary>A controller would create a claim again too, but without its data. Only the claim of one pod may start empty.</summary>
+    private static bool IsDerived(ObjectKey key, JsonObject item) => ObjectContent.HasController(item)
+        && (!key.IsClaim || item["metadata"]!["ownerReferences"]!.AsArray().Any(owner => (string?)owner?["kind"] == "Pod"));
+
+    private static bool IsRecord(ApiResource resource) => resource.Plural == "events" || Records.Contains(NameOf(resource));
+
+    private static string NameOf(ApiResource resource) =>
+        resource.Group.Length == 0 ? resource.Plural : $"{resource.Plural}.{resource.Group}";
+
+    /// <summary>False if no kind would be left.</summary>
+    private bool Skips(ApiResource kind)
+    {
+        _forbidden.Add(NameOf(kind));
+        return kinds.Any(other => !_forbidden.Contains(NameOf(other)));
+    }
 }

@@ -1,39 +1,27 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Volumes;
+using Hive.Composition;
 using Hive.Timeline;
 
 namespace Hive.Commands.TimeTravel;
-
-/// <summary>Restores one object.</summary>
-/// <param name="Then">Its old state. Null if it did not exist.</param>
-/// <param name="Now">Its current state. Null if it does not exist.</param>
-internal sealed record RestoreStep(ObjectKey Key, JsonObject? Then, JsonObject? Now)
-{
-    /// <summary>Why it is deliberately not restored. Null if it is.</summary>
-    public string? LeftAlone { get; init; }
-
-    /// <summary>The API server's error, if it refuses the object.</summary>
-    public string? Refused { get; set; }
-
-    public bool IsUnchanged => Then is not null && Now is not null && JsonNode.DeepEquals(ObjectContent.Of(Then), ObjectContent.Of(Now));
-
-    /// <summary>
-    /// The order of restoring: namespaces first and workloads last, because pods need the objects
-    /// that they refer to.
-    /// </summary>
-    public int Rank => Key.Resource.Plural == "namespaces" ? 0
-        : Key.Resource.Group is "apps" or "batch" || Key.Resource.Plural is "pods" or "replicationcontrollers" ? 2 : 1;
-}
 
 /// <summary>
 /// Restores objects. Shows each step, lets the API server check it, asks the user, and reports what
 /// could not be restored.
 /// </summary>
-internal sealed class Restoration(CommandContext context, IEnumerable<RestoreStep> steps)
+/// <param name="newVolumes">A claim whose former volume is gone may get an empty one.</param>
+internal sealed class Restoration(CommandContext context, IReadOnlyList<RestoreStep> steps, bool newVolumes)
 {
-    private readonly RestoreStep[] _steps = [.. steps.Where(step => !step.IsUnchanged).OrderBy(step => step.Rank)
-        .ThenBy(step => step.Key.Path, StringComparer.Ordinal)];
+    /// <summary>Maximum number of attempts to write an object whose status changes meanwhile.</summary>
+    private const int Tries = 10;
+
+    /// <summary>How often, and after which pause, an object is sent again until its restored definition is served.</summary>
+    private const int DefinitionLooks = 40;
+    private static readonly TimeSpan DefinitionPause = TimeSpan.FromMilliseconds(250);
+
+    private readonly RestoreStep[] _steps = [.. steps.Where(step => !step.IsUnchanged || step.LeftAlone is not null)
+        .DistinctBy(step => step.Key.Path).OrderBy(step => step.Rank).ThenBy(step => step.Key.Path, StringComparer.Ordinal)];
 
     /// <param name="dryRun">Only shows the steps.</param>
     /// <param name="yes">Does not ask. If only missing objects are created, the user is never asked.</param>
@@ -47,6 +35,12 @@ internal sealed class Restoration(CommandContext context, IEnumerable<RestoreSte
             Console.WriteLine(_steps.Length == 0 ? "Nothing to restore: there are no differences." : "Nothing was changed.");
             return refused ? CommandContext.Failed : 0;
         }
+        if (!await HasAllVolumesAsync(open, cancellation) && !newVolumes)
+        {
+            Console.WriteLine("Nothing was changed, so that no program starts on an empty volume. --new-volumes goes on without the data.");
+            return CommandContext.Failed;
+        }
+        MentionHelm(open);
         int deletions = open.Count(step => step.Then is null);
         if (dryRun)
         {
@@ -66,6 +60,8 @@ internal sealed class Restoration(CommandContext context, IEnumerable<RestoreSte
             if (answer.Ok && step.Then is null) deleted++;
             else if (answer.Ok) restored++;
             else Console.WriteLine($"! {step.Key}: not restored: {TerminalText.Escape(answer.Message)}");
+            // A StatefulSet would create the claim itself, without its data.
+            if (!answer.Ok && step is { Key.IsClaim: true, Now: null } && !newVolumes) break;
         }
         int failed = open.Length - restored - deleted;
         Console.WriteLine(
@@ -80,9 +76,7 @@ internal sealed class Restoration(CommandContext context, IEnumerable<RestoreSte
 
     private async Task PreviewAsync(RestoreStep step, CancellationToken cancellation)
     {
-        // Objects in a missing namespace can be checked only after the namespace was created.
-        bool checkable = !_steps.Any(other => other is { Rank: 0, Now: null } && other.Key.Name == step.Key.Namespace);
-        if (step.LeftAlone is null && checkable && await SendAsync(step, dryRun: true, cancellation) is { Ok: false } refused)
+        if (step is { LeftAlone: null, LacksPlace: false } && await SendAsync(step, dryRun: true, cancellation) is { Ok: false } refused)
         {
             step.Refused = $"cannot be restored: {TerminalText.Escape(refused.Message)}";
         }
@@ -91,49 +85,83 @@ internal sealed class Restoration(CommandContext context, IEnumerable<RestoreSte
             Console.WriteLine($"! {step.Key}: {why}");
             return;
         }
-        Console.WriteLine($"{(step.Now is null ? '+' : step.Then is null ? '-' : '~')} {step.Key}");
-        if (step.Then is null || step.Now is null) return;
-        DifferenceText.WriteFields(Console.Out, FieldChanges.OfObject(step.Now, step.Then));
+        string note = step.RecordOf is { } release ? $"  (a record of the Helm release {release})"
+            : step is { Key.IsClaim: true, Then: null } ? "  (with its volume and the data in it)" : "";
+        Console.WriteLine($"{(step.Now is null ? '+' : step.Then is null ? '-' : '~')} {step.Key}{note}");
+        if (step is { Then: { } then, Now: { } now, RecordOf: null })
+        {
+            DifferenceText.WriteFields(Console.Out, FieldChanges.OfObject(now, then));
+        }
+    }
+
+    /// <summary>Names each claim whose data cannot be had back. False if there is one.</summary>
+    private async Task<bool> HasAllVolumesAsync(IEnumerable<RestoreStep> open, CancellationToken cancellation)
+    {
+        bool hasAll = true;
+        foreach (RestoreStep step in open.Where(step => step is { Key.IsClaim: true, Now: null }))
+        {
+            if (await ReserveVolumeAsync(step, dryRun: true, cancellation) is not { } lack) continue;
+            Console.WriteLine($"! {step.Key}: {(newVolumes ? "gets a new, empty volume" : "cannot get its data back")}: {lack}");
+            hasAll = false;
+        }
+        return hasAll;
     }
 
     private async Task<ApiAnswer> SendAsync(RestoreStep step, bool dryRun, CancellationToken cancellation)
     {
-        string query = $"?fieldManager=hive-rollback{(dryRun ? "&dryRun=All" : "")}";
         if (step.Then is null) return await context.Client.DeleteAsync(step.Key.Path, DeleteOptions(step, dryRun), cancellation);
-        if (step.Now is not null)
+        if (step is { Key.IsClaim: true, Now: null } && !dryRun && await ReserveVolumeAsync(step, dryRun, cancellation) is { } lack
+            && !newVolumes)
         {
-            return await context.Client.ReplaceAsync(step.Key.Path + query, ObjectContent.ToReplace(step.Then, step.Now), cancellation);
+            return new ApiAnswer(0, null, Client.Connections.Fate.Answered, lack);
         }
-        if (step.Key.Resource is { Group: "", Plural: "persistentvolumeclaims" } && !dryRun
-            && await ReserveVolumeAsync(step, cancellation) is { } failed)
+        ApiAnswer answer = await WriteAsync(step.Now);
+        for (int look = 0; step.LacksPlace && answer.Code == 404 && look < DefinitionLooks; look++)
         {
-            return failed;
+            await Task.Delay(DefinitionPause, cancellation);
+            answer = await WriteAsync(null);
         }
-        string collection = step.Key.Resource.CollectionPath(step.Key.Namespace);
-        ApiAnswer answer = await context.Client.CreateAsync(collection + query, ObjectContent.ToCreate(step.Then), cancellation);
-        if (answer.Reason != "AlreadyExists") return answer;
-        // Some objects are created automatically in a new namespace.
-        ApiAnswer made = await context.Client.GetAsync(step.Key.Path, cancellation);
-        return made is { Ok: true, Body: { } now }
-            ? await context.Client.ReplaceAsync(step.Key.Path + query, ObjectContent.ToReplace(step.Then, now), cancellation)
-            : answer;
+        // Some objects are created automatically in a new namespace, and controllers write the status of others.
+        for (int attempt = 1; attempt < Tries && answer.Code == 409; attempt++)
+        {
+            if (await context.Client.GetAsync(step.Key.Path, cancellation) is not { Ok: true, Body: { } now }) break;
+            if (step.Now is { } shown && !JsonNode.DeepEquals(ObjectContent.Of(shown), ObjectContent.Of(now))) break;
+            answer = await WriteAsync(now);
+        }
+        return answer;
+
+        Task<ApiAnswer> WriteAsync(JsonObject? now)
+        {
+            var request = RestoreRequest.Of(step.Key.Path, step.Then, now);
+            string path = request.Path + (dryRun ? "&dryRun=All" : "");
+            return now is null
+                ? context.Client.CreateAsync(path, request.Body, cancellation)
+                : context.Client.ReplaceAsync(path, request.Body, cancellation);
+        }
     }
 
-    /// <summary>Lets a claim that is created again get its former volume. Null if the claim can be created now.</summary>
-    private async Task<ApiAnswer?> ReserveVolumeAsync(RestoreStep step, CancellationToken cancellation)
+    /// <summary>Lets a claim that is created again get its former volume. Returns why it cannot, or null.</summary>
+    private async Task<string?> ReserveVolumeAsync(RestoreStep step, bool dryRun, CancellationToken cancellation)
     {
         try
         {
             var claim = VolumeObjects.Read<Objects.PersistentVolumeClaim>(step.Then);
-            if (await new DeletedVolumes(context.Client, cancellation).ReserveForAsync(claim) is { } lack)
-            {
-                Console.WriteLine($"! {step.Key}: gets a new volume: {TerminalText.Escape(lack)}");
-            }
-            return null;
+            string? lack = await new DeletedVolumes(context.Client, cancellation).ReserveForAsync(claim, dryRun);
+            return lack is null ? null : TerminalText.Escape(lack);
         }
         catch (VolumeFailure failure)
         {
-            return new ApiAnswer(0, null, Client.Connections.Fate.Answered, failure.Message);
+            throw new UsageException($"the volume of {step.Key} cannot be restored: {TerminalText.Escape(failure.Message)}");
+        }
+    }
+
+    /// <summary>Helm does not know of a rollback that leaves its records alone.</summary>
+    private void MentionHelm(IEnumerable<RestoreStep> open)
+    {
+        foreach (string? release in open.Where(step => step.Then is not null).Select(step => step.InstalledBy).Distinct())
+        {
+            if (release is null || steps.Any(step => step.RecordOf == release)) continue;
+            Console.WriteLine($"The next `helm upgrade` of {TerminalText.Escape(release)} applies its chart and values again.");
         }
     }
 

@@ -44,17 +44,17 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
 
     /// <summary>Reserves the former volume of a deleted claim for the next claim of that name.</summary>
     /// <returns>Why the data cannot be had back. Null if it can, or if the claim had no volume.</returns>
-    public async Task<string?> ReserveForAsync(PersistentVolumeClaim former)
+    public async Task<string?> ReserveForAsync(PersistentVolumeClaim former, bool dryRun)
     {
         for (int attempt = 1; former.Spec.VolumeName.Length > 0; attempt++)
         {
             try
             {
-                return await TryReserveAsync(former);
+                return await TryReserveAsync(former, dryRun);
             }
             catch (VolumeFailure failure) when (failure.Code == 403)
             {
-                return $"only an administrator can bring its data back, with `hive volume restore {former.Spec.VolumeName} --as NAME`";
+                return "only an administrator may bind a former volume; ask one to run this command";
             }
             catch (VolumeFailure failure) when (failure.Code is 404 or 409 && attempt < Attempts)
             {
@@ -83,27 +83,30 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         await _objects.DeleteAsync(deleted.Record);
     }
 
-    private async Task<string?> TryReserveAsync(PersistentVolumeClaim former)
+    private async Task<string?> TryReserveAsync(PersistentVolumeClaim former, bool dryRun)
     {
         string name = former.Spec.VolumeName;
         if (await _objects.FindAsync<PersistentVolume>("", name) is { } volume)
         {
-            if (!LocalStorage.Owns(volume)) return $"its former one, {name}, is not of the class local";
+            if (!LocalStorage.Owns(volume) && volume.Spec.PersistentVolumeReclaimPolicy != "Retain")
+            {
+                return $"its former volume, {name}, is being deleted, because its reclaim policy is not Retain";
+            }
             if (volume.Metadata.DeletionTimestamp is not null) throw new VolumeFailure($"{name} is still being deleted; try again later");
             if (volume.Spec.ClaimRef is { } held && (held.Namespace != former.Namespace || held.Name != former.Name))
             {
-                return $"its former one belongs to the claim {held.Name} in {held.Namespace} now";
+                return $"its former volume belongs to the claim {held.Name} in {held.Namespace} now";
             }
-            await _objects.ReplaceAsync(Reserved(volume, former));
+            if (!dryRun) await _objects.ReplaceAsync(Reserved(volume, former));
             return null;
         }
         foreach (DeletedVolume deleted in (await ListAsync()).Where(deleted => !deleted.IsExpired))
         {
             if (deleted.ReadVolume() is not { } kept || kept.Name != name) continue;
-            await BringBackAsync(deleted, kept, former);
+            if (!dryRun) await BringBackAsync(deleted, kept, former);
             return null;
         }
-        return $"its former one, {name}, is not kept";
+        return $"its former volume, {name}, is not kept";
     }
 
     private async Task<(DeletedVolume?, PersistentVolume)> FindAsync(string name, string space, string? node)
