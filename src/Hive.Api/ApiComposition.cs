@@ -9,6 +9,7 @@ using Hive.Api.Authorization.Rbac;
 using Hive.Api.Branches;
 using Hive.Api.Certificates;
 using Hive.Api.Dashboard;
+using Hive.Api.Diagnoses;
 using Hive.Api.Discovery;
 using Hive.Api.Drones;
 using Hive.Api.Encryption;
@@ -134,6 +135,8 @@ internal sealed class ApiComposition : IAsyncDisposable
             .. options.Rehearsals is { } rehearsals
                 ? [new BranchEndpoint(queen, store, _branches, rehearsals, limits, time)]
                 : Array.Empty<IEndpoint>(),
+            new WhyEndpoint(storage, store, _served, authorizer, new EmptyTimeline(), ServiceRange.Dns(options.ServiceRanges.Primary),
+                limits, time),
             new IssuerEndpoint(tokens, limits),
             new NotFoundEndpoint(health.Paths),
         ];

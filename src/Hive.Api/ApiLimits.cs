@@ -263,6 +263,12 @@ public sealed record ApiLimits
     /// <summary>A branch counts as in use for this long after its last request.</summary>
     public TimeSpan BranchInUse { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>Maximum number of questions to <c>/hive/v1/why</c> that are worked on at a time. The others wait.</summary>
+    public int WhyAtOnce { get; init; } = 2;
+
+    /// <summary>If no majority confirms the state in this time, <c>/hive/v1/why</c> answers from the queen's own state.</summary>
+    public TimeSpan WhyMajorityTimeout { get; init; } = TimeSpan.FromSeconds(4);
+
     /// <summary>A plan stops after this time, and shows what it has found so far.</summary>
     public TimeSpan PlanTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -74,6 +74,9 @@ public static class Routes
         new("/hive/v1/keys", RouteRule.Roles),
         // It only converts the text that it gets.
         new("/hive/v1/manifests", RouteRule.Authenticated),
+        // They read each object with the caller's own permissions.
+        new("/hive/v1/why", RouteRule.Authenticated),
+        new("/hive/v1/why/connection", RouteRule.Authenticated),
         new("/submit_task", RouteRule.Tasks),
         // It only explains that a queen takes no tasks.
         new("/do_task", RouteRule.Anybody),

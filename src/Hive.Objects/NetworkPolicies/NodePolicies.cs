@@ -56,6 +56,9 @@ public sealed record AddressBlock(string Cidr, ImmutableArray<string> Except)
     /// <summary>Every address of both families.</summary>
     public static ImmutableArray<AddressBlock> Everywhere { get; } = [new("0.0.0.0/0", []), new("::/0", [])];
 
+    public bool Contains(IPAddress address) =>
+        Read() is var (range, except) && range.Contains(address) && !except.Any(part => part.Contains(address));
+
     /// <summary>Null if a range is invalid, which earlier releases accepted. Such a block contains no address.</summary>
     public (IPNetwork Range, ImmutableArray<IPNetwork> Except)? Read()
     {

@@ -169,7 +169,7 @@ public sealed class PolicyPlanner
         {
             return false;
         }
-        return rule.IsForEverybody || rule.Blocks.Any(block => Contains(block, _dns))
+        return rule.IsForEverybody || rule.Blocks.Any(block => block.Contains(_dns))
             || rule.Selectors.Any(selector => Matches(_namespaces, policy, selector, "kube-system", DnsLabels));
     }
 
@@ -226,7 +226,7 @@ public sealed class PolicyPlanner
         (LabelQuery? Namespaces, LabelQuery Pods) selector) =>
         (pod, _) => Matches(namespaces, policy, selector, pod.Metadata.Namespace, pod.Metadata.Labels);
 
-    private static Func<Pod, IPAddress, bool> InBlock(AddressBlock block) => (_, address) => Contains(block, address);
+    private static Func<Pod, IPAddress, bool> InBlock(AddressBlock block) => (_, address) => block.Contains(address);
 
     private static Func<Pod, IPAddress, bool> Having(((string Transport, string Name) Port, int Number) port, Func<Pod, IPAddress,
         bool> isPeer) =>
@@ -241,9 +241,6 @@ public sealed class PolicyPlanner
             : namespaces.TryGetValue(space, out var spaceLabels) && selector.Namespaces.Matches(spaceLabels);
         return isInNamespace && selector.Pods.Matches(labels);
     }
-
-    private static bool Contains(AddressBlock block, IPAddress address) =>
-        block.Read() is var (range, except) && range.Contains(address) && !except.Any(part => part.Contains(address));
 
     /// <summary>The number of the pod's port with this name; 0 if it has none.</summary>
     private static int NumberOf(Pod pod, (string Transport, string Name) named) =>

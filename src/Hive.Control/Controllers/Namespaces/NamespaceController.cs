@@ -48,13 +48,14 @@ public sealed class NamespaceController : IController
 
     private static void Empty(IView view, PlanBuilder plan, Stored<Namespace> stored, Stamp now)
     {
-        bool remains = false, held = false, requested = false;
+        bool remains = false, requested = false;
+        var held = new SortedSet<string>(StringComparer.Ordinal);
         // One error for each resource, as in Kubernetes.
         var errors = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var content in view.InNamespace(stored.Key.Name))
         {
             remains = true;
-            if (content.Metadata.Finalizers.Count > 0) held = true;
+            held.UnionWith(content.Metadata.Finalizers);
             if (view.Refusals.TryGetValue(content.Key, out var refused))
             {
                 errors.TryAdd(content.Key.Resource, $"{content.Key.Resource} \"{content.Key.Name}\": {refused.Message}");
@@ -96,12 +97,14 @@ public sealed class NamespaceController : IController
     /// Describes what is left in the namespace, without numbers. With numbers, the condition would
     /// have to be written at every step.
     /// </summary>
-    private static NamespaceCondition Remaining(bool held) => new()
+    private static NamespaceCondition Remaining(SortedSet<string> held) => new()
     {
-        Type = held ? NamespaceConditionType.NamespaceFinalizersRemaining : NamespaceConditionType.NamespaceContentRemaining,
+        Type = held.Count > 0 ? NamespaceConditionType.NamespaceFinalizersRemaining : NamespaceConditionType.NamespaceContentRemaining,
         Status = ConditionStatus.True,
-        Reason = held ? "SomeFinalizersRemain" : "SomeResourcesRemain",
-        Message = held ? "Some content in the namespace has finalizers remaining." : "Some resources are remaining in the namespace.",
+        Reason = held.Count > 0 ? "SomeFinalizersRemain" : "SomeResourcesRemain",
+        Message = held.Count > 0
+            ? $"Some content in the namespace has finalizers remaining: {string.Join(", ", held)}"
+            : "Some resources are remaining in the namespace.",
     };
 
     /// <summary>Says which deletions were refused, and by what.</summary>

@@ -1,0 +1,45 @@
+using System.Text.Json.Nodes;
+
+namespace Hive.Diagnoses;
+
+/// <summary>Tells an entry of the timeline in one sentence.</summary>
+internal static class ChangeText
+{
+    private const int ValueLength = 60;
+
+    /// <param name="subject">The object that "it" stands for.</param>
+    public static string Of(Suspect suspect, ObjectName subject)
+    {
+        TimelineEntry entry = suspect.Entry;
+        string who = entry.User.Length > 0 ? entry.User : entry.Program.Length > 0 ? entry.Program : "somebody";
+        bool isOwn = entry.Subject?.Path == subject.Path;
+        string what = isOwn ? "it" : $"{entry.Subject}";
+        if (entry.Type == EntryType.NodeLost) return $"{what} was lost";
+        if (suspect.Fields.Count == 0) return $"{who} {entry.Type.ToString().ToLowerInvariant()} {what}";
+        FieldChange first = suspect.Fields[0];
+        string field = isOwn ? $"its {NameOf(first)}" : $"{NameOf(first)} of {what}";
+        string more = suspect.Fields.Count > 1 ? $", and {Words.Count(suspect.Fields.Count - 1, "more field")}" : "";
+        bool isShown = entry.Subject?.Resource != "secrets" && !first.IsText;
+        return first switch
+        {
+            { After: null } => $"{who} removed {field}{more}",
+            { Before: null } => $"{who} set {field}{(isShown ? $" to {Show(first.After)}" : "")}{more}",
+            _ => $"{who} changed {field}{(isShown ? $" from {Show(first.Before)} to {Show(first.After)}" : "")}{more}",
+        };
+    }
+
+    /// <summary>The path without the steps that every such field has.</summary>
+    private static string NameOf(FieldChange change)
+    {
+        string path = change.Path;
+        int container = path.IndexOf("ontainers[", StringComparison.Ordinal);
+        int end = container < 0 ? -1 : path.IndexOf("].", container, StringComparison.Ordinal);
+        if (end > 0) return path[(end + 2)..];
+        string? prefix = ((string[])[".spec.template.spec.", ".spec.", ".metadata."])
+            .FirstOrDefault(known => path.StartsWith(known, StringComparison.Ordinal));
+        return path[(prefix?.Length ?? 1)..];
+    }
+
+    private static string Show(JsonNode? value) =>
+        Words.Quote(Fields.Text(value) is { Length: > 0 } text ? text : FieldChange.Show(value), ValueLength);
+}

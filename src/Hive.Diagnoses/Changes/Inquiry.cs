@@ -1,0 +1,71 @@
+namespace Hive.Diagnoses;
+
+/// <summary>Searches the timeline for the change behind one trouble, within the caller's rights.</summary>
+internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble trouble)
+{
+    public ClusterView Cluster => cluster;
+
+    public Trouble Trouble => trouble;
+
+    /// <summary>The entries since the object was last created, newest first.</summary>
+    public IEnumerable<TimelineEntry> EntriesOf(ObjectName name)
+    {
+        if (!cluster.MayRead(name)) yield break;
+        foreach (TimelineEntry entry in timeline.Read(TimelineQuery.Of(name)).Take(DiagnosisLimits.Entries))
+        {
+            yield return entry;
+            if (entry.Type == EntryType.Created) yield break;
+        }
+    }
+
+    /// <summary>The newest change of an object that passes a test.</summary>
+    public Suspect? Changed(ObjectName name, Func<FieldChange, bool> matters) => Changes(name, matters).FirstOrDefault();
+
+    /// <summary>All changes of an object that pass a test, newest first.</summary>
+    public IEnumerable<Suspect> Changes(ObjectName name, Func<FieldChange, bool> matters) => EntriesOf(name)
+        .Where(entry => entry.Type == EntryType.Changed)
+        .Select((entry, later) => new Suspect(entry, [.. entry.Changes.Where(matters)], later)).Where(one => one.Fields.Count > 0);
+
+    public Suspect? Created(ObjectName name) => Happened(name, EntryType.Created);
+
+    public Suspect? Happened(ObjectName name, EntryType type) =>
+        EntriesOf(name).FirstOrDefault(entry => entry.Type == type) is { } found ? new Suspect(found, []) : null;
+
+    /// <summary>The deletion of an object, if it has not been created again.</summary>
+    public Suspect? Deleted(ObjectName name) => Happened(name, EntryType.Deleted);
+
+    /// <summary>The objects of a kind that were deleted and are still missing, the newest first.</summary>
+    public IEnumerable<Suspect> Deleted<T>(string space) where T : HiveObject => timeline
+        .Read(new TimelineQuery(space, KindOf<T>.Definition.Group, KindOf<T>.Definition.Plural)).Take(DiagnosisLimits.Entries)
+        .Where(entry => entry is { Type: EntryType.Deleted, Subject: { } name } && cluster.MayRead(name) && cluster.Lacks<T>(space, name.Name))
+        .DistinctBy(entry => entry.Subject).Select(entry => new Suspect(entry, []));
+
+    /// <summary>The change or the creation with which an object began to name another one.</summary>
+    /// <param name="field">A part of the path of the field that holds the name.</param>
+    public Suspect? Named(ObjectName holder, string name, string field = "") =>
+        Changed(holder, change => Fields.Introduces(change, name, field)) ?? Created(holder);
+
+    /// <summary>For a trouble that needs all the suspects together. The newest one has completed it.</summary>
+    public Blame Newest(params IEnumerable<Suspect?> suspects)
+    {
+        if (suspects.OfType<Suspect>().MaxBy(one => one.Entry.Revision) is not { Entry: var entry } last) return Blame.Nobody;
+        var since = new Since(entry.Time, entry.User, entry.Revision, ChangeText.Of(last, trouble.Subject));
+        return new Blame(since, entry.Undo,
+            last.Later > 0 ? [$"the undo also takes back {Words.Count(last.Later, "later change")} of {entry.Subject}"] : []);
+    }
+
+    /// <summary>For a trouble that each suspect could cause alone. Of several, none is blamed, and all are named.</summary>
+    public Blame Only(IEnumerable<Suspect?> suspects)
+    {
+        Suspect[] all = [.. suspects.OfType<Suspect>().OrderByDescending(one => one.Entry.Revision)];
+        return all.Length < 2 ? Newest(all) : Blame.Nobody.With(all.Take(DiagnosisLimits.Names).Select(one =>
+            $"one of {all.Length} possible causes: {ChangeText.Of(one, trouble.Subject)}"
+            + (one.Entry.Undo is { } undo ? $" ({undo.Command})" : "")));
+    }
+
+    /// <summary>The last lines of a pod's last crash, if the caller may read its log.</summary>
+    public IEnumerable<string> LastLines(IEnumerable<Pod> pods) => pods.Take(DiagnosisLimits.Names).Where(cluster.MayReadLog)
+        .SelectMany(pod => EntriesOf(cluster.NameOf(pod))
+            .Where(entry => entry.Lines.Count > 0 && Time.From(entry.Time) >= pod.Metadata.CreationTimestamp))
+        .Take(1).SelectMany(entry => entry.Lines.TakeLast(DiagnosisLimits.Lines)).Select(line => $"log: {Words.Quote(line)}");
+}

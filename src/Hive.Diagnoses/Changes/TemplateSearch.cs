@@ -1,0 +1,105 @@
+using System.Text.Json.Nodes;
+
+namespace Hive.Diagnoses;
+
+/// <summary>
+/// Finds the change behind failing pods when the objects alone do not prove one. A change is
+/// cleared if a pod has worked with it, or if it came after the failure began.
+/// </summary>
+internal sealed class TemplateSearch
+{
+    private const string TemplatePath = ".spec.template";
+
+    /// <summary>Times of pods are whole seconds, and come from the clocks of other machines.</summary>
+    private static readonly TimeSpan Skew = TimeSpan.FromSeconds(2);
+
+    private readonly Inquiry _inquiry;
+    private readonly NamespaceView _space;
+    private readonly Pod _first;
+    private readonly DateTimeOffset _born, _onset;
+    private readonly Pod[] _working;
+
+    /// <param name="onset">When a pod began to fail.</param>
+    public TemplateSearch(Inquiry inquiry, Func<Pod, Time?> onset)
+    {
+        Trouble trouble = inquiry.Trouble;
+        _inquiry = inquiry;
+        _first = trouble.Pods.MinBy(onset)!;
+        _space = inquiry.Cluster.In(_first.Namespace);
+        _born = _first.Metadata.CreationTimestamp?.ToDateTimeOffset() ?? inquiry.Cluster.Now;
+        _onset = onset(_first)?.ToDateTimeOffset() is { } began && began > _born ? began : _born;
+        var failing = new HashSet<string>(trouble.Pods.Select(pod => pod.Name), StringComparer.Ordinal);
+        _working = trouble.Workload is { } workload
+            ? [.. _space.PodsOf(workload).Where(pod => PodStates.IsReady(pod) && !failing.Contains(pod.Name))]
+            : [];
+    }
+
+    /// <summary>The template of older pods that still work. Only Deployments keep it.</summary>
+    private PodTemplateSpec? Working => _working.Where(pod => Workload.VersionOf(pod) != Workload.VersionOf(_first))
+        .Select(_space.ParentOf).OfType<ReplicaSet>().MaxBy(set => set.Metadata.CreationTimestamp)?.Spec.Template;
+
+    /// <summary>The change of the workload's template, in fields that pass a test.</summary>
+    /// <param name="isSlow">The failure may come long after the pod's start.</param>
+    public Suspect? OfTemplate(Func<FieldChange, bool> matters, bool isSlow = false)
+    {
+        bool hasWorked = _working.Any(pod => Workload.VersionOf(pod) == Workload.VersionOf(_first));
+        if (hasWorked || (!isSlow && _onset - _born > DiagnosisLimits.StartGrace)) return null;
+        Suspect[] changes = [.. _inquiry.Changes(_inquiry.Trouble.Subject, change => IsOfPods(change) && matters(change))];
+        if (Working is not { } good || _space.ParentOf(_first) is not ReplicaSet failing)
+        {
+            // Only a pod without a workload changes after its creation.
+            if (_inquiry.Trouble.Workload is null) return changes.FirstOrDefault(one => IsShortlyBefore(one, _onset));
+            return changes.FirstOrDefault(one => IsShortlyBefore(one, _born));
+        }
+        // The undo must lead to the template that works, also if somebody has tried another wrong value meanwhile.
+        return FieldChanges.Between(HiveJson.ToNode(good.Spec), HiveJson.ToNode(failing.Spec.Template.Spec))
+            .Select(change => change with { Path = $"{TemplatePath}.spec{change.Path}" }).Where(matters)
+            .Select(differs => changes.FirstOrDefault(one => one.Fields.Any(field => Fields.Touches(field, differs.Path)
+                && (field.Path != differs.Path || JsonNode.DeepEquals(field.Before, differs.Before)))))
+            .OfType<Suspect>().MinBy(one => one.Entry.Revision);
+    }
+
+    /// <summary>The change that has asked for the failing pods as additional ones.</summary>
+    public Suspect? OfReplicas() =>
+        _inquiry.Changed(_inquiry.Trouble.Subject, change => change.Path == ".spec.replicas") is { } scaled
+        && Fields.Raises(scaled.Fields[0]) && scaled.Entry.Time <= _born + Skew && _born - scaled.Entry.Time < DiagnosisLimits.Grace
+            ? scaled
+            : null;
+
+    /// <summary>Changes of the ConfigMaps and Secrets that a container reads, and deletions of Services that it names.</summary>
+    public IEnumerable<Suspect?> OfInputs(Container container)
+    {
+        Time? proven = _working.Max(pod => pod.Status.ContainerStatuses.Min(status => status.State.Running?.StartedAt));
+        foreach (var used in References.Of(_first.Spec, container).GroupBy(one => ClusterView.NameOf(one.Kind, _space.Name, one.Name)))
+        {
+            bool IsRead(FieldChange change) => used.Any(one => ((string[])[".data", ".binaryData"])
+                .Any(map => Fields.Touches(change, one.Key.Length == 0 ? map : $"{map}.{one.Key}")));
+
+            // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
+            yield return _inquiry.Changes(used.Key, IsRead).FirstOrDefault(one => proven is { } started
+                ? Time.From(one.Entry.Time) >= started && one.Entry.Time <= _onset + Skew
+                : IsShortlyBefore(one, _onset));
+        }
+        string[] hosts = [.. container.Env.Select(variable => variable.Value).Concat(container.Args).Concat(container.Command)
+            .SelectMany(text => text.Split([' ', '/', ':', '@', '=', ',', '"', '\''])).Select(host => host.Split('.')[0])];
+        foreach (Suspect gone in _inquiry.Deleted<Service>(_space.Name))
+        {
+            if (hosts.Contains(gone.Entry.Subject!.Name) && IsShortlyBefore(gone, _onset)) yield return gone;
+        }
+    }
+
+    /// <summary>Blames the one suspect. Without any, it blames the creation of a workload that has never worked.</summary>
+    public Blame Among(params IEnumerable<Suspect?> suspects)
+    {
+        Suspect[] found = [.. suspects.OfType<Suspect>()];
+        if (found.Length > 0) return _inquiry.Only(found);
+        return _working.Length == 0 && _inquiry.Created(_inquiry.Trouble.Subject) is { } made && _onset - made.Entry.Time < DiagnosisLimits.Grace
+            ? _inquiry.Newest(made)
+            : Blame.Nobody;
+    }
+
+    private bool IsOfPods(FieldChange change) => Fields.Touches(change, _inquiry.Trouble.Workload is null ? ".spec" : $"{TemplatePath}.spec");
+
+    private static bool IsShortlyBefore(Suspect suspect, DateTimeOffset time) =>
+        suspect.Entry.Time <= time + Skew && time - suspect.Entry.Time <= DiagnosisLimits.Suspicion;
+}

@@ -1,0 +1,110 @@
+using System.Globalization;
+using System.Net;
+
+namespace Hive.Diagnoses;
+
+/// <summary>Tells whether a pod reaches a Service, and which name, port or policy stops it. It sends no packet.</summary>
+/// <param name="Port">A number or a name. Empty for the Service's only port.</param>
+/// <param name="Dns">The address of the cluster's DNS.</param>
+public sealed record Connection(Pod From, string Namespace, string Service, string Port, IPAddress Dns)
+{
+    public Report Examine(ClusterView cluster, ITimeline timeline)
+    {
+        NamespaceView there = cluster.In(Namespace);
+        ObjectName name = ClusterView.NameOf<Service>(Namespace, Service);
+        Report Answer(Health health, string note) => new([], health, note, cluster.Unreadable);
+        Report Stopped(Finding finding, string summary = "cannot be reached") => Diagnoser.Explain(cluster, timeline,
+            [new Trouble(name, $"{summary} from pod/{From.Name}", finding) { Affected = [cluster.NameOf(From)] }], Health.Troubled, []);
+
+        if (there.Lacks<Service>(Service)) return Stopped(Missing(there, name));
+        if (there.Find<Service>(Service) is not { } service) return Answer(Health.Unknown, "You may not read the Service.");
+        if (!SelectorRule.HasSelector(service)) return Answer(Health.Unknown, "The Service has no selector, so Hive does not know what is behind it.");
+        ServicePort[] ports = [.. service.Spec.Ports.Where(
+            one => Port.Length == 0 || one.Name == Port || one.Port.ToString(CultureInfo.InvariantCulture) == Port)];
+        if (ports.Length == 0 && Port.Length > 0 && service.Spec.ClusterIP != "None") return Stopped(NoPort(service));
+        if (ports.Length == 0 && int.TryParse(Port, CultureInfo.InvariantCulture, out int direct)) ports = [new() { Port = direct, Protocol = "TCP" }];
+        if (ports.DistinctBy(one => one.Port).Count() != 1)
+        {
+            return Answer(Health.Unknown, $"Name a port, as in service/{Service}:PORT. The Service has {IngressRule.PortsOf(service)}.");
+        }
+        if (!there.MayList<Pod>()) return Answer(Health.Unknown, "You may not list the pods behind the Service.");
+        if (SelectorRule.Explain(there, service) is { } empty) return Stopped(empty);
+        Pod[] ready = [.. there.PodsOf(service).Where(pod => service.Spec.PublishNotReadyAddresses || PodStates.IsReady(pod))];
+        if (ready.Length == 0)
+        {
+            Report causes = Diagnoser.Examine(cluster, timeline, service);
+            return causes.Diagnoses.Count > 0
+                ? causes with { Note = "The Service has no ready pod." }
+                : Stopped(new Finding("no-ready-pod", "none of its pods is ready yet", "Wait for its pods."));
+        }
+        ServicePort port = ports[0];
+        Pod[] targets = [.. ready.Where(pod => TargetPortRule.NumberIn(pod, port) is not null)];
+        if (targets.Length == 0) return Stopped(TargetPortRule.Explain(there, port, ready));
+        (Finding? blocked, int stopped, string doubt) = CheckPolicies(cluster, port, targets);
+        if (doubt.Length > 0) return Answer(Health.Unknown, doubt);
+        if (blocked is not null)
+        {
+            return Stopped(blocked, stopped < targets.Length ? $"{stopped} of its {targets.Length} pods cannot be reached" : "cannot be reached");
+        }
+        if (!targets.Any(pod => TargetPortRule.MayListen(pod, port)))
+        {
+            return Stopped(TargetPortRule.Explain(there, port, targets), "probably refuses connections");
+        }
+        if (From.Status.Phase != PodPhase.Running) return Answer(Health.Unknown, $"Nothing stops it, but pod/{From.Name} does not run.");
+        string host = From.Namespace == Namespace ? Service : $"{Service}.{Namespace}";
+        return Answer(Health.Healthy, $"Nothing stops it: {host}:{port.Port} leads to port {TargetPortRule.NumberIn(targets[0], port)} of "
+            + $"{Words.Count(targets.Length, "ready pod")}, and no policy forbids it.");
+    }
+
+    private (Finding? Blocked, int Stopped, string Doubt) CheckPolicies(ClusterView cluster, ServicePort port, Pod[] targets)
+    {
+        NamespaceView here = cluster.In(From.Namespace), there = cluster.In(Namespace);
+        NetworkPolicy[] policies = [.. here.All<NetworkPolicy>().Union(there.All<NetworkPolicy>())];
+        if (!here.MayList<NetworkPolicy>() || !there.MayList<NetworkPolicy>()) return (null, 0, "You may not list the network policies.");
+        if (policies.Length == 0) return (null, 0, "");
+        bool needsLabels = policies.SelectMany(policy => PolicyText.RulesOf(policy, true).Concat(PolicyText.RulesOf(policy, false)))
+            .SelectMany(rule => rule.Peers).Any(peer => peer.NamespaceSelector is { } spaces && LabelQuery.TryCompile(spaces, out var query)
+                && query.Requirements.Any(one => one.Key != "kubernetes.io/metadata.name"));
+        if (needsLabels && (here.Object is null || there.Object is null))
+        {
+            return (null, 0, "A policy selects namespaces by labels that you may not read.");
+        }
+        var check = new PolicyCheck(cluster, policies, [here.Name, there.Name, "kube-system"], targets.Prepend(From), Dns);
+        Pod[] Stopped(bool isIngress) => [.. targets.Where(pod => pod.Metadata.Uid != From.Metadata.Uid && !check.Allows(
+            isIngress ? pod : From, isIngress, isIngress ? From : pod, port.Protocol, TargetPortRule.NumberIn(pod, port)!.Value))];
+        string labels = From.Metadata.Labels.Without("pod-template-hash") is { IsEmpty: false } own ? $"{own}" : "no labels";
+
+        if (Stopped(isIngress: false) is [var far, ..] unreached)
+        {
+            string verdict = $"does not let pod {From.Name} call port {TargetPortRule.NumberIn(far, port)} of pod {far.Name}";
+            return (PolicyText.Blocked(here, From, isIngress: false, verdict), unreached.Length, "");
+        }
+        if (Stopped(isIngress: true) is [var closed, ..] refusing)
+        {
+            string verdict = $"does not admit pod {From.Name} ({labels}) on port {TargetPortRule.NumberIn(closed, port)}";
+            return (PolicyText.Blocked(there, closed, isIngress: true, verdict), refusing.Length, "");
+        }
+        return check.AllowsDns(From)
+            ? (null, 0, "")
+            : (PolicyText.Blocked(here, From, isIngress: false, $"does not let pod {From.Name} ask DNS (UDP port 53) for the name"), targets.Length, "");
+    }
+
+    private Finding Missing(NamespaceView there, ObjectName name) =>
+        new("no-such-service", $"the name {Service} does not resolve: namespace {Namespace} has no such Service", "Correct the name, or create the Service.")
+        {
+            Evidence =
+            [
+                .. Words.Similar(Service, there.All<Service>().Select(one => one.Name)),
+                .. there.Cluster.Namespaces().Where(other => other.MayList<Service>() && other.Find<Service>(Service) is not null)
+                    .Take(DiagnosisLimits.Names).Select(other => $"namespace {other.Name} has one; its name is {Service}.{other.Name}"),
+            ],
+            Blame = past => past.Newest(past.Deleted(name)),
+        };
+
+    private Finding NoPort(Service service) =>
+        new("no-such-port", $"it has no port {Port}; it has {IngressRule.PortsOf(service)}", "Call a port of the Service, not of its pods.")
+        {
+            Blame = past => past.Newest(past.Changed(past.Trouble.Subject, change => !Fields.Has(change, "targetPort")
+                && Fields.Introduces(new(change.Path, change.After, change.Before), Port, ".ports"))),
+        };
+}

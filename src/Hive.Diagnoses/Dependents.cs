@@ -1,0 +1,32 @@
+namespace Hive.Diagnoses;
+
+/// <summary>Follows troubles upwards: from pods to their owners, to Services, and to Ingresses.</summary>
+internal static class Dependents
+{
+    public static void Add(NamespaceView space, IReadOnlyList<Trouble> troubles)
+    {
+        foreach (Trouble trouble in troubles)
+        {
+            trouble.Affected.AddRange(Owners(space, trouble));
+            StringMap[] labels = trouble.Pods.Count == 0 && trouble.Workload is { } workload
+                ? [workload.Template.Metadata.Labels]
+                : [.. trouble.Pods.Select(pod => pod.Metadata.Labels).Distinct()];
+            trouble.Affected.AddRange(labels.SelectMany(space.ServicesOf).Select(space.Cluster.NameOf).Distinct());
+            string[] services = [.. trouble.Affected.Prepend(trouble.Subject)
+                .Where(name => name is { Group: "", Resource: "services" }).Select(name => name.Name)];
+            if (services.Length == 0) continue;
+            trouble.Affected.AddRange(space.All<Ingress>()
+                .Where(ingress => IngressRule.Backends(ingress).Any(backend => services.Contains(backend.Name)))
+                .Select(space.Cluster.NameOf));
+        }
+    }
+
+    /// <summary>The controllers of the pods and of the workload, as far as their references name them.</summary>
+    public static IEnumerable<ObjectName> Owners(NamespaceView space, Trouble trouble) =>
+        trouble.Pods.Concat(trouble.Workload is { } workload ? [workload.Object] : Array.Empty<HiveObject>())
+            .Select(Workload.ControllerOf).OfType<OwnerReference>().DistinctBy(owner => owner.Uid)
+            .Select(owner => space.Cluster.Kinds.TryFindStored(owner.ApiVersion, owner.Kind, out KindDefinition? kind) && kind.Namespaced
+                ? ClusterView.NameOf(kind, space.Name, owner.Name)
+                : null)
+            .OfType<ObjectName>();
+}

@@ -1,0 +1,48 @@
+using System.Text.Json.Nodes;
+
+namespace Hive.Diagnoses;
+
+/// <summary>The change behind a trouble.</summary>
+/// <param name="Text">Such as <c>ada changed its image from a to b</c>.</param>
+public sealed record Since(DateTimeOffset Time, string User, long Revision, string Text)
+{
+    public JsonObject ToJson() =>
+        new() { ["time"] = Objects.Time.From(Time).ToString(), ["user"] = User, ["revision"] = Revision, ["text"] = Text };
+}
+
+/// <summary>One cause, with everything that it affects.</summary>
+/// <param name="Id">The same for the same trouble in another state of the cluster.</param>
+/// <param name="Subject">The object that a person would look at first.</param>
+/// <param name="Summary">The effect. For a plan, it begins with "would".</param>
+public sealed record Diagnosis(string Id, string Rule, ObjectName Subject, string Summary, string Cause, string Remedy)
+{
+    public IReadOnlyList<string> Evidence { get; init; } = [];
+
+    /// <summary>Pods come last.</summary>
+    public IReadOnlyList<ObjectName> Affected { get; init; } = [];
+
+    /// <summary>Null unless one change is known to be behind the trouble.</summary>
+    public Since? Since { get; init; }
+
+    public Undo? Undo { get; init; }
+
+    /// <summary>The form in the answers of the API server.</summary>
+    public JsonObject ToJson()
+    {
+        var json = new JsonObject
+        {
+            ["id"] = Id,
+            ["rule"] = Rule,
+            ["object"] = Subject.ToJson(),
+            ["summary"] = Summary,
+            ["cause"] = Cause,
+            ["evidence"] = Words.Json(Evidence),
+            ["affected"] = new JsonArray([.. Affected.Take(DiagnosisLimits.Affected).Select(name => name.ToJson())]),
+            ["affectedCount"] = Affected.Count,
+            ["remedy"] = Remedy,
+        };
+        if (Since is not null) json["since"] = Since.ToJson();
+        if (Undo is not null) json["undo"] = Undo.ToJson();
+        return json;
+    }
+}

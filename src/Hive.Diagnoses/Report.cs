@@ -1,0 +1,26 @@
+using System.Text.Json.Nodes;
+
+namespace Hive.Diagnoses;
+
+/// <summary>The state of what was asked about.</summary>
+public enum Health : byte
+{
+    Healthy,
+    Troubled,
+    Unknown,
+}
+
+/// <summary>The answer to "why?".</summary>
+/// <param name="Note">What the diagnoses do not tell, in whole sentences. May be empty.</param>
+/// <param name="Unreadable">Resources that were skipped, because the caller may not read them.</param>
+public sealed record Report(IReadOnlyList<Diagnosis> Diagnoses, Health Verdict, string Note, IReadOnlyList<string> Unreadable)
+{
+    /// <summary>The form in the answers of the API server.</summary>
+    public JsonObject ToJson() => new()
+    {
+        ["diagnoses"] = new JsonArray([.. Diagnoses.Select(diagnosis => diagnosis.ToJson())]),
+        ["verdict"] = Verdict.ToString().ToLowerInvariant(),
+        ["note"] = Note,
+        ["unreadable"] = Words.Json(Unreadable),
+    };
+}

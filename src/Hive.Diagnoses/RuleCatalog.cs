@@ -1,0 +1,54 @@
+namespace Hive.Diagnoses;
+
+/// <summary>Finds the troubles of one namespace.</summary>
+/// <param name="found">What the rules before this one have found there.</param>
+internal delegate IEnumerable<Trouble> NamespaceRule(NamespaceView space, IReadOnlyList<Trouble> found);
+
+/// <summary>Finds troubles of objects outside namespaces.</summary>
+internal delegate IEnumerable<Trouble> ClusterRule(ClusterView cluster);
+
+/// <summary>Null if the rule does not explain the pod.</summary>
+internal delegate Finding? PodRule(PodCase pod);
+
+/// <summary>All rules. In each list, a rule for a cause stands before the rules for its effects.</summary>
+internal static class RuleCatalog
+{
+    /// <summary>The first rule that explains a pod wins.</summary>
+    public static readonly PodRule[] OfPods =
+    [
+        LostNodeRule.Examine,
+        EndingPodRule.Examine,
+        MissingReferenceRule.Examine,
+        WaitingForClaimRule.Examine,
+        SchedulingRule.Examine,
+        RejectedPodRule.Examine,
+        ImageRule.Examine,
+        ContainerStartRule.Examine,
+        OutOfMemoryRule.Examine,
+        ProbeRule.Examine,
+        CrashRule.Examine,
+        PodSetupRule.Examine,
+        UnexplainedPodRule.Examine,
+    ];
+
+    public static readonly NamespaceRule[] OfNamespaces =
+    [
+        EndingNamespaceRule.Examine,
+        PodTroubles.Examine,
+        RefusedPodsRule.Examine,
+        FailedJobRule.Examine,
+        RolloutRule.Examine,
+        ClaimRule.Examine,
+        SelectorRule.Examine,
+        TargetPortRule.Examine,
+        CutOffRule.Examine,
+        LoadBalancerRule.Examine,
+        IngressRule.Examine,
+        AutoscalerRule.Examine,
+        BudgetRule.Examine,
+        FinalizerRule.Examine,
+        ConditionRule.Examine,
+    ];
+
+    public static readonly ClusterRule[] OfCluster = [NodeRule.Examine, WebhookRule.Examine, FinalizerRule.Examine, ConditionRule.Examine];
+}

@@ -1,0 +1,25 @@
+namespace Hive.Diagnoses;
+
+/// <summary>A disruption budget allows no eviction although all its pods are healthy, and one of them is on a cordoned node.</summary>
+internal static class BudgetRule
+{
+    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    {
+        foreach (PodDisruptionBudget budget in space.All<PodDisruptionBudget>())
+        {
+            PodDisruptionBudgetStatus status = budget.Status;
+            if (status.ExpectedPods == 0 || status.DesiredHealthy < status.ExpectedPods) continue;
+            if (!LabelQuery.TryCompile(budget.Spec.Selector, out LabelQuery? query)) continue;
+            Node[] nodes = [.. space.All<Pod>().Where(pod => !PodStates.IsFinished(pod) && query.Matches(pod.Metadata.Labels))
+                .Select(pod => space.Cluster.Find<Node>("", pod.Spec.NodeName)).OfType<Node>().Where(node => node.Spec.Unschedulable).Distinct()];
+            if (nodes.Length == 0) continue;
+            string names = Words.List(nodes.Select(node => node.Name));
+            yield return new Trouble(space.Cluster.NameOf(budget), $"blocks the drain of {names}",
+                new Finding("disruption-budget", $"it needs {status.DesiredHealthy} of {status.ExpectedPods} pods, so none may be evicted",
+                    "Add a replica, or allow one pod to be unavailable.") { Would = $"block the drain of {names}" })
+            {
+                Affected = [.. nodes.Select(space.Cluster.NameOf)],
+            };
+        }
+    }
+}

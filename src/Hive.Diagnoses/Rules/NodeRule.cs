@@ -1,0 +1,40 @@
+namespace Hive.Diagnoses;
+
+/// <summary>A node is not ready, or is short of something.</summary>
+internal static class NodeRule
+{
+    public const string NotReady = "node-not-ready";
+
+    public static IEnumerable<Trouble> Examine(ClusterView cluster) =>
+        cluster.All<Node>().SelectMany(node => Lost(cluster, node) is { } lost ? [lost] : Pressures(cluster, node));
+
+    public static bool IsReady(Node node) => node.Status.Conditions.Find("Ready")?.Status == ConditionStatus.True;
+
+    /// <summary>Null for a node that is ready, or that has just joined.</summary>
+    public static Trouble? Lost(ClusterView cluster, Node node)
+    {
+        if (IsReady(node)) return null;
+        NodeCondition? ready = node.Status.Conditions.Find("Ready");
+        bool isSilent = ready?.Status == ConditionStatus.Unknown;
+        if (!isSilent && !cluster.HasLasted(node.Metadata.CreationTimestamp, DiagnosisLimits.Grace)) return null;
+        ObjectName name = cluster.NameOf(node);
+        return new Trouble(name, $"not ready for {Words.Span(cluster.Age(ready?.LastTransitionTime ?? node.Metadata.CreationTimestamp))}",
+            new Finding(NotReady,
+                isSilent ? $"node {node.Name} does not answer" : $"node {node.Name} is not ready: {Words.Quote(ready?.Message ?? "it has no status")}",
+                "Check the machine and its network, and run `hive doctor` there.")
+            {
+                Key = node.Name,
+                Root = name,
+                Would = $"be down with node {node.Name}",
+                Evidence = isSilent && ready!.Message.Length > 0 ? [Words.Quote(ready.Message)] : [],
+                Blame = past => past.Newest(past.Happened(name, EntryType.NodeLost), past.Happened(name, EntryType.NodeBack)) is var last
+                    && last.Since?.Revision == past.Happened(name, EntryType.NodeLost)?.Entry.Revision ? last : Blame.Nobody,
+            });
+    }
+
+    private static IEnumerable<Trouble> Pressures(ClusterView cluster, Node node) => node.Status.Conditions
+        .Where(one => one is { Status: ConditionStatus.True, Type: "MemoryPressure" or "DiskPressure" or "PIDPressure" or "NetworkUnavailable" })
+        .Select(one => new Trouble(cluster.NameOf(node), $"{one.Type} for {Words.Span(cluster.Age(one.LastTransitionTime))}",
+            new Finding("node-pressure", Words.Quote(one.Message.Length > 0 ? one.Message : one.Reason),
+                "Run `hive doctor` on the machine, and free what it lacks.") { Key = one.Type }));
+}

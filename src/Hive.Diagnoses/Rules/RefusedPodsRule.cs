@@ -1,0 +1,107 @@
+namespace Hive.Diagnoses;
+
+/// <summary>The API server refuses the pods of a workload: for a service account, a quota, a limit, or a policy.</summary>
+internal static class RefusedPodsRule
+{
+    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    {
+        foreach (Workload workload in space.Workloads.Where(one => one.Wanted > 0))
+        {
+            string? refusal = RefusalOf(space, workload);
+            if ((MissingAccount(space, workload) ?? (refusal is null ? null : Refused(space, refusal))) is not { } finding) continue;
+            string summary = refusal is null ? "cannot make new pods"
+                : workload.Ready >= workload.Wanted ? $"rollout stuck; {Words.Count(workload.Ready, "old pod")} still {(workload.Ready == 1 ? "serves" : "serve")}"
+                : $"its pods are refused; {workload.Ready} of {workload.Wanted} ready";
+            yield return new Trouble(space.Cluster.NameOf(workload.Object), summary, finding)
+            {
+                Workload = workload,
+                Affected = [.. space.All<ReplicaSet>().Where(set => Workload.ControllerOf(set)?.Uid == workload.Uid
+                    && set.Status.Conditions.Find("ReplicaFailure") is not null).Select(space.Cluster.NameOf)],
+            };
+        }
+    }
+
+    private static string? RefusalOf(NamespaceView space, Workload workload)
+    {
+        (string? message, Time? since) = workload.Object switch
+        {
+            Deployment one => one.Status.Conditions.Find("ReplicaFailure") is { } own ? (own.Message, own.LastTransitionTime) : default,
+            ReplicaSet one => one.Status.Conditions.Find("ReplicaFailure") is { } own ? (own.Message, own.LastTransitionTime) : default,
+            ReplicationController one =>
+                one.Status.Conditions.Find("ReplicaFailure") is { } own ? (own.Message, own.LastTransitionTime) : default,
+            _ => workload.Present < workload.Wanted && space.EventsOf(workload.Object) is [{ Reason: "FailedCreate" } last, ..]
+                ? (last.Message, last.FirstTimestamp)
+                : default((string?, Time?)),
+        };
+        // In a rollout, a quota refuses new pods until old ones have ended.
+        bool makesRoom = message is not null && space.PodsOf(workload).Any(pod => pod.Metadata.DeletionTimestamp is not null);
+        return !makesRoom && space.Cluster.HasLasted(since, DiagnosisLimits.ShortGrace) ? message : null;
+    }
+
+    private static Finding? MissingAccount(NamespaceView space, Workload workload)
+    {
+        string name = workload.Template.Spec.ServiceAccountName;
+        if (name is "" or "default" || !space.Lacks<ServiceAccount>(name)) return null;
+        if (!space.Cluster.HasLasted(workload.Object.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace)) return null;
+        ObjectName root = ClusterView.NameOf<ServiceAccount>(space.Name, name);
+        return new Finding("missing-service-account", $"ServiceAccount {name} does not exist", "Create it, or correct serviceAccountName.")
+        {
+            Key = name,
+            Root = root,
+            Would = $"wait for ServiceAccount {name}",
+            Blame = past => past.Newest(past.Deleted(root), past.Named(past.Trouble.Subject, name, "serviceAccount")),
+        };
+    }
+
+    private static Finding Refused(NamespaceView space, string message)
+    {
+        const string Forbidden = " is forbidden: ";
+        int at = message.IndexOf(Forbidden, StringComparison.Ordinal);
+        string cause = Words.Quote(at < 0 ? message : message[(at + Forbidden.Length)..]);
+        bool Says(string text) => message.Contains(text, StringComparison.Ordinal);
+
+        Finding Of(string rule, string remedy, string[] fields, Func<Inquiry, IEnumerable<Suspect?>> others) => new(rule, cause, remedy)
+        {
+            Would = $"not get its pods: {cause}",
+            Blame = past => past.Newest(others(past).Append(
+                past.Changed(past.Trouble.Subject, change => Fields.Has(change, fields) && (!Fields.Has(change, "replicas") || Fields.Raises(change)))
+                ?? past.Created(past.Trouble.Subject))),
+        };
+
+        IEnumerable<Suspect?> Tightened(Inquiry past, IEnumerable<HiveObject> rules, Func<FieldChange, bool> matters) =>
+            rules.Select(space.Cluster.NameOf).Select(name => past.Changed(name, matters) ?? past.Created(name));
+
+        if (Says(" quota: "))
+        {
+            // A quota also fills up through other workloads, so only a change just before the first refusal is blamed.
+            Finding quota = Of("quota", "Raise the quota, or ask for less.", Says("pods=") ? ["replicas"] : ["replicas", "resources"],
+                past => Tightened(past, space.All<ResourceQuota>().Where(one => Says($"quota: {one.Name},") || Says($"quota: {one.Name}:")),
+                    change => Fields.Has(change, "hard") && Fields.Lowers(change)));
+            return quota with
+            {
+                Blame = past => quota.Blame(past) is { Since: { } since } blame
+                    && (blame.Undo?.Target.Resource == "resourcequotas" || IsNear(past.Trouble, since)) ? blame : Blame.Nobody,
+            };
+        }
+        if (Says("PodSecurity"))
+        {
+            return Of("pod-security", "Give the pods the securityContext that the namespace's level asks for.",
+                ["securityContext", "hostNetwork", "hostPID", "hostIPC", "hostPath", "hostPort", "volumes"],
+                past => [past.Changed(ClusterView.NameOf<Namespace>("", space.Name),
+                    change => change.Path.Contains("pod-security.kubernetes.io/enforce", StringComparison.Ordinal))]);
+        }
+        if (Says(" per Container") || Says(" per Pod"))
+        {
+            return Of("limit-range", "Keep requests and limits within the LimitRange of the namespace.", ["resources"],
+                past => Tightened(past, space.All<LimitRange>(), change => Fields.Touches(change, ".spec")));
+        }
+        return Says("PriorityClass") || Says("RuntimeClass")
+            ? Of("missing-class", "Create the class, or correct its name.", ["priorityClassName", "runtimeClassName"], past =>
+                past.Deleted<PriorityClass>("").Concat(past.Deleted<RuntimeClass>("")).Where(gone => Says(gone.Entry.Subject!.Name)))
+            : new Finding("pods-refused", cause, "Correct what the message names.") { Would = $"not get its pods: {cause}" };
+    }
+
+    private static bool IsNear(Trouble trouble, Since since) =>
+        (trouble.Workload!.Object as Deployment)?.Status.Conditions.Find("ReplicaFailure")?.LastTransitionTime is { } refused
+        && refused.ToDateTimeOffset() - since.Time < DiagnosisLimits.Suspicion;
+}

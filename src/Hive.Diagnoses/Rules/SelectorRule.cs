@@ -1,0 +1,78 @@
+namespace Hive.Diagnoses;
+
+/// <summary>A Service selects no pod.</summary>
+internal static class SelectorRule
+{
+    private const string SelectorPath = ".spec.selector", LabelsPath = ".spec.template.metadata.labels";
+
+    public static bool HasSelector(Service service) => !service.Spec.Selector.IsEmpty && service.Spec.Type != "ExternalName";
+
+    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found) => space.All<Service>()
+        .Where(service => space.Cluster.HasLasted(service.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))
+        .Select(service => Explain(space, service) is { } finding ? new Trouble(space.Cluster.NameOf(service), "has no endpoints", finding) : null)
+        .OfType<Trouble>();
+
+    public static Finding? Explain(NamespaceView space, Service service)
+    {
+        if (!HasSelector(service) || !space.MayList<Pod>() || service.Metadata.DeletionTimestamp is not null) return null;
+        if (space.PodsOf(service).Any(pod => pod.Metadata.DeletionTimestamp is null)) return null;
+        StringMap selector = service.Spec.Selector;
+        Workload[] makers = [.. space.Workloads.Concat(space.All<CronJob>().Select(job => Workload.Of(job)!))
+            .Where(workload => NamespaceView.Selects(selector, workload.Template.Metadata.Labels))];
+        // The pods are on their way, or their workload has a diagnosis of its own.
+        if (makers.Any(workload => workload.Wanted > 0 || workload.Object is Job or CronJob)) return null;
+        if (makers.Length > 0) return ScaledToZero(space.Cluster.NameOf(makers[0].Object), makers[0].Object is DaemonSet);
+        string similar = Similar(space, selector) is { } other ? $"; {other} would" : "";
+        return new Finding("selector", $"its selector {selector} matches no pod{similar}", "Correct the selector, or start the pods.")
+        {
+            Would = "lose all its endpoints",
+            Blame = past => past.Newest(Suspects(past, space, service)),
+        };
+    }
+
+    private static Finding ScaledToZero(ObjectName workload, bool isDaemon) =>
+        new("scaled-to-zero", isDaemon ? $"{workload} runs on no node" : $"{workload} is scaled to 0", "Give it pods, or delete the Service.")
+        {
+            Root = workload,
+            Would = "lose all its endpoints",
+            Blame = past => past.Newest(past.Changed(workload, change => change.Path == ".spec.replicas" && Fields.Text(change.After) == "0")),
+        };
+
+    /// <summary>A selector that differs in one label and matches pods.</summary>
+    private static StringMap? Similar(NamespaceView space, StringMap selector)
+    {
+        foreach ((string key, string value) in selector)
+        {
+            StringMap rest = selector.Without(key);
+            Pod[] pods = [.. rest.IsEmpty ? space.All<Pod>().Where(pod => !PodStates.IsFinished(pod)) : space.PodsWith(rest)];
+            IEnumerable<string> values = pods.Select(pod => pod.Metadata.Labels.Get(key)).OfType<string>().Distinct().Where(one => one != value);
+            if (Spelling.Nearest(value, values) is { } near) return selector.With(key, near);
+            if (!rest.IsEmpty && pods.Length > 0 && pods.DistinctBy(pod => Workload.ControllerOf(pod)?.Uid).Count() == 1) return rest;
+        }
+        return null;
+    }
+
+    private static IEnumerable<Suspect?> Suspects(Inquiry past, NamespaceView space, Service service)
+    {
+        StringMap selector = service.Spec.Selector, earlier = selector;
+        Suspect[] edits = [.. past.Changes(past.Trouble.Subject, change => Fields.Touches(change, SelectorPath))];
+        // Go back until the selector matches pods. A change from one wrong selector to another is not the cause.
+        Suspect? broke = edits.FirstOrDefault(edit => space.PodsWith(earlier = Fields.Before(earlier, SelectorPath, edit.Fields)).Any());
+        yield return broke ?? past.Created(past.Trouble.Subject);
+        bool IsNamed(string name) => name == service.Name || selector.Values.Contains(name);
+
+        long selected = edits.FirstOrDefault()?.Entry.Revision ?? 0;
+        // The labels of a deleted workload are not known, so its name has to fit.
+        foreach (Suspect gone in past.Deleted<Deployment>(space.Name).Concat(past.Deleted<StatefulSet>(space.Name))
+            .Concat(past.Deleted<DaemonSet>(space.Name)))
+        {
+            if (IsNamed(gone.Entry.Subject!.Name) && gone.Entry.Revision > selected) yield return gone;
+        }
+        foreach (Workload workload in space.Workloads.Where(one => one.Object is not Job).Take(DiagnosisLimits.Entries))
+        {
+            yield return past.Changes(space.Cluster.NameOf(workload.Object), change => Fields.Touches(change, LabelsPath))
+                .FirstOrDefault(one => one.Entry.Revision > selected
+                    && NamespaceView.Selects(selector, Fields.Before(workload.Template.Metadata.Labels, LabelsPath, one.Fields)));
+        }
+    }
+}

@@ -1,0 +1,47 @@
+namespace Hive.Diagnoses;
+
+/// <summary>A Service sends to a port that its pods do not have.</summary>
+internal static class TargetPortRule
+{
+    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    {
+        foreach (Service service in space.All<Service>().Where(SelectorRule.HasSelector))
+        {
+            Pod[] pods = [.. space.PodsOf(service).Where(pod => pod.Metadata.DeletionTimestamp is null)];
+            if (pods.Length == 0 || service.Spec.Ports.Count == 0) continue;
+            ServicePort[] wrong = [.. service.Spec.Ports.Where(port => !pods.Any(pod => MayListen(pod, port)))];
+            // A program may listen on ports that it does not declare, and a headless Service does not translate ports.
+            bool isPlain = wrong.Length == service.Spec.Ports.Count && service.Spec.ClusterIP != "None";
+            if ((wrong.FirstOrDefault(port => port.TargetPort.IsText) ?? (isPlain ? wrong[0] : null)) is not { } first) continue;
+            yield return new Trouble(space.Cluster.NameOf(service),
+                $"port {first.Port} {(first.TargetPort.IsText ? "has no endpoints" : "probably refuses connections")}", Explain(space, first, pods));
+        }
+    }
+
+    /// <summary>The port of a pod to which a Service's port leads. Null if the pod has no port of that name.</summary>
+    public static int? NumberIn(Pod pod, ServicePort port) => port.TargetPort.Text is { } name
+        ? PortsOf(pod).FirstOrDefault(one => one.Name == name && one.Protocol == port.Protocol)?.Port
+        : port.TargetPort.Int == 0 ? port.Port : port.TargetPort.Int;
+
+    /// <summary>False if the pod has no port of that name, or if it declares other numbers only.</summary>
+    public static bool MayListen(Pod pod, ServicePort port) => NumberIn(pod, port) is { } number
+        && (!PortsOf(pod).Any() || PortsOf(pod).Any(one => one.Port == number) || pod.Spec.Containers.Any(
+            one => ProbeRule.PortOf(one.ReadinessProbe)?.Int == number || ProbeRule.PortOf(one.LivenessProbe)?.Int == number));
+
+    public static Finding Explain(NamespaceView space, ServicePort port, IReadOnlyList<Pod> pods)
+    {
+        string declared = Words.List(PortsOf(pods[0]).Select(one => one.Name.Length > 0 ? $"{one.Port} ({one.Name})" : $"{one.Port}"));
+        HiveObject? owner = space.WorkloadOf(pods[0])?.Object;
+        string target = $"{port.TargetPort}";
+        return new Finding("target-port", $"its targetPort {target} is not a port of its pods, which have {declared}",
+            "Correct targetPort. If the program does listen there, declare the port in its container.")
+        {
+            Key = $"{port.Port}",
+            Would = $"send to port {target}, which its pods do not have",
+            Blame = past => past.Newest(past.Named(past.Trouble.Subject, target, "targetPort"), owner is null ? null : past.Changed(
+                space.Cluster.NameOf(owner), change => Fields.Introduces(new(change.Path, change.After, change.Before), target, ".ports"))),
+        };
+    }
+
+    private static IEnumerable<ContainerPort> PortsOf(Pod pod) => pod.Spec.Containers.Concat(pod.Spec.InitContainers).SelectMany(one => one.Ports);
+}

@@ -1,0 +1,38 @@
+namespace Hive.Diagnoses;
+
+/// <summary>What a rule has found. It becomes a <see cref="Diagnosis"/> when the timeline has been searched.</summary>
+internal sealed record Finding(string Rule, string Cause, string Remedy)
+{
+    /// <summary>Tells apart two findings of one rule about one object. It holds no count and no time.</summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>The effect as a plan tells it, after the word "would".</summary>
+    public string Would { get; init; } = "fail";
+
+    public IReadOnlyList<string> Evidence { get; init; } = [];
+
+    /// <summary>The object in which the cause lies, if it is not the one that suffers. It may be missing.</summary>
+    public ObjectName? Root { get; init; }
+
+    /// <summary>Searches the timeline. It runs only for findings that are reported.</summary>
+    public Func<Inquiry, Blame> Blame { get; init; } = _ => Diagnoses.Blame.Nobody;
+}
+
+/// <summary>A finding about an object.</summary>
+/// <param name="Summary">The effect on the object.</param>
+internal sealed record Trouble(ObjectName Subject, string Summary, Finding Finding)
+{
+    public string Id => $"{Finding.Rule}:{Subject.Namespace}/{Subject}:{Finding.Key}";
+
+    /// <summary>The pods that show the trouble.</summary>
+    public IReadOnlyList<Pod> Pods { get; init; } = [];
+
+    /// <summary>The workload of the pods.</summary>
+    public Workload? Workload { get; init; }
+
+    /// <summary>Other objects that suffer. Services and Ingresses are added later.</summary>
+    public List<ObjectName> Affected { get; init; } = [];
+
+    public bool Concerns(ObjectName name) => Subject == name || Finding.Root == name || Affected.Contains(name)
+        || (name is { Group: "", Resource: "pods" } && Pods.Any(pod => pod.Name == name.Name && pod.Namespace == name.Namespace));
+}

@@ -1,0 +1,35 @@
+namespace Hive.Diagnoses;
+
+/// <summary>Reads the status of a pod.</summary>
+internal static class PodStates
+{
+    public static bool IsReady(Pod pod) => pod.Status.Conditions.Find(PodConditionType.Ready)?.Status == ConditionStatus.True;
+
+    public static bool IsFinished(Pod pod) => pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
+
+    /// <summary>True if the pod should become ready, and is not.</summary>
+    public static bool IsAwaited(Pod pod) => !IsReady(pod) && !IsFinished(pod) && pod.Metadata.DeletionTimestamp is null;
+
+    /// <summary>When a pod that is not ready was last ready, or was created.</summary>
+    public static Time? DownSince(Pod pod) =>
+        pod.Status.Conditions.Find(PodConditionType.Ready)?.LastTransitionTime ?? pod.Metadata.CreationTimestamp;
+
+    /// <summary>Why a pod has failed.</summary>
+    public static string EndOf(Pod pod) =>
+        pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)
+            .FirstOrDefault(status => status.State.Terminated is { ExitCode: not 0 }) is { } failed && pod.Status.Message.Length == 0
+            ? $"container {failed.Name} {ExitOf(failed.State.Terminated!)}"
+            : Words.Quote($"{pod.Status.Reason} {pod.Status.Message}".TrimEnd('.'));
+
+    public static string ExitOf(ContainerStateTerminated end) => $"exits with code {end.ExitCode}" + end switch
+    {
+        { Reason: "OOMKilled" } => " (out of memory)",
+        { ExitCode: 126 } => " (a command is not executable)",
+        { ExitCode: 127 } => " (a command was not found)",
+        { ExitCode: 134 } => " (SIGABRT)",
+        { ExitCode: 137 } => " (SIGKILL)",
+        { ExitCode: 139 } => " (SIGSEGV)",
+        { ExitCode: 143 } => " (SIGTERM)",
+        _ => "",
+    };
+}

@@ -1,0 +1,74 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Hive.Commands.TimeTravel;
+
+namespace Hive.Commands;
+
+/// <summary>Prints diagnoses in the form that the API server sends.</summary>
+internal static class DiagnosisText
+{
+    private const int ShownNames = 5;
+
+    /// <param name="title">What was asked about. Empty for all that the caller may read.</param>
+    public static void PrintReport(JsonObject report, string title)
+    {
+        JsonObject[] diagnoses = [.. (report["diagnoses"] as JsonArray ?? []).OfType<JsonObject>()];
+        string note = $"{report["note"]}";
+        if ((bool?)report["majority"] == false)
+        {
+            Write(note);
+            if (diagnoses.Length > 0) Console.WriteLine();
+        }
+        else if (diagnoses.Length == 0)
+        {
+            string verdict = $"{report["verdict"]}" == "healthy" ? "no trouble found" : "state unknown";
+            Write($"{(title.Length > 0 ? $"{title}: {verdict}" : char.ToUpperInvariant(verdict[0]) + verdict[1..])}. {note}".TrimEnd());
+        }
+        for (int at = 0; at < diagnoses.Length; at++)
+        {
+            if (at > 0) Console.WriteLine();
+            Print(diagnoses[at]);
+        }
+        if (diagnoses.Length > 0 && note.Length > 0 && (bool?)report["majority"] != false) Write(note);
+        if (report["unreadable"] is JsonArray { Count: > 0 } skipped)
+        {
+            Write($"Skipped, because you may not read them: {string.Join(", ", skipped.Select(kind => $"{kind}"))}.");
+        }
+    }
+
+    public static void Print(JsonObject diagnosis)
+    {
+        Write($"{Title(diagnosis["object"]!)}   {diagnosis["summary"]}");
+        Line("cause", $"{diagnosis["cause"]}");
+        foreach (JsonNode? evidence in diagnosis["evidence"] as JsonArray ?? []) Line("", $"{evidence}");
+        if (Affected(diagnosis) is { Length: > 0 } affected) Line("affects", affected);
+        if (diagnosis["since"] is JsonObject since)
+        {
+            Line("since", $"{MomentText.Show(DateTimeOffset.Parse($"{since["time"]}", CultureInfo.InvariantCulture))}, when {since["text"]}");
+        }
+        if (diagnosis["undo"] is JsonObject undo) Line("undo", $"{undo["command"]}");
+        else Line("remedy", $"{diagnosis["remedy"]}");
+    }
+
+    /// <summary>A Deployment is shown without its kind.</summary>
+    private static string Title(JsonNode name) => string.Join('/', new[]
+    {
+        $"{name["namespace"]}",
+        $"{name["kind"]}" == "Deployment" ? "" : $"{name["kind"]}".ToLowerInvariant(),
+        $"{name["name"]}",
+    }.Where(part => part.Length > 0));
+
+    /// <summary>Pods and ReplicaSets are left out, because the summary counts them.</summary>
+    private static string Affected(JsonObject diagnosis)
+    {
+        bool isGlobal = $"{diagnosis["object"]!["namespace"]}".Length == 0;
+        string[] names = [.. (diagnosis["affected"] as JsonArray ?? []).OfType<JsonObject>()
+            .Where(name => $"{name["kind"]}" is not ("Pod" or "ReplicaSet"))
+            .Select(name => $"{(isGlobal ? $"{name["namespace"]}/" : "")}{$"{name["kind"]}".ToLowerInvariant()}/{name["name"]}".TrimStart('/'))];
+        return string.Join(", ", names.Take(ShownNames)) + (names.Length > ShownNames ? " and more" : "");
+    }
+
+    private static void Line(string label, string text) => Write($"  {label,-10} {text}");
+
+    private static void Write(string line) => Console.WriteLine(TerminalText.Escape(line));
+}
