@@ -15,6 +15,7 @@ using Hive.Api.Drones;
 using Hive.Api.Encryption;
 using Hive.Api.Fairness;
 using Hive.Api.Health;
+using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Api.Metrics;
 using Hive.Api.OpenApi;
@@ -59,6 +60,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         _dialer = new DroneDialer(options.Tls, limits);
         var storage = new ObjectStorage(queen, limits, options.Storage, options.Objects);
         var store = new StoreClient(queen, limits, time);
+        var timeline = new TimelineReader(options.Timeline, options.Storage);
         var tokens = new ServiceAccountTokens(options.ServiceAccountKey, "https://kubernetes.default.svc",
             ["https://kubernetes.default.svc", "kubernetes"]);
         var bootstrap = new BootstrapTokens(storage, store, time);
@@ -104,6 +106,8 @@ internal sealed class ApiComposition : IAsyncDisposable
             ("authentication of extension servers",
                 new ExtensionAuthentication(storage, writer, options.Tls, options.Signer.AuthorityPem).RunAsync),
             ("default roles of kube-system", new SystemRoles(storage, writer).RunAsync),
+            ("last lines of crashes",
+                stop => options.Timeline is { } keeper ? new CrashLines(keeper, storage, _dialer).RunAsync(stop) : Task.CompletedTask),
             ("expiry of branches", _branches.RunAsync),
             ("index of pods by node", pods.RunAsync),
             ("certificate issuer", new CertificateIssuer(queen, storage, writer, options.Signer, time).RunAsync),
@@ -124,10 +128,12 @@ internal sealed class ApiComposition : IAsyncDisposable
             new LoginEndpoint(_people, storage),
             new DashboardEndpoint(),
             new DashboardData(queen, limits),
+            new TimelineEndpoint(queen, options.Timeline, timeline, authorizer, time),
+            new RecordsEndpoint(options.Timeline, limits),
             new QueenJoinEndpoint(queen, storage, store, bootstrap, options.GrantQueen),
             new ImageEndpoint(storage, store, _dialer),
             new VolumeEndpoint(storage, store, _dialer),
-            new EncryptionEndpoint(queen, options.Storage, options.KeyFile, new SecretRewriter(store, options.Storage)),
+            new EncryptionEndpoint(queen, options.Storage, options.KeyFile, new SecretRewriter(store, options.Storage), options.Timeline),
             new SettingsEndpoint(store, limits, ServiceRange.Dns(options.ServiceRanges.Primary)),
             new DroneEndpoint(sessions, new StatusBatches(storage, store, limits), new NodeSigning(queen, options, sessions, removed),
                 removed, new PolicyFeed(_networkPolicies, store, limits, time)),
@@ -135,14 +141,14 @@ internal sealed class ApiComposition : IAsyncDisposable
             .. options.Rehearsals is { } rehearsals
                 ? [new BranchEndpoint(queen, store, _branches, rehearsals, limits, time)]
                 : Array.Empty<IEndpoint>(),
-            new WhyEndpoint(storage, store, _served, authorizer, new EmptyTimeline(), ServiceRange.Dns(options.ServiceRanges.Primary),
+            new WhyEndpoint(storage, store, _served, authorizer, timeline, ServiceRange.Dns(options.ServiceRanges.Primary),
                 limits, time),
             new IssuerEndpoint(tokens, limits),
             new NotFoundEndpoint(health.Paths),
         ];
         Endpoints = endpoints;
         Pipeline = new Pipeline(authenticator, new Impersonation(authorizer), new FairShares(limits, time), authorizer, store, queen,
-            new CopyEndpoint(queen, ofCopies, _branches, new VersionEndpoint(_served, storage, store), endpoints),
+            new CopyEndpoint(queen, ofCopies, _branches, new VersionEndpoint(_served, storage, store, options.Timeline), endpoints),
             endpoints, limits, metrics,
             options.Audit is { } file ? new Auditor(file, options.AuditPolicy, time, _log) : null, time, _log, _stopping.Token);
     }
@@ -151,6 +157,9 @@ internal sealed class ApiComposition : IAsyncDisposable
 
     /// <summary>Calls webhooks for objects that controllers create.</summary>
     public ControllerReviews Reviews { get; }
+
+    /// <summary>The resources that this server knows.</summary>
+    public ServedResources Served => _served;
 
     /// <summary>All endpoints, for callers whose permissions have already been checked.</summary>
     public IReadOnlyList<IEndpoint> Endpoints { get; }

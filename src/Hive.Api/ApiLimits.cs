@@ -275,6 +275,9 @@ public sealed record ApiLimits
     /// <summary>A plan stops after it has made this many objects, including events.</summary>
     public int PlanObjects { get; init; } = 100_000;
 
+    /// <summary>A time that is further ahead of this queen's clock is in the future.</summary>
+    public static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(5);
+
     /// <summary>Maximum duration of a watch of a past state, because it keeps old memory of the store alive.</summary>
     public TimeSpan PastWatch { get; init; } = TimeSpan.FromMinutes(1);
 }

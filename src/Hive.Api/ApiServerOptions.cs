@@ -5,6 +5,7 @@ using Hive.Api.Auditing;
 using Hive.Api.Authentication;
 using Hive.Api.Branches;
 using Hive.Api.Encryption;
+using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Api.Queens;
 using Hive.Api.Webhooks;
@@ -92,6 +93,9 @@ public sealed record ApiServerOptions
 
     /// <summary>The file with this queen's encryption keys. Null: they cannot be changed.</summary>
     public EncryptionKeyFile? KeyFile { get; init; }
+
+    /// <summary>This queen's timeline. Null for none. Its owner starts and stops it.</summary>
+    public TimelineKeeper? Timeline { get; init; }
 
     /// <summary>The audit log. Null for none. Its owner closes it.</summary>
     public AuditFile? Audit { get; init; }

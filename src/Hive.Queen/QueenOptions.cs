@@ -87,6 +87,9 @@ public sealed record QueenOptions
     /// <summary>The keys that this process also keeps decoded. They count against the quota in both forms.</summary>
     public DecodedKeys? Decoded { get; init; }
 
+    /// <summary>Learns of all that the store applies, also of the entries that are applied again at the start.</summary>
+    public IChangeTap? Tap { get; init; }
+
     public QueenLimits Limits { get; init; } = new();
     public JournalLimits JournalLimits { get; init; } = new();
     public RaftLimits RaftLimits { get; init; } = new();

@@ -50,6 +50,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     private QueenServer(QueenOptions options, QueenStorage storage)
     {
         (_options, _storage) = (options, storage);
+        storage.Store.Tap = options.Tap;
         _runForCallers = () => TakeTurns(LoopRunner.Caller);
         Metrics = new QueenMetrics();
         _callers = new PendingCalls(Hand, Metrics);

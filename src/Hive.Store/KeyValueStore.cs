@@ -50,6 +50,9 @@ public sealed class KeyValueStore
     public static KeyValueStore? AsOf(StoreSnapshot state, Revision at) =>
         RangeReader.CheckRevision(state.Roots, at) == StoreError.None ? new KeyValueStore(state.AsOf(at)) : null;
 
+    /// <summary>A read-only store that shows the keys at a revision that is no longer kept, as another source knows them.</summary>
+    public static KeyValueStore AsOf(StoreSnapshot state, Revision at, IPastKeys keys) => new(state.AsOf(at, keys));
+
     /// <summary>Index of the last applied entry. Part of the state and of every snapshot.</summary>
     public LogIndex AppliedIndex => Latest.AppliedIndex;
 
@@ -113,6 +116,9 @@ public sealed class KeyValueStore
     /// every put would cost more than the put. Null: all keys. Set it before a listener is added.
     /// </summary>
     public KeySelector? ReportedKeys { get; set; }
+
+    /// <summary>Learns of every revision with its author. Null for none.</summary>
+    public IChangeTap? Tap { get; set; }
 
     /// <summary>
     /// Called on the thread that calls <see cref="Install"/>. The snapshot replaces everything that
@@ -226,6 +232,7 @@ public sealed class KeyValueStore
         // No reader has taken a snapshot since these nodes were made, so they can still be changed in place.
         if (!Latest.Retire()) _writer.Share();
         ref var roots = ref _writer.Roots;
+        if (term > roots.AppliedTerm) Tap?.TermBegan(term, new Revision(roots.Revision), roots.Stamp.Wall, stamp.Wall);
         roots.AppliedIndex = index;
         roots.AppliedTerm = term;
         roots.Stamp = new Stamp(
@@ -237,10 +244,24 @@ public sealed class KeyValueStore
         _groupsBefore = Watches.GroupsOpened;
     }
 
-    private void OnCommitted(int changes)
+    private void OnCommitted(int changes, Author? author)
     {
         ref var roots = ref _writer.Roots;
-        _made.Add((roots.Revision, IsAwaited(changes) ? HistoryReader.Read(roots, roots.Revision, roots.Stamp) : null));
+        var read = IsAwaited(changes) ? HistoryReader.Read(roots, roots.Revision, roots.Stamp) : null;
+        _made.Add((roots.Revision, read));
+        if (Tap is not { } tap) return;
+        var events = IsTapped(tap, changes) ? (read ?? HistoryReader.Read(roots, roots.Revision, roots.Stamp)).Events : [];
+        tap.Committed(new Revision(roots.Revision), roots.Stamp.Wall, author, events);
+    }
+
+    private bool IsTapped(IChangeTap tap, int changes)
+    {
+        ref var roots = ref _writer.Roots;
+        for (var position = 0; position < changes; position++)
+        {
+            if (tap.Wants(HistoryReader.KeyOf(roots.Slabs, roots.ChangeAt(roots.Revision, position)))) return true;
+        }
+        return false;
     }
 
     /// <summary>True if a watcher or a listener waits for a key that the newest revision changed.</summary>

@@ -18,6 +18,9 @@ public sealed class StoreSnapshot
 
     /// <summary>The revision that reads of keys show, if it is not the newest. Otherwise zero.</summary>
     private long _past;
+
+    /// <summary>The source of the keys if the store no longer keeps <see cref="_past"/>.</summary>
+    private IPastKeys? _keys;
     private int _hold;
 
     internal StoreSnapshot(in StoreRoots roots, StoreBytes bytes, bool cleaning = false)
@@ -60,6 +63,7 @@ public sealed class StoreSnapshot
     /// <summary>etcd's Range. Errors: EmptyKey, Compacted, FutureRevision, InvalidSortOption.</summary>
     public StoreError Range(RangeQuery query, out RangeResult? result)
     {
+        if (_keys is not null) return PastRanges.Read(_keys, query, Revision, out result);
         var error = OpenRange(query, out var rows);
         result = rows?.ToResult();
         return error;
@@ -91,7 +95,8 @@ public sealed class StoreSnapshot
     /// Iterates over [from, to) in key order. An empty <paramref name="to"/> means no end. Uses
     /// bounded memory for any size.
     /// </summary>
-    public IEnumerable<KeyValue> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Scan(from, to, Revision.Value);
+    public IEnumerable<KeyValue> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
+        _keys?.Scan(from, to, Revision) ?? Scan(from, to, Revision.Value);
 
     /// <summary>
     /// Like the scan of the newest revision, but at an older kept one. Errors: Compacted,
@@ -230,7 +235,7 @@ public sealed class StoreSnapshot
     public IEnumerable<ReadOnlyMemory<byte>> Export() => StateExport.Chunks(_roots);
 
     /// <summary>The same state, in which reads of keys show a kept revision. Leases and records stay those of the present.</summary>
-    internal StoreSnapshot AsOf(Revision at) => new(_roots, Bytes) { _past = at.Value, _hold = Held };
+    internal StoreSnapshot AsOf(Revision at, IPastKeys? keys = null) => new(_roots, Bytes) { _past = at.Value, _keys = keys, _hold = Held };
 
     /// <summary>
     /// Marks the state as held by a reader. False if the writer has already reused it; then there

@@ -29,6 +29,7 @@ public sealed class Authorizer(NodeRestriction nodes, Published<AccessPolicy> po
         RouteRule.Anybody => new(true, "open to all"),
         RouteRule.Authenticated when user.IsAuthenticated => new(true, "changes nothing"),
         RouteRule.Tasks when !user.IsAuthenticated && loopback && anonymousTasksFromLoopback => new(true, "same machine"),
+        RouteRule.Superusers => new(false, "only queens and administrators may use this path"),
         RouteRule.JoinToken => new(user.IsIn(Caller.Bootstrappers), "a join token is needed: `hive token create` on a queen prints one"),
         RouteRule.QueenToken =>
             new(user.IsIn(Caller.QueenBootstrappers), "a join token for queens is needed: `hive token create --queen` prints one"),

@@ -23,6 +23,9 @@ public enum RouteRule : byte
 
     /// <summary>By roles, and for a GET the drone that the path names.</summary>
     OwnDroneReads,
+
+    /// <summary>Nobody else, whatever the roles say.</summary>
+    Superusers,
 }
 
 /// <summary>A path of the API server outside /api and /apis.</summary>
@@ -72,6 +75,10 @@ public static class Routes
         new("/hive/v1/encryption/rewrite", RouteRule.Roles),
         new("/hive/v1/queens", RouteRule.Roles),
         new("/hive/v1/keys", RouteRule.Roles),
+        // It shows only entries of objects that the caller may read.
+        new("/hive/v1/timeline", RouteRule.Authenticated),
+        // It has all objects as they are stored.
+        new("/hive/v1/timeline/records", RouteRule.Superusers),
         // It only converts the text that it gets.
         new("/hive/v1/manifests", RouteRule.Authenticated),
         // They read each object with the caller's own permissions.

@@ -69,7 +69,7 @@ internal sealed class BranchEndpoint(
         }
         if (command.Operation is TxnOperation { Success.IsEmpty: false })
         {
-            if (!ObjectWriter.Committed(await store.MutateAsync(command, request.Cancellation))
+            if (!ObjectWriter.Committed(await store.MutateAsync(command with { Author = request.Author }, request.Cancellation))
                 .TryGet(out Revision? revision, out StatusError? error))
             {
                 const string TooLarge = "the objects are too large for one transaction; apply them in parts";

@@ -1,14 +1,16 @@
+using Hive.Api.History;
 using Hive.Api.Http;
+using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Queen;
-using Hive.Store;
+using Hive.Timeline;
 using Microsoft.AspNetCore.Http;
 
 namespace Hive.Api.Branches;
 
 /// <summary>
 /// Serves the API below <c>/history/</c> and <c>/branches/NAME/</c>. The past is read from the
-/// store's own versions, so such a request copies nothing and leaves nothing behind.
+/// store's own versions or from the timeline, so such a request copies nothing.
 /// </summary>
 /// <param name="present">The endpoints of the cluster itself.</param>
 internal sealed class CopyEndpoint(
@@ -45,11 +47,12 @@ internal sealed class CopyEndpoint(
     private async ValueTask<StatusError?> ServeAsync(ApiRequest request, ClusterCopy copy)
     {
         if (!copy.IsHistory) return await ServeBranchAsync(request, copy.Name);
-        if (!Open(copy.Name).TryGet(out KeyValueStore? past, out StatusError? error)) return error;
+        if (!(await OpenAsync(copy.Name, request.Cancellation)).TryGet(out PastState? past, out StatusError? error)) return error;
         // The version and the schemas are those of the present. Callers without credentials may ask for the version.
         if (request.Target is null) return await ServeAsync(request, present);
-        if (request.CheckPast(past.Snapshot().Revision.Value) is { } hidden) return hidden;
-        await using var server = new ApiComposition(new PastQueen(past, queen), options);
+        if (request.CheckPast(past.Store.Revision.Value) is { } hidden) return hidden;
+        await using var server = new ApiComposition(new PastQueen(past.Store, queen), options);
+        if (past.Keys is not null && PrepareTimeline(request, past, server.Served) is { } lost) return lost;
         return await ServeAsync(request, server.Endpoints);
     }
 
@@ -75,34 +78,47 @@ internal sealed class CopyEndpoint(
         return StatusErrors.PageNotFound;
     }
 
-    private Outcome<KeyValueStore> Open(string when)
+    private async ValueTask<Outcome<PastState>> OpenAsync(string when, CancellationToken cancellation)
     {
-        if (!Moment.TryParse(when, options.Time.GetUtcNow(), out Moment moment))
+        DateTimeOffset now = options.Time.GetUtcNow();
+        if (!Moment.TryParse(when, now, out Moment moment))
         {
             return StatusErrors.BadRequest($"\"{when}\" is not a point in time; use {Moment.Forms}");
         }
-        StoreSnapshot now = queen.Store.Snapshot();
-        if (!RevisionOf(now, moment).TryGet(out Revision? revision, out StatusError? error)) return error;
-        return KeyValueStore.AsOf(now, revision!.Value) is { } past ? past : Forgotten(now);
-    }
-
-    private static Outcome<Revision?> RevisionOf(StoreSnapshot now, Moment moment)
-    {
-        if (moment.Revision is { } revision)
+        if (moment.Time > now + ApiLimits.ClockDifference)
         {
-            return revision <= now.Revision.Value ? new Revision(revision) : StatusErrors.TooNew(revision, now.Revision.Value);
+            return StatusErrors.BadRequest($"{when} is in the future; this queen's clock shows {now.UtcDateTime:yyyy-MM-ddTHH:mm:ssZ}");
         }
-        var time = new WallTime(moment.Time!.Value.UtcTicks);
-        if (now.StampOf(now.OldestKept.Next) is { } oldest && time.CompareTo(oldest.Wall) < 0) return Forgotten(now);
-        return now.RevisionAt(time, out Revision found) == StoreError.None ? found : Forgotten(now);
+        return await PastState.OpenAsync(queen.Store, options.Timeline, moment, cancellation);
     }
 
-    private static StatusError Forgotten(StoreSnapshot now)
+    /// <summary>Refuses what the timeline cannot answer, and makes the answer say what it lacks.</summary>
+    private static StatusError? PrepareTimeline(ApiRequest request, PastState past, ServedResources served)
     {
-        string since = now.StampOf(now.OldestKept.Next) is { } oldest ? $" of {oldest.Wall.ToDateTime():yyyy-MM-ddTHH:mm:ssZ}" : "";
-        string advice = now.OldestKept.Value <= 1
-            ? "the cluster is not older than that, so name a later time"
-            : "name a later time; `hive kv retention` changes how much is kept from now on";
-        return StatusErrors.Expired($"the cluster's history begins at revision {now.OldestKept}{since}; {advice}");
+        RequestTarget target = request.Target!;
+        if (target.Watch || request.Query.Flag("watch"))
+        {
+            return StatusErrors.Expired("only the timeline reaches back to that time, and it cannot be watched; list the objects instead");
+        }
+        if (!served.Current.TryFind(target.Group, target.Version, target.Resource, out KindDefinition? kind)) return null;
+        string key = ObjectStorage.KeyOf(kind, target.Namespace, target.Name);
+        if (!ChangeRecords.IsFollowed(KeySpace.Bytes(key)))
+        {
+            return StatusErrors.Expired($"only the timeline reaches back to that time, and it keeps no {kind.Plural}; name a later time");
+        }
+        // The definitions of custom resources have been read, which the caller did not ask for.
+        past.Keys!.ForgetUnknown();
+        if (target.Name.Length > 0) past.Keys.Find(KeySpace.Bytes(key), past.Store.Revision);
+        if (past.Keys.Unknown.Count > 0)
+        {
+            return StatusErrors.Expired(
+                $"the timeline no longer has the version of {kind.Plural} \"{target.Name}\" at that time; `hive history` lists the kept ones");
+        }
+        request.Http.Response.OnStarting(() =>
+        {
+            if (request.Refused is not { Code: not 404 }) past.Warnings().ToList().ForEach(request.Warn);
+            return Task.CompletedTask;
+        });
+        return null;
     }
 }

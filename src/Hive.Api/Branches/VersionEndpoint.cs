@@ -1,10 +1,11 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
+using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Store;
 using Hive.Store.Reads;
+using Hive.Timeline;
 
 namespace Hive.Api.Branches;
 
@@ -12,7 +13,7 @@ namespace Hive.Api.Branches;
 /// <c>GET /history/api/v1/namespaces/NAMESPACE/KIND/NAME</c>: all kept versions of one object,
 /// newest first, with their authors. The content of a version is at <c>/history/REVISION/...</c>.
 /// </summary>
-internal sealed class VersionEndpoint(ServedResources served, ObjectStorage storage, StoreClient store) : IEndpoint
+internal sealed class VersionEndpoint(ServedResources served, ObjectStorage storage, StoreClient store, TimelineKeeper? timeline) : IEndpoint
 {
     /// <summary>
     /// Maximum number of versions in one answer. <c>before=REVISION</c> requests older ones.
@@ -41,32 +42,66 @@ internal sealed class VersionEndpoint(ServedResources served, ObjectStorage stor
             return StatusErrors.NoSuchResource;
         }
         long oldest = request.Permit?.OldestRevision() ?? 0;
-        KeyVersion[] steps = [.. now.Versions(KeySpace.Bytes(ObjectStorage.KeyOf(kind, target.Namespace, target.Name)))
-            .TakeWhile(step => step.Kv.ModRevision.Value >= oldest)
-            .SkipWhile(step => before > 0 && step.Kv.ModRevision.Value >= before).Take(VersionsAtOnce + 1)];
+        if (timeline is not null) await timeline.SettleAsync(timeline.Limits.SettleTimeout, request.Cancellation);
+        // Each step is described at once, so that at most two versions are in memory.
+        JsonArray versions = [];
+        Step? newer = null;
+        foreach (Step? step in StepsOf(now, ObjectStorage.KeyOf(kind, target.Namespace, target.Name), before > 0 ? before.Value : long.MaxValue)
+            .TakeWhile(step => step.Revision >= oldest).Append(null))
+        {
+            if (newer is not null) versions.Add(Describe(kind, newer, step));
+            newer = step;
+            if (versions.Count == VersionsAtOnce) break;
+        }
+        var reach = HistoryReach.Of(now, timeline);
         return new JsonObject
         {
-            ["oldestRevision"] = now.OldestKept.Value,
-            ["oldestTime"] = TimeOf(now.StampOf(now.OldestKept.Next)),
-            ["more"] = steps.Length > VersionsAtOnce,
-            ["versions"] = new JsonArray([.. steps.Take(VersionsAtOnce)
-                .Select((step, at) => Describe(kind, step, at + 1 < steps.Length ? steps[at + 1] : null))]),
+            ["oldestRevision"] = reach.Revision,
+            ["oldestTime"] = HistoryReach.Text(reach.Time),
+            ["more"] = newer is not null,
+            ["versions"] = versions,
         };
     }
 
+    /// <summary>The store's versions, and then the older ones of the timeline.</summary>
+    private IEnumerable<Step> StepsOf(StoreSnapshot now, string key, long before)
+    {
+        Slot[] slots = timeline?.Store.Look(index => index.Of(key).Where(slot => slot.IsVersion && slot.Revision < before).ToArray()) ?? [];
+        int left = slots.Length;
+        foreach (KeyVersion version in now.Versions(KeySpace.Bytes(key)).Where(version => version.Kv.ModRevision.Value < before))
+        {
+            long revision = version.Kv.ModRevision.Value;
+            // After a restore, the timeline has versions that are newer than the store's oldest.
+            for (; left > 0 && slots[left - 1].Revision > revision; left--)
+            {
+                if (timeline!.Store.Read(slots[left - 1]) is { } abandoned) yield return Step.Of(abandoned);
+            }
+            TimelineRecord? record = left > 0 && slots[left - 1].Revision == revision ? timeline!.Store.Read(slots[--left]) : null;
+            DateTimeOffset? time = version.Made is { } made ? made.Wall.ToDateTime() : record?.Head.Time;
+            yield return new Step(revision, time, version.Kind == StoreEventKind.Put ? version.Kv : null, record?.User ?? "");
+            if (left == 0 && revision <= now.OldestKept.Value && record?.Before is { } first) yield return Step.Of(first);
+        }
+        while (left > 0)
+        {
+            if (timeline!.Store.Read(slots[--left]) is not { } record) continue;
+            yield return Step.Of(record);
+            if (left == 0 && record.Before is { } first) yield return Step.Of(first);
+        }
+    }
+
     /// <param name="before">The version that this one replaced. Null if it is not kept.</param>
-    private JsonNode Describe(KindDefinition kind, KeyVersion step, KeyVersion? before)
+    private JsonNode Describe(KindDefinition kind, Step step, Step? before)
     {
         var version = new JsonObject
         {
-            ["revision"] = step.Kv.ModRevision.Value,
-            ["time"] = TimeOf(step.Made),
-            ["deleted"] = step.Kind == StoreEventKind.Delete,
+            ["revision"] = step.Revision,
+            ["time"] = HistoryReach.Text(step.Time),
+            ["deleted"] = step.Value is null,
         };
-        if (step.Kind == StoreEventKind.Delete) return version;
-        ObjectMeta metadata = storage.Decode(kind, step.Kv).Metadata;
-        version["manager"] = AuthorOf(metadata,
-            before is { Kind: StoreEventKind.Put } older ? storage.Decode(kind, older.Kv).Metadata : null);
+        if (step.User.Length > 0) version["user"] = step.User;
+        if (step.Value is null) return version;
+        ObjectMeta metadata = storage.Decode(kind, step.Value).Metadata;
+        version["manager"] = AuthorOf(metadata, before?.Value is { } older ? storage.Decode(kind, older).Metadata : null);
         version["ending"] = metadata.DeletionTimestamp is not null;
         return version;
     }
@@ -90,6 +125,13 @@ internal sealed class VersionEndpoint(ServedResources served, ObjectStorage stor
         before.Manager == after.Manager && before.Operation == after.Operation && before.Subresource == after.Subresource
         && before.Time == after.Time && before.FieldsV1?.Utf8.Length > after.FieldsV1?.Utf8.Length;
 
-    private static string? TimeOf(Stamp? stamp) => stamp?.Wall.ToDateTime()
-        .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    /// <param name="Value">Null for a deletion.</param>
+    /// <param name="User">Empty if the timeline does not know.</param>
+    private sealed record Step(long Revision, DateTimeOffset? Time, KeyValue? Value, string User)
+    {
+        public static Step Of(TimelineRecord record) => new(record.Head.Position.Revision, record.Head.Time, record.After, record.User);
+
+        /// <summary>A version that is only known as the one that a record has replaced.</summary>
+        public static Step Of(KeyValue replaced) => new(replaced.ModRevision.Value, null, replaced, "");
+    }
 }

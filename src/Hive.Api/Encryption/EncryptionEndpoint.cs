@@ -1,3 +1,4 @@
+using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Objects;
 using Hive.Queen;
@@ -21,7 +22,8 @@ public sealed record RewriteAnswer(int Rewritten, int Left);
 /// each queen, because keys are never written to the replicated log. Otherwise a backup would
 /// contain them.
 /// </summary>
-public sealed class EncryptionEndpoint(IQueen queen, StorageCodec codec, EncryptionKeyFile? file, SecretRewriter rewriter) : IEndpoint
+public sealed class EncryptionEndpoint(
+    IQueen queen, StorageCodec codec, EncryptionKeyFile? file, SecretRewriter rewriter, TimelineKeeper? timeline) : IEndpoint
 {
     private const string Root = "/hive/v1/encryption";
 
@@ -84,6 +86,12 @@ public sealed class EncryptionEndpoint(IQueen queen, StorageCodec codec, Encrypt
         {
             return StatusErrors.BadRequest(
                 $"{used} objects need the key {name}; `hive encryption rewrite` encrypts them with the current key");
+        }
+        // The timeline encrypts its Secrets with the current key as soon as that has changed.
+        if (timeline is not null && !await timeline.SettleAsync(timeline.Limits.DiskTimeout, request.Cancellation))
+        {
+            if (timeline.Problem is not { } problem) return StatusErrors.Unavailable("the timeline is still being encrypted; try again");
+            request.Warn($"{problem}; old versions of Secrets that need the key {name} become unreadable");
         }
         return await ChangeAsync(request, keys => keys.Writing?.Name == name
             ? StatusErrors.BadRequest($"the key {name} encrypts new Secrets; `hive encryption rotate` replaces it")

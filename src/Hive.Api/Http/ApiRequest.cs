@@ -116,6 +116,10 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
         }
     }
 
+    /// <summary>The author of this request's writes. With impersonation, it names both users.</summary>
+    public Author Author =>
+        Author.Of(Authenticated is { } caller && caller.Name != User.Name ? $"{caller.Name} as {User.Name}" : User.Name, FieldManager);
+
     public bool IsMethod(string method) => string.Equals(Http.Request.Method, method, StringComparison.OrdinalIgnoreCase);
 
     public async ValueTask<Outcome<byte[]>> ReadBodyAsync()

@@ -64,13 +64,19 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         using CancellationTokenRegistration late = cancellation.UnsafeRegister(_ => end.CancelAfter(limits.CancelledWriteTimeout), null);
         try
         {
-            return await queen.ProposeAsync(command, end.Token);
+            return await queen.ProposeAsync(WithinLevel(command), end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
             return new ProposalResult(QueenCode.TimedOut, null);
         }
     }
+
+    /// <summary>Leaves out the author while a member cannot read it.</summary>
+    private Command WithinLevel(Command command) =>
+        command is MutateCommand { Author: not null } authored && queen.Status.Level < Author.Level
+            ? authored with { Author = null }
+            : command;
 
     /// <summary>A snapshot that includes every write acknowledged before the call.</summary>
     public async ValueTask<Outcome<StoreSnapshot>> FreshAsync(CancellationToken cancellation)

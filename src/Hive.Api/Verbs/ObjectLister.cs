@@ -162,7 +162,7 @@ public sealed class ObjectLister(
     {
         string start = Encoding.UTF8.GetString(pairs[^1].Key.Span)[prefix.Length..] + "\0";
         return new ListPage(items, pairs, ContentNegotiation.Meta(revision, ContinueToken.At(revision, start).Encode(),
-            selection.IsEverything ? remaining : null));
+            selection.IsEverything && remaining >= 0 ? remaining : null));
     }
 
     private static StatusError Refuse(StoreError error, ListOptions options, long revision, long current) => error switch

@@ -43,13 +43,13 @@ public sealed class ObjectRemover(
             if (Deletion.IsDue(dying))
             {
                 if (dryRun) return new DeleteAnswer(shown, true);
-                Outcome<Revision?> removed = await writer.RemoveAsync(kind, dying, current, cancellation);
+                Outcome<Revision?> removed = await writer.RemoveAsync(kind, dying, current, intent, cancellation);
                 if (!removed.TryGet(out Revision? revision, out error)) return error;
                 if (revision is { } gone) return new DeleteAnswer(ObjectWriter.WithRevision(AsShown(dying), gone), true);
                 continue;
             }
             if (dryRun) return new DeleteAnswer(AsShown(dying), false);
-            Outcome<Revision?> marked = await MarkAsync(kind, dying, current, cancellation);
+            Outcome<Revision?> marked = await MarkAsync(kind, dying, current, intent, cancellation);
             if (!marked.TryGet(out Revision? written, out error)) return error;
             if (written is { } done) return new DeleteAnswer(ObjectWriter.WithRevision(AsShown(dying), done), false);
 
@@ -69,7 +69,7 @@ public sealed class ObjectRemover(
     }
 
     private async ValueTask<Outcome<Revision?>> MarkAsync(
-        KindDefinition kind, HiveObject dying, Stored<HiveObject> current, CancellationToken cancellation)
+        KindDefinition kind, HiveObject dying, Stored<HiveObject> current, WriteIntent intent, CancellationToken cancellation)
     {
         byte[] encoded = storage.Encode(kind, dying);
         if (encoded.AsSpan().SequenceEqual(current.Kv.Value.Span)) return new Outcome<Revision?>(current.ModifiedAt);
@@ -77,7 +77,8 @@ public sealed class ObjectRemover(
         var put = new TxnOperation([ObjectStorage.Unchanged(key, current.ModifiedAt)],
             [new PutOperation(KeySpace.Bytes(key), encoded, current.Kv.Lease)], []);
         var bumps = dying is Node node ? ObjectStorage.Hidden([HiddenKeys.NodeEpoch(node.Metadata.Name)]) : [];
-        Outcome<ApplyResult> outcome = await store.MutateAsync(new MutateCommand(put, Bumps: bumps) { IsEssential = true }, cancellation);
+        var command = new MutateCommand(put, Bumps: bumps) { IsEssential = true, Author = intent.Author };
+        Outcome<ApplyResult> outcome = await store.MutateAsync(command, cancellation);
         if (!outcome.TryGet(out ApplyResult? applied, out StatusError? error)) return error;
         return new Outcome<Revision?>(applied.Result is TxnResult { Succeeded: true } done ? done.Responses[^1].Revision : null);
     }

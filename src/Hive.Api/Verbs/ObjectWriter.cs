@@ -6,6 +6,7 @@ using Hive.Api.Storage;
 using Hive.Api.Webhooks;
 using Hive.Objects;
 using Hive.Store;
+using Hive.Timeline;
 
 namespace Hive.Api.Verbs;
 
@@ -55,7 +56,7 @@ public sealed class ObjectWriter(
                 {
                     return unconverted;
                 }
-                Outcome<Revision?> committed = await CommitAsync(call, encoded, at, Revision.Zero,
+                Outcome<Revision?> committed = await CommitAsync(call, intent, encoded, at, Revision.Zero,
                     await leases.ForAsync(kind, cancellation), isEssential: false, cancellation);
                 if (!committed.TryGet(out Revision? revision, out StatusError? failed)) return failed;
                 if (revision is { } created) return Final(call, intent, WithRevision(call.New, created));
@@ -120,8 +121,8 @@ public sealed class ObjectWriter(
             if (isSame) return new WriteAnswer(Final(call, intent, current.Value));
             if (intent.DryRun) return new WriteAnswer(Final(call, intent, WithRevision(call.New, current.ModifiedAt)));
             Outcome<Revision?> committed = removes
-                ? await RemoveAsync(kind, call.New, current, cancellation)
-                : await CommitAsync(call, encoded, at, current.ModifiedAt, current.Kv.Lease,
+                ? await RemoveAsync(kind, call.New, current, intent, cancellation)
+                : await CommitAsync(call, intent, encoded, at, current.ModifiedAt, current.Kv.Lease,
                     IsEssential(call, encoded.Length, current.Kv.Value.Length), cancellation);
             if (!committed.TryGet(out Revision? revision, out error)) return error;
             if (revision is { } written) return new WriteAnswer(Final(call, intent, WithRevision(call.New, written)), removes);
@@ -139,13 +140,13 @@ public sealed class ObjectWriter(
 
     /// <summary>Removes an object if it has not changed. Null if it has.</summary>
     public async ValueTask<Outcome<Revision?>> RemoveAsync(
-        KindDefinition kind, HiveObject value, Stored<HiveObject> current, CancellationToken cancellation)
+        KindDefinition kind, HiveObject value, Stored<HiveObject> current, WriteIntent intent, CancellationToken cancellation)
     {
         string key = ObjectStorage.KeyOf(kind, value.Metadata.Namespace, value.Metadata.Name);
         var remove = new TxnOperation([ObjectStorage.Unchanged(key, current.ModifiedAt)], [new DeleteOperation(KeySpace.Bytes(key))], []);
         ImmutableArray<ReadOnlyMemory<byte>> bumps =
             value is Node node ? ObjectStorage.Hidden([HiddenKeys.NodeEpoch(node.Metadata.Name)]) : [];
-        return Committed(await store.MutateAsync(new MutateCommand(remove, Bumps: bumps), cancellation));
+        return Committed(await store.MutateAsync(new MutateCommand(remove, Bumps: bumps) { Author = intent.Author }, cancellation));
     }
 
     /// <summary>
@@ -179,7 +180,7 @@ public sealed class ObjectWriter(
         || (call.New.Metadata.DeletionTimestamp is not null && call.New.Metadata.Finalizers.Count < call.Old!.Metadata.Finalizers.Count);
 
     private async ValueTask<Outcome<Revision?>> CommitAsync(
-        AdmissionCall call, byte[] encoded, StoreSnapshot at, Revision expected, LeaseId lease, bool isEssential,
+        AdmissionCall call, WriteIntent intent, byte[] encoded, StoreSnapshot at, Revision expected, LeaseId lease, bool isEssential,
         CancellationToken cancellation)
     {
         string key = ObjectStorage.KeyOf(call.Kind, call.New.Metadata.Namespace, call.New.Metadata.Name);
@@ -187,7 +188,11 @@ public sealed class ObjectWriter(
         return await turns.CommitAsync(call, at, async guards =>
         {
             var transaction = new TxnOperation([ObjectStorage.Unchanged(key, expected), .. guards], [put], []);
-            var command = new MutateCommand(transaction, Bumps: ObjectStorage.Hidden(call.Bumps)) { IsEssential = isEssential };
+            var command = new MutateCommand(transaction, Bumps: ObjectStorage.Hidden(call.Bumps))
+            {
+                IsEssential = isEssential,
+                Author = ChangeRecords.IsFollowed(put.Key.Span) ? intent.Author : null,
+            };
             return Committed(await store.MutateAsync(command, cancellation));
         }, cancellation);
     }

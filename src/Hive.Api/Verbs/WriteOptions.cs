@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Objects;
+using Hive.Store;
 
 namespace Hive.Api.Verbs;
 
@@ -26,6 +27,9 @@ public sealed record WriteIntent(
     /// <summary>The field owners in the object are stored as they are. An undo restores the former owners with it.</summary>
     public bool KeepsOwners { get; init; }
 
+    /// <summary>Who the timeline names.</summary>
+    public Author Author { get; init; } = Author.Hive;
+
     /// <summary>For writes of the API server itself.</summary>
     public static WriteIntent OfServer(Caller user, string fieldManager) =>
         new(user, DryRun: false, fieldManager, static _ => { }, new SortedDictionary<string, string>(StringComparer.Ordinal));
@@ -35,6 +39,7 @@ public sealed record WriteIntent(
         new(request.User, options.DryRun.Count > 0, request.FieldManager, request.Warn, request.Annotations)
         {
             Options = HiveJson.ToNode(options),
+            Author = request.Author,
         };
 }
 
@@ -46,6 +51,7 @@ public sealed record WriteOptions(bool DryRun, FieldValidation Validation, strin
     {
         Options = Shown(request.Query),
         KeepsOwners = request.Query.Flag("keepOwners"),
+        Author = request.Author,
     };
 
     /// <summary>The options that the client has set, for webhooks and policies.</summary>

@@ -103,12 +103,21 @@ public static class SettingTable
     public static readonly Setting<int> BackupsKept = Count("backupsKept", "14",
         "How many backups of this cluster the repository keeps. The newest complete one stays in any case.");
 
+    public static readonly Setting<long> KeepTimeline = Seconds("keepTimeline", "14d", "0s", "3650d",
+        "How long each queen keeps the timeline: who changed what, the replaced versions, crashes and elections. "
+        + "0s turns it off and deletes it.");
+
+    public static readonly Setting<Quantity> TimelineSize = new("timelineSize", "512Mi", "a size from 8Mi to 16Gi, such as 2Gi",
+        "The most that the timeline takes on each queen's disk. It never takes more than a tenth of that disk.",
+        (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.Parse("8Mi") && size <= Quantity.Parse("16Gi"));
+
     public static ImmutableArray<Setting> All { get; } =
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies,
         KeepDeletedVolumes,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
+        KeepTimeline, TimelineSize,
         .. OidcSettings.All,
     ];
 

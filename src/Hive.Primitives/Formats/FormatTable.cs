@@ -23,6 +23,7 @@ public static class FormatTable
         .. Of(FormatFamily.Command, FormatLevel.First, 1, "Mutate", "Compact", "LeaseGrant", "LeaseRevoke", "LeaseRenew", "Tick",
             "ControlBatch", "SetRetention", "SetRecord", "Restore", "AdvanceRevision", "Guarded", "SetBoundedRetention"),
         .. Of(FormatFamily.Command, FormatLevel.Batches, 14, "Batch"),
+        .. Of(FormatFamily.Command, FormatLevel.Rebuild, 15, "AuthoredMutate"),
         .. Of(FormatFamily.Guard, FormatLevel.First, 1, "Unchanged", "Incarnation", "Hidden", "Lease", "Record"),
         .. Of(FormatFamily.Guard, FormatLevel.Batches, 6, "Comparison"),
         .. Of(FormatFamily.Operation, FormatLevel.First, 1, "Put", "Delete", "Range", "Txn"),

@@ -20,10 +20,10 @@ internal sealed class CommandExecutor(StateWriter writer)
     public bool AnswersBatches { get; set; } = true;
 
     /// <summary>
-    /// Called for each new revision, with the number of its changes. One entry makes several
+    /// Called for each new revision, with the number of its changes and its author. One entry makes several
     /// revisions if leases end with it, or if it is a batch.
     /// </summary>
-    public Action<int>? Committed { get; init; }
+    public Action<int, Author?>? Committed { get; init; }
 
     /// <summary>Does the same as <see cref="Execute"/> with the decoded command.</summary>
     public Outcome Execute(in PlainPut put)
@@ -106,7 +106,7 @@ internal sealed class CommandExecutor(StateWriter writer)
         {
             foreach (var hidden in mutate.Bumps) writer.Bump(hidden.Span);
         }
-        Commit();
+        Commit(mutate.Author);
         if (mutate.RequestId != default) _requests.Add(mutate.RequestId, error, _single[0]);
         return new Outcome(error, _single[0]);
     }
@@ -205,7 +205,7 @@ internal sealed class CommandExecutor(StateWriter writer)
             return new Outcome(StoreError.Fenced, new ControlBatchResult(outcomes.MoveToImmutable()));
         }
         foreach (var transaction in batch.Transactions) outcomes.Add(Decide(transaction));
-        Commit();
+        Commit(Author.Hive);
         return new Outcome(StoreError.None, new ControlBatchResult(outcomes.MoveToImmutable()));
     }
 
@@ -245,9 +245,9 @@ internal sealed class CommandExecutor(StateWriter writer)
 
     private LogTime Deadline(long seconds) => writer.Now + TimeSpan.FromSeconds(seconds);
 
-    private void Commit()
+    private void Commit(Author? author = null)
     {
         var changes = writer.Changes;
-        if (writer.Commit()) Committed?.Invoke(changes);
+        if (writer.Commit()) Committed?.Invoke(changes, author);
     }
 }

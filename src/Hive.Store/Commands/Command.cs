@@ -27,6 +27,9 @@ public sealed record MutateCommand(
     Operation Operation, UInt128 RequestId = default, ImmutableArray<ReadOnlyMemory<byte>> Bumps = default) : Command
 {
     public override bool Grows => Operation.Grows;
+
+    /// <summary>Null if unknown. Needs <see cref="Store.Author.Level"/>.</summary>
+    public Author? Author { get; init; }
 }
 
 /// <summary>Removes history before <paramref name="At"/>.</summary>

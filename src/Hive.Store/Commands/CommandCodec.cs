@@ -12,7 +12,8 @@ public static class CommandCodec
 {
     // Kinds are part of the log's format: never change the meaning of one, only add.
     private const byte Mutate = 1, Compact = 2, LeaseGrant = 3, LeaseRevoke = 4, LeaseRenew = 5, Tick = 6, ControlBatch = 7,
-        SetRetention = 8, SetRecord = 9, Restore = 10, AdvanceRevision = 11, Guarded = 12, SetBoundedRetention = 13, Batch = 14;
+        SetRetention = 8, SetRecord = 9, Restore = 10, AdvanceRevision = 11, Guarded = 12, SetBoundedRetention = 13, Batch = 14,
+        AuthoredMutate = 15;
     private const byte GuardUnchanged = 1, GuardIncarnation = 2, GuardHidden = 3, GuardLease = 4, GuardRecord = 5, GuardComparison = 6;
 
     public static void Encode(Command command, IBufferWriter<byte> output)
@@ -21,7 +22,12 @@ public static class CommandCodec
         switch (command)
         {
             case MutateCommand mutate:
-                writer.Byte(Mutate);
+                writer.Byte(mutate.Author is null ? Mutate : AuthoredMutate);
+                if (mutate.Author is { } author)
+                {
+                    writer.Bytes(author.EncodedUser.Span);
+                    writer.Bytes(author.EncodedProgram.Span);
+                }
                 writer.Flag(mutate.RequestId != default);
                 if (mutate.RequestId != default)
                 {
@@ -208,7 +214,8 @@ public static class CommandCodec
     private static Command? Read(ref WireReader reader, byte kind) =>
         kind switch
         {
-            Mutate => ReadMutate(ref reader),
+            Mutate => ReadMutate(ref reader, null),
+            AuthoredMutate => ReadMutate(ref reader, new Author(reader.Bytes().ToArray(), reader.Bytes().ToArray())),
             Compact => new CompactCommand(new Revision(reader.Signed())),
             LeaseGrant => new LeaseGrantCommand(new LeaseId(reader.Signed()), reader.Signed()),
             LeaseRevoke => new LeaseRevokeCommand(new LeaseId(reader.Signed())),
@@ -236,7 +243,7 @@ public static class CommandCodec
         return commands.IsEmpty ? null : new BatchCommand(commands);
     }
 
-    private static MutateCommand? ReadMutate(ref WireReader reader)
+    private static MutateCommand? ReadMutate(ref WireReader reader, Author? author)
     {
         UInt128 id = default;
         if (reader.Flag())
@@ -245,7 +252,7 @@ public static class CommandCodec
             id = new UInt128(reader.Fixed64(), low);
         }
         var bumps = ReadKeys(ref reader);
-        return OperationCodec.Read(ref reader, 0) is { } operation ? new MutateCommand(operation, id, bumps) : null;
+        return OperationCodec.Read(ref reader, 0) is { } operation ? new MutateCommand(operation, id, bumps) { Author = author } : null;
     }
 
     private static LeaseRenewCommand ReadRenew(ref WireReader reader)

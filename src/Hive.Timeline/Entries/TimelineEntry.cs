@@ -11,6 +11,9 @@ public enum EntryType : byte
     NodeBack,
     Elected,
     NoMajority,
+
+    /// <summary>Something may have happened here, but this queen has no record of it.</summary>
+    Gap,
 }
 
 /// <summary>One thing that happened in the cluster.</summary>

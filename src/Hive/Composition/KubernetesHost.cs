@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Hive.Api;
 using Hive.Api.Auditing;
+using Hive.Api.History;
 using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Control;
@@ -21,7 +22,8 @@ namespace Hive.Composition;
 /// <param name="tls">The queen's own certificate and trust.</param>
 /// <exception cref="UsageException">The keys for Secrets or the audit policy cannot be read.</exception>
 internal sealed class KubernetesHost(
-    ClusterFile cluster, QueenEntry self, CertificateFolder certificates, TlsIdentity tls, ILoggerFactory loggers) : IAsyncDisposable
+    ClusterFile cluster, QueenEntry self, string dataFolder, CertificateFolder certificates, TlsIdentity tls, ILoggerFactory loggers)
+    : IAsyncDisposable
 {
     /// <summary>Time-out for requests of the control plane to its own API server.</summary>
     private static readonly TimeSpan OwnApiTimeout = TimeSpan.FromSeconds(10);
@@ -38,6 +40,9 @@ internal sealed class KubernetesHost(
     public BackupKeeper Backups => field ??= new BackupKeeper(
         cluster, self, _storage, new ClientCredentials(certificates.LoadAuthority(), tls.Own), loggers.CreateLogger("backup"));
 
+    /// <summary>It must follow the store from its start until its end, so the owner of this host disposes it.</summary>
+    public TimelineKeeper Timeline { get; } = new(Path.Combine(dataFolder, "timeline"), cluster.Id, loggers.CreateLogger("timeline"));
+
     /// <summary>Null before the start.</summary>
     public ApiServer? Server { get; private set; }
 
@@ -51,12 +56,14 @@ internal sealed class KubernetesHost(
     {
         QueenServer queen = store.Queen;
         queen.Store.ReportedKeys = ObjectKey.MayBe;
+        Timeline.Start(queen, _storage);
         DecodedObjects objects = MemoryBudget.OfProcess().NewDecodedObjects();
         ApiServerOptions options = OptionsOf(new CurrentCluster(cluster, queen), listen, store.Descriptors) with
         {
             Objects = objects,
             MetricsSources = figures,
             Audit = audit,
+            Timeline = Timeline,
         };
         try
         {
@@ -82,6 +89,7 @@ internal sealed class KubernetesHost(
             new EncryptionKeyCheck(queen, _storage, ClusterCertificates.KeyFileOf(certificates), store.Failure).RunAsync,
             new ApiAddressKeeper(queen, shared, log).RunAsync,
             new CertificateNameKeeper(queen, cluster, self.Name, tls.Own, log).RunAsync,
+            new GapFiller(Timeline, queen, _storage, _ownApi, () => OtherQueens(queen), TimeProvider.System).RunAsync,
             stop => Backups.RunAsync(queen, stop),
         ];
     }
@@ -117,6 +125,9 @@ internal sealed class KubernetesHost(
             throw new UsageException($"the keys that encrypt Secrets cannot be read: {damaged.Message}");
         }
     }
+
+    private string[] OtherQueens(IQueen queen) =>
+        [.. new CurrentCluster(cluster, queen).Read().Cluster.Queens.Where(other => other.Id != self.Id).Select(other => $"https://{other.Api}")];
 
     private ControllerCatalog Controllers() =>
         StandardControllers.Create(ControlLimits.Default, cluster.ServiceRanges, cluster.LoadBalancers, cluster.PodRanges, _storage);

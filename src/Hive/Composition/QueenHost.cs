@@ -45,7 +45,7 @@ internal sealed class QueenHost : IAsyncDisposable
         ILogger log = loggers.CreateLogger("queen");
         CertificateFolder certificates = await MemberCertificate.PrepareAsync(cluster, self, log, cancellation);
         var tls = new TlsIdentity(certificates.Load(self.Name), new CertificateTrust(certificates.LoadAuthority()));
-        KubernetesHost? kubernetes = cluster.StoreOnly ? null : new KubernetesHost(cluster, self, certificates, tls, loggers);
+        KubernetesHost? kubernetes = cluster.StoreOnly ? null : new KubernetesHost(cluster, self, dataFolder, certificates, tls, loggers);
         var host = new QueenHost(new StoreHost(dataFolder, log), kubernetes, log);
         try
         {
@@ -84,7 +84,7 @@ internal sealed class QueenHost : IAsyncDisposable
             SnapshotFolder.Of(cluster, self), InstalledFiles.Contains(dataFolder), loggers.CreateLogger("backup"));
         IMetricsSource[] figures = _kubernetes is null
             ? [new ProcessFigures(), snapshots]
-            : [_kubernetes.Reporter, new ProcessFigures(), snapshots, _kubernetes.Backups];
+            : [_kubernetes.Reporter, new ProcessFigures(), snapshots, _kubernetes.Backups, _kubernetes.Timeline];
         var etcd = new EtcdServerOptions
         {
             Listen = [new EtcdEndpoint(Bound(self.Etcd), Tls: true),
@@ -117,6 +117,7 @@ internal sealed class QueenHost : IAsyncDisposable
         await _besides;
         if (_kubernetes is not null) await _kubernetes.DisposeAsync();
         await _store.StopAsync(_kubernetes?.Server);
+        if (_kubernetes is not null) await _kubernetes.Timeline.DisposeAsync();
         _audit?.Dispose();
         await _store.DisposeAsync();
         _stop.Dispose();
@@ -140,6 +141,7 @@ internal sealed class QueenHost : IAsyncDisposable
         // A queen without a port (`hive dev`) is always the only member.
         PeerListen = self.HasPeerPort ? IPEndPoint.Parse(self.Peer) : null,
         Tls = tls,
+        Tap = _kubernetes?.Timeline.Tap,
         ReadsByLease = cluster.ReadsByLease,
     };
 }

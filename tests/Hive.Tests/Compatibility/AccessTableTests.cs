@@ -39,6 +39,8 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("api GET /openapi/v2", Known),
         ("api GET /openapi/v3", Known),
         ("api POST /hive/v1/manifests", Known),
+        ("api GET /hive/v1/timeline", Known),
+        ("api GET /hive/v1/timeline/records", Top),
         ("api GET /.well-known/openid-configuration", $"account {Top}"),
         ("api GET /openid/v1/jwks", $"account {Top}"),
         ("api GET /metrics", $"monitor {Top}"),

@@ -1,43 +1,49 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Composition;
+using Hive.Objects;
 
 namespace Hive.Commands.TimeTravel;
 
 /// <summary>
-/// <c>hive history TYPE/NAME</c>: lists all kept versions of an object and their authors. Works for
+/// <c>hive history</c>: shows the timeline of an object, a namespace or the cluster. Works for
 /// deleted objects, too.
 /// </summary>
 internal static class HistoryCommand
 {
+    /// <summary>The most entries that one request asks for.</summary>
+    private const int Page = 500;
+
+    private static readonly Option<string?> Since = new("--since") { Description = $"Begin at this point in time: {MomentText.Forms}" };
+    private static readonly Option<string?> Until = new("--until") { Description = "End at this point in time" };
+    private static readonly Option<int> Limit = new("--limit")
+    {
+        Description = "Show at most this many of the newest entries; 0 shows all",
+        DefaultValueFactory = _ => 50,
+    };
+
     public static Command Create()
     {
-        var what = new Argument<string[]>("what") { Description = "TYPE NAME or TYPE/NAME", Arity = new ArgumentArity(1, 2) };
-        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
-        var command = new Command("history", "Show the versions of an object, with their times and authors")
+        var what = new Argument<string[]>("what")
+        {
+            Description = "TYPE NAME or TYPE/NAME; nothing, or namespace/NAME, means everything in the namespace",
+            Arity = new ArgumentArity(0, 2),
+        };
+        var form = new Option<string>("--output", "-o") { Description = "wide, json or yaml", DefaultValueFactory = _ => "table" };
+        var command = new Command("history", "Show who changed what, and crashes, lost nodes and elections, newest first")
         {
             what,
             CommandContext.Namespace,
+            CommandContext.AllNamespaces,
+            Since,
+            Until,
+            Limit,
             form,
         };
-        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
-        {
-            IReadOnlyList<ObjectKey> keys = await KeysAsync(context, parsed, parsed.GetValue(what) ?? [], cancellation);
-            ApiAnswer answer = await ReadAsync(context, keys[0], cancellation);
-            if (!answer.Ok || answer.Body is null) return CommandContext.Complain(answer, $"{keys[0]}");
-            if (Output.TryWrite(GetCommand.ParseForm(parsed.GetValue(form) ?? "table"), answer.Body)) return 0;
-            JsonObject[] versions = [.. VersionsOf(answer.Body)];
-            if (versions.Length > 0)
-            {
-                Output.Columns(Console.Out, ["REVISION", "TIME", "CHANGE", "BY"],
-                    [.. versions.Select((version, at) => Row(version, at == versions.Length - 1))]);
-            }
-            Console.WriteLine((bool?)answer.Body["more"] == true
-                ? "(there are older ones)"
-                : $"(the history begins at revision {answer.Body["oldestRevision"]})");
-            return versions.Length == 0 ? CommandContext.Failed : 0;
-        }));
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, context =>
+            ShowAsync(context, parsed, parsed.GetValue(what) ?? [], GetCommand.ParseForm(parsed.GetValue(form) ?? "table"), cancellation)));
         return command;
     }
 
@@ -57,10 +63,99 @@ internal static class HistoryCommand
 
     public static IEnumerable<JsonObject> VersionsOf(JsonObject answer) => (answer["versions"] as JsonArray ?? []).OfType<JsonObject>();
 
+    private static async Task<int> ShowAsync(
+        CommandContext context, ParseResult parsed, string[] words, OutputForm form, CancellationToken cancellation)
+    {
+        bool isAll = parsed.GetValue(CommandContext.AllNamespaces);
+        if (isAll && (words.Length > 0 || parsed.GetValue(CommandContext.Namespace) is not null))
+        {
+            throw new UsageException("-A shows the whole cluster; leave it out to name an object or a namespace");
+        }
+        if (parsed.GetValue(Limit) < 0) throw new UsageException("--limit must be a number of entries, or 0 for all");
+        string times = Bound("since", parsed.GetValue(Since)) + Bound("until", parsed.GetValue(Until));
+        IReadOnlyList<ObjectKey> keys = words.Length == 0 ? [] : await KeysAsync(context, parsed, words, cancellation);
+        if (keys.Count > 1) throw new UsageException("name one object, or none for the whole namespace");
+        JsonObject? versions = null;
+        if (keys is [var named])
+        {
+            // This also tells a caller without the right so, where the timeline would only be empty.
+            ApiAnswer kept = await ReadAsync(context, named, cancellation);
+            if (!kept.Ok || kept.Body is null) return CommandContext.Complain(kept, $"{named}");
+            versions = kept.Body;
+        }
+        ObjectKey? single = keys is [{ Resource: not { Group: "", Plural: "namespaces" } } one] ? one : null;
+        string selection = single is { } key
+            ? $"namespace={Uri.EscapeDataString(key.Namespace)}&group={key.Resource.Group}&resource={key.Resource.Plural}"
+                + $"&name={Uri.EscapeDataString(key.Name)}"
+            : $"namespace={Uri.EscapeDataString(isAll ? "" : keys is [var space] ? space.Name : context.NamespaceOf(parsed))}";
+        ApiAnswer answer = await ReadEntriesAsync(context, selection + times, parsed.GetValue(Limit), cancellation);
+        // A queen of an earlier release has no timeline.
+        if (answer.Code is 403 or 404 && versions is not null && times.Length == 0) return ShowVersions(versions, form);
+        if (!answer.Ok || answer.Body is not { } timeline) return CommandContext.Complain(answer, "the timeline");
+        if (timeline["note"] is { } note) await Console.Error.WriteLineAsync($"Warning: {note}");
+        JsonObject[] entries = [.. ((JsonArray)timeline["entries"]!).OfType<JsonObject>()];
+        if (form is OutputForm.Json or OutputForm.Yaml)
+        {
+            foreach ((string field, JsonNode? value) in versions ?? []) timeline[field] = value?.DeepClone();
+            Output.TryWrite(form, timeline);
+            return 0;
+        }
+        if (entries.Length == 0 && single is not null && times.Length == 0 && timeline["note"] is not null) return ShowVersions(versions!, form);
+        if (entries.Length > 0) new TimelineTable(single is null, isAll, form == OutputForm.Wide).Print(Console.Out, entries);
+        Console.WriteLine(timeline["next"] is not null
+            ? "(there are older entries; --limit 0 shows all)"
+            : $"({(entries.Length == 0 ? "no entries; " : "")}{Beginning(timeline)})");
+        return versions is not null && !VersionsOf(versions).Any() ? CommandContext.Failed : 0;
+    }
+
+    private static string Bound(string name, string? when)
+    {
+        if (when is null) return "";
+        Moment moment = MomentText.Parse(when);
+        return string.Create(CultureInfo.InvariantCulture, $"&{name}={moment.Revision}{moment.Time?.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffffffZ}");
+    }
+
+    /// <summary>Reads pages until the limit is reached, and joins their entries.</summary>
+    private static async Task<ApiAnswer> ReadEntriesAsync(CommandContext context, string query, int limit, CancellationToken cancellation)
+    {
+        JsonArray entries = [];
+        for (string cursor = ""; ;)
+        {
+            int wanted = limit == 0 ? Page : Math.Min(Page, limit - entries.Count);
+            ApiAnswer answer = await context.Client.GetAsync($"/hive/v1/timeline?{query}&limit={wanted}&before={cursor}", cancellation);
+            if (!answer.Ok || answer.Body is not { } page) return answer;
+            foreach (JsonNode? entry in page["entries"] as JsonArray ?? []) entries.Add(entry?.DeepClone());
+            cursor = $"{page["next"]}";
+            if (cursor.Length > 0 && (limit == 0 || entries.Count < limit)) continue;
+            page["entries"] = entries;
+            return answer;
+        }
+    }
+
+    private static string Beginning(JsonObject answer) => $"the history begins at revision {answer["oldestRevision"]}"
+        + (answer["oldestTime"] is { } time ? $", {Local(time)}" : "");
+
+    private static string Local(JsonNode? time) =>
+        time is null ? "" : MomentText.Show(DateTimeOffset.Parse($"{time}", CultureInfo.InvariantCulture), seconds: true);
+
+    /// <summary>Without a timeline, the store's versions are all that is known.</summary>
+    private static int ShowVersions(JsonObject answer, OutputForm form)
+    {
+        if (Output.TryWrite(form, answer)) return 0;
+        JsonObject[] versions = [.. VersionsOf(answer)];
+        if (versions.Length > 0)
+        {
+            Output.Columns(Console.Out, ["REVISION", "TIME", "CHANGE", "BY"],
+                [.. versions.Select((version, at) => Row(version, at == versions.Length - 1))]);
+        }
+        Console.WriteLine((bool?)answer["more"] == true ? "(there are older ones)" : $"({Beginning(answer)})");
+        return versions.Length == 0 ? CommandContext.Failed : 0;
+    }
+
     private static string[] Row(JsonObject version, bool oldest)
     {
         string change = (bool?)version["deleted"] == true ? "deleted" : (bool?)version["ending"] == true ? "ending"
             : oldest ? "oldest kept" : "changed";
-        return [$"{version["revision"]}", $"{version["time"]}", change, $"{version["manager"]}"];
+        return [$"{version["revision"]}", Local(version["time"]), change, $"{version["manager"]}"];
     }
 }

@@ -1,0 +1,133 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Hive.Api.Authorization;
+using Hive.Api.Http;
+using Hive.Queen;
+using Hive.Store;
+using Hive.Timeline;
+
+namespace Hive.Api.History;
+
+/// <summary>
+/// <c>GET /hive/v1/timeline</c>: the entries that the caller may read, newest first. It also answers
+/// without a majority, because that is when they are needed.
+/// </summary>
+internal sealed class TimelineEndpoint(
+    IQueen queen, TimelineKeeper? keeper, TimelineReader reader, Authorizer authorizer, TimeProvider time) : IEndpoint
+{
+    public const string Path = "/hive/v1/timeline";
+
+    private readonly TimelineLimits _limits = keeper?.Limits ?? new TimelineLimits();
+
+    public async ValueTask<bool> TryServeAsync(ApiRequest request)
+    {
+        if (request.Path != Path) return false;
+        if (!(await ReadAsync(request)).TryGet(out JsonObject? answer, out StatusError? error)) await request.RefuseAsync(error);
+        else await request.AnswerLineAsync(200, answer);
+        return true;
+    }
+
+    private static JsonObject ToJson(TimelineEntry entry)
+    {
+        var json = new JsonObject
+        {
+            ["revision"] = entry.Revision,
+            ["time"] = HistoryReach.Text(entry.Time),
+            ["type"] = JsonNamingPolicy.CamelCase.ConvertName(entry.Type.ToString()),
+        };
+        if (entry.Subject is { } subject) json["object"] = subject.ToJson();
+        (json["user"], json["program"], json["summary"]) = (entry.User, entry.Program, entry.Summary);
+        json["changes"] = new JsonArray([.. entry.Changes.Select(change => change.ToJson())]);
+        json["lines"] = new JsonArray([.. entry.Lines.Select(line => JsonValue.Create(line))]);
+        if (entry.Undo is { } undo) json["undo"] = undo.ToJson();
+        return json;
+    }
+
+    private async ValueTask<Outcome<JsonObject>> ReadAsync(ApiRequest request)
+    {
+        if (!request.IsMethod("GET")) return StatusErrors.MethodNotAllowed;
+        if (!TimelineRequest.Read(request.Query, time.GetUtcNow(), _limits).TryGet(out TimelineRequest? asked, out StatusError? error))
+        {
+            return error;
+        }
+        bool isCurrent = await CatchUpAsync(request.Cancellation);
+        bool isSettled = keeper is null || await keeper.SettleAsync(_limits.SettleTimeout, request.Cancellation);
+        StoreSnapshot now = queen.Store.Snapshot();
+        var rights = new EntryRights(authorizer, request.User, now);
+        JsonArray entries = [];
+        var answer = new JsonObject { ["entries"] = entries };
+        if (!isCurrent && Outage(now, asked, rights) is { } outage) entries.Add((JsonNode)ToJson(outage));
+        if (Fill(entries, asked, rights) is { } next) answer["next"] = next.ToString();
+        (HistoryReach reach, HistoryReach exact) = (HistoryReach.Of(now, keeper), HistoryReach.Of(now));
+        (answer["oldestRevision"], answer["oldestTime"]) = (reach.Revision, HistoryReach.Text(reach.Time));
+        (answer["exactRevision"], answer["exactTime"]) = (exact.Revision, HistoryReach.Text(exact.Time));
+        string? note = keeper is null ? "this queen keeps no timeline"
+            : keeper.Problem ?? (!isSettled ? "this queen's disk is slow, so the newest entries may be missing"
+            : !isCurrent ? "this queen does not reach a majority, so the newest entries may be missing" : null);
+        if (note is not null) answer["note"] = note;
+        return request.Permit?.Revocation() is { } revoked ? revoked : answer;
+    }
+
+    /// <summary>Waits for the writes that other queens have acknowledged. False without a majority.</summary>
+    private async ValueTask<bool> CatchUpAsync(CancellationToken cancellation)
+    {
+        if (queen.Status.Leader.IsNone) return false;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(_limits.SettleTimeout);
+        try
+        {
+            return (await queen.ReadAsync(limit.Token)).Code == QueenCode.Ok;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A time without a majority is in the log only when it has ended.</summary>
+    private TimelineEntry? Outage(StoreSnapshot now, TimelineRequest asked, EntryRights rights)
+    {
+        DateTimeOffset last = now.Stamp.Wall.ToDateTime();
+        bool isShown = asked.Query with { Since = null } == new TimelineQuery() && rights.SeesQueens && now.Stamp.Wall.Ticks > 0
+            && time.GetUtcNow() - last >= Elections.Outage
+            && asked.Includes(new Position(now.Revision.Value, long.MaxValue - 1), last, time.GetUtcNow());
+        string summary = $"this queen has had no majority for {Elections.Length(time.GetUtcNow() - last)}, and still has none";
+        return isShown ? new TimelineEntry(now.Revision.Value, last, EntryType.NoMajority, null) { Summary = summary } : null;
+    }
+
+    /// <summary>Adds entries up to the limits. Returns the cursor for the rest, or null.</summary>
+    private Position? Fill(JsonArray entries, TimelineRequest asked, EntryRights rights)
+    {
+        Position last = new(queen.Store.Revision.Value, long.MaxValue - 1);
+        long bytes = 0;
+        foreach ((Position position, Slot? slot, TimelineEntry? gap) in Candidates(asked, rights))
+        {
+            if (entries.Count >= asked.Limit || bytes >= _limits.AnswerBytes) return last;
+            (last, bytes) = (position, bytes + (slot?.Place.Length ?? 0));
+            if ((gap ?? reader.EntryOf(slot!)) is { } entry) entries.Add((JsonNode)ToJson(rights.WithAllowedLines(entry)));
+        }
+        return null;
+    }
+
+    /// <summary>The allowed records and the gaps between them, newest first.</summary>
+    private IEnumerable<(Position Position, Slot? Slot, TimelineEntry? Gap)> Candidates(TimelineRequest asked, EntryRights rights)
+    {
+        var gaps = new Stack<RevisionSpan>((keeper?.Store.Coverage.Gaps ?? [])
+            .Where(gap => asked.Includes(Position.After(gap.Last), gap.Since, gap.Until)));
+        IEnumerable<Slot?> slots = reader.SlotsOf(asked.Query, asked.Before).TakeWhile(slot => slot.Revision >= asked.SinceRevision)
+            .Where(slot => !(slot.Time > asked.Until) && rights.Allows(slot));
+        foreach (Slot? slot in slots.Append(null))
+        {
+            while (gaps.TryPeek(out RevisionSpan gap) && !(slot?.Position > Position.After(gap.Last)))
+            {
+                gaps.Pop();
+                yield return (Position.After(gap.Last), null, new TimelineEntry(gap.Last, gap.Until, EntryType.Gap, null)
+                {
+                    Summary = $"this queen has no record of the {Elections.Length(gap.Until - gap.Since)} before this "
+                        + $"(revisions {gap.After + 1} to {gap.Last})",
+                });
+            }
+            if (slot is not null) yield return (slot.Position, slot, null);
+        }
+    }
+}

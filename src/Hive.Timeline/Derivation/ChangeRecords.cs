@@ -1,0 +1,82 @@
+using System.Collections.Immutable;
+using System.Text;
+using Hive.Objects;
+using Hive.Store;
+
+namespace Hive.Timeline;
+
+/// <summary>A revision as the store reports it.</summary>
+/// <param name="Author">Null if unknown.</param>
+public sealed record AppliedRevision(long Revision, DateTimeOffset Time, Author? Author, ImmutableArray<StoreEvent> Events);
+
+/// <summary>Decides which records a revision yields.</summary>
+public static class ChangeRecords
+{
+    private static ReadOnlySpan<byte> Pods => "/registry/pods/"u8;
+
+    /// <summary>True for the keys of all objects except Events and Leases.</summary>
+    public static bool IsFollowed(ReadOnlySpan<byte> key) => key.StartsWith("/registry/"u8) && key.Length <= RecordCodec.LongestKey
+        && !key.StartsWith("/registry/events/"u8) && !key.StartsWith("/registry/leases/"u8);
+
+    /// <param name="keys">They decrypt Secrets, to tell a change from an encryption with another key.</param>
+    public static IEnumerable<TimelineRecord> Of(AppliedRevision applied, EncryptionKeys keys)
+    {
+        for (int at = 0; at < applied.Events.Length; at++)
+        {
+            StoreEvent change = applied.Events[at];
+            if (!IsFollowed(change.Kv.Key.Span)) continue;
+            KeyValue? before = change.Previous, after = change.Kind == StoreEventKind.Put ? change.Kv : null;
+            RecordType? type = TypeOf(before, after, applied.Author, keys);
+            Incident[] incidents = before is null || after is null ? []
+                : after.Key.Span.StartsWith(Pods) ? Crashes.Between(before.Value, after.Value)
+                : after.Key.Span.StartsWith("/registry/minions/"u8) ? NodeAbsences.Between(before.Value, after.Value)
+                : [];
+            if (type is null && incidents.Length == 0) continue;
+            string key = Encoding.UTF8.GetString(change.Kv.Key.Span);
+            if (!RegistryKeys.TryParse(key, out _)) continue;
+            if (type is not null)
+            {
+                yield return new TimelineRecord(new RecordHead(Position.OfChange(applied.Revision, at, 0), applied.Time, type.Value, key))
+                {
+                    User = applied.Author is { IsHive: true } ? TimelineRecord.HiveUser : applied.Author?.User ?? "",
+                    Program = applied.Author?.Program ?? "",
+                    Before = before,
+                    After = after,
+                };
+            }
+            foreach ((int number, Incident incident) in incidents.Take(Position.PerChange - 1).Index())
+            {
+                var head = new RecordHead(Position.OfChange(applied.Revision, at, number + 1), applied.Time, incident.Type, key);
+                yield return new TimelineRecord(head) { Summary = incident.Summary, Lines = incident.Lines, Run = incident.Run };
+            }
+        }
+    }
+
+    /// <summary>Null if the change is left out.</summary>
+    private static RecordType? TypeOf(KeyValue? before, KeyValue? after, Author? author, EncryptionKeys keys)
+    {
+        bool isByUser = author is { IsHive: false }, isByHive = author is { IsHive: true };
+        if (isByUser && before is null) return RecordType.Created;
+        KeyValue either = (after ?? before)!;
+        if (!isByUser && before is not null && after is not null && IsRoutine(after)) return null;
+        StoredOutline outline = Outline(either, keys);
+        if (!isByUser && outline.IsDerived) return null;
+        bool isUnlisted = !isByUser && IsEndpoints(either);
+        if (before is null) return isByHive || isUnlisted ? RecordType.Unlisted : RecordType.Created;
+        if (after is null) return outline.IsEnding || isUnlisted ? RecordType.Unlisted : RecordType.Deleted;
+        StoredOutline earlier = Outline(before, keys);
+        if (outline.HasContentOf(earlier)) return null;
+        if (outline.IsEnding && !earlier.IsEnding) return RecordType.Deleted;
+        return isByHive ? RecordType.Unlisted : RecordType.Changed;
+    }
+
+    /// <summary>True for the most frequent updates by drones and controllers. They are not even compared.</summary>
+    private static bool IsRoutine(KeyValue after) =>
+        IsEndpoints(after) || (after.Key.Span.StartsWith(Pods) && after.Value.Span.IndexOf("\"deletionTimestamp\""u8) < 0);
+
+    /// <summary>Endpoints have no owner that tells whether Hive derives them.</summary>
+    private static bool IsEndpoints(KeyValue pair) => pair.Key.Span.StartsWith("/registry/services/endpoints/"u8);
+
+    private static StoredOutline Outline(KeyValue pair, EncryptionKeys keys) =>
+        StoredOutline.Of(keys.Decrypt(pair.Key.Span, pair.Value, out _) ?? pair.Value);
+}

@@ -1,0 +1,18 @@
+using Hive.Objects;
+
+namespace Hive.Timeline;
+
+/// <summary>Finds out whether a node fell silent or returned between two of its versions.</summary>
+internal static class NodeAbsences
+{
+    public static Incident[] Between(ReadOnlyMemory<byte> before, ReadOnlyMemory<byte> after) => (IsSilent(before), IsSilent(after)) switch
+    {
+        (false, true) => [new Incident(RecordType.NodeLost, "the node stopped answering")],
+        (true, false) => [new Incident(RecordType.NodeBack, "the node answers again")],
+        _ => [],
+    };
+
+    private static bool IsSilent(ReadOnlyMemory<byte> node) => node.Span.IndexOf("\"Unknown\""u8) >= 0
+        && KindOf<Node>.Definition.ReadStored(node) is { Ok: true, Value: Node read }
+        && read.Status.Conditions.Any(condition => condition is { Type: "Ready", Status: ConditionStatus.Unknown });
+}

@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Hive.Timeline;
+
+namespace Hive.Commands.TimeTravel;
+
+/// <summary>Prints entries of the timeline, one row for each changed field or line.</summary>
+/// <param name="objects">Whether there is a column for the object.</param>
+/// <param name="namespaces">Whether objects are shown with their namespaces.</param>
+/// <param name="wide">Whether all details are shown, and the command that undoes an entry.</param>
+internal sealed class TimelineTable(bool objects, bool namespaces, bool wide)
+{
+    private const int DetailsShown = 4, LongestValue = 60, LongestLine = 160;
+
+    public void Print(TextWriter output, IEnumerable<JsonObject> entries)
+    {
+        string[] header = ["REVISION", "TIME", "BY", .. objects ? ["OBJECT"] : Array.Empty<string>(), "WHAT"];
+        Output.Columns(output, header, [.. entries.SelectMany(entry => Rows(entry, header.Length))]);
+    }
+
+    private IEnumerable<string[]> Rows(JsonObject entry, int columns)
+    {
+        string time = MomentText.Show(DateTimeOffset.Parse($"{entry["time"]}", CultureInfo.InvariantCulture), seconds: true);
+        string[] what = [.. What(entry)];
+        yield return [$"{entry["revision"]}", time, By(entry), .. objects ? [Subject(entry["object"])] : Array.Empty<string>(), what[0]];
+        foreach (string more in what.Skip(1)) yield return [.. Enumerable.Repeat("", columns - 1), more];
+    }
+
+    private static string By(JsonObject entry) => ($"{entry["user"]}", $"{entry["program"]}") switch
+    {
+        ("", _) => $"{entry["type"]}" is "created" or "changed" or "deleted" ? "unknown" : "",
+        (var user, "" or "unknown") => user,
+        var (user, program) => $"{user} ({program})",
+    };
+
+    private string Subject(JsonNode? subject)
+    {
+        if (subject is null) return "";
+        var name = new ObjectName($"{subject["group"]}", "", "", $"{subject["kind"]}", $"{subject["namespace"]}", $"{subject["name"]}");
+        return namespaces && name.Namespace.Length > 0 ? $"-n {name.Namespace} {name}" : $"{name}";
+    }
+
+    private IEnumerable<string> What(JsonObject entry)
+    {
+        (string type, string summary) = ($"{entry["type"]}", $"{entry["summary"]}");
+        string[] changes = [.. (entry["changes"] as JsonArray ?? []).OfType<JsonObject>().SelectMany(Describe)];
+        string[] lines = [.. (entry["lines"] as JsonArray ?? []).Select(line => $"  | {Cut($"{line}", LongestLine)}")];
+        if (changes.Length == 0) yield return summary.Length == 0 ? type : type is "crashed" or "changed" ? $"{type}: {summary}" : summary;
+        bool isCut = !wide && changes.Length > DetailsShown + 1;
+        foreach (string change in isCut ? changes.Take(DetailsShown) : changes) yield return change;
+        if (isCut) yield return $"({changes.Length - DetailsShown} more; -o wide shows all)";
+        foreach (string line in wide ? lines : lines.TakeLast(DetailsShown)) yield return line;
+        if (wide && entry["undo"]?["command"] is { } undo) yield return $"undo: {undo}";
+    }
+
+    private IEnumerable<string> Describe(JsonObject change) => change["lines"] is JsonArray lines
+        ? [$"{change["path"]}:", .. lines.Select(line => $"  {Cut($"{line}", LongestLine)}")]
+        : [$"{change["path"]}: {Value(change["before"])} -> {Value(change["after"])}"];
+
+    private string Value(JsonNode? value) => Cut(FieldChange.Show(value), LongestValue);
+
+    private string Cut(string text, int longest) => wide || text.Length <= longest ? text : $"{text[..(longest - 3)]}...";
+}
