@@ -130,6 +130,8 @@ internal sealed class ApiComposition : IAsyncDisposable
             new DashboardData(queen, limits),
             new TimelineEndpoint(queen, options.Timeline, timeline, authorizer, time),
             new RecordsEndpoint(options.Timeline, limits),
+            new WhyEndpoint(storage, store, _served, authorizer, timeline, ServiceRange.Dns(options.ServiceRanges.Primary),
+                limits, time),
             new QueenJoinEndpoint(queen, storage, store, bootstrap, options.GrantQueen),
             new ImageEndpoint(storage, store, _dialer),
             new VolumeEndpoint(storage, store, _dialer),
@@ -141,8 +143,6 @@ internal sealed class ApiComposition : IAsyncDisposable
             .. options.Rehearsals is { } rehearsals
                 ? [new BranchEndpoint(queen, store, _branches, rehearsals, limits, time)]
                 : Array.Empty<IEndpoint>(),
-            new WhyEndpoint(storage, store, _served, authorizer, timeline, ServiceRange.Dns(options.ServiceRanges.Primary),
-                limits, time),
             new IssuerEndpoint(tokens, limits),
             new NotFoundEndpoint(health.Paths),
         ];

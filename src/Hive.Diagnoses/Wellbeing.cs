@@ -6,6 +6,7 @@ internal static class Wellbeing
     public static (Health Health, string Note) Of(ClusterView cluster, HiveObject subject)
     {
         if (subject.Metadata.DeletionTimestamp is not null) return (Health.Unknown, "It is being deleted.");
+        if (subject.Metadata.Annotations.Get(IObjectSource.Undecodable) is { } problem) return (Health.Unknown, Words.Quote(problem));
         NamespaceView space = cluster.In(subject.Namespace);
         return subject switch
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using Hive.Api.Authentication;
 using Hive.Api.Authorization;
 using Hive.Api.Storage;
@@ -13,12 +14,13 @@ internal sealed class CallerObjects(ObjectStorage storage, StoreSnapshot at, Res
 {
     public ResourceCatalog Kinds => kinds;
 
-    public HiveObject? Find(KindDefinition kind, string space, string name) => storage.Find(at, kind, space, name)?.Value;
+    public HiveObject? Find(KindDefinition kind, string space, string name) =>
+        at.Get(KeySpace.Bytes(kind.StorageKey(space, name))) is { } pair ? Decode(kind, space, pair) : null;
 
     public IEnumerable<HiveObject> Scan(KindDefinition kind, string space, string prefix)
     {
         byte[] from = KeySpace.Bytes(kind.StorageKey(space, prefix));
-        return at.Scan(from, KeySpace.End(from)).Select(pair => storage.Decode(kind, pair));
+        return at.Scan(from, KeySpace.End(from)).Select(pair => Decode(kind, space, pair));
     }
 
     public bool MayRead(KindDefinition kind, string space, string name, string subresource = "") =>
@@ -27,4 +29,19 @@ internal sealed class CallerObjects(ObjectStorage storage, StoreSnapshot at, Res
     /// <summary>As in a request for a Namespace, the roles within that namespace count.</summary>
     public static AccessRequest Access(KindDefinition kind, string space, string name, string subresource = "") =>
         new(name.Length == 0 ? "list" : "get", kind.Group, kind.Plural, subresource, kind == KindOf<Namespace>.Definition ? name : space, name);
+
+    /// <summary>One Secret that this queen cannot decrypt must not hide all other diagnoses.</summary>
+    private HiveObject Decode(KindDefinition kind, string space, KeyValue pair)
+    {
+        try
+        {
+            return storage.Decode(kind, pair);
+        }
+        catch (UndecryptableObjectException failure)
+        {
+            string name = Encoding.UTF8.GetString(pair.Key.Span)[kind.StoragePrefix(space).Length..];
+            StringMap annotations = StringMap.Of((IObjectSource.Undecodable, failure.Message));
+            return kind.Blank() with { Metadata = new ObjectMeta { Name = name, Namespace = space, Annotations = annotations } };
+        }
+    }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Api.Authorization;
+using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
@@ -43,7 +44,9 @@ internal sealed class WhyEndpoint(
             return StatusErrors.BadRequest($"there is no parameter \"{other}\"; there are: {string.Join(", ", known)}");
         }
         StoreSnapshot? fresh = await FreshAsync(request.Cancellation);
-        var objects = new CallerObjects(storage, fresh ?? storage.Local, served.Current, authorizer, request.User);
+        StoreSnapshot state = fresh ?? storage.Local;
+        var objects = new CallerObjects(storage, state, served.Current, authorizer, request.User);
+        var past = new CallerTimeline(timeline, new EntryRights(authorizer, request.User, state));
         Outcome<Report> outcome;
         await _turns.WaitAsync(request.Cancellation);
         try
@@ -51,7 +54,7 @@ internal sealed class WhyEndpoint(
             var cluster = new ClusterView(objects, time.GetUtcNow());
             // For a large cluster the work takes too long for a thread of the pool.
             outcome = await Task.Factory.StartNew(
-                () => request.Path == Path ? Examine(request, objects, cluster) : Connect(request, objects, cluster),
+                () => request.Path == Path ? Examine(request, objects, cluster, past) : Connect(request, objects, cluster, past),
                 request.Cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
         finally
@@ -80,7 +83,7 @@ internal sealed class WhyEndpoint(
         }
     }
 
-    private Outcome<Report> Examine(ApiRequest request, CallerObjects objects, ClusterView cluster)
+    private static Outcome<Report> Examine(ApiRequest request, CallerObjects objects, ClusterView cluster, ITimeline past)
     {
         QueryParameters query = request.Query;
         (string space, string group, string resource, string name) =
@@ -90,7 +93,7 @@ internal sealed class WhyEndpoint(
         {
             KindDefinition spaces = KindOf<Namespace>.Definition;
             bool isMissing = space.Length > 0 && objects.MayRead(spaces, "", space) && objects.Find(spaces, "", space) is null;
-            return isMissing ? StatusErrors.NotFound(spaces.Plural, "", space) : Diagnoser.Examine(cluster, timeline, space);
+            return isMissing ? StatusErrors.NotFound(spaces.Plural, "", space) : Diagnoser.Examine(cluster, past, space);
         }
         if (resource.Length == 0 || name.Length == 0) return StatusErrors.BadRequest("give both resource and name, or neither");
         if (objects.Kinds.Stored.FirstOrDefault(one => one.Group == group && one.Plural == resource) is not { } kind)
@@ -99,11 +102,11 @@ internal sealed class WhyEndpoint(
         }
         if (kind.Namespaced && space.Length == 0) return StatusErrors.BadRequest($"give the namespace of the {kind.Singular}");
         return Find(request, objects, kind, kind.Namespaced ? space : "", name).TryGet(out HiveObject? subject, out StatusError? error)
-            ? Diagnoser.Examine(cluster, timeline, subject)
+            ? Diagnoser.Examine(cluster, past, subject)
             : error;
     }
 
-    private Outcome<Report> Connect(ApiRequest request, CallerObjects objects, ClusterView cluster)
+    private Outcome<Report> Connect(ApiRequest request, CallerObjects objects, ClusterView cluster, ITimeline past)
     {
         if (request.Query.Text("from").Split('/') is not [{ Length: > 0 } here, { Length: > 0 } pod]
             || request.Query.Text("to").Split('/') is not [{ Length: > 0 } there, var target]
@@ -113,7 +116,7 @@ internal sealed class WhyEndpoint(
         }
         string[] parts = target.Split(':');
         return Find(request, objects, KindOf<Pod>.Definition, here, pod).TryGet(out HiveObject? from, out StatusError? error)
-            ? new Connection((Pod)from, there, parts[0], parts.ElementAtOrDefault(1) ?? "", dns).Examine(cluster, timeline)
+            ? new Connection((Pod)from, there, parts[0], parts.ElementAtOrDefault(1) ?? "", dns).Examine(cluster, past)
             : error;
     }
 

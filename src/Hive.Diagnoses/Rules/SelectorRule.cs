@@ -68,7 +68,8 @@ internal static class SelectorRule
         {
             if (IsNamed(gone.Entry.Subject!.Name) && gone.Entry.Revision > selected) yield return gone;
         }
-        foreach (Workload workload in space.Workloads.Where(one => one.Object is not Job).Take(DiagnosisLimits.Entries))
+        foreach (Workload workload in space.Workloads.Where(one => one.Object is not Job
+            && (IsNamed(one.Object.Name) || selector.Intersect(one.Template.Metadata.Labels).Any())).Take(DiagnosisLimits.Names))
         {
             yield return past.Changes(space.Cluster.NameOf(workload.Object), change => Fields.Touches(change, LabelsPath))
                 .FirstOrDefault(one => one.Entry.Revision > selected

@@ -3,6 +3,9 @@ namespace Hive.Diagnoses;
 /// <summary>The objects of one state of a cluster, and the rights of one caller.</summary>
 public interface IObjectSource
 {
+    /// <summary>The annotation of an object that exists, and whose content the queen cannot decode or decrypt.</summary>
+    const string Undecodable = "hive.io/undecodable";
+
     ResourceCatalog Kinds { get; }
 
     /// <summary>Does not check rights.</summary>
