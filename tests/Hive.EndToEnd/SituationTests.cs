@@ -49,9 +49,9 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
     [InlineData("picky", "{nodeSelector: {disk: ssd}, " + Program + "}",
         "pod/picky waits: no node is suitable.|drone-1 node(s) didn't match Pod's node affinity/selector|drone-2 node(s) didn't match Pod's node affinity/selector")]
     [InlineData("stores", "{volumes: [{name: data, persistentVolumeClaim: {claimName: data}}], " + Program + "}",
-        "pod/stores waits: 0/2 nodes are available: persistentvolumeclaim \"data\" not found.|drone-1 takes the pod|drone-2 takes the pod")]
+        "pod/stores waits: 0/2 nodes are available: persistentvolumeclaim \"data\" not found.|drone-1 has room for the pod|drone-2 has room for the pod")]
     [InlineData("gated", "{schedulingGates: [{name: example.com/later}], " + Program + "}",
-        "pod/gated waits: Scheduling is blocked due to non-empty scheduling gates|drone-1 takes the pod|drone-2 takes the pod")]
+        "pod/gated waits: Scheduling is blocked due to non-empty scheduling gates|drone-1 has room for the pod|drone-2 has room for the pod")]
     [InlineData("fixed", "{nodeName: drone-1, " + Program + "}",
         "pod/fixed runs on drone-1, as its spec says. The scheduler would decide now:|drone-1 takes the pod|drone-2 takes the pod")]
     public async Task Why_a_pod_waits_or_runs_where_it_does(string pod, string spec, string told)
@@ -85,7 +85,7 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
         await world.ApplyAsync(
             $"{{apiVersion: v1, kind: Pod, metadata: {{name: first, labels: {{scheduling.x-k8s.io/pod-group: train}}}}, spec: {{{Program}}}}}");
         await TellsAsync("first",
-            "pod/first waits: pod group \"train\" needs 2 pods and has 1|drone-1 takes the pod|drone-2 takes the pod");
+            "pod/first waits: pod group \"train\" needs 2 pods and has 1|drone-1 has room for the pod|drone-2 has room for the pod");
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
         string text = "";
         try
         {
-            await Tool.EventuallyAsync(async () => (text = Text((await world.Cluster.HiveAsync("why", $"pod/{pod}")).Must())) is var said
+            await Tool.EventuallyAsync(async () => (text = await PlacementAsync(pod)) is var said
                 && (begins ? said == told : said.Contains(told, StringComparison.Ordinal)), "hive why tells it", TimeSpan.FromSeconds(30));
         }
         catch (TimeoutException)
@@ -170,6 +170,10 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
             Assert.Equal(told, text);
         }
     }
+
+    /// <summary>The scheduler's part of the answer. After a grace period, a diagnosis and an empty line stand before it.</summary>
+    private async Task<string> PlacementAsync(string pod) =>
+        Text((await world.Cluster.HiveAsync("why", $"pod/{pod}")).Must()).Split("||")[^1];
 
     /// <summary>The output with one blank between columns, and without the scores, which depend on the machine.</summary>
     private static string Text(ToolResult result) =>
