@@ -41,6 +41,7 @@ internal sealed class ApiComposition : IAsyncDisposable
     private readonly DroneDialer _dialer;
     private readonly WebhookClient _webhooks;
     private readonly IdTokens _people;
+    private readonly QueenProbe _queens;
     private readonly ProxySubresource _proxy;
     private readonly ExtensionServers _extensions;
     private readonly ExtensionClient _extensionClient;
@@ -66,8 +67,10 @@ internal sealed class ApiComposition : IAsyncDisposable
         var bootstrap = new BootstrapTokens(storage, store, time);
         var removed = new RemovedNodes(storage, store, time);
         _people = new IdTokens(time);
+        var browsers = new BrowserSessions(limits, time);
+        _queens = new QueenProbe(queen, options.Tls, limits, time);
         var authenticator = new Authenticator(new ClientCertificates(options.Tls.Trust, limits, time), tokens, bootstrap,
-            removed, storage, store, _people, time);
+            removed, storage, store, _people, browsers, time);
         _policy = StoredPolicy.Publish(queen, storage);
         _networkPolicies = new PolicyState(queen, storage, ServiceRange.Dns(options.ServiceRanges.Primary));
         _served = new ServedResources(queen, storage, establishes: queen is BranchQueen);
@@ -132,6 +135,8 @@ internal sealed class ApiComposition : IAsyncDisposable
             new RecordsEndpoint(options.Timeline, limits),
             new WhyEndpoint(storage, store, _served, authorizer, timeline, ServiceRange.Dns(options.ServiceRanges.Primary),
                 limits, time),
+            new SessionEndpoint(browsers),
+            new QueensEndpoint(queen, _queens, authorizer),
             new QueenJoinEndpoint(queen, storage, store, bootstrap, options.GrantQueen),
             new ImageEndpoint(storage, store, _dialer),
             new VolumeEndpoint(storage, store, _dialer),
@@ -184,6 +189,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         _extensions.Dispose();
         _webhooks.Dispose();
         _people.Dispose();
+        _queens.Dispose();
         _dialer.Dispose();
         _policy.Dispose();
         _networkPolicies.Dispose();

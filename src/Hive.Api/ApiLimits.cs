@@ -215,6 +215,24 @@ public sealed record ApiLimits
     /// <summary>Pod changes within this time are combined into one change of the network policies.</summary>
     public TimeSpan PolicyGather { get; init; } = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>After this time without a status, the dashboard shows another queen as not answering.</summary>
+    public TimeSpan QueenProbeTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The status of the other queens is reused for this time.</summary>
+    public TimeSpan QueenProbePause { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a link of <c>hive ui</c> can be opened.</summary>
+    public TimeSpan BrowserLinkLife { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>How long the session of such a link lasts at most.</summary>
+    public TimeSpan BrowserSessionLife { get; init; } = TimeSpan.FromHours(12);
+
+    /// <summary>Maximum number of links and sessions on one queen. Administrators may exceed it.</summary>
+    public int BrowserSessions { get; init; } = 1_024;
+
+    /// <summary>Maximum number of links and sessions of one user on one queen.</summary>
+    public int BrowserSessionsPerUser { get; init; } = 16;
+
     /// <summary>Time-out for the response headers of a drone.</summary>
     public TimeSpan DroneTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

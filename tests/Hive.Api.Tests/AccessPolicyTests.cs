@@ -177,7 +177,8 @@ public sealed class AccessPolicyTests
     [Fact]
     public void All_default_roles_of_Kubernetes_exist()
     {
-        Assert.Equal(31, DefaultRoles.Roles.Count);
+        // Hive serves the metrics API itself, so it also has the role that metrics-server brings along.
+        Assert.Equal(31, DefaultRoles.Roles.Count(role => role.Name != "system:aggregated-metrics-reader"));
         Assert.Equal(12, DefaultRoles.Bindings.Count);
         Assert.All(DefaultRoles.Bindings, binding =>
             Assert.Contains(DefaultRoles.Roles, role => role.Metadata.Name == binding.RoleRef.Name));

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Api.Authentication.Oidc;
+using Hive.Api.Dashboard;
 using Hive.Api.Drones;
 using Hive.Api.Http;
 using Hive.Api.Storage;
@@ -16,7 +17,7 @@ namespace Hive.Api.Authentication;
 /// </summary>
 public sealed class Authenticator(
     ClientCertificates certificates, ServiceAccountTokens tokens, BootstrapTokens bootstrap, RemovedNodes removed, ObjectStorage storage,
-    StoreClient store, IdTokens people, TimeProvider time)
+    StoreClient store, IdTokens people, BrowserSessions browsers, TimeProvider time)
 {
     /// <summary>A token outlasts the planned deletion of its account, pod or node by this time, as in Kubernetes.</summary>
     private static readonly TimeSpan DeletionLeeway = TimeSpan.FromMinutes(1);
@@ -31,14 +32,30 @@ public sealed class Authenticator(
     public async ValueTask<Outcome<Caller>> AuthenticateAsync(ApiRequest request)
     {
         if (!request.IsSecure) return Caller.Anonymous;
-        string header = request.Http.Request.Headers.Authorization.ToString();
-        if (header.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase))
+        if ((BearerOf(request) ?? WebSocketRequests.TakeToken(request.Http.Request)) is not { } token)
         {
-            return await ByTokenAsync(header["Bearer ".Length..].Trim(), request.Cancellation);
+            return request.Http.Connection.ClientCertificate is { } shown ? ByCertificate(shown) : Caller.Anonymous;
         }
-        if (WebSocketRequests.TakeToken(request.Http.Request) is { } offered) return await ByTokenAsync(offered, request.Cancellation);
-        X509Certificate2? shown = request.Http.Connection.ClientCertificate;
-        if (shown is null) return Caller.Anonymous;
+        // A link is good only for opening a session.
+        bool isOfBrowser = BrowserSessions.IsSession(token) || (BrowserSessions.IsLink(token) && request.Path == SessionEndpoint.Path);
+        if (!isOfBrowser) return await ByTokenAsync(token, request.Cancellation);
+        return browsers.Find(token) switch
+        {
+            { Token: { } lent } => await ByTokenAsync(lent, request.Cancellation),
+            { Certificate: { } lent } => ByCertificate(lent),
+            _ => StatusErrors.Unauthorized,
+        };
+    }
+
+    /// <summary>The token in the header Authorization. Null if there is none.</summary>
+    public static string? BearerOf(ApiRequest request)
+    {
+        string header = request.Http.Request.Headers.Authorization.ToString();
+        return header.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase) ? header["Bearer ".Length..].Trim() : null;
+    }
+
+    private Outcome<Caller> ByCertificate(X509Certificate2 shown)
+    {
         Caller? known = certificates.Authenticate(shown);
         if (known is null) return StatusErrors.Unauthorized;
         if (known.NodeName is not { Length: > 0 } node) return known;

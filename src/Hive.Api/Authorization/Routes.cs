@@ -74,6 +74,10 @@ public static class Routes
         new("/hive/v1/encryption/keys/*/forget", RouteRule.Roles),
         new("/hive/v1/encryption/rewrite", RouteRule.Roles),
         new("/hive/v1/queens", RouteRule.Roles),
+        // It names the queens only to callers who may read the route above.
+        new("/hive/v1/verdict", RouteRule.Authenticated),
+        // A session has the rights of its caller.
+        new("/hive/v1/browser-session", RouteRule.Authenticated),
         new("/hive/v1/keys", RouteRule.Roles),
         // It shows only entries of objects that the caller may read.
         new("/hive/v1/timeline", RouteRule.Authenticated),

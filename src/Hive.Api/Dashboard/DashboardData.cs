@@ -9,7 +9,7 @@ using Hive.Store;
 namespace Hive.Api.Dashboard;
 
 /// <summary>
-/// Data for the dashboard that the Kubernetes API does not provide: the queens, the store's keys,
+/// Data for the dashboard that the Kubernetes API does not provide: the store's keys,
 /// and manifests converted to JSON.
 /// </summary>
 internal sealed class DashboardData(IQueen queen, ApiLimits limits) : IEndpoint
@@ -23,9 +23,6 @@ internal sealed class DashboardData(IQueen queen, ApiLimits limits) : IEndpoint
     {
         switch (request.Path)
         {
-            case "/hive/v1/queens" when request.IsMethod("GET"):
-                await request.AnswerLineAsync(200, Queens());
-                return true;
             case "/hive/v1/keys" when request.IsMethod("GET"):
                 await request.AnswerLineAsync(200, Keys(request.Query.Text("prefix")));
                 return true;
@@ -39,22 +36,6 @@ internal sealed class DashboardData(IQueen queen, ApiLimits limits) : IEndpoint
             default:
                 return false;
         }
-    }
-
-    private JsonObject Queens()
-    {
-        QueenStatus status = queen.Status;
-        return new JsonObject
-        {
-            ["revision"] = status.Revision.Value,
-            ["term"] = status.Term.Value,
-            ["queens"] = new JsonArray([.. status.Members.Select(member => (JsonNode)new JsonObject
-            {
-                ["name"] = member.Name,
-                ["address"] = member.ClientUrls.IsDefaultOrEmpty ? "" : member.ClientUrls[0],
-                ["role"] = member.Id == status.Leader ? "leader" : member.IsLearner ? "learner" : "follower",
-            })]),
-        };
     }
 
     private JsonObject Keys(string prefix)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Hive.Api.Queens;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
@@ -30,37 +31,41 @@ internal static class StatusCommand
         var command = new Command("status", "Show queens and drones") { form };
         command.SetAction((parsed, cancellation) => CommandContext.RunOnStoreAsync(parsed, async context =>
         {
-            if (context.Settings.Etcd.Count == 0)
-            {
-                await Console.Error.WriteLineAsync($"hive: {context.ProfileFile} does not name the queens' etcd ports; use --profile FILE");
-            }
-            JsonArray queens = await WithNewQueensAsync(context.Settings, await QueensAsync(context.Settings, cancellation), cancellation);
-            ApiAnswer? nodes = context.IsStoreOnly ? null : await context.Client.GetAsync("/api/v1/nodes", cancellation);
-            JsonArray drones = Drones(nodes);
-            StoreReport? store = StoreReport.Of(queens);
-            bool healthy =
-                queens.Count(q => (string?)q?["state"] is "leader" or "follower") > queens.Count(
-                    q => (string?)q?["state"] != "learner") / 2 && nodes is not { Ok: false } && store is not { IsFull: true }
-                && !queens.Any(q => (string?)q?["digest"] == Differs);
             OutputForm chosen = GetCommand.ParseForm(parsed.GetValue(form) ?? "table");
+            (JsonArray queens, IReadOnlyList<EtcdMember> members) =
+                await WithNewQueensAsync(context.Settings, await QueensAsync(context.Settings, cancellation), cancellation);
+            StoreReport? store = StoreReport.Of(queens);
+            QuorumVerdict verdict =
+                StatusSummary.Judge(queens, members, store is { IsFull: true }, queens.Any(q => (string?)q?["digest"] == Differs));
+            if (!context.IsStoreOnly && !queens.Any(q => q?["id"] is not null))
+            {
+                (queens, verdict) = await AsToldAsync(context, cancellation) ?? (queens, verdict);
+            }
+            bool isDown = verdict.Level == QuorumVerdict.Down;
+            ApiAnswer? nodes = context.IsStoreOnly || isDown ? null : await context.Client.GetAsync("/api/v1/nodes", cancellation);
+            JsonArray drones = Drones(nodes);
+            bool healthy = verdict.Level is QuorumVerdict.Healthy or QuorumVerdict.Degraded && nodes is not { Ok: false, Code: not 403 };
             BackupReport backups = await BackupReport.ReadAsync(context.Settings, queens, cancellation);
-            var all = new JsonObject { ["healthy"] = healthy, ["queens"] = queens, ["drones"] = drones, ["backups"] = backups.ToJson() };
+            var all = new JsonObject
+            {
+                ["healthy"] = healthy,
+                ["verdict"] = verdict.ToJson(),
+                ["queens"] = queens,
+                ["drones"] = drones,
+                ["backups"] = backups.ToJson(),
+            };
             if (chosen == OutputForm.Json) Console.WriteLine(Output.Json(all));
             else if (chosen == OutputForm.Yaml) Console.Write(YamlWriter.Write(all));
             else
             {
-                Output.Columns(Console.Out, ["QUEEN", "STATE", "TERM", "APPLIED", "REVISION", "SIZE", "STATE DIGEST", "VERSION"],
-                    [.. queens.Select(q => Row(q, "address", "state", "term", "applied", "revision", "size", "digest", "version"))]);
-                foreach (JsonNode? queen in queens)
-                {
-                    foreach (JsonNode? problem in queen?["problems"] as JsonArray ?? [])
-                    {
-                        Console.WriteLine($"{queen!["address"]}: {problem}");
-                    }
-                }
+                Console.WriteLine(TerminalText.Escape(verdict.Text));
+                Console.WriteLine();
+                PrintQueens(queens, isDown);
                 if (store is { Advice.Length: > 0 }) Console.WriteLine($"Warning: {store.Found}; {store.Advice}");
                 Console.WriteLine();
-                if (nodes is not { } listed) Console.WriteLine("This cluster is only a store.");
+                if (context.IsStoreOnly) Console.WriteLine("This cluster is only a store.");
+                else if (nodes is not { } listed) Console.WriteLine("The state of drones and workloads is unknown without a majority.");
+                else if (listed.Code == 403) Console.WriteLine("You may not see the drones.");
                 else if (!listed.Ok) Console.WriteLine($"Cannot list the drones: {listed.Message}");
                 else if (drones.Count == 0) Console.WriteLine("No drones have joined.");
                 else
@@ -68,11 +73,64 @@ internal static class StatusCommand
                     Output.Columns(Console.Out, ["DRONE", "READY", "RUNTIME", "ADDRESS", "VERSION"],
                         [.. drones.Select(d => Row(d, "name", "ready", "runtime", "address", "version"))]);
                 }
+                if (nodes is { Ok: true } or { Code: 403 }) await PrintWorkloadsAsync(context.Client, cancellation);
                 Print([.. backups.Findings(context.IsStoreOnly)]);
             }
             return healthy ? 0 : CommandContext.Failed;
         }));
         return command;
+    }
+
+    /// <summary>
+    /// Asks a queen's Kubernetes API, because only administrators may use the etcd ports, and a
+    /// kubeconfig does not name them. Null if no queen tells.
+    /// </summary>
+    private static async Task<(JsonArray, QuorumVerdict)?> AsToldAsync(CommandContext context, CancellationToken cancellation)
+    {
+        ApiAnswer told = await context.Client.GetAsync("/hive/v1/verdict", cancellation);
+        if (!told.Ok || told.Body?["verdict"] is not { } verdict)
+        {
+            if (context.Settings.Etcd.Count > 0) return null;
+            await Console.Error.WriteLineAsync($"hive: {context.ProfileFile} does not name the queens' etcd ports; use --profile FILE");
+            return ([], new QuorumVerdict(QuorumVerdict.Down, $"The state of the queens is unknown: {told.Message}"));
+        }
+        IEnumerable<JsonNode> queens = (told.Body["queens"] as JsonArray ?? []).Select(queen => new JsonObject
+        {
+            ["name"] = $"{queen?["name"]}",
+            ["address"] = $"{queen?["address"]}",
+            ["state"] = $"{queen?["state"]}",
+            ["lag"] = (long?)queen?["lag"],
+            ["problems"] = $"{queen?["problem"]}" is { Length: > 0 } problem ? new JsonArray((JsonNode)problem) : [],
+        });
+        return (new JsonArray([.. queens]), new QuorumVerdict($"{verdict["level"]}", $"{verdict["text"]}"));
+    }
+
+    private static void PrintQueens(JsonArray queens, bool isDown)
+    {
+        if (queens.Count == 0)
+        {
+            Console.WriteLine(isDown ? "An administrator's `hive status` names the queens." : "You may not see the single queens.");
+            return;
+        }
+        Output.Columns(Console.Out, ["QUEEN", "ADDRESS", "STATE", "LAG", "TERM", "APPLIED", "REVISION", "SIZE", "STATE DIGEST", "VERSION"],
+            [.. queens.Select(q => (string[])[.. Row(q, "name", "address", "state", "lag", "term", "applied", "revision"),
+                StatusSummary.Size($"{q?["size"]}"), .. Row(q, "digest", "version")])]);
+        foreach (JsonNode? queen in queens)
+        {
+            foreach (JsonNode? problem in queen?["problems"] as JsonArray ?? [])
+            {
+                Console.WriteLine(TerminalText.Escape($"{queen!["name"]} {queen["address"]}: {problem}".TrimStart()));
+            }
+        }
+    }
+
+    private static async Task PrintWorkloadsAsync(KubernetesClient client, CancellationToken cancellation)
+    {
+        ApiAnswer[] answers = await Task.WhenAll(
+            client.GetAsync("/hive/v1/why", cancellation), client.GetAsync("/hive/v1/timeline?limit=1", cancellation));
+        Console.WriteLine();
+        Console.WriteLine(StatusSummary.Workloads(answers[0]));
+        Console.WriteLine(StatusSummary.History(answers[1], TimeProvider.System.GetUtcNow()));
     }
 
     private static void Print(Finding[] findings)
@@ -114,11 +172,12 @@ internal static class StatusCommand
     }
 
     /// <summary>Adds the queens that joined after the client profile was written.</summary>
-    private static async Task<JsonArray> WithNewQueensAsync(ClientProfile profile, JsonArray known, CancellationToken cancellation)
+    private static async Task<(JsonArray Queens, IReadOnlyList<EtcdMember> Members)> WithNewQueensAsync(
+        ClientProfile profile, JsonArray known, CancellationToken cancellation)
     {
         if (known.FirstOrDefault(queen => queen?["id"] is not null && (string?)queen["state"] != "rebuilding") is not { } serving)
         {
-            return known;
+            return (known, []);
         }
         using var client = new EtcdClient(new QueenPool([new Uri((string)serving["address"]!)], profile.LoadCredentials(),
             timeout: TimeSpan.Zero));
@@ -130,8 +189,8 @@ internal static class StatusCommand
                 .Select(member => member.ClientUrls.FirstOrDefault() ?? "")
                 .Where(address => address.Length > 0 && !profile.Etcd.Contains(address)),
         ];
-        return new JsonArray([.. known.Select(queen => queen!.DeepClone()),
-            .. await Task.WhenAll(added.Select(address => QueenAsync(profile, address, cancellation)))]);
+        return (new JsonArray([.. known.Select(queen => queen!.DeepClone()),
+            .. await Task.WhenAll(added.Select(address => QueenAsync(profile, address, cancellation)))]), answer.Members);
     }
 
     /// <summary>The status of one queen. Its state is <c>not answering</c> if there is no answer.</summary>

@@ -14,7 +14,6 @@ async function main() {
   page.setDefaultTimeout(20000);
   page.on('pageerror', error => problems.push(error.message));
   page.on('console', message => message.type() === 'error' && problems.push(message.text()));
-  page.on('dialog', dialog => dialog.accept('1'));
 
   const picture = name => page.screenshot({ path: `${folder}/dashboard-${name}.png` });
   const open = hash => page.goto(new URL(hash, base).href);
@@ -29,7 +28,7 @@ async function main() {
   await page.waitForSelector('tbody a:text("shop-")');
   await picture('pods');
   await page.fill('input[type=search]', 'nothing has this name');
-  await page.waitForSelector('td:text("There are none.")');
+  await page.waitForSelector('td:text("No row matches the filter.")');
   await page.fill('input[type=search]', '');
   await page.click('tbody a:text("shop-")');
   await page.waitForSelector('dd:text("Running")');
@@ -70,6 +69,8 @@ async function main() {
   await open('#/list/apps/deployments');
   await page.click('tbody a:text("shop")');
   await page.click('button:text("Scale")');
+  await page.fill('dialog input', '1');
+  await page.keyboard.press('Enter');
   await page.waitForSelector('#notice:text("scaled to 1")');
   // The page follows the object.
   await page.waitForSelector('dd:text("1 of 1 ready")');

@@ -12,27 +12,48 @@ export const session = {
   set token(value) { value ? sessionStorage.setItem('token', value) : sessionStorage.removeItem('token'); },
 };
 
-/** How long ago is shown, such as "10m"; empty for now. */
-export const time = { ago: '' };
+/** The moment that is shown: a revision or a time for /history/, and its date. Empty for now. */
+export const time = { at: '', date: 0 };
 
-const address = path => (time.ago && path.startsWith('/api') ? `/history/${time.ago}` : '') + path;
+/** Whether this queen has a leader. Without one it cannot confirm a read, so its last known state is read. */
+export const source = { isCurrent: true };
+
+/** Tells what an answer about the past lacks. */
+export const pastWarnings = new EventTarget();
+
+function address(path) {
+  if (!path.startsWith('/api')) return path;
+  if (time.at) return `/history/${time.at}${path}`;
+  if (source.isCurrent || /[?&](resourceVersion|continue)=/.test(path)) return path;
+  return `${path}${path.includes('?') ? '&' : '?'}resourceVersion=0`;
+}
 
 async function request(method, path, { body, type = 'application/json', accept = 'application/json', signal } = {}) {
   const headers = { Accept: accept };
   if (session.token) headers.Authorization = `Bearer ${session.token}`;
   if (body !== undefined) headers['Content-Type'] = type;
-  const answer = await fetch(path, { method, headers, body, signal, cache: 'no-store' });
+  const answer = await fetch(path, { method, headers, body, signal, cache: 'no-store' }).catch(problem => {
+    throw problem.name === 'AbortError' ? problem : new ApiError(0, 'This queen does not answer.');
+  });
+  if (path.startsWith('/history/') && answer.headers.has('Warning')) {
+    const texts = [...answer.headers.get('Warning').matchAll(/299 - "((?:[^"\\]|\\.)*)"/g)].map(([, text]) => text.replace(/\\(.)/g, '$1'));
+    pastWarnings.dispatchEvent(new CustomEvent('warning', { detail: texts }));
+  }
   if (answer.ok) return answer;
   const text = await answer.text();
   let message = text;
-  try { message = JSON.parse(text).message ?? text; } catch { /* The server answered in plain words. */ }
+  try { message = JSON.parse(text).message; } catch { /* The server answered in plain words. */ }
   throw new ApiError(answer.status, message || `${answer.status} ${answer.statusText}`);
 }
 
-export const get = async (path, options) => (await request('GET', address(path), options)).json();
+/** A query without the parts that are empty. */
+export const queryOf = parts => new URLSearchParams(Object.entries(parts).filter(([, value]) => value));
+
+export const get = async (path, options = {}) => (await request('GET', address(path), options)).json();
 export const getText = async (path, options) => (await request('GET', address(path), options)).text();
-export const getTable = path => get(path, { accept: TABLE });
-export const send = async (method, path, body, type) => (await request(method, address(path), { body, type })).json();
+export const getTable = (path, signal) => get(path, { accept: TABLE, signal });
+export const send = async (method, path, body = '', type = 'application/json') =>
+  (await request(method, path, { body: body || undefined, type })).json();
 
 /** Calls back with each event of a watch until the signal ends it. Returns when the server ends the watch. */
 export async function watch(path, signal, onEvent, accept = TABLE) {
@@ -67,26 +88,59 @@ export async function resources() {
   if (catalog) return catalog;
   const accept = 'application/json;v=v2;g=apidiscovery.k8s.io;as=APIGroupDiscoveryList';
   const lists = await Promise.all(['/api', '/apis'].map(async path => (await request('GET', path, { accept })).json()));
-  catalog = lists.flatMap(list => list.items ?? []).flatMap(group => (group.versions ?? []).slice(0, 1).flatMap(version => (version.resources ?? []).map(resource => ({
+  catalog = lists.flatMap(list => list.items ?? []).flatMap(group =>
+    (group.versions ?? []).slice(0, 1).flatMap(version => (version.resources ?? []).map(resource => ({
     group: group.metadata?.name ?? '', version: version.version, name: resource.resource, kind: resource.responseKind.kind,
-    namespaced: resource.scope === 'Namespaced', verbs: resource.verbs, subresources: (resource.subresources ?? []).map(sub => sub.subresource),
+    namespaced: resource.scope === 'Namespaced', verbs: resource.verbs,
+      subresources: (resource.subresources ?? []).map(sub => sub.subresource),
   }))));
   return catalog;
 }
 
 export async function findResource(group, name) {
-  const found = (await resources()).find(resource => resource.group === group && resource.name === name);
+  const find = async () => (await resources()).find(resource => resource.group === group && resource.name === name);
+  // A custom resource may be younger than this page.
+  if (!await find()) catalog = undefined;
+  const found = await find();
   if (!found) throw new ApiError(404, `The cluster has no resource "${name}"${group ? ` in ${group}` : ''}.`);
   return found;
 }
 
 const root = resource => resource.group ? `/apis/${resource.group}/${resource.version}` : `/api/${resource.version}`;
-export const listPath = (resource, namespace) => `${root(resource)}${resource.namespaced && namespace ? `/namespaces/${namespace}` : ''}/${resource.name}`;
+export const listPath = (resource, namespace) =>
+  `${root(resource)}${resource.namespaced && namespace ? `/namespaces/${namespace}` : ''}/${resource.name}`;
 export const objectPath = (resource, namespace, name) => `${listPath(resource, namespace)}/${encodeURIComponent(name)}`;
 
+const RIGHTS_LAST = 60000;
+const rights = new Map();
+
+function review(spec) {
+  const body = JSON.stringify({ spec }), known = rights.get(body);
+  if (known?.until > Date.now()) return known.answer;
+  const answer = send('POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', body).then(made => made.status?.allowed === true);
+  rights.set(body, { answer, until: Date.now() + RIGHTS_LAST });
+  answer.catch(() => rights.delete(body));
+  return answer;
+}
+
+export const forgetRights = () => rights.clear();
+
 /** Whether the caller may do something; the server decides again when it is done. */
-export async function may(verb, resource, namespace, name, subresource = '') {
-  const attributes = { verb, group: resource.group, resource: resource.name, subresource, namespace, name };
-  const answer = await request('POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', { body: JSON.stringify({ spec: { resourceAttributes: attributes } }) });
-  return (await answer.json()).status?.allowed === true;
+export const may = (verb, resource, namespace = '', name = '', subresource = '') =>
+  review({ resourceAttributes: { verb, group: resource.group, resource: resource.name, subresource, namespace, name } });
+
+export const mayGet = path => review({ nonResourceAttributes: { verb: 'get', path } });
+
+/** Throws unless the caller may list a resource. Without a majority, the server itself would take ten seconds to refuse. */
+export async function mustList(resource, namespace) {
+  const space = resource.namespaced ? namespace : '';
+  if (await may('list', resource, space)) return;
+  throw new ApiError(403, `Listing ${resource.name}${space ? ` in ${space}` : ''} is forbidden for you.`);
+}
+
+/** The objects of a resource. Null if the caller may not list them. */
+export async function listIfAllowed(group, name, namespace, query = {}) {
+  const resource = await findResource(group, name);
+  if (!await may('list', resource, resource.namespaced ? namespace : '')) return null;
+  return (await get(`${listPath(resource, namespace)}?${new URLSearchParams(query)}`)).items ?? [];
 }

@@ -1,50 +1,77 @@
 // The frame of the dashboard: who looks, at which namespace and moment, and which page.
-import { ApiError, get, send, session, time } from './api.js';
+import { ApiError, forgetRights, get, may, pastWarnings, send, session, source } from './api.js';
 import { make, notice } from './dom.js';
 import { beginLogin, findProvider, finishLogin } from './login.js';
 import { overview } from './pages/overview.js';
 import { list, index } from './pages/lists.js';
+import { map } from './pages/map.js';
 import { view } from './pages/object.js';
 import { apply } from './pages/apply.js';
+import { search } from './pages/search.js';
 import { store } from './pages/store.js';
+import { timeline } from './pages/timeline.js';
+import { alertOf, userText } from './parts.js';
+import { askQueens, followQueens, onVerdict } from './queens.js';
+import { followMarks, takeSlider } from './slider.js';
+import { undone } from './undo.js';
 
-const PAGES = [
-  ['Overview', '#/', 'o'], ['Pods', '#/list//pods', 'p'], ['Deployments', '#/list/apps/deployments', 'd'], ['StatefulSets', '#/list/apps/statefulsets', 's'],
-  ['Jobs', '#/list/batch/jobs', 'b'], ['Services', '#/list//services', 'v'], ['Nodes', '#/list//nodes', 'n'], ['Events', '#/list//events', 'e'], ['All kinds', '#/all', 'a'],
-  ['Store', '#/store', 't'], ['Apply', '#/apply', 'y'],
+/** Title, address and key of each page. A title alone is a heading. */
+const MENU = [
+  ['Overview', '#/', 'o'], ['Applications', '#/map', 'm'], ['Timeline', '#/timeline', 'h'], ['Apply', '#/apply', 'y'],
+  ['Workloads'], ['Pods', '#/list//pods', 'p'], ['Deployments', '#/list/apps/deployments', 'd'],
+  ['StatefulSets', '#/list/apps/statefulsets', 's'], ['DaemonSets', '#/list/apps/daemonsets'], ['Jobs', '#/list/batch/jobs', 'b'],
+  ['CronJobs', '#/list/batch/cronjobs'],
+  ['Network and data'], ['Services', '#/list//services', 'v'], ['Ingresses', '#/list/networking.k8s.io/ingresses', 'i'],
+  ['Claims', '#/list//persistentvolumeclaims', 'c'], ['ConfigMaps', '#/list//configmaps'],
+  ['Cluster'], ['Nodes', '#/list//nodes', 'n'], ['Events', '#/list//events', 'e'], ['Store', '#/store', 't'], ['All kinds', '#/all', 'a'],
 ];
+const PAGES = MENU.filter(([, , key]) => key);
+const SESSION = '/hive/v1/browser-session';
 const page = document.getElementById('page');
 const spaces = document.getElementById('namespace');
 const user = document.getElementById('user');
 const OTHER = 'another namespace…';
-let leaving = new AbortController();
+let leaving = new AbortController(), loggedIn = new AbortController(), marking = new AbortController();
 
 /** The pages by the first word behind the hash. Each gets the rest of the words, a signal that ends with it, and the namespace. */
-const routes = { '': overview, list, all: index, view, apply, store };
+const routes = { '': overview, list, all: index, view, apply, store, map, timeline, search };
 
 async function show() {
+  if (user.hidden) return;
   leaving.abort();
   leaving = new AbortController();
   const { signal } = leaving;
-  const [name = '', ...words] = location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
-  for (const link of document.querySelectorAll('nav a')) link.toggleAttribute('aria-current', link.hash === (location.hash || '#/'));
-  const content = make('div');
-  page.replaceChildren(content);
+  const place = (location.hash || '#/').replace(/^#\/view\/([^/]*\/[^/]*).*/, '#/list/$1');
+  for (const link of document.querySelectorAll('nav a')) link.ariaCurrent = link.hash === place ? 'page' : null;
+  for (const dialog of document.querySelectorAll('dialog[open]')) dialog.close();
+  const content = make('div', { className: 'loading' });
+  const caveats = make('div', { className: 'wait' }), told = new Set();
+  pastWarnings.addEventListener('warning', ({ detail }) => {
+    for (const text of detail) told.add(text);
+    caveats.replaceChildren(...[...told].map(text => make('p', {}, text)));
+  }, { signal });
+  page.replaceChildren(caveats, content);
   try {
-    await (routes[name] ?? overview)(content, words, signal, spaces.value);
+    const [name = '', ...words] = location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
+    await (Object.hasOwn(routes, name) ? routes[name] : overview)(content, words, signal, spaces.value);
   } catch (problem) {
     if (signal.aborted) return;
-    if (problem instanceof ApiError && (problem.code === 401 || (problem.code === 403 && !session.token))) logIn(problem.message);
-    else content.append(make('p', { className: 'bad', role: 'alert' }, problem.message));
+    if (problem instanceof ApiError && problem.code === 401) return logIn('The login has ended.');
+    content.classList.add('old', 'failed');
+    content.prepend(alertOf(problem));
   }
 }
 
 async function logIn(reason) {
+  for (const work of [leaving, loggedIn, marking]) work.abort();
+  forgetRights();
   user.hidden = true;
+  document.body.className = 'anonymous';
   const token = make('input', { type: 'password', autocomplete: 'off', required: true, size: 40, 'aria-label': 'Token' });
-  const form = make('form', { className: 'login' }, make('h1', {}, 'Who looks?'),
-    make('p', {}, 'Run ', make('code', {}, 'hive ui'), ' on a machine with a client profile and open the link that it prints, or paste a token of a service account.'),
-    make('div', { className: 'row' }, token, make('button', {}, 'Open')), make('p', { className: 'soft' }, reason));
+  const form = make('form', { className: 'login' }, make('h1', {}, 'Log in'),
+    make('p', {}, 'Run ', make('code', {}, 'hive ui'),
+      ' on a machine with a client profile and open the link that it prints, or paste a token of a service account.'),
+    make('div', { className: 'row' }, token, make('button', { className: 'primary' }, 'Open')), make('p', { className: 'soft' }, reason));
   form.addEventListener('submit', event => { event.preventDefault(); session.token = token.value.trim(); start(); });
   page.replaceChildren(form);
   token.focus();
@@ -57,36 +84,50 @@ async function logIn(reason) {
 
 /** Shows who is logged in, and returns the name. */
 async function showUser() {
-  if (!session.token) return '';
-  const { status } = await send('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }));
-  user.firstChild.textContent = status.userInfo.username.replace(/^system:serviceaccount:|^https:.*#/, '');
+  const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
+  const { status } = await send('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', JSON.stringify(review));
+  user.firstChild.textContent = userText(status.userInfo.username);
   user.hidden = false;
+  document.body.classList.remove('anonymous');
   return status.userInfo.username;
 }
 
-/** The link of `hive ui` carries a token that works once. It is changed for one that lasts a working day, and leaves the address bar. */
+/** The link of `hive ui` carries a token that works once. It is changed for that of a session, and leaves the address bar. */
 async function takeToken() {
-  const given = /^#token=(.+)$/.exec(location.hash);
-  if (!given) return;
+  if (!location.hash.startsWith('#token=')) return;
+  const given = new URLSearchParams(location.hash.slice(1));
   history.replaceState(null, '', '#/');
-  session.token = given[1];
-  const wanted = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 12 * 3600 } };
-  const answer = await send('POST', '/api/v1/namespaces/kube-system/serviceaccounts/hive-ui/token', JSON.stringify(wanted)).catch(problem => {
+  session.token = given.get('token');
+  if (given.has('namespace')) sessionStorage.setItem('home', given.get('namespace'));
+  try {
+    session.token = session.token.startsWith('hive-link-') ? (await send('POST', SESSION)).token : await accountToken();
+  } catch (problem) {
     session.token = '';
     throw problem.code === 401 ? new ApiError(401, 'This link has been used, or its ten minutes are over.') : problem;
-  });
+  }
+}
+
+/** `hive ui` of an earlier release links with a token of the account hive-ui that is bound to a Secret. */
+async function accountToken() {
+  const wanted = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: 12 * 3600 } };
+  const answer = await send('POST', '/api/v1/namespaces/kube-system/serviceaccounts/hive-ui/token', JSON.stringify(wanted));
   await send('DELETE', '/api/v1/namespaces/kube-system/secrets/hive-ui-link');
-  session.token = answer.status.token;
+  return answer.status.token;
+}
+
+async function logOut() {
+  loggedIn.abort();
+  if (session.token.startsWith('hive-session-')) await send('DELETE', SESSION).catch(problem => notice(problem.message));
+  session.token = '';
+  location.reload();
 }
 
 async function fillNamespaces(username, chosen = spaces.value) {
   let all = [make('option', { value: '' }, 'all namespaces')], names;
-  try {
-    names = (await get('/api/v1/namespaces')).items.map(item => item.metadata.name);
-  } catch (problem) {
-    if (problem.code !== 403 || !session.token) throw problem;
+  if (await may('list', { group: '', name: 'namespaces' })) names = (await get('/api/v1/namespaces')).items.map(item => item.metadata.name);
+  else {
     // Who may not list namespaces may still work in some: an account in its own, a person in those that they have named.
-    const own = /^system:serviceaccount:([^:]+):/.exec(username)?.[1];
+    const own = /^system:serviceaccount:([^:]+):/.exec(username)?.[1] ?? sessionStorage.getItem('home');
     [all, names] = [[], [...new Set([...own ? [own] : [], ...namedSpaces(), own ?? 'default']), OTHER]];
   }
   spaces.replaceChildren(...all, ...names.map(name => make('option', { value: name }, name)));
@@ -101,23 +142,24 @@ async function changeNamespace() {
     if (/^[a-z0-9-]+$/.test(name)) localStorage.setItem('namespaces', JSON.stringify([...new Set([name, ...namedSpaces()])].slice(0, 10)));
     await fillNamespaces(await showUser(), name);
   }
-  await show();
+  await showAll();
 }
 
-/** While the slider moves, too: people look for a time of day. */
-function showMoment() {
-  const minutes = -Number(document.getElementById('moment').value);
-  const clock = new Date(Date.now() - minutes * 60000).toLocaleTimeString([], { hour: '2-digit', minute: '2-digit' });
-  document.getElementById('moment-text').value = minutes ? `${clock}, ${minutes} ${minutes === 1 ? 'minute' : 'minutes'} ago, read-only` : 'now';
+function showAll() {
+  marking.abort();
+  marking = new AbortController();
+  followMarks(spaces.value, marking.signal);
+  return show();
 }
 
-function changeTime() {
-  const minutes = -Number(document.getElementById('moment').value);
-  time.ago = minutes ? `${minutes}m` : '';
-  showMoment();
-  document.getElementById('now').hidden = !minutes;
-  document.getElementById('time').classList.toggle('past', minutes > 0);
-  show();
+/** A page is read anew when the majority goes or comes, unless the person is typing in it. */
+function followMajority() {
+  let wasCurrent = source.isCurrent;
+  onVerdict(loggedIn.signal, () => {
+    if (wasCurrent !== source.isCurrent && !page.querySelector('textarea')) show();
+    wasCurrent = source.isCurrent;
+  });
+  followQueens(loggedIn.signal, () => logIn('The login has ended.'));
 }
 
 function takeKeys() {
@@ -127,34 +169,46 @@ function takeKeys() {
     const target = began && PAGES.find(([, , key]) => key === event.key);
     began = event.key === 'g';
     if (target) location.hash = target[1];
-    else if (event.key === '/') page.querySelector('input[type=search]')?.focus();
+    else if (event.key === '/') (page.querySelector('input[type=search]') ?? document.getElementById('search')).focus();
     else if (event.key === '?') document.getElementById('keys').showModal();
     else return;
     event.preventDefault();
   });
-  const keys = [...PAGES.map(([title, , key]) => [`g ${key}`, title]), ['/', 'Filter'], ['j k Enter', 'Choose and open a row'], ['?', 'This list']];
-  document.querySelector('#keys dl').append(...keys.flatMap(([key, title]) => [make('dt', {}, make('kbd', {}, key)), make('dd', {}, title)]));
+  const keys = [...PAGES.map(([title, , key]) => [`g ${key}`, title]), ['/', 'Filter or search'], ['j k Enter', 'Choose and open a row'],
+    ['?', 'This list']];
+  document.querySelector('#keys dl').append(...keys.flatMap(([key, title]) =>
+    [make('dt', {}, make('kbd', {}, key)), make('dd', {}, title)]));
 }
 
 async function start() {
+  loggedIn.abort();
+  loggedIn = new AbortController();
+  forgetRights();
+  let username;
   try {
     await takeToken();
     await finishLogin();
-    await fillNamespaces(await showUser());
+    if (!session.token) return logIn('');
+    username = await showUser();
+    await askQueens();
   } catch (problem) {
     if (!(problem instanceof ApiError)) throw problem;
-    if (problem.code === 401 || problem.code === 403) return logIn(problem.message);
-    notice(problem.message);
+    return logIn(problem.message);
   }
-  await show();
+  followMajority();
+  await fillNamespaces(username).catch(problem => notice(`The namespaces are unknown: ${problem.message}`));
+  await showAll();
 }
 
-document.querySelector('nav').append(...PAGES.map(([title, href]) => make('a', { href }, title)));
-document.getElementById('moment').addEventListener('change', changeTime);
-document.getElementById('moment').addEventListener('input', showMoment);
-document.getElementById('now').addEventListener('click', () => { document.getElementById('moment').value = 0; changeTime(); });
+document.querySelector('nav').append(...MENU.map(([title, href]) => href ? make('a', { href }, title) : make('span', {}, title)));
+document.querySelector('.skip').addEventListener('click', event => { event.preventDefault(); page.focus(); });
+document.getElementById('search').addEventListener('keydown', ({ key, target }) => {
+  if (key === 'Enter' && target.value.trim()) location.hash = `#/search/${encodeURIComponent(target.value.trim())}`;
+});
 spaces.addEventListener('change', changeNamespace);
-user.querySelector('button').addEventListener('click', () => { session.token = ''; location.reload(); });
+user.querySelector('button').addEventListener('click', logOut);
+undone.addEventListener('change', showAll);
 addEventListener('hashchange', () => /^#token=/.test(location.hash) ? start() : show());
+takeSlider(show);
 takeKeys();
 start();

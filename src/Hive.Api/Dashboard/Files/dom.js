@@ -7,15 +7,15 @@ export function make(tag, properties = {}, ...children) {
     if (name in element) element[name] = value;
     else element.setAttribute(name, value);
   }
-  element.append(...children.flat().filter(child => child !== undefined && child !== null && child !== false));
+  element.append(...children.flat(Infinity).filter(child => child !== undefined && child !== null && child !== false));
   return element;
 }
 
 /** The colour class for a status text, whatever kind it comes from. */
 export function mood(text) {
   if (/^(Running|Ready|Active|Bound|Complete|Completed|Succeeded|Available|True|Normal|leader|follower)$/.test(text)) return 'good';
-  if (/Error|BackOff|Failed|NotReady|Lost|Evicted|OOM|Invalid|Unknown|Warning|not answering/.test(text)) return 'bad';
-  if (/Pending|Creating|Terminating|Initializing|Init:|Released|Disabled/.test(text)) return 'wait';
+  if (/Err|BackOff|Failed|NotReady|Lost|Evicted|OOM|Invalid|Unknown|Warning|not answering|no leader/.test(text)) return 'bad';
+  if (/Pending|Creating|Terminating|Initializing|Init:|Released|Disabled|learner/.test(text)) return 'wait';
   return '';
 }
 

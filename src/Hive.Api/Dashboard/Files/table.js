@@ -1,11 +1,14 @@
 // A live table of one resource. Only the rows that can be seen are in the document, so that 10,000 pods are no slower than ten.
-import { listPath, time } from './api.js';
+import { listPath, source, time } from './api.js';
 import { make, mood } from './dom.js';
-import { LiveRows, age } from './live.js';
+import { rowMood } from './health.js';
+import { LiveRows, age, nameCells } from './live.js';
+import { throttled } from './timing.js';
 
-const ROW = 30;
+const ROW = 32;
 const MARGIN = 12;
 const AGES_EVERY = 10000;
+const SORT_EVERY = 100;
 
 const isEmpty = value => value === null || value === undefined || value === '' || value === '<none>' || value === '<unknown>';
 const nameOf = row => `${row.object.metadata.namespace ?? ''}/${row.object.metadata.name}`;
@@ -20,10 +23,11 @@ export class ResourceTable {
   #drawing = false;
 
   /** @param open called with the metadata of a row; answers with the address of its page */
-  constructor(resource, namespace, signal, open) {
+  constructor(resource, namespace, signal, open, selection = {}) {
     Object.assign(this, { signal, open });
     this.hasSpace = resource.namespaced && !namespace;
-    this.#live = new LiveRows(listPath(resource, namespace), signal, () => this.#change(), resource.verbs.includes('watch'));
+    this.#live = new LiveRows(listPath(resource, namespace), signal, throttled(SORT_EVERY, signal, () => this.#change()),
+      resource.verbs.includes('watch'), selection);
     this.head = make('thead');
     this.body = make('tbody', { className: 'loading' });
     this.count = make('span', { className: 'soft' });
@@ -37,7 +41,7 @@ export class ResourceTable {
 
   /** Shows the list and follows it until the page is left. */
   async run() {
-    const ages = setInterval(() => time.ago || this.#draw(), AGES_EVERY);
+    const ages = setInterval(() => time.at || this.#draw(), AGES_EVERY);
     this.signal.addEventListener('abort', () => clearInterval(ages));
     await this.#live.run();
   }
@@ -45,7 +49,8 @@ export class ResourceTable {
   #change() {
     const all = [...this.#live.rows.values()];
     this.#chooseColumns(all);
-    const rows = all.filter(row => !this.#filter || `${row.object.metadata.namespace ?? ''} ${row.cells.join(' ')}`.toLowerCase().includes(this.#filter));
+    const rows = all.filter(row => !this.#filter
+      || `${row.object.metadata.namespace ?? ''} ${row.cells.join(' ')}`.toLowerCase().includes(this.#filter));
     rows.sort(this.#order());
     this.#shown = rows;
     this.count.textContent = rows.length === all.length ? `${rows.length}` : `${rows.length} of ${all.length}`;
@@ -55,14 +60,16 @@ export class ResourceTable {
   #order() {
     const { column, down } = this.#sort, sign = down ? -1 : 1;
     if (!column) return (a, b) => (nameOf(a) < nameOf(b) ? -sign : sign);
-    if (column.name === 'Age') return (a, b) => sign * (b.object.metadata.creationTimestamp ?? '').localeCompare(a.object.metadata.creationTimestamp ?? '');
+    if (column.name === 'Age') return (a, b) =>
+      sign * (b.object.metadata.creationTimestamp ?? '').localeCompare(a.object.metadata.creationTimestamp ?? '');
     const collator = new Intl.Collator(undefined, { numeric: true });
     return (a, b) => sign * collator.compare(a.cells[column.index], b.cells[column.index]);
   }
 
   /** Columns in which no row says anything are left out, beyond those that every list has. */
   #chooseColumns(rows) {
-    const columns = this.#live.columns.map((column, index) => ({ ...column, index })).filter(({ priority, index }) => !priority || rows.some(row => !isEmpty(row.cells[index])));
+    const columns = this.#live.columns.map((column, index) => ({ ...column, index })).filter(({ priority, index }) => !priority
+      || rows.some(row => !isEmpty(row.cells[index])));
     if (columns.map(column => column.name).join() === this.#columns.map(column => column.name).join()) return;
     this.#columns = columns;
     const cells = columns.map(column => {
@@ -80,6 +87,7 @@ export class ResourceTable {
 
   #draw() {
     if (this.#drawing) return;
+    if (this.#shown.length === 0 && !this.#live.isComplete) return;
     this.#drawing = true;
     requestAnimationFrame(() => {
       this.#drawing = false;
@@ -88,8 +96,13 @@ export class ResourceTable {
       const gap = rows => rows > 0 && this.#gap(rows * ROW);
       const rows = this.#shown.slice(first, last).map((row, index) => this.#row(row, first + index));
       this.body.replaceChildren(...[gap(first), ...rows, gap(this.#shown.length - last)].filter(Boolean));
-      if (this.#shown.length === 0) this.body.append(make('tr', {}, make('td', { className: 'soft', colSpan: 99 }, 'There are none.')));
+      if (this.#shown.length === 0) this.body.append(make('tr', {}, make('td', { className: 'soft', colSpan: 99 }, this.#nothing())));
     });
+  }
+
+  #nothing() {
+    if (this.#live.rows.size > 0) return 'No row matches the filter.';
+    return source.isCurrent || time.at ? 'There are none.' : 'The last known state has none.';
   }
 
   #gap(height) {
@@ -99,14 +112,20 @@ export class ResourceTable {
   }
 
   #row(row, number) {
-    const metadata = row.object.metadata;
+    const metadata = row.object.metadata, health = rowMood(nameCells(this.#live.columns, row));
     const cells = this.#columns.map(({ name, index }, place) => {
       // The server's text is as old as the row.
-      const value = name === 'Age' && metadata.creationTimestamp && !time.ago ? age(metadata.creationTimestamp) : row.cells[index];
+      const value = name === 'Age' && metadata.creationTimestamp ? age(metadata.creationTimestamp) : row.cells[index];
       const text = value === null || value === undefined ? '' : String(value);
-      return place === 0 ? make('td', { title: text }, make('a', { href: this.open(metadata) }, text)) : make('td', { className: mood(text), title: text }, text);
+      if (place === 0) {
+        return make('td', { title: text }, health !== '' && make('i', { className: `dot ${health}` }),
+          make('a', { href: this.open(metadata) }, text));
+      }
+      return make('td', { className: name === 'Ready' || name === 'Status' ? health : name === 'Type' ? mood(text) : '', title: text },
+        text);
     });
-    return make('tr', { className: number === this.#chosen ? 'chosen' : '' }, this.hasSpace && make('td', { className: 'space' }, metadata.namespace ?? ''), cells);
+    return make('tr', { className: number === this.#chosen ? 'chosen' : '' }, this.hasSpace
+      && make('td', { className: 'space' }, metadata.namespace ?? ''), cells);
   }
 
   #key(event) {
@@ -114,7 +133,8 @@ export class ResourceTable {
     if (step) {
       this.#chosen = Math.min(this.#shown.length - 1, Math.max(0, this.#chosen + step));
       const top = this.#chosen * ROW;
-      if (top < this.frame.scrollTop || top > this.frame.scrollTop + this.frame.clientHeight - 3 * ROW) this.frame.scrollTop = top - 3 * ROW;
+      if (top < this.frame.scrollTop
+        || top > this.frame.scrollTop + this.frame.clientHeight - 3 * ROW) this.frame.scrollTop = top - 3 * ROW;
       this.#draw();
     } else if (event.key === 'Enter' && this.#shown[this.#chosen] && event.target === this.frame) {
       location.hash = this.open(this.#shown[this.#chosen].object.metadata);

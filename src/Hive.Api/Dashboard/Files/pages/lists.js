@@ -1,5 +1,5 @@
 // Lists of any resource, custom ones too: the server says which columns there are.
-import { findResource, resources } from '../api.js';
+import { findResource, mustList, resources } from '../api.js';
 import { make } from '../dom.js';
 import { ResourceTable } from '../table.js';
 
@@ -8,15 +8,18 @@ export const linkTo = (resource, metadata) => `#/view/${resource.group}/${resour
 export async function list(content, [group, name], signal, namespace) {
   const resource = await findResource(group, name);
   const table = new ResourceTable(resource, namespace, signal, metadata => linkTo(resource, metadata));
-  content.append(make('h1', {}, name), table.element);
+  content.append(make('h1', { className: 'kinds' }, name));
+  await mustList(resource, namespace);
+  content.append(table.element);
   await table.run();
 }
 
 export async function index(content) {
   const groups = Map.groupBy((await resources()).filter(resource => resource.verbs.includes('list')), resource => resource.group || 'core');
-  content.append(make('h1', {}, 'All kinds'));
+  const cards = make('div', { className: 'index' });
+  content.append(make('h1', {}, 'All kinds'), cards);
   for (const [group, members] of groups) {
     const links = members.map(resource => make('a', { href: `#/list/${resource.group}/${resource.name}` }, resource.name));
-    content.append(make('h2', {}, group), make('div', { className: 'row' }, links));
+    cards.append(make('section', { className: 'card' }, make('h3', {}, group), links));
   }
 }

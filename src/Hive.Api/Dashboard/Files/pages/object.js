@@ -1,169 +1,194 @@
-// One object: what it says of itself, its events, its manifest, and what can be done with it.
-import { findResource, follow, get, getTable, getText, listPath, may, objectPath, send, time, watch } from '../api.js';
-import { make, mood, notice } from '../dom.js';
-import { age } from '../live.js';
+// One object: what it says of itself, what is wrong with it, its past, and what can be done with it.
+import {
+  ApiError, findResource, get, getText, listIfAllowed, listPath, may, mayGet, objectPath, resources, send, source, time, watch,
+} from '../api.js';
+import { KINDS } from '../applications.js';
+import { amount, showCharts } from '../charts.js';
+import { showDiagnoses } from '../diagnoses.js';
+import { make, notice } from '../dom.js';
+import { healthOf } from '../health.js';
+import { addressOf, alertOf, badge, button, clock, grid, keepFresh, pairs, soft } from '../parts.js';
+import { podQuery } from '../selectors.js';
+import { ResourceTable } from '../table.js';
 import { openTerminal } from '../terminal.js';
+import { pause } from '../timing.js';
+import { actions } from './actions.js';
+import { logs } from './logs.js';
+import { showMaps } from './map.js';
+import { summaryOf } from './summary.js';
+import { showEntries } from './timeline.js';
 
-export async function view(content, [group, name, namespace, object], signal) {
+const EVENTS_EVERY = 5000, WATCH_AGAIN_AFTER = 2000;
+
+export async function view(content, [group, name, namespace, object, wantedTab], signal) {
   const resource = await findResource(group, name);
   const space = namespace === '-' ? '' : namespace;
   const path = objectPath(resource, space, object);
-  const value = await get(path);
-  const about = { resource, space, object, path, value, signal };
-  content.append(make('h1', {}, `${resource.kind} ${space ? `${space}/` : ''}${object}`), await actions(about));
-  const tabs = { Summary: summary, Events: events, Manifest: manifest };
-  if (resource.name === 'pods' && !group) Object.assign(tabs, { Logs: logs, Why: why });
-  if (tabs.Logs && !time.ago && await may('create', resource, space, object, 'exec')) tabs.Terminal = terminal;
-  const bar = make('div', { className: 'tabs', role: 'tablist' });
-  const place = make('div', { className: 'loading' });
-  let shown;
-  // Made beside the page: what is there stays until the new summary is complete.
-  const summarize = async () => {
-    const next = make('div');
-    await summary(next, about);
-    if (shown === summary) place.replaceChildren(...next.childNodes);
+  const about = { resource, space, object, path, changes: new EventTarget(),
+    subject: { namespace: space, group, resource: name, name: object } };
+  const health = make('span'), buttons = make('div', { className: 'row' });
+  content.append(make('div', { className: 'title' }, make('div', {},
+    make('div', { className: 'soft' }, make('a', { href: `#/list/${group}/${name}` }, resource.kind), space && ` in ${space}`),
+    make('h1', {}, object, ' ', health)), buttons));
+  if (!await may('get', resource, name === 'namespaces' ? object : space, object)) {
+    throw new ApiError(403, `Reading this ${resource.kind} is forbidden for you.`);
+  }
+  try {
+    about.value = await get(path);
+  } catch (problem) {
+    if (problem.code !== 404) throw problem;
+    health.append(badge('bad', time.at ? 'did not exist then' : 'does not exist'));
+    content.append(make('h2', {}, 'History'));
+    return versions(content, about, signal);
+  }
+  let isClosed;
+  const showHead = async () => {
+    const { mood, text } = about.isGone ? { mood: 'bad', text: 'deleted' } : healthOf(resource.kind, about.value);
+    health.replaceChildren(text ? badge(mood, text) : '');
+    if (isClosed === Boolean(about.value.spec?.unschedulable)) return;
+    isClosed = Boolean(about.value.spec?.unschedulable);
+    buttons.replaceChildren(...await actions(about));
   };
-  for (const [title, tab] of Object.entries(tabs)) {
-    const button = make('button', { type: 'button', role: 'tab' }, title);
-    button.addEventListener('click', async () => {
-      for (const other of bar.children) other.ariaSelected = String(other === button);
-      place.replaceChildren();
-      shown = tab;
-      await (tab === summary ? summarize() : tab(place, about)).catch(problem => signal.aborted || place.append(make('p', { className: 'bad', role: 'alert' }, problem.message)));
+  const [tabs] = await Promise.all([tabsOf(about), showHead()]);
+  about.changes.addEventListener('change', showHead);
+  showTabs(content, tabs, about, wantedTab, signal);
+  if (!time.at && resource.verbs.includes('watch') && await may('watch', resource, space, object)) await followObject(about, signal);
+}
+
+async function tabsOf({ resource, space, object, value }) {
+  const pods = { group: '', name: 'pods' }, isPod = resource.name === 'pods' && !resource.group;
+  const hasLogs = isPod || (value.spec?.template?.spec?.containers && podQuery(resource.kind, value));
+  const isOnMap = space && (isPod || KINDS.some(([group, name]) => group === resource.group && name === resource.name));
+  const [canRead, canEnter] = await Promise.all([hasLogs && may('get', pods, space, isPod ? object : '', 'log'),
+    isPod && !time.at && source.isCurrent && may('create', pods, space, object, 'exec')]);
+  return Object.entries({
+    Summary: summary, Why: why, Map: isOnMap && map, Logs: hasLogs
+      && (canRead ? logs : async place => place.append(soft('You may not read logs.'))),
+    History: versions, Events: events, Manifest: manifest, Terminal: canEnter && terminal,
+  }).filter(([, tab]) => tab);
+}
+
+function showTabs(content, tabs, about, wanted, signal) {
+  const bar = make('div', { className: 'tabs', role: 'tablist' }), frame = make('div', { role: 'tabpanel' });
+  let leaving = new AbortController();
+  for (const [title, tab] of tabs) {
+    const chooser = make('button', { type: 'button', role: 'tab' }, title);
+    chooser.addEventListener('click', async () => {
+      leaving.abort();
+      leaving = new AbortController();
+      const place = make('div', { className: 'loading' }), until = AbortSignal.any([signal, leaving.signal]);
+      for (const other of bar.children) other.ariaSelected = String(other === chooser);
+      if (!signal.aborted) history.replaceState(null, '', addressOf(about.subject) + (tab === summary ? '' : `/${title.toLowerCase()}`));
+      frame.replaceChildren(place);
+      await tab(place, about, until).catch(problem => until.aborted || place.append(alertOf(problem)));
     });
-    bar.append(button);
+    bar.append(chooser);
   }
-  content.append(bar, place);
-  bar.firstChild.click();
-  if (time.ago || !resource.verbs.includes('watch')) return;
-  const query = new URLSearchParams({ watch: 1, fieldSelector: `metadata.name=${object}`, resourceVersion: value.metadata.resourceVersion });
-  watch(`${listPath(resource, space)}?${query}`, signal, event => {
-    if (event.type === 'DELETED') notice(`${object} is gone.`);
-    if (event.type !== 'MODIFIED') return;
-    about.value = event.object;
-    if (shown === summary) summarize().catch(() => {});
-  }, 'application/json').catch(() => {});
+  content.append(bar, frame);
+  bar.children[Math.max(0, tabs.findIndex(([title]) => title.toLowerCase() === wanted))].click();
 }
 
-async function actions(about) {
-  const { resource, space, object, path } = about;
-  const row = make('div', { className: 'row' });
-  if (time.ago) return row;
-  const allowed = async (verb, sub) => resource.verbs.includes(verb === 'scale' ? 'patch' : verb) && may(verb === 'scale' ? 'patch' : verb, resource, space, object, sub);
-  const [canDelete, canPatch, canScale] = await Promise.all([allowed('delete'), allowed('patch'), resource.subresources.includes('scale') && allowed('scale', 'scale')]);
-  const button = (title, act, className = '') => {
-    const made = make('button', { type: 'button', className }, title);
-    made.addEventListener('click', () => act().then(text => text && notice(text), problem => notice(problem.message)));
-    row.append(made);
-  };
-  const merge = 'application/merge-patch+json';
-  if (canScale) button('Scale', async () => {
-    const replicas = prompt('How many replicas?', about.value.spec.replicas ?? 1);
-    if (replicas === null) return '';
-    await send('PATCH', `${path}/scale`, JSON.stringify({ spec: { replicas: Number(replicas) } }), merge);
-    return `${object} is scaled to ${replicas}.`;
-  });
-  if (canPatch && about.value.spec?.template?.spec?.containers) button('Restart', async () => {
-    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
-    await send('PATCH', path, JSON.stringify({ spec: { template: { metadata: { annotations } } } }), merge);
-    return `The pods of ${object} are replaced one after the other.`;
-  });
-  if (canDelete) button('Delete', async () => {
-    if (!confirm(`Delete ${resource.kind} ${object}?`)) return '';
-    await send('DELETE', path);
-    history.back();
-    return `${object} is deleted.`;
-  }, 'danger');
-  return row;
-}
-
-const pairs = rows => make('dl', {}, rows.filter(([, text]) => text).flatMap(([name, text, className]) => [make('dt', {}, name), make('dd', { className: className ?? '' }, text)]));
-const joined = map => Object.entries(map ?? {}).map(([key, value]) => `${key}=${value}`).join(', ');
-
-/** The pods that belong to a workload, a Service or a node; null for other kinds. */
-async function podsOf({ resource, space, object, value }) {
-  const labels = value.spec?.selector?.matchLabels ?? (resource.name === 'services' && value.spec?.selector);
-  const query = resource.name === 'nodes' && !resource.group ? { fieldSelector: `spec.nodeName=${object}` } : labels && Object.keys(labels).length ? { labelSelector: joined(labels).replaceAll(', ', ',') } : null;
-  if (!query) return null;
-  const table = await getTable(`/api/v1${space ? `/namespaces/${space}` : ''}/pods?${new URLSearchParams({ ...query, limit: 200 })}`);
-  const status = table.columnDefinitions.findIndex(column => column.name === 'Status');
-  return (table.rows ?? []).map(row => [make('a', { href: `#/view//pods/${row.object.metadata.namespace}/${row.object.metadata.name}` }, row.object.metadata.name), row.cells[status], mood(row.cells[status])]);
-}
-
-async function summary(place, about) {
-  const { value } = about;
-  const { metadata, spec = {}, status = {} } = value;
-  place.append(pairs([
-    ['Created', metadata.creationTimestamp && `${metadata.creationTimestamp} (${age(metadata.creationTimestamp)} ago)`], ['Labels', joined(metadata.labels)], ['Owner', metadata.ownerReferences?.map(owner => `${owner.kind} ${owner.name}`).join(', ')],
-    ['Phase', status.phase, mood(status.phase ?? '')], ['Node', spec.nodeName && make('a', { href: `#/view//nodes/-/${spec.nodeName}` }, spec.nodeName)], ['Address', status.podIP ?? spec.clusterIP],
-    ['Replicas', spec.replicas !== undefined && `${status.readyReplicas ?? 0} of ${spec.replicas} ready`], ['Message', status.message],
-  ]));
-  const containers = status.containerStatuses ?? [];
-  if (containers.length) {
-    place.append(make('h2', {}, 'Containers'), pairs(containers.map(container => {
-      const [[state, detail = {}] = ['waiting']] = Object.entries(container.state ?? {});
-      return [container.name, `${detail.reason ?? state}, ${container.restartCount} restarts, ${container.image}`, container.ready ? 'good' : mood(detail.reason ?? '') || 'wait'];
-    })));
+/** A watch without a version begins with the present object, so nothing is missed after a break. */
+async function followObject(about, signal) {
+  const query = new URLSearchParams({ watch: 1, fieldSelector: `metadata.name=${about.object}` });
+  while (!signal.aborted) {
+    await watch(`${listPath(about.resource, about.space)}?${query}`, signal, ({ type, object }) => {
+      if (type === 'ERROR' || (type === 'ADDED' && object.metadata.resourceVersion === about.value.metadata.resourceVersion)) return;
+      Object.assign(about, { value: object, isGone: type === 'DELETED' });
+      about.changes.dispatchEvent(new Event('change'));
+    }, 'application/json').catch(problem => {
+      // The banner tells of a queen that does not answer.
+      if (problem instanceof ApiError && problem.code === 403) throw problem;
+    });
+    await pause(WATCH_AGAIN_AFTER, signal);
   }
-  const conditions = status.conditions ?? [];
-  if (conditions.length) place.append(make('h2', {}, 'Conditions'), pairs(conditions.map(({ type, status: is, reason, message }) => [type, [is, reason, message].filter(Boolean).join(' · ')])));
-  const pods = await podsOf(about);
-  if (pods) place.append(make('h2', {}, 'Pods'), pods.length ? pairs(pods) : make('p', { className: 'soft' }, 'There are none.'));
-  if (value.data) place.append(make('h2', {}, 'Data'), pairs(Object.keys(value.data).map(key => [key, value.kind === 'Secret' ? `${atob(value.data[key]).length} bytes` : value.data[key]])));
 }
 
-async function events(place, { space, value }) {
-  const found = await get(`/api/v1${space ? `/namespaces/${space}` : ''}/events?fieldSelector=involvedObject.uid=${value.metadata.uid}`);
-  const rows = (found.items ?? []).sort((a, b) => (b.lastTimestamp ?? '').localeCompare(a.lastTimestamp ?? ''));
-  place.append(rows.length ? pairs(rows.map(event => [event.lastTimestamp ?? event.eventTime, `${event.reason}: ${event.message}${event.count > 1 ? ` (${event.count} times)` : ''}`, event.type === 'Warning' ? 'bad' : '']))
-    : make('p', { className: 'soft' }, 'Nothing has been told of it lately.'));
+/** The sums that a pod, a workload or a node may use. Zero where a container has no limit. */
+function limitsOf({ resource, value: { spec, status } }) {
+  const containers = (spec.template?.spec ?? spec).containers ?? [], pods = resource.kind === 'Pod' ? 1 : status?.replicas ?? 0;
+  const sum = field => resource.kind === 'Node' ? amount(status?.allocatable?.[field])
+    : containers.every(one => one.resources?.limits?.[field])
+      ? pods * containers.reduce((all, one) => all + amount(one.resources.limits[field]), 0) : 0;
+  return { cpu: sum('cpu'), memory: sum('memory') };
 }
 
-async function manifest(place, { path }) {
-  const text = make('textarea', { spellcheck: false, ariaLabel: 'Manifest', value: await getText(path, { accept: 'application/yaml' }), readOnly: Boolean(time.ago) });
+async function summary(place, about, signal) {
+  const { resource, space, object } = about, catalog = await resources(), pods = await findResource('', 'pods');
+  const troubles = make('div', { className: 'brief' }), facts = make('div'), charts = make('div', { className: 'cards charts' });
+  const draw = () => facts.replaceChildren(make('div', {}, summaryOf(resource, about.value, catalog)));
+  about.changes.addEventListener('change', draw, { signal });
+  draw();
+  place.append(troubles, charts, facts);
+  const query = podQuery(resource.kind, about.value), isNode = resource.kind === 'Node';
+  const work = time.at ? [] : [showDiagnoses(troubles, about.subject, signal)];
+  if (query && (isNode || resource.kind === 'Pod' || about.value.spec.template)) {
+    const measured = isNode ? { resource: 'nodes', query: { fieldSelector: `metadata.name=${object}` } } : { resource: 'pods', query };
+    work.push(showCharts(charts, { ...measured, namespace: space, limits: () => limitsOf(about) }, signal));
+  }
+  if (query && resource.kind !== 'Pod') {
+    const table = await may('list', pods, space)
+      && new ResourceTable(pods, space, signal, metadata => addressOf({ ...metadata, group: '', resource: 'pods' }), query);
+    place.append(make('h2', {}, 'Pods'), table ? table.element : soft('You may not see the pods.'));
+    if (table) work.push(table.run());
+  }
+  await Promise.all(work);
+}
+
+const map = (place, { resource, space, object }, signal) =>
+  showMaps(place, space, signal, box => box.object.kind === resource.kind && box.object.name === object);
+
+const versions = (place, { subject }, signal) => showEntries(place, subject, signal, 'Go back to before this');
+
+async function events(place, { space, value }, signal) {
+  const when = event => event.lastTimestamp ?? event.eventTime ?? event.metadata.creationTimestamp;
+  const read = () => listIfAllowed('', 'events', space, { fieldSelector: `involvedObject.uid=${value.metadata.uid}` });
+  await keepFresh(place, EVENTS_EVERY, signal, read, found => {
+    if (!found?.length) return soft(found ? 'It has no recent events.' : 'You may not see events.');
+    return grid(['Time', 'Reason', 'Message'], found.sort((a, b) => when(b).localeCompare(when(a))).map(event => [clock(when(event)),
+      badge(event.type === 'Warning' ? 'bad' : '', event.reason), `${event.message}${event.count > 1 ? ` (${event.count} times)` : ''}`]));
+  });
+}
+
+async function manifest(place, { resource, space, object, path }) {
+  const canSave = !time.at && source.isCurrent && await may('update', resource, space, object);
+  const read = () => getText(path, { accept: 'application/yaml' });
+  const text = make('textarea', { spellcheck: false, ariaLabel: 'Manifest', value: await read(), readOnly: !canSave });
   place.append(text);
-  if (time.ago) return;
-  const save = make('button', { type: 'button' }, 'Save');
-  save.addEventListener('click', () => send('PUT', path, text.value, 'application/yaml').then(() => notice('Saved.'), problem => notice(problem.message)));
-  place.append(make('div', { className: 'row' }, save));
+  if (!canSave) return;
+  place.append(make('div', { className: 'row' }, button('Save', async () => {
+    await send('PUT', `${path}?fieldManager=hive-ui`, text.value, 'application/yaml');
+    text.value = await read();
+    return 'Saved.';
+  }, 'primary')));
 }
 
-async function logs(place, { path, value, signal }) {
-  const output = make('pre', { tabIndex: 0, ariaLabel: 'Log' });
-  const choice = make('select', { ariaLabel: 'Container' }, value.spec.containers.map(container => make('option', {}, container.name)));
-  place.append(make('div', { className: 'row' }, choice), output);
-  let reading = new AbortController();
-  const read = async () => {
-    reading.abort();
-    reading = new AbortController();
-    output.replaceChildren();
-    await follow(`${path}/log?container=${encodeURIComponent(choice.value)}&tailLines=1000&follow=true`, AbortSignal.any([signal, reading.signal]), text => {
-      const atEnd = output.scrollTop + output.clientHeight > output.scrollHeight - 30;
-      output.append(text);
-      if (atEnd) output.scrollTop = output.scrollHeight;
-    });
-  };
-  choice.addEventListener('change', () => read().catch(() => {}));
-  await read();
-}
-
-async function terminal(place, { path, value, signal }) {
+async function terminal(place, { path, value }, signal) {
   const choice = make('select', { ariaLabel: 'Container' }, value.spec.containers.map(container => make('option', {}, container.name)));
   const command = make('input', { ariaLabel: 'Command', value: 'sh' });
-  const start = make('button', { type: 'button' }, 'Start');
   const screen = make('div', { className: 'terminal' });
+  const start = button('Start', async () =>
+    notice(await openTerminal(screen, path, choice.value, command.value, signal) || 'The command has ended.'));
   place.append(make('div', { className: 'row' }, choice, command, start), screen);
-  start.addEventListener('click', async () => {
-    start.disabled = true;
-    await openTerminal(screen, path, choice.value, command.value, signal).then(end => notice(end || 'The command has ended.'), problem => notice(problem.message));
-    start.disabled = false;
-  });
 }
 
-async function why(place, { space, object }) {
-  const report = await get(`/why/${space}/${object}`);
-  const told = report.node ? `It runs on ${report.node}.${report.isThen ? ` At revision ${report.revision} the scheduler said:` : ' As the cluster is now, the scheduler says:'}`
-    : report.best ? `It is about to go to ${report.best}.` : 'No node takes it:';
+async function why(place, about, signal) {
+  const troubles = make('div');
+  place.append(troubles);
+  await Promise.all([showDiagnoses(troubles, about.subject, signal), about.resource.kind === 'Pod' && placement(place, about)]);
+}
+
+/** The scheduler's words for each node. A pod that waits for something else than a node has its cause in the diagnosis. */
+async function placement(place, { space, object }) {
+  const path = `/why/${space}/${object}`;
+  if (time.at || !source.isCurrent) return;
+  if (!await mayGet(path)) return place.append(soft('You may not see what the scheduler says of each node.'));
+  const report = await get(path);
+  if (!report.node && report.best) return;
+  const when = report.isThen ? `At revision ${report.revision} the scheduler said:` : 'As the cluster is now, the scheduler says:';
+  const told = report.node ? `It runs on ${report.node}. ${when}` : 'No node takes it:';
   const rows = [...report.nodes].sort((a, b) => b.score - a.score);
-  place.append(make('p', {}, told), pairs(rows.map(node => [node.name, node.reasons.join(', ') || `takes the pod, score ${node.score}`, node.reasons.length ? 'bad' : 'good'])));
+  place.append(make('h2', {}, 'Placement'), make('p', {}, told),
+    pairs(rows.map(node =>
+      [node.name, node.reasons.join(', ') || `takes the pod, score ${node.score}`, node.reasons.length ? 'bad' : ''])));
 }

@@ -1,90 +1,104 @@
-// How the cluster is at a glance: what needs attention, and each node with its pods. Live, like the lists.
-import { ApiError, get, time } from '../api.js';
+// How the cluster is at a glance: the verdict, what is wrong and why, the queens, and each node with its pods.
+import { findResource, listPath, may, time } from '../api.js';
+import { showCharts } from '../charts.js';
+import { showDiagnoses } from '../diagnoses.js';
 import { make, mood } from '../dom.js';
+import { entryOf, readTimeline } from '../entries.js';
+import { rowMood, worst } from '../health.js';
 import { LiveRows } from '../live.js';
+import { clock, count, keepFresh, soft } from '../parts.js';
+import { cluster, onVerdict, queenCards } from '../queens.js';
+import { throttled } from '../timing.js';
 
-const EVENTS_EVERY = 5000;
+const CHANGES_EVERY = 5000;
 const DRAW_EVERY = 250;
-const LISTED = 8;
+const LISTED = 5;
 /** From so many pods on their squares are small. */
 const MANY = 1500;
 
 export async function overview(content, words, signal, namespace) {
-  const summary = make('div', { className: 'cards' }), trouble = make('div'), nodes = make('div', { className: 'cards loading' }), warnings = make('div');
-  content.append(make('h1', {}, 'Overview'), summary, trouble, make('h2', {}, 'Nodes and their pods'), nodes, make('h2', {}, 'Latest warnings'), warnings);
-  const cards = new Map();
-  let planned = false;
+  const [nodeKind, podKind] = await Promise.all([findResource('', 'nodes'), findResource('', 'pods')]);
+  const [seesNodes, seesPods] = await Promise.all([may('list', nodeKind), may('list', podKind, namespace)]);
+  const verdict = make('section'), troubles = make('div'), changes = make('div', { className: 'entries' });
+  const charts = make('div', { className: 'cards charts' }), nodes = make('div', { className: 'cards' }), cards = new Map();
+  const hidden = [!seesNodes && 'the state of the nodes', !seesPods && `the pods${namespace && ` of ${namespace}`}`].filter(Boolean);
+  content.append(make('div', {}, verdict, troubles, !time.at && [make('h2', {}, 'Queens'), queenCards(signal)],
+    make('h2', {}, 'Nodes and their pods'), hidden.length > 0 && soft(`You may not see ${hidden.join(', nor ')}.`), nodes, charts,
+    make('h2', {}, 'Latest changes ', make('a', { href: '#/timeline' }, 'Timeline')), changes));
+  const known = { namespace, seesPods };
+  const showVerdict = () => drawVerdict(verdict, known);
   // Many changes come together: a rollout, or the pages of a long list.
-  const draw = () => {
-    if (planned) return;
-    planned = true;
-    setTimeout(() => {
-      planned = false;
-      if (!signal.aborted) show(named(nodeRows), named(podRows), { summary, trouble, nodes, cards });
-    }, DRAW_EVERY);
-  };
-  const nodeRows = new LiveRows('/api/v1/nodes', signal, draw);
-  const podRows = new LiveRows(`/api/v1${namespace ? `/namespaces/${namespace}` : ''}/pods`, signal, draw);
-  // Who may not see nodes or events may still see pods.
-  const unlessForbidden = problem => { if (!(problem instanceof ApiError && problem.code === 403)) throw problem; };
-  await Promise.all([nodeRows.run().catch(unlessForbidden), podRows.run(), showWarnings(warnings, signal, namespace).catch(unlessForbidden)]);
+  const draw = throttled(DRAW_EVERY, signal, () => {
+    const [allNodes, pods] = [nodeRows, podRows].map(rows => rows.named().map(row => Object.assign(row, { mood: rowMood(row) })));
+    Object.assign(known, { nodes: nodeRows.isComplete && allNodes, pods: podRows.isComplete && pods });
+    showVerdict();
+    drawNodes(nodes, cards, allNodes, pods);
+  });
+  const nodeRows = new LiveRows(listPath(nodeKind), signal, draw), podRows = new LiveRows(listPath(podKind, namespace), signal, draw);
+  onVerdict(signal, showVerdict);
+  const limits = () => ({ cpu: 0, memory: 0 });
+  const until = time.at && new Date(time.date).toISOString();
+  await Promise.all([
+    seesNodes && nodeRows.run(), seesPods && podRows.run(),
+    showDiagnoses(troubles, { namespace }, signal, report => { known.why = report; showVerdict(); }),
+    showCharts(charts, { resource: seesNodes && !namespace ? 'nodes' : 'pods', namespace, query: {}, limits }, signal),
+    keepFresh(changes, CHANGES_EVERY, signal, () => readTimeline({ namespace, until, limit: LISTED }),
+      ({ entries }) => entries.length ? entries.map(entry => entryOf(entry)) : soft('Nothing is recorded.')),
+  ]);
 }
 
-/** Rows as objects with the columns' names. */
-const named = ({ columns, rows }) => [...rows.values()].map(row => ({
-  ...Object.fromEntries(columns.map((column, index) => [column.name, row.cells[index]])), namespace: row.object.metadata.namespace,
-}));
+/** Green needs good news from every source. A source that has not answered gives none. */
+function judge({ namespace, why, nodes, pods, seesPods }) {
+  const where = namespace && ` in ${namespace}`, found = why?.diagnoses.length ?? 0;
+  const [lost, unwell] = [nodes, pods].map(rows => rows ? rows.filter(row => row.mood !== 'good') : []);
+  if (time.at) return ['', `The cluster at ${clock(time.date)}`, 'This is the past. It cannot be changed.'];
+  if (cluster.isOld) return ['bad', 'The present state is unknown', cluster.text];
+  if (found) return ['bad', `${count(found, 'trouble')}${where}`, cluster.text];
+  if (cluster.mood !== 'good') return [cluster.mood, cluster.text, why?.verdict === 'healthy'
+    ? `No trouble is found in the workloads${where}.` : ''];
+  if (lost.length) return [worst(lost.map(node => node.mood)), `${count(lost.length, 'node')} not ready or cordoned`, cluster.text];
+  if (unwell.length) return ['wait', `${count(unwell.length, 'pod')} not ready${where}`, cluster.text];
+  if (why === undefined || (seesPods && !pods)) return ['', 'Looking ...', cluster.text];
+  return why?.verdict === 'healthy' && seesPods ? ['good', `All is well${where}`, cluster.text]
+    : ['wait', `The state of the workloads${where} is unknown`, cluster.text];
+}
 
-const moodOf = pod => {
-  const found = mood(pod.Status) || 'wait';
-  const [ready, all] = (pod.Ready ?? '').split('/');
-  return found === 'good' && pod.Status === 'Running' && ready !== all ? 'wait' : found;
-};
-const linkTo = pod => `#/view//pods/${pod.namespace}/${pod.Name}`;
+function drawVerdict(place, known) {
+  const [colour, title, text] = judge(known);
+  const queens = time.at ? null : cluster.report.queens?.map(queen => ({ mood: mood(queen.state) }));
+  const figures = [[queens, 'queens work', '#/store'], [known.nodes, 'nodes ready', '#/list//nodes'],
+    [known.pods, 'pods well', '#/list//pods']]
+    .filter(([rows]) => rows).map(([rows, name, href]) => [rows.filter(row => row.mood === 'good').length, rows.length, name, href]);
+  const state = JSON.stringify([colour, title, text, figures]);
+  if (place.state === state) return;
+  Object.assign(place, { state, className: `verdict ${colour}` });
+  place.replaceChildren(make('div', {}, make('h1', {}, title), make('p', {}, text)), make('div', { className: 'figures' }, figures.map(
+    ([good, all, name, href]) => make('a', { href }, make('strong', { className: good < all ? 'bad' : '' }, `${good} / ${all}`), name))));
+}
 
-function show(nodes, pods, { summary, trouble, nodes: place, cards }) {
-  for (const pod of pods) pod.mood = moodOf(pod);
-  const troubled = pods.filter(pod => pod.mood !== 'good').sort((a, b) => (a.mood < b.mood ? -1 : a.mood > b.mood ? 1 : 0));
-  const ready = nodes.filter(node => mood(node.Status) === 'good').length;
-  const number = (title, text, good, href) => make('a', { className: 'card', href }, make('div', { className: `big ${good ? 'good' : 'bad'}` }, text), title);
-  summary.replaceChildren(...nodes.length ? [number('nodes ready', `${ready} / ${nodes.length}`, ready === nodes.length, '#/list//nodes')] : [],
-    number('pods well', `${pods.length - troubled.length} / ${pods.length}`, troubled.length === 0, '#/list//pods'));
-  trouble.replaceChildren(...troubled.length === 0 ? [] : [make('h2', {}, 'Needs attention'),
-    make('dl', {}, troubled.slice(0, LISTED).flatMap(pod => [make('dt', {}, make('a', { href: linkTo(pod) }, `${pod.namespace}/${pod.Name}`)), make('dd', { className: pod.mood }, `${pod.Status}, ${pod.Restarts} restarts`)])),
-    troubled.length > LISTED && make('p', {}, make('a', { href: '#/list//pods' }, `and ${troubled.length - LISTED} more`))].filter(Boolean));
-
+function drawNodes(place, cards, nodes, pods) {
   const byNode = Map.groupBy(pods, pod => (pod.Node && pod.Node !== '<none>' ? pod.Node : ''));
-  const places = nodes.map(node => [node.Name, node.Status]);
-  for (const name of byNode.keys()) if (!nodes.some(node => node.Name === name)) places.push([name, name ? (nodes.length ? 'Unknown' : '') : 'Pending']);
+  const places = new Map(nodes.map(node => [node.Name, node.Status]));
+  for (const name of byNode.keys()) if (!places.has(name)) places.set(name, name ? (nodes.length ? 'Unknown' : '') : 'Pending');
   place.classList.toggle('many', pods.length > MANY);
-  for (const name of cards.keys()) if (!places.some(([known]) => known === name)) { cards.get(name).element.remove(); cards.delete(name); }
-  places.sort(([a], [b]) => (a < b ? -1 : 1));
+  for (const name of cards.keys()) if (!places.has(name)) { cards.get(name).element.remove(); cards.delete(name); }
   const before = cards.size;
   for (const [name, status] of places) {
     // Only what changed is made anew: ten thousand squares take a while.
-    const here = byNode.get(name) ?? [], state = `${status} ${here.map(pod => `${pod.namespace}/${pod.Name} ${pod.Status} ${pod.mood}`).join()}`;
+    const here = byNode.get(name) ?? [], state = `${status} ${here.map(pod => `${pod.metadata.uid} ${pod.Status} ${pod.mood}`).join()}`;
     const old = cards.get(name);
     if (old?.state === state) continue;
     const element = card(name, status, here);
     old?.element.replaceWith(element);
     cards.set(name, { state, element });
   }
-  if (cards.size > before) place.append(...places.map(([name]) => cards.get(name).element));
+  if (cards.size > before) place.append(...[...places.keys()].sort().map(name => cards.get(name).element));
 }
 
 function card(name, status, pods) {
-  const squares = pods.map(pod => make('a', { className: pod.mood, href: linkTo(pod), title: `${pod.namespace}/${pod.Name}: ${pod.Status}`, ariaLabel: `${pod.Name}: ${pod.Status}` }));
-  const title = name ? make('a', { href: `#/view//nodes/-/${name}` }, name) : 'on no node';
-  return make('section', { className: 'card' }, make('h3', {}, title), make('span', { className: mood(status) }, status), `${status && ' · '}${pods.length} ${pods.length === 1 ? 'pod' : 'pods'}`, make('div', { className: 'pods' }, squares));
-}
-
-async function showWarnings(place, signal, namespace) {
-  while (!signal.aborted) {
-    const { items = [] } = await get(`/api/v1${namespace ? `/namespaces/${namespace}` : ''}/events?fieldSelector=type=Warning&limit=500`);
-    const recent = items.sort((a, b) => (b.lastTimestamp ?? '').localeCompare(a.lastTimestamp ?? '')).slice(0, LISTED);
-    place.replaceChildren(recent.length ? make('dl', {}, recent.flatMap(event => [make('dt', {}, `${event.involvedObject.kind} ${event.involvedObject.name}`), make('dd', {}, `${event.reason}: ${event.message}`)]))
-      : make('p', { className: 'soft' }, 'There are none.'));
-    if (time.ago) return;
-    await new Promise(resolve => { setTimeout(resolve, EVENTS_EVERY); signal.addEventListener('abort', resolve); });
-  }
+  const squares = pods.map(({ metadata: { namespace }, Name, Status, mood: className }) =>
+    make('a', { className, href: `#/view//pods/${namespace}/${Name}`, title: `${namespace}/${Name}: ${Status}` }));
+  const title = !name ? 'on no node' : status ? make('a', { href: `#/view//nodes/-/${name}` }, name) : name;
+  return make('section', { className: 'card' }, make('h3', {}, title), make('span', { className: mood(status) }, status),
+    `${status && ' · '}${count(pods.length, 'pod')}`, make('div', { className: 'pods' }, squares));
 }

@@ -1,0 +1,51 @@
+// The answers of `hive why`: what is wrong, its cause, the change behind it, and the way back.
+import { get, queryOf, time } from './api.js';
+import { make } from './dom.js';
+import { clock, count, keepFresh, linkOf, pairs, soft } from './parts.js';
+import { undoButton } from './undo.js';
+
+const ASK_EVERY = 4000;
+const LISTED = 100, AFFECTED = 4;
+
+/** @param {any} diagnosis */
+export function diagnosisOf(diagnosis, canUndo = true) {
+  const { object, summary, cause, evidence = [], affected = [], affectedCount = affected.length, since, remedy, undo } = diagnosis;
+  const others = affected.slice(0, AFFECTED).map((/** @type {any} */ one) => [linkOf(one), ' ']);
+  return make('article', { className: 'diagnosis' },
+    make('div', { className: 'head' }, make('h3', {}, linkOf(object), ' ', make('span', {}, summary)), canUndo && undo && undoButton(undo)),
+    pairs([
+      ['Cause', cause, 'cause'],
+      ['Evidence', evidence.length > 0 && make('pre', {}, evidence.join('\n'))],
+      ['Since', since && `${clock(since.time)}${since.text ? `, when ${since.text}` : ''}`],
+      ['Affects', [...others, ...affectedCount > others.length ? [`and ${affectedCount - others.length} more`] : []]],
+      ['Remedy', !(canUndo && undo) && remedy],
+      ['Undo', canUndo && undo && make('code', {}, undo.command)],
+    ]));
+}
+
+/**
+ * Keeps the diagnoses of a namespace or an object up to date.
+ * @param {HTMLElement} place
+ * @param {Record<string, string>} subject
+ * @param {AbortSignal} signal
+ * @param {(report: any) => void} told Gets null if they are unknown.
+ */
+export async function showDiagnoses(place, subject, signal, told = () => {}) {
+  if (time.at) {
+    place.append(soft('Diagnoses are made for the present only.'));
+    return;
+  }
+  const read = async () => {
+    const report = await get(`/hive/v1/why?${queryOf(subject)}`, { signal }).catch(problem => { told(null); throw problem; });
+    told(report);
+    return report;
+  };
+  await keepFresh(place, ASK_EVERY, signal, read, ({ diagnoses, verdict, note, unreadable = [] }) => [
+    diagnoses.slice(0, LISTED).map((/** @type {any} */ one) => diagnosisOf(one)),
+    diagnoses.length > LISTED && soft(`"hive why" lists ${count(diagnoses.length - LISTED, 'more trouble')}.`),
+    verdict === 'healthy' && Boolean(subject.name) && make('p', { className: 'good' }, 'No trouble is found.'),
+    Boolean(note) && (verdict !== 'healthy' || Boolean(subject.name))
+      && make('p', { className: verdict === 'unknown' ? 'wait' : 'soft' }, note),
+    unreadable.length > 0 && soft(`Not examined, because you may not see them: ${unreadable.join(', ')}.`),
+  ]);
+}

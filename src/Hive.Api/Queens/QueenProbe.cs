@@ -1,0 +1,110 @@
+using System.Globalization;
+using System.Net.Http.Headers;
+using System.Security.Authentication;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Hive.Platform;
+using Hive.Platform.Certificates;
+using Hive.Queen;
+
+namespace Hive.Api.Queens;
+
+/// <summary>A member as this queen sees it.</summary>
+/// <param name="Problem">Why it does not answer, or what it reports. Empty if all is well.</param>
+internal sealed record ProbedQueen(QueenMember Member, QueenSighting Seen, string Problem);
+
+/// <summary>
+/// Asks the other members for their status on their etcd ports, as <c>hive status</c> does. Only the
+/// leader hears from all members through Raft, and there may be no leader.
+/// </summary>
+internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits, TimeProvider time) : IDisposable
+{
+    private const int LongestAnswer = 64 * 1024;
+
+    private readonly Lock _gate = new();
+    private HttpClient? _client;
+    private Task<ProbedQueen[]>? _round;
+    private long _endedAt;
+
+    /// <summary>Callers share one round of questions, so their number does not matter to the other members.</summary>
+    public Task<ProbedQueen[]> AskAsync(CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            if (_round is null || (_round.IsCompleted && time.GetElapsedTime(_endedAt) > limits.QueenProbePause))
+            {
+                _round = AskAllAsync(_client ??= Connect());
+            }
+            return _round.WaitAsync(cancellation);
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate) _client?.Dispose();
+    }
+
+    private async Task<ProbedQueen[]> AskAllAsync(HttpClient client)
+    {
+        QueenStatus own = queen.Status;
+        ProbedQueen[] all = await Task.WhenAll(own.Members.Select(
+            member => member.Id == own.Self ? Task.FromResult(Self(member, own)) : AskAsync(client, member)));
+        Volatile.Write(ref _endedAt, time.GetTimestamp());
+        return all;
+    }
+
+    private static ProbedQueen Self(QueenMember member, QueenStatus own) =>
+        Answered(member, own.Leader.Value, (long)own.Applied.Value, own.Errors.IsDefault ? [] : own.Errors);
+
+    private async Task<ProbedQueen> AskAsync(HttpClient client, QueenMember member)
+    {
+        if (member.ClientUrls.IsDefaultOrEmpty || !Uri.TryCreate(member.ClientUrls[0], UriKind.Absolute, out Uri? address))
+        {
+            return Silent(member, "it has not started yet");
+        }
+        using var timeout = new CancellationTokenSource(limits.QueenProbeTimeout, time);
+        using var body = new StringContent("{}", new MediaTypeHeaderValue("application/json"));
+        // The connect callback sets up TLS.
+        var target = new Uri($"http://{address.Host}:{address.Port}/v3/maintenance/status");
+        try
+        {
+            using HttpResponseMessage answer = await client.PostAsync(target, body, timeout.Token);
+            if (!answer.IsSuccessStatusCode) return Silent(member, $"its etcd port answers {(int)answer.StatusCode}");
+            JsonNode? status = JsonNode.Parse(await answer.Content.ReadAsByteArrayAsync(timeout.Token));
+            return Answered(member, Number(status?["leader"]), (long)Number(status?["raftAppliedIndex"] ?? status?["raft_applied_index"]),
+                (status?["errors"] as JsonArray ?? []).Select(error => $"{error}"));
+        }
+        catch (OperationCanceledException)
+        {
+            return Silent(member, $"no answer within {limits.QueenProbeTimeout.TotalSeconds:0} s");
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException or AuthenticationException or JsonException)
+        {
+            return Silent(member, failure.GetBaseException().Message);
+        }
+    }
+
+    private static ulong Number(JsonNode? value) => ulong.TryParse($"{value}", CultureInfo.InvariantCulture, out ulong number) ? number : 0;
+
+    private static ProbedQueen Answered(QueenMember member, ulong leader, long applied, IEnumerable<string> errors)
+    {
+        string state = leader == 0 ? QueenSighting.NoLeader : leader == member.Id.Value ? QueenSighting.Leader
+            : member.IsLearner ? "learner" : QueenSighting.Follower;
+        return new(member, new QueenSighting(member.Name, state, member.IsLearner, applied), string.Join("; ", errors));
+    }
+
+    private static ProbedQueen Silent(QueenMember member, string problem) =>
+        new(member, new QueenSighting(member.Name, QueenSighting.NotAnswering, member.IsLearner), problem);
+
+    private HttpClient Connect() => new(new SocketsHttpHandler
+    {
+        ConnectCallback = async (context, cancellation) => await SecureStreams.CallAsync(
+            await Dialing.ConnectAsync(context.DnsEndPoint, cancellation), context.DnsEndPoint.Host, tls.Own, tls.Trust,
+            CertificatePurpose.QueenAsServer, cancellation),
+        ConnectTimeout = limits.QueenProbeTimeout,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(1),
+        AllowAutoRedirect = false,
+        UseProxy = false,
+    })
+    { MaxResponseContentBufferSize = LongestAnswer };
+}
