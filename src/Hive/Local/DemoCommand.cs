@@ -15,11 +15,11 @@ namespace Hive.Local;
 /// <summary>
 /// <c>hive demo</c>: shows what Hive does, in one minute. Starts three queens and a drone, runs a
 /// Deployment, calls its Service, kills the leader, and shows that writes and the Service continue.
-/// Removes everything at the end.
+/// Then it makes a mistake, explains it and undoes it. Removes everything at the end.
 /// </summary>
 internal static class DemoCommand
 {
-    private const string Deployment = "/apis/apps/v1/namespaces/default/deployments/web";
+    internal const string Deployment = "/apis/apps/v1/namespaces/default/deployments/web";
     private const string Service = "/api/v1/namespaces/default/services/web";
     private const string Pods = "/api/v1/namespaces/default/pods?labelSelector=app%3Dweb";
     private const int Calls = 30;
@@ -34,7 +34,7 @@ internal static class DemoCommand
     {
         var once = new Option<bool>("--once") { Description = "Exit after the demo, with exit code 0 if every step succeeded" };
         var example = new Option<string?>("--example") { Description = "Manifest with a Deployment and a Service named web" };
-        var command = new Command("demo", "Show how Hive deploys a service and survives the loss of its leader")
+        var command = new Command("demo", "Show how Hive deploys a service, survives the loss of its leader, and undoes a mistake")
         {
             UpCommand.File,
             once,
@@ -103,9 +103,9 @@ internal static class DemoCommand
         if (local.Cluster.Queens.Count < 3)
         {
             say("this cluster has fewer than three queens: the leader is not killed");
-            return 0;
         }
-        return await LoseLeaderAsync(local, address, say, cancellation);
+        else if (await LoseLeaderAsync(local, address, say, cancellation) is var failed and not 0) return failed;
+        return await new DemoMistake(local, client, say, cancellation).ShowAsync() is { } problem ? await ComplainAsync(problem) : 0;
     }
 
     /// <summary>The number of requested pods, after all are available. Null if they are not.</summary>
@@ -224,7 +224,7 @@ internal static class DemoCommand
         }
     }
 
-    private static async Task<bool> WithinAsync(Func<Task<bool>> condition, CancellationToken cancellation)
+    internal static async Task<bool> WithinAsync(Func<Task<bool>> condition, CancellationToken cancellation)
     {
         long start = Stopwatch.GetTimestamp();
         while (!await condition())

@@ -1,0 +1,63 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Composition;
+
+namespace Hive.Local;
+
+/// <summary>The last part of the demo: a bad change, its explanation by <c>hive why</c>, and the undo that this prints.</summary>
+internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, Action<string> say, CancellationToken cancellation)
+{
+    private const int WrongPort = 8081;
+
+    /// <summary>Returns what went wrong, or null.</summary>
+    public async Task<string?> ShowAsync()
+    {
+        ApiAnswer web = await client.GetAsync(DemoCommand.Deployment, cancellation);
+        if (!web.Ok) return $"the Deployment cannot be read: {web.Message}";
+        string name = $"{web.Body?["spec"]?["template"]?["spec"]?["containers"]?[0]?["name"]}";
+        var patch = (JsonObject)JsonNode.Parse($$"""
+            {"spec": {"template": {"spec": {"containers": [{"name": "{{name}}", "readinessProbe":
+              {"httpGet": {"port": {{WrongPort}} }, "tcpSocket": null, "exec": null, "grpc": null, "periodSeconds": 1} }]} } } }
+            """)!;
+        ApiAnswer changed = await client.PatchAsync(DemoCommand.Deployment + "?fieldManager=hive-demo", patch,
+            KubernetesClient.StrategicMergePatch, cancellation);
+        if (!changed.Ok) return $"the Deployment cannot be changed: {changed.Message}";
+        say($"a mistake: the readiness probe of web now asks port {WrongPort}");
+
+        string? undo = null;
+        if (!await DemoCommand.WithinAsync(async () => (undo = (string?)(await DiagnosesAsync())?.FirstOrDefault()?["undo"]?["command"])
+            is not null, cancellation))
+        {
+            return "hive why did not find the mistake";
+        }
+        await RunAsync(["why"]);
+        if (await RunAsync([.. undo!.Split(' ').Skip(1), "--yes"]) != 0) return "the undo failed";
+        Console.WriteLine();
+        if (!await DemoCommand.WithinAsync(IsHealedAsync, cancellation)) return "the undo did not heal the Deployment";
+        say("the mistake is undone, and hive why finds no trouble");
+        return null;
+    }
+
+    private async Task<JsonArray?> DiagnosesAsync() =>
+        (await client.GetAsync("/hive/v1/why?namespace=default", cancellation)).Body?["diagnoses"] as JsonArray;
+
+    private async Task<bool> IsHealedAsync()
+    {
+        JsonObject? web = (await client.GetAsync(DemoCommand.Deployment, cancellation)).Body;
+        if (web?["status"] is not JsonObject status || (long?)status["observedGeneration"] != (long?)web["metadata"]?["generation"])
+        {
+            return false;
+        }
+        return (int?)status["replicas"] == (int?)status["availableReplicas"] && await DiagnosesAsync() is [];
+    }
+
+    /// <summary>Runs a command as a user would, and shows it with its output.</summary>
+    private async Task<int> RunAsync(string[] words)
+    {
+        Console.WriteLine($"\n$ hive {string.Join(' ', words)}");
+        using Process command = Process.Start(HiveProgram.Again(["--profile", ClusterCertificates.ProfileOf(local.Cluster), .. words]))!;
+        await command.WaitForExitAsync(cancellation);
+        return command.ExitCode;
+    }
+}
