@@ -1,0 +1,44 @@
+using System.Text.Json.Nodes;
+using Hive.EndToEnd.World;
+using Xunit;
+
+namespace Hive.Peers;
+
+/// <summary>Helm goes on working after <c>hive rollback</c> and <c>hive undelete</c>.</summary>
+public sealed class HelmRollbackTests
+{
+    private static readonly string Chart = Path.Combine(Tool.Repository, "tests", "Hive.Peers", "charts", "web");
+
+    [Fact]
+    public async Task Helm_shows_the_earlier_revision_and_upgrades_it_without_a_conflict()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 0);
+        await HelmAsync("install", "web", Chart, "--create-namespace", "--set", "tag=1");
+        string then = $"{JsonNode.Parse((await cluster.KubectlAsync("get", "--raw", "/api/v1/namespaces")).Must().Output)![
+            "metadata"]!["resourceVersion"]}";
+        await HelmAsync("upgrade", "web", Chart, "--set", "tag=3");
+
+        (await cluster.HiveAsync("rollback", "namespace/web", "--to", then, "--yes")).Must();
+
+        JsonNode only = Assert.Single(JsonNode.Parse(await HelmAsync("history", "web", "-o", "json"))!.AsArray())!;
+        Assert.Equal("1 deployed", $"{only["revision"]} {only["status"]}");
+        Assert.Equal("{\"tag\":1}", (await HelmAsync("get", "values", "web", "-o", "json")).Trim());
+        await UpgradeAsync(4);
+        (await cluster.HiveAsync("rollback", "deployment/web", "-n", "web", "--to", then, "--yes")).Must();
+        await UpgradeAsync(5);
+        (await cluster.KubectlAsync("delete", "namespace", "web")).Must();
+        (await cluster.HiveAsync("undelete", "namespace/web")).Must();
+        await UpgradeAsync(6);
+
+        async Task UpgradeAsync(int tag)
+        {
+            await HelmAsync("upgrade", "web", Chart, "--set", $"tag={tag}");
+            Assert.Equal($"web:{tag}",
+                (await cluster.KubectlAsync("get", "deployment/web", "-n", "web", "-o", "jsonpath={..containers[0].image}")).Must().Output);
+        }
+
+        async Task<string> HelmAsync(params string[] words) => (await Tool.RunAsync(Servers.Program("helm"),
+            ["--kubeconfig", cluster.Kubeconfig, "-n", "web", .. words], new Dictionary<string, string> { ["HOME"] = cluster.Folder }))
+            .Must().Output;
+    }
+}
