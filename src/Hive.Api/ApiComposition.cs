@@ -146,7 +146,7 @@ internal sealed class ApiComposition : IAsyncDisposable
                 removed, new PolicyFeed(_networkPolicies, store, limits, time)),
             new TaskEndpoint(queen, store, limits, time),
             .. options.Rehearsals is { } rehearsals
-                ? [new BranchEndpoint(queen, store, _branches, rehearsals, limits, time)]
+                ? [new BranchEndpoint(queen, store, _branches, rehearsals, authorizer, options)]
                 : Array.Empty<IEndpoint>(),
             new IssuerEndpoint(tokens, limits),
             new NotFoundEndpoint(health.Paths),

@@ -257,6 +257,9 @@ public sealed record ApiLimits
     /// </summary>
     public int Branches { get; init; } = 8;
 
+    /// <summary>Maximum number of branches of one user who may plan only because they may write objects.</summary>
+    public int BranchesOfGuest { get; init; } = 2;
+
     /// <summary>
     /// Maximum size of the objects that a branch copies. The memory of all branches together is
     /// bounded by the store's quota.

@@ -66,6 +66,27 @@ public sealed class BranchLimitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Writers_have_a_few_branches_of_their_own_and_cannot_keep_an_administrator_out()
+    {
+        await StartAsync(new ApiLimits { Branches = 3, BranchesOfGuest = 2, BranchInUse = TimeSpan.FromHours(1) });
+        await _api.PostAsync("/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings",
+            """{"metadata":{"name":"t"},"roleRef":{"kind":"ClusterRole","name":"edit"},"subjects":[{"kind":"Group","name":"team"}]}""");
+        HttpClient one = _api.Client(_api.Authority.Issue("one", "team")), two = _api.Client(_api.Authority.Issue("two", "team"));
+        static Task<JsonNode> MakeAs(HttpClient user, HttpStatusCode expected = HttpStatusCode.Created) =>
+            ApiFixture.SendAsync(user, HttpMethod.Post, "/branches", "", expected);
+
+        string first = (string)(await MakeAs(one))["path"]!;
+        await MakeAs(one);
+        await MakeAs(one, HttpStatusCode.InsufficientStorage);
+        await MakeAs(two);
+
+        await ApiFixture.SendAsync(two, HttpMethod.Post, first, "", HttpStatusCode.NotFound);
+        await ApiFixture.SendAsync(two, HttpMethod.Delete, first, null, HttpStatusCode.NotFound);
+        await MakeAs(two, HttpStatusCode.InsufficientStorage);
+        await BranchAsync();
+    }
+
+    [Fact]
     public async Task Branches_together_stay_within_the_quota()
     {
         await StartAsync(new ApiLimits { BranchInUse = TimeSpan.FromHours(1) });
@@ -121,15 +142,16 @@ public sealed class BranchLimitTests : IAsyncLifetime
 
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes, ReviewWrites review, Func<string?> limitReached)
+        public byte[] Run(PlanRun run)
         {
             Began.SetResult();
             try
             {
                 string? why;
-                for (int made = 0; (why = limitReached()) is null; made++)
+                for (int made = 0; (why = run.LimitReached()) is null; made++)
                 {
-                    branch.Apply(new MutateCommand(new PutOperation(Encoding.UTF8.GetBytes($"/registry/made/{made}"), "{}"u8.ToArray())));
+                    byte[] key = Encoding.UTF8.GetBytes($"/registry/made/{made}");
+                    run.Changed.Apply(new MutateCommand(new PutOperation(key, "{}"u8.ToArray())));
                     Thread.Sleep(1);
                 }
                 return Encoding.UTF8.GetBytes(new JsonObject { ["stopped"] = why }.ToJsonString());

@@ -175,14 +175,14 @@ public sealed class BranchTests : IAsyncLifetime
     /// <summary>These tests do not need the controllers in a branch. A plan only asks about one pod.</summary>
     private sealed class NoControlPlane : IRehearsals
     {
-        public byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes, ReviewWrites review, Func<string?> limitReached)
+        public byte[] Run(PlanRun run)
         {
             var pod = new Pod
             {
                 Metadata = new ObjectMeta { Name = "p", Namespace = "default", Uid = "u" },
                 Spec = new PodSpec { Containers = [new Container { Name = "c", Image = "i" }] },
             };
-            return Encoding.UTF8.GetBytes(new JsonObject { ["refused"] = review([(null, pod)]).Refusals[0]?.Message }.ToJsonString());
+            return Encoding.UTF8.GetBytes(new JsonObject { ["refused"] = run.Review([(null, pod)]).Refusals[0]?.Message }.ToJsonString());
         }
 
         public byte[]? Explain(StoreSnapshot now, string space, string pod) => null;

@@ -189,8 +189,7 @@ public sealed class SecretEncryptionTests : IAsyncLifetime
 
     private sealed class NoControlPlane : IRehearsals
     {
-        public byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes, ReviewWrites review, Func<string?> limitReached) =>
-            "{}"u8.ToArray();
+        public byte[] Run(PlanRun run) => "{}"u8.ToArray();
 
         public byte[]? Explain(StoreSnapshot now, string space, string pod) => null;
     }

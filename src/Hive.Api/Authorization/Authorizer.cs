@@ -23,6 +23,9 @@ public sealed class Authorizer(NodeRestriction nodes, Published<AccessPolicy> po
         return byRoles.Allowed || user.NodeName.Length == 0 || !request.IsResource ? byRoles : nodes.Decide(user.NodeName, request);
     }
 
+    /// <summary>True if a role names the path, or the caller is a superuser. False if only the route's own rule admits them.</summary>
+    public bool IsGrantedByRole(Caller user, AccessRequest request) => user.IsSuperuser || policy.Current.Decide(user, request).Allowed;
+
     /// <summary>Null if the roles decide.</summary>
     private AccessVerdict? DecideOwnPath(Caller user, AccessRequest request, bool loopback) => Routes.Find(request.Path)?.Rule switch
     {
@@ -36,6 +39,7 @@ public sealed class Authorizer(NodeRestriction nodes, Published<AccessPolicy> po
         RouteRule.DronesRead when user.NodeName.Length > 0 && request.IsRead => new(true, "drone"),
         RouteRule.OwnDrone when user.NodeName.Length > 0 => new(IsOwn(user, request)),
         RouteRule.OwnDroneReads when user.NodeName.Length > 0 => new(IsOwn(user, request) && request.IsRead),
+        RouteRule.Writers when user.NodeName.Length == 0 && policy.Current.MayWriteObjects(user) => new(true, "may write objects"),
         _ => null,
     };
 

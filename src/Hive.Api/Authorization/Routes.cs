@@ -26,6 +26,9 @@ public enum RouteRule : byte
 
     /// <summary>Nobody else, whatever the roles say.</summary>
     Superusers,
+
+    /// <summary>By roles, and users who may write objects. The endpoint limits what these see and do.</summary>
+    Writers,
 }
 
 /// <summary>A path of the API server outside /api and /apis.</summary>
@@ -93,8 +96,8 @@ public static class Routes
         new("/do_task", RouteRule.Anybody),
         // The dashboard's files contain no data of the cluster. The dashboard reads the data with the user's own permissions.
         new("/ui/**", RouteRule.Anybody),
-        new("/branches", RouteRule.Roles),
-        new("/branches/*", RouteRule.Roles),
+        new("/branches", RouteRule.Writers),
+        new("/branches/*", RouteRule.Writers),
         new("/why/*/*", RouteRule.Roles),
         new("/", RouteRule.Roles),
         new("/healthz/**", RouteRule.Roles),

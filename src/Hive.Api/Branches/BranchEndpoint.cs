@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
+using Hive.Api.Authorization;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
-using Hive.Api.Webhooks;
 using Hive.Queen;
 using Hive.Store;
 
@@ -13,13 +13,17 @@ namespace Hive.Api.Branches;
 /// <c>/branches/NAME/</c>. <c>POST /branches/NAME?run&amp;lose=NODE</c> runs the controllers on it
 /// until nothing changes. <c>DELETE /branches/NAME</c> removes it. <c>GET /why/NAMESPACE/POD</c>
 /// explains the placement of a pod. With <c>?transaction=true</c> a branch collects its writes, and
-/// <c>POST /branches/NAME?commit=true</c> makes them in the cluster, all or none.
+/// <c>POST /branches/NAME?commit=true</c> makes them in the cluster, all or none. A user whose roles
+/// do not name these paths is a guest, who may only plan, on branches of their own.
 /// </summary>
 internal sealed class BranchEndpoint(
-    IQueen queen, StoreClient store, BranchTable branches, IRehearsals rehearsals, ApiLimits limits, TimeProvider time) : IEndpoint
+    IQueen queen, StoreClient store, BranchTable branches, IRehearsals rehearsals, Authorizer authorizer, ApiServerOptions options)
+    : IEndpoint
 {
-    // A plan and an explanation each decode all objects, so only one of each runs at a time.
-    private readonly SemaphoreSlim _planning = new(1, 1), _explaining = new(1, 1);
+    private readonly Planner _planner = new(queen, branches, rehearsals, authorizer, options);
+
+    // A plan and an explanation each decode all objects, so only one of each runs at a time. Others do not wait for guests.
+    private readonly SemaphoreSlim _planning = new(1, 1), _planningForGuests = new(1, 1), _explaining = new(1, 1);
 
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
@@ -29,6 +33,9 @@ internal sealed class BranchEndpoint(
         {
             case ["branches"] when request.IsMethod("POST"):
                 error = await CreateAsync(request);
+                break;
+            case ["branches", var name] when GuestOf(request) is { } guest && !branches.IsOf(name, guest):
+                error = StatusErrors.NotFound("branches", "", name);
                 break;
             case ["branches", var name] when request.IsMethod("POST"):
                 error = await RunAsync(request, name);
@@ -50,11 +57,15 @@ internal sealed class BranchEndpoint(
         return true;
     }
 
+    private string? GuestOf(ApiRequest request) => authorizer.IsGrantedByRole(request.User, request.Access!) ? null : request.User.Name;
+
     private async ValueTask<StatusError?> CreateAsync(ApiRequest request)
     {
         bool isTransaction = request.Query.Flag("transaction");
+        string? guest = GuestOf(request);
+        if (isTransaction && guest is not null) return request.Access!.Forbidden(guest, "a transaction needs a role that names this path");
         if (isTransaction && !(await store.FreshAsync(request.Cancellation)).TryGet(out _, out StatusError? unread)) return unread;
-        if (!branches.Create(isTransaction).TryGet(out string? name, out StatusError? error)) return error;
+        if (!branches.Create(isTransaction, guest).TryGet(out string? name, out StatusError? error)) return error;
         var answer = new JsonObject { ["name"] = name, ["path"] = $"/branches/{name}" };
         if (isTransaction) answer["transaction"] = true;
         await request.AnswerLineAsync(201, answer);
@@ -95,28 +106,20 @@ internal sealed class BranchEndpoint(
             }
             if (branch.Staged is { } staged) return await CommitAsync(request, staged);
             string[] lost = [.. request.Http.Request.Query["lose"].OfType<string>()];
-            byte[] forecast = await InTurnAsync(_planning,
-                () => branch.Queen.Alone(state => Plan(state, branch.Reviews, lost, request.Cancellation)), request.Cancellation);
-            await request.AnswerJsonAsync(200, forecast);
+            foreach (AccessRequest node in lost.Select(node => new AccessRequest("get", "", "nodes", "", "", node)))
+            {
+                if (GuestOf(request) is { } guest && !authorizer.Decide(request.User, node).Allowed) return node.Forbidden(guest);
+            }
+            JsonObject forecast = await InTurnAsync(GuestOf(request) is null ? _planning : _planningForGuests,
+                () => branch.Queen.Alone(state => _planner.Run(branch, state, lost, request.User, request.Cancellation)),
+                request.Cancellation);
+            await request.AnswerJsonAsync(200, EndpointJson.Write(forecast));
             return null;
         }
         finally
         {
             branches.Release(branch);
         }
-    }
-
-    private byte[] Plan(StoreBranch state, ControllerReviews reviews, string[] lost, CancellationToken cancellation)
-    {
-        long begun = time.GetTimestamp(), objects = state.Store.Snapshot().KeyCount;
-        // A plan has a thread of its own, which may block.
-        return rehearsals.Run(state, lost, writes => reviews.ReviewAsync(writes, cancellation).AsTask().GetAwaiter().GetResult(), () =>
-        {
-            cancellation.ThrowIfCancellationRequested();
-            if (time.GetElapsedTime(begun) > limits.PlanTimeout) return $"it took more than {limits.PlanTimeout.TotalSeconds:0} s";
-            if (state.Store.Snapshot().KeyCount - objects > limits.PlanObjects) return $"it made more than {limits.PlanObjects} objects";
-            return branches.HasRoom ? null : "it used all the memory that this queen has for plans";
-        });
     }
 
     /// <summary>For a large cluster the work takes seconds, so it gets a thread of its own.</summary>

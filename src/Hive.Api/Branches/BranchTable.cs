@@ -11,7 +11,7 @@ namespace Hive.Api.Branches;
 /// <summary>
 /// The branches of this queen. They are in memory, and together may use as much as the store's
 /// quota. A branch is removed if it was not used for a while. A branch in use is never removed to
-/// make room for another.
+/// make room for another, unless it is a guest's.
 /// </summary>
 internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsyncDisposable
 {
@@ -27,6 +27,9 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
     public bool HasRoom => HasRoomFor(0);
 
     private ApiLimits Limits => options.Limits;
+
+    private IEnumerable<ReadOnlyMemory<byte>> Prefixes =>
+        options.BranchPrefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix));
 
     /// <summary>Returns the branch for a request. It is in use until <see cref="Release"/> is called.</summary>
     public Outcome<ServedBranch> Use(string name)
@@ -53,23 +56,38 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
 
     /// <summary>Makes a branch of the current cluster and returns its name.</summary>
     /// <param name="isTransaction">The writes to the branch are collected, so that they can be committed.</param>
-    public Outcome<string> Create(bool isTransaction)
+    /// <param name="guest">See <see cref="ServedBranch.Guest"/>.</param>
+    public Outcome<string> Create(bool isTransaction, string? guest = null)
     {
         lock (_making)
         {
+            if (guest is not null && MakeRoomForGuest(guest) is { } crowded) return crowded;
             StoreSnapshot now = queen.Store.Snapshot();
-            ReadOnlyMemory<byte>[] prefixes = [.. options.BranchPrefixes.Select(prefix => Encoding.UTF8.GetBytes(prefix))];
-            if (MakeRoom(prefixes.SelectMany(prefix => now.Scan(prefix, KeySpace.End(prefix.Span)))) is { } refused) return refused;
-            StoreError error = StoreBranch.TryMake(now, now.Revision, prefixes, out StoreBranch? state);
-            Invariant.Check(error == StoreError.None, $"the newest revision cannot be copied: {error}");
-            var branch = new ServedBranch(state!, queen, options with { IsTransaction = isTransaction }, Decoded, () => HasRoom)
+            IEnumerable<KeyValue> pairs = Prefixes.SelectMany(prefix => now.Scan(prefix, KeySpace.End(prefix.Span)));
+            if (MakeRoom(pairs, guest is null) is { } refused) return refused;
+            var branch = new ServedBranch(Copy(now), queen, options with { IsTransaction = isTransaction }, Decoded, () => HasRoom)
             {
                 UsedAt = options.Time.GetTimestamp(),
+                Guest = guest,
             };
             string name = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
             lock (_gate) _branches[name] = branch;
             return name;
         }
+    }
+
+    /// <summary>Copies the objects of a state. The copy shares their bytes.</summary>
+    public StoreBranch Copy(StoreSnapshot of)
+    {
+        StoreError error = StoreBranch.TryMake(of, of.Revision, Prefixes, out StoreBranch? state);
+        Invariant.Check(error == StoreError.None, $"the newest revision cannot be copied: {error}");
+        return state!;
+    }
+
+    /// <summary>True if this guest has made the branch.</summary>
+    public bool IsOf(string name, string guest)
+    {
+        lock (_gate) return _branches.GetValueOrDefault(name)?.Guest == guest;
     }
 
     public bool Remove(string name)
@@ -106,8 +124,20 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
         foreach (ServedBranch branch in all) await branch.DisposeAsync();
     }
 
+    /// <summary>Null if the guest may have another branch. One that the guest has left is removed for it.</summary>
+    private StatusError? MakeRoomForGuest(string guest)
+    {
+        lock (_gate)
+        {
+            if (_branches.Values.Count(branch => branch.Guest == guest) < Limits.BranchesOfGuest) return null;
+            if (RemoveOneUnusedFor(Limits.BranchInUse, branch => branch.Guest == guest)) return null;
+        }
+        return StatusErrors.NoSpace($"you have {Limits.BranchesOfGuest} plans in progress on this queen; try again in a minute");
+    }
+
     /// <summary>Null if a copy of these pairs fits now.</summary>
-    private StatusError? MakeRoom(IEnumerable<KeyValue> pairs)
+    /// <param name="displacesGuests">Guests must not be able to keep an administrator from making a branch.</param>
+    private StatusError? MakeRoom(IEnumerable<KeyValue> pairs, bool displacesGuests)
     {
         long stored = 0, weight = 0;
         foreach (KeyValue pair in pairs)
@@ -128,6 +158,7 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
         while (Count >= Limits.Branches || !HasRoomFor(weight))
         {
             if (RemoveOneUnusedFor(Limits.BranchInUse)) continue;
+            if (displacesGuests && RemoveOneOfGuest()) continue;
             return StatusErrors.NoSpace(
                 $"this queen has no room for another branch while its {Count} are in use; delete one, or try again later");
         }
@@ -150,13 +181,19 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
         lock (_gate) return _branches.Values.Sum(branch => branch.Bytes) + bytes < room;
     }
 
+    private bool RemoveOneOfGuest()
+    {
+        lock (_gate) return _branches.FirstOrDefault(entry => entry.Value.Guest is not null).Key is { } name && Remove(name);
+    }
+
     /// <summary>Removes the branch that was unused for longest. False if none was unused for this long.</summary>
-    private bool RemoveOneUnusedFor(TimeSpan span)
+    private bool RemoveOneUnusedFor(TimeSpan span, Func<ServedBranch, bool>? among = null)
     {
         lock (_gate)
         {
             string? oldest = _branches.Where(entry => entry.Value.Requests == 0 && options.Time.GetElapsedTime(entry.Value.UsedAt) >= span)
-                .OrderBy(entry => entry.Value.UsedAt).Select(entry => entry.Key).FirstOrDefault();
+                .Where(entry => among?.Invoke(entry.Value) != false).OrderBy(entry => entry.Value.UsedAt)
+                .Select(entry => entry.Key).FirstOrDefault();
             return oldest is not null && Remove(oldest);
         }
     }

@@ -18,6 +18,7 @@ internal sealed class ServedBranch : IAsyncDisposable
     public ServedBranch(StoreBranch state, IQueen of, ApiServerOptions options, DecodedKeys decoded, Func<bool> hasRoom)
     {
         state.Apply(new SetRetentionCommand(Brief));
+        Origin = state.Store.Snapshot();
         _meter = new StoreMeter(state.Store, decoded);
         Staged = options.IsTransaction ? new StagedWrites(state.Store.Revision) : null;
         Queen = new BranchQueen(state, of, hasRoom) { Applied = Staged is null ? null : Staged.Add };
@@ -26,10 +27,19 @@ internal sealed class ServedBranch : IAsyncDisposable
 
     public BranchQueen Queen { get; }
 
+    /// <summary>The state before the first write to the branch.</summary>
+    public StoreSnapshot Origin { get; }
+
+    /// <summary>The user who made it, if no role gives that user the path <c>/branches</c>. Otherwise null.</summary>
+    public string? Guest { get; init; }
+
     /// <summary>Null unless the branch was made for a transaction.</summary>
     public StagedWrites? Staged { get; }
 
     public IReadOnlyList<IEndpoint> Endpoints => _server.Endpoints;
+
+    /// <summary>The kinds of the branch, with the definitions that were applied to it.</summary>
+    public Objects.ResourceCatalog Kinds => _server.Served.Current;
 
     /// <summary>Shows the writes of a plan's controllers to webhooks and policies, as dry runs.</summary>
     public ControllerReviews Reviews => _server.Reviews;

@@ -13,11 +13,15 @@ public enum PodFate : byte
     Pending,
     /// <summary>An existing pod that will end.</summary>
     Ends,
+    /// <summary>A new pod that gets a node, but will not become ready.</summary>
+    Fails,
 }
 
 /// <param name="Node">The node on which it will run or has run. Empty while it is pending.</param>
-/// <param name="Reason">Why no node can run it. Otherwise empty.</param>
-public sealed record PodForecast(string Namespace, string Name, PodFate Fate, string Node, string Reason);
+/// <param name="Reason">Why no node can run it, or why it fails. Otherwise empty.</param>
+/// <param name="Workload">As in <c>deployment/web</c>, or <c>pod/web</c> for a pod without a controller.</param>
+/// <param name="Template">Pods with the same text differ only in their names.</param>
+public sealed record PodForecast(string Namespace, string Name, PodFate Fate, string Node, string Reason, string Workload, string Template);
 
 /// <summary>A workload whose pods the rules of the cluster refuse, such as a quota.</summary>
 /// <param name="Workload">As in <c>replicaset/web-5d8c</c>.</param>
@@ -40,12 +44,28 @@ public static class Forecast
             bool isLost = lostNodes.Contains(pod.Spec.NodeName) && !PodRules.IsFinished(pod);
             if ((pod.Metadata.DeletionTimestamp is not null || isLost) && !isNew) pods.Add(Of(pod, PodFate.Ends));
             else if (pod.Spec.NodeName.Length == 0 && !PodRules.IsFinished(pod)) pods.Add(Of(pod, PodFate.Pending));
-            else if (isNew || was!.Spec.NodeName.Length == 0) pods.Add(Of(pod, PodFate.Starts));
+            else if (isNew || was!.Spec.NodeName.Length == 0) pods.Add(Of(pod, Failure(pod) is null ? PodFate.Starts : PodFate.Fails));
         }
         foreach (var pod in before)
             if (!left.Contains(pod.Metadata.Uid)) pods.Add(Of(pod, PodFate.Ends));
         return [.. pods.OrderBy(pod => pod.Namespace, StringComparer.Ordinal).ThenBy(pod => pod.Fate)
             .ThenBy(pod => pod.Name, StringComparer.Ordinal)];
+    }
+
+    /// <summary>The pods whose fate a change causes, because they would not have it without the change.</summary>
+    public static IReadOnlyList<PodForecast> Beyond(IReadOnlyList<PodForecast> changed, IReadOnlyList<PodForecast> unchanged)
+    {
+        // The names of new pods are random. So pods that are not the same ones are matched by their template.
+        static (string, string, PodFate) Same(PodForecast pod) => (pod.Namespace, $"{pod.Name}/{pod.Template}", pod.Fate);
+        static (string, string, PodFate) Alike(PodForecast pod) => (pod.Namespace, pod.Template, pod.Fate);
+        var anyway = unchanged.ExceptBy(changed.Select(Same), Same).Where(pod => pod.Fate != PodFate.Ends).CountBy(Alike).ToDictionary();
+        var caused = new List<PodForecast>();
+        foreach (PodForecast pod in changed.ExceptBy(unchanged.Select(Same), Same))
+        {
+            if (anyway.GetValueOrDefault(Alike(pod)) > 0) anyway[Alike(pod)]--;
+            else caused.Add(pod);
+        }
+        return caused;
     }
 
     /// <summary>What controllers were refused since a revision. There are no pods that could tell it.</summary>
@@ -70,7 +90,19 @@ public static class Forecast
 
     private static PodForecast Of(Pod pod, PodFate fate)
     {
-        var reason = fate == PodFate.Pending ? PodRules.Condition(pod, PodConditionType.PodScheduled)?.Message ?? "" : "";
-        return new PodForecast(pod.Namespace, pod.Name, fate, pod.Spec.NodeName, reason);
+        var reason = fate == PodFate.Pending ? PodRules.Condition(pod, PodConditionType.PodScheduled)?.Message ?? ""
+            : fate == PodFate.Fails ? Failure(pod)! : "";
+        OwnerReference? owner = pod.Metadata.OwnerReferences.FirstOrDefault(one => one.Controller == true);
+        string workload = owner is null ? $"pod/{pod.Name}" : $"{owner.Kind.ToLowerInvariant()}/{owner.Name}";
+        string template = $"{workload}/{pod.Metadata.Labels.GetValueOrDefault("controller-revision-hash")}";
+        if (owner is { Kind: "ReplicaSet" } && pod.Metadata.Labels.TryGetValue("pod-template-hash", out string? hash)
+            && owner.Name.EndsWith($"-{hash}", StringComparison.Ordinal))
+        {
+            workload = $"deployment/{owner.Name[..^(hash.Length + 1)]}";
+        }
+        return new PodForecast(pod.Namespace, pod.Name, fate, pod.Spec.NodeName, reason, workload, template);
     }
+
+    private static string? Failure(Pod pod) =>
+        PodRules.Condition(pod, PodConditionType.Ready) is { Reason: SimulatedNodes.WouldFail } unready ? unready.Message : null;
 }

@@ -40,6 +40,13 @@ public sealed class Rehearsal
     /// <summary>Asks webhooks and policies about writes. It must have no effect outside. By default, nothing is asked.</summary>
     public Func<PlanReview, ControlInput.Reviewed> Review { get; init; } = review => review.Unchanged;
 
+    /// <inheritdoc cref="SimulatedNodes.Lack"/>
+    public Func<Pod, string?> Lack
+    {
+        get => _nodes.Lack;
+        init => _nodes.Lack = value;
+    }
+
     public IView View => _node.ViewIn(_branch.Term);
 
     /// <summary>

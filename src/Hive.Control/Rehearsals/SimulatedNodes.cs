@@ -10,8 +10,15 @@ namespace Hive.Control.Rehearsals;
 /// </summary>
 internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
 {
+    /// <summary>The reason in the condition Ready of a pod that would not become ready.</summary>
+    public const string WouldFail = "WouldFail";
+
     private readonly SortedSet<ObjectKey> _changed = [];
+    private FailingTemplates? _failing;
     private int _addresses;
+
+    /// <summary>Names what a pod needs and does not find, such as a Secret. Null if it has all.</summary>
+    public Func<Pod, string?> Lack { get; set; } = _ => null;
 
     public void Observe(RevisionChanges changes)
     {
@@ -28,6 +35,11 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
     /// <summary>Updates the pods that have changed. False if there was nothing to do.</summary>
     public bool Act(IView view)
     {
+        if (_failing is null)
+        {
+            _failing = new FailingTemplates(view.All<Pod>().Select(pod => pod.Value), branch.Now.Wall.ToDateTime());
+            _changed.UnionWith(view.All<Pod>().Where(pod => !PodRules.IsReady(pod.Value)).Select(pod => pod.Key));
+        }
         if (_changed.Count == 0) return false;
         ObjectKey[] changed = [.. _changed];
         _changed.Clear();
@@ -55,11 +67,28 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
     private bool Start(in ObjectKey key, Pod pod)
     {
         if (PodRules.IsFinished(pod) || PodRules.IsReady(pod)) return false;
+        if (PodRules.Condition(pod, PodConditionType.Ready)?.Reason == WouldFail) return false;
+        if (Lack(pod) is { } lack) return Fail(key, pod, pod.Status, $"would wait for {lack}");
+        if (_failing!.ExampleFor(pod) is { } example) return Fail(key, pod, example.Status, $"its template fails now, in {example.Name}");
         var now = branch.Now.Wall.ToTime();
         var conditions = pod.Status.Conditions.Where(condition => condition.Type == PodConditionType.PodScheduled)
             .Concat(((string[])[PodConditionType.Initialized, PodConditionType.ContainersReady, PodConditionType.Ready])
                 .Select(type => new PodCondition { Type = type, Status = ConditionStatus.True, LastTransitionTime = now }));
         var status = pod.Status with { Phase = PodPhase.Running, StartTime = now, PodIP = NewAddress(), Conditions = [.. conditions] };
+        return Put(key, pod, status with { InitContainerStatuses = [], ContainerStatuses = [] });
+    }
+
+    private bool Fail(in ObjectKey key, Pod pod, PodStatus like, string why)
+    {
+        PodCondition ready = PodRules.Condition(pod, PodConditionType.Ready) is { Status: ConditionStatus.False } known
+            ? known
+            : new() { Type = PodConditionType.Ready, Status = ConditionStatus.False, LastTransitionTime = branch.Now.Wall.ToTime() };
+        var others = like.Conditions.Where(condition => condition.Type != PodConditionType.Ready);
+        return Put(key, pod, like with { Conditions = [.. others, ready with { Reason = WouldFail, Message = why }] });
+    }
+
+    private bool Put(in ObjectKey key, Pod pod, PodStatus status)
+    {
         branch.Apply(new MutateCommand(new PutOperation(key.ToStoreKey(), HiveJson.Write(pod with { Status = status }))));
         return true;
     }

@@ -35,7 +35,7 @@ public sealed class StoreBranch
             if (error != StoreError.None) return error;
             pairs.AddRange(found);
         }
-        branch = new StoreBranch(source.AppliedTerm, source.StampOf(revision) ?? source.Stamp);
+        branch = new StoreBranch(source.AppliedTerm, (revision == source.Revision ? null : source.StampOf(revision)) ?? source.Stamp);
         branch.Fill(source, pairs);
         branch.Apply(new AdvanceRevisionCommand(revision));
         return StoreError.None;

@@ -51,12 +51,11 @@ internal static class DifferenceText
     /// <summary>Prints one line for each field, and the changed lines of a text.</summary>
     public static void WriteFields(TextWriter output, IEnumerable<FieldChange> changes)
     {
-        foreach (FieldChange change in changes)
-        {
-            output.WriteLine(change.IsText ? $"    {change.Path}:" : $"    {change}");
-            foreach (string line in change.Lines()) output.WriteLine($"      {line}");
-        }
+        foreach (string line in Lines(changes)) output.WriteLine(line);
     }
+
+    public static IEnumerable<string> Lines(IEnumerable<FieldChange> changes) => changes.SelectMany(
+        change => change.Lines().Select(line => $"      {line}").Prepend(change.IsText ? $"    {change.Path}:" : $"    {change}"));
 
     private static void WriteLines(TextWriter output, char sign, string text)
     {

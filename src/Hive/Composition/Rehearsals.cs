@@ -19,24 +19,28 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
     /// </summary>
     private static readonly TimeSpan AtMost = TimeSpan.FromMinutes(15);
 
-    public byte[] Run(StoreBranch branch, IReadOnlyList<string> lostNodes, ReviewWrites review, Func<string?> limitReached)
+    public byte[] Run(PlanRun run)
     {
-        var rehearsal = new Rehearsal(branch, controllers(), ControlLimits.Default, lostNodes)
+        List<Pod> before = [];
+        // What happens without the change is rehearsed too, and is left out of the result.
+        (IReadOnlyList<PodForecast> Pods, IReadOnlyList<RefusalForecast> Refused, bool Settled) Rehearse(
+            StoreBranch branch, IReadOnlyList<string> lostNodes)
         {
-            Review = asked =>
-            {
-                var (objects, refusals) = review([.. asked.Writes.Select(write => (write.Old, write.New))]);
-                return new ControlInput.Reviewed(asked, [.. objects], [.. refusals]);
-            },
-        };
-        List<Pod> before = Pods(rehearsal.View);
-        Revision begin = rehearsal.View.At;
-        string? stopped = null;
-        bool settled = rehearsal.Run(AtMost, () => (stopped = limitReached()) is not null);
-        IReadOnlyList<PodForecast> pods = Forecast.Between(before, Pods(rehearsal.View), lostNodes);
+            Rehearsal rehearsal = Begin(branch, lostNodes, run);
+            if (branch == run.Unchanged) before = Pods(rehearsal.View);
+            Revision begin = rehearsal.View.At;
+            bool settled = rehearsal.Run(AtMost, () => run.LimitReached() is not null);
+            return (Forecast.Between(before, Pods(rehearsal.View), lostNodes), Forecast.RefusedSince(rehearsal.View, begin), settled);
+        }
+        var anyway = Rehearse(run.Unchanged, []);
+        var caused = Rehearse(run.Changed, run.LostNodes);
+        string? stopped = caused.Settled ? null : run.LimitReached();
+        IReadOnlyList<PodForecast> pods = Forecast.Beyond(caused.Pods, anyway.Pods);
+        IEnumerable<RefusalForecast> refused = caused.Refused.Where(refusal => !anyway.Refused.Any(
+            known => (known.Namespace, known.Workload, known.HeldBack) == (refusal.Namespace, refusal.Workload, refusal.HeldBack)));
         return Bytes(new JsonObject
         {
-            ["settled"] = settled,
+            ["settled"] = caused.Settled || (stopped is null && !anyway.Settled),
             ["stopped"] = stopped ?? "",
             ["pods"] = new JsonArray([.. pods.Select(pod => (JsonNode)new JsonObject
             {
@@ -45,8 +49,9 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
                 ["fate"] = pod.Fate.ToString().ToLowerInvariant(),
                 ["node"] = pod.Node,
                 ["reason"] = pod.Reason,
+                ["workload"] = pod.Workload,
             })]),
-            ["refused"] = new JsonArray([.. Forecast.RefusedSince(rehearsal.View, begin).Select(refusal => (JsonNode)new JsonObject
+            ["refused"] = new JsonArray([.. refused.Select(refusal => (JsonNode)new JsonObject
             {
                 ["namespace"] = refusal.Namespace,
                 ["name"] = refusal.Workload,
@@ -55,6 +60,17 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
             })]),
         });
     }
+
+    private Rehearsal Begin(StoreBranch branch, IReadOnlyList<string> lostNodes, PlanRun run) =>
+        new(branch, controllers(), ControlLimits.Default, lostNodes)
+        {
+            Lack = pod => run.Lack(branch, pod),
+            Review = asked =>
+            {
+                var (objects, refusals) = run.Review([.. asked.Writes.Select(write => (write.Old, write.New))]);
+                return new ControlInput.Reviewed(asked, [.. objects], [.. refusals]);
+            },
+        };
 
     public byte[]? Explain(StoreSnapshot now, string space, string pod)
     {

@@ -79,6 +79,11 @@ public sealed class AccessPolicy
         return new(false);
     }
 
+    /// <summary>True if the user may create or change objects anywhere. Reviews and signing requests do not count.</summary>
+    public bool MayWriteObjects(Caller user) => KeysOf(user).SelectMany(key => _grants.GetValueOrDefault(key, []))
+        .SelectMany(grant => grant.Rules).Any(rule => rule.Verbs.Any(verb => verb is "*" or "create" or "update" or "patch")
+            && rule.ApiGroups.Any(group => group is not ("authorization.k8s.io" or "authentication.k8s.io" or "certificates.k8s.io")));
+
     /// <summary>All rules for a user in a namespace, including cluster-wide ones.</summary>
     public IReadOnlyList<PolicyRule> RulesFor(Caller user, string space) => [.. GrantsOf(user, space).SelectMany(grant => grant.Rules)];
 
@@ -87,8 +92,7 @@ public sealed class AccessPolicy
 
     private IEnumerable<Grant> GrantsOf(Caller user, string space)
     {
-        IEnumerable<string> keys = user.Groups.Select(group => "g" + group).Prepend("u" + user.Name);
-        foreach (string key in keys)
+        foreach (string key in KeysOf(user))
         {
             if (!_grants.TryGetValue(key, out Grant[]? grants)) continue;
             foreach (Grant grant in grants)
@@ -97,6 +101,8 @@ public sealed class AccessPolicy
             }
         }
     }
+
+    private static IEnumerable<string> KeysOf(Caller user) => user.Groups.Select(group => "g" + group).Prepend("u" + user.Name);
 
     private static string KeyOf(string kind, string space, string name) => kind == "Role" ? $"{space}/{name}" : "/" + name;
 }

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Timeline;
 using ResourceCatalog = Hive.Client.Kubernetes.ResourceCatalog;
 
 namespace Hive.Commands.Applying;
@@ -27,6 +28,9 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
 
     private readonly HashSet<string> _definedKinds = new(StringComparer.Ordinal);
     private ResourceCatalog? _catalog;
+
+    /// <summary>Gets each object that was applied, with its changed fields.</summary>
+    public List<AppliedObject>? Applied { get; init; }
 
     private string Query => "?fieldManager=hive-apply&fieldValidation=Strict" + (dryRun == DryRun.Server ? "&dryRun=All" : "");
 
@@ -59,7 +63,10 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
         JsonObject wanted = LastApplied.Mark(InNamespace(manifest.Document, resource.Namespaced ? space : null));
         for (int attempt = 1; ; attempt++)
         {
-            var (answer, result) = await WriteAsync(resource, space, manifest.Name, wanted, cancellation);
+            ApiAnswer? live = manifest.Name.Length == 0
+                ? null
+                : await context.Client.GetAsync(resource.ObjectPath(space, manifest.Name), cancellation);
+            var (answer, result) = await WriteAsync(resource, space, manifest.Name, live, wanted, cancellation);
             if (answer.Code == 409 && attempt < Tries && manifest.Name.Length > 0) continue;
             CommandContext.ShowWarnings(answer);
             string label = $"{resource.QualifiedSingular}/{answer.Body?["metadata"]?["name"] ?? manifest.Name}";
@@ -68,6 +75,8 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
             {
                 _definedKinds.Add($"{answer.Body?["spec"]?["names"]?["kind"]}");
             }
+            Applied?.Add(new AppliedObject(label, resource.Namespaced ? space : "", live is not { Ok: true },
+                live is { Ok: true, Body: { } before } && answer.Body is { } after ? FieldChanges.OfObject(before, after) : []));
             string suffix = dryRun switch { DryRun.Client => " (dry run)", DryRun.Server => " (server dry run)", _ => "" };
             await output.WriteLineAsync($"{label} {result}{suffix}");
             return 0;
@@ -87,10 +96,9 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
     }
 
     private async Task<(ApiAnswer Answer, string Result)> WriteAsync(
-        ApiResource resource, string space, string name, JsonObject wanted, CancellationToken cancellation)
+        ApiResource resource, string space, string name, ApiAnswer? live, JsonObject wanted, CancellationToken cancellation)
     {
         string path = resource.ObjectPath(space, name);
-        ApiAnswer? live = name.Length == 0 ? null : await context.Client.GetAsync(path, cancellation);
         if (live is null or { Code: 404 })
         {
             JsonObject fresh = WithoutNulls(wanted).AsObject();

@@ -1,0 +1,62 @@
+using System.Text.Json.Nodes;
+using Hive.Api.Authentication;
+using Hive.Api.Authorization;
+using Hive.Api.Diagnoses;
+using Hive.Api.Storage;
+using Hive.Diagnoses;
+using Hive.Queen;
+using Hive.Store;
+
+namespace Hive.Api.Branches;
+
+/// <summary>
+/// Rehearses a branch beside an unchanged copy, and diagnoses both. The result has only what the
+/// change causes, and only what the caller may read.
+/// </summary>
+internal sealed class Planner(IQueen queen, BranchTable branches, IRehearsals rehearsals, Authorizer authorizer, ApiServerOptions options)
+{
+    /// <summary>Blocks for up to <see cref="ApiLimits.PlanTimeout"/>.</summary>
+    public JsonObject Run(ServedBranch branch, StoreBranch changed, string[] lost, Caller user, CancellationToken cancellation)
+    {
+        ApiLimits limits = options.Limits;
+        long begun = options.Time.GetTimestamp();
+        StoreBranch unchanged = branches.Copy(branch.Origin);
+        long objects = Count(changed) + Count(unchanged);
+        // Each branch has a cache of its own, because one revision means different objects in them.
+        ObjectStorage ofChanged = new(queen, limits, options.Storage), ofUnchanged = new(queen, limits, options.Storage);
+        CallerObjects Objects(StoreBranch of) =>
+            new(of == changed ? ofChanged : ofUnchanged, of.Store.Snapshot(), branch.Kinds, authorizer, user);
+        ClusterView View(StoreBranch of) => new(Objects(of), of.Now.Wall.ToDateTime()) { IsPlan = true };
+
+        var plan = (JsonObject)JsonNode.Parse(rehearsals.Run(new PlanRun(changed, unchanged, lost,
+            writes => branch.Reviews.ReviewAsync(writes, cancellation).AsTask().GetAwaiter().GetResult(),
+            (of, pod) => PodNeeds.Lack(Objects(of), pod), LimitReached)))!;
+        // In a rehearsal that has not ended, pods would seem to hang that only had no turn yet.
+        bool isWhole = $"{plan["stopped"]}".Length == 0;
+        (ClusterView without, ClusterView with) = (View(unchanged), View(changed));
+        plan["diagnoses"] = new JsonArray(isWhole ? [.. Diagnoser.Caused(without, with).Select(found => found.ToJson())] : []);
+        Restrict(plan, user);
+        return plan;
+
+        string? LimitReached()
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (options.Time.GetElapsedTime(begun) > limits.PlanTimeout) return $"it took more than {limits.PlanTimeout.TotalSeconds:0} s";
+            if (Count(changed) + Count(unchanged) - objects > limits.PlanObjects) return $"it made more than {limits.PlanObjects} objects";
+            return branches.HasRoom ? null : "it used all the memory that this queen has for plans";
+        }
+    }
+
+    private static long Count(StoreBranch branch) => branch.Store.Snapshot().KeyCount;
+
+    private void Restrict(JsonObject plan, Caller user)
+    {
+        var allowed = new Dictionary<string, bool>(StringComparer.Ordinal);
+        (plan["pods"] as JsonArray)?.RemoveAll(row => !MaySeePods($"{row?["namespace"]}"));
+        (plan["refused"] as JsonArray)?.RemoveAll(row => !MaySeePods($"{row?["namespace"]}"));
+
+        bool MaySeePods(string space) => allowed.TryGetValue(space, out bool known)
+            ? known
+            : allowed[space] = authorizer.Decide(user, new AccessRequest("list", "", "pods", "", space, "")).Allowed;
+    }
+}
