@@ -132,6 +132,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new DashboardEndpoint(),
             new DashboardData(queen, limits),
             new TimelineEndpoint(queen, options.Timeline, timeline, authorizer, time),
+            new UndoEndpoint(queen, storage, store, _served, authorizer, options),
             new RecordsEndpoint(options.Timeline, limits),
             new WhyEndpoint(storage, store, _served, authorizer, timeline, ServiceRange.Dns(options.ServiceRanges.Primary),
                 limits, time),

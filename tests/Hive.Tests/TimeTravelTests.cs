@@ -64,7 +64,7 @@ public sealed class TimeTravelTests(SmallCluster small) : IClassFixture<SmallClu
     [Theory]
     [InlineData("get", "pods", "--at", "30d")]
     [InlineData("kubeconfig", "--at", "30d")]
-    [InlineData("diff", "--from", "30d")]
+    [InlineData("diff", "--from", "30d", "--to", "29d")]
     [InlineData("rollback", "namespace/default", "--to", "30d")]
     public async Task Time_before_the_kept_history_is_rejected_with_the_oldest_time(params string[] words) =>
         (await HiveAsync(words)).MustFail("the cluster's history begins at revision");

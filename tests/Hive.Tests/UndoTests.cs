@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -140,6 +141,22 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
     }
 
     [Fact]
+    public async Task The_printed_undo_of_a_label_on_a_namespace_leaves_its_objects_alone()
+    {
+        await SpaceAsync("alone");
+        (await Cluster.KubectlAsync("create", "configmap", "c", "-n", "alone", "--from-literal=a=old")).Must();
+        (await Cluster.KubectlAsync("label", "namespace", "alone", "team=a")).Must();
+        (await Cluster.KubectlAsync("patch", "configmap", "c", "-n", "alone", "-p", """{"data":{"a":"new"}}""")).Must();
+        JsonNode timeline = JsonNode.Parse(
+            (await Cluster.KubectlAsync("get", "--raw", "/hive/v1/timeline?resource=namespaces&name=alone")).Must().Output)!;
+
+        (await Cluster.HiveAsync([.. $"{timeline["entries"]![0]!["undo"]!["command"]}".Split(' ').Skip(1), "--yes"])).Must();
+
+        Assert.Equal("", await FieldAsync("alone", "namespace/alone", "{.metadata.labels.team}"));
+        Assert.Equal("new", await FieldAsync("alone", "configmap/c", "{.data.a}"));
+    }
+
+    [Fact]
     public async Task An_editor_compares_and_restores_a_namespace_and_is_told_what_was_skipped()
     {
         await SpaceAsync("team");
@@ -155,6 +172,9 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
         Assert.Matches("you may not list them: .*roles.rbac", diff.Error);
         Assert.EndsWith("1 object restored.\n", (await editor(["rollback", "namespace/team", "--to", then])).Must().Output,
             StringComparison.Ordinal);
+        ToolResult all = await editor(["diff", "-n", "team", "--from", "30d"]);
+        Assert.Contains("the comparison begins there", all.Error, StringComparison.Ordinal);
+        Assert.Contains("+ configmap/c ", all.Output, StringComparison.Ordinal);
         (await editor(["diff", "-n", "default", "--from", then])).MustFail("cannot list");
     }
 

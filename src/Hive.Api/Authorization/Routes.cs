@@ -89,6 +89,7 @@ public static class Routes
         // It only converts the text that it gets.
         new("/hive/v1/manifests", RouteRule.Authenticated),
         // They read each object with the caller's own permissions.
+        new("/hive/v1/undo", RouteRule.Authenticated),
         new("/hive/v1/why", RouteRule.Authenticated),
         new("/hive/v1/why/connection", RouteRule.Authenticated),
         new("/submit_task", RouteRule.Tasks),

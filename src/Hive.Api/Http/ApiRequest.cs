@@ -16,6 +16,8 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     /// <summary>Maximum length of a warning, because clients limit the size of headers.</summary>
     private const int LongestWarning = 512;
 
+    public const string BeforeNamespace = "rights in a namespace do not reach back before its creation";
+
     private string? _auditId;
 
     public HttpContext Http { get; } = http;
@@ -162,8 +164,7 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     {
         // A branch has revisions of its own, and no past.
         if (Copy is { IsHistory: false } || Permit?.OldestRevision() is not { } oldest || revision >= oldest) return null;
-        return StatusErrors.Expired(
-            $"too old resource version: {revision} ({oldest}); rights in a namespace do not reach back before its creation");
+        return StatusErrors.Expired($"too old resource version: {revision} ({oldest}); {BeforeNamespace}");
     }
 
     /// <summary>Adds a warning for the user. kubectl prints it.</summary>

@@ -7,7 +7,10 @@ namespace Hive.Timeline;
 /// <param name="IsDeleted">The change was the object's deletion.</param>
 public sealed record Undo(ObjectName Target, long Revision, bool IsDeleted = false)
 {
-    public string Command => IsDeleted ? $"hive undelete {Words}" : $"hive rollback {Words} --to {Revision}";
+    public string Command => IsDeleted ? $"hive undelete {Words}" : $"hive rollback {Words} --to {Revision}{Scope}";
+
+    /// <summary>The rollback of a namespace would otherwise take back all later changes in it too.</summary>
+    private string Scope => Target is { Group: "", Resource: "namespaces" } ? " --without-content" : "";
 
     private string Words => Target.Namespace.Length == 0 ? $"{Target}" : $"-n {Target.Namespace} {Target}";
 

@@ -47,7 +47,8 @@ internal static class DiffCommand
     {
         OutputForm form = GetCommand.ParseForm(parsed.GetValue(Form) ?? "table");
         CheckOrder(parsed.GetValue(From)!, parsed.GetValue(To));
-        CommandContext older = PastCluster.Open(context, parsed.GetValue(From)), newer = PastCluster.Open(context, parsed.GetValue(To));
+        CommandContext older = await OldestSinceAsync(context, parsed.GetValue(From)!, cancellation);
+        CommandContext newer = PastCluster.Open(context, parsed.GetValue(To));
         foreach (CommandContext side in new[] { older, newer })
         {
             ApiAnswer answer = await PastCluster.CheckAsync(side, cancellation);
@@ -60,7 +61,7 @@ internal static class DiffCommand
         IReadOnlyList<(ApiResource Resource, string? Name)> targets = words.Length > 0
             ? await GetCommand.TargetsAsync(context, words, cancellation)
             : AllKinds(await older.CatalogAsync(cancellation), await newer.CatalogAsync(cancellation), @namespace is null);
-        var content = new NamespaceContent([.. targets.Select(target => target.Resource).Distinct()], @namespace);
+        var content = new NamespaceContent([.. targets.Select(target => target.Resource).Distinct()], @namespace) { IsEmptyBeforeCreation = true };
         var before = await content.ReadAsync(older, cancellation);
         var after = await content.ReadAsync(newer, cancellation);
         if (content.Forbidden is { } kinds) await Console.Error.WriteLineAsync($"Not compared, because you may not list them: {kinds}");
@@ -90,6 +91,19 @@ internal static class DiffCommand
             Console.WriteLine(changes.Count == 0 ? "No difference." : $"{changes.Count} object{(changes.Count == 1 ? "" : "s")} changed.");
         }
         return changes.Count == 0 ? 0 : 1;
+    }
+
+    /// <summary>The cluster at that point, or at the oldest kept one if that is later.</summary>
+    private static async Task<CommandContext> OldestSinceAsync(CommandContext context, string from, CancellationToken cancellation)
+    {
+        CommandContext asked = PastCluster.Open(context, from);
+        if ((await PastCluster.CheckAsync(asked, cancellation)).Code != 410) return asked;
+        JsonObject? reach = (await context.Client.GetAsync("/hive/v1/timeline?limit=1", cancellation)).Body;
+        if ((long?)reach?["oldestRevision"] is not { } oldest) return asked;
+        oldest = Math.Max(1, oldest);
+        string time = (DateTimeOffset?)reach["oldestTime"] is { } begin ? $" of {MomentText.Show(begin)}" : "";
+        await Console.Error.WriteLineAsync($"Warning: the history begins at revision {oldest}{time}, so the comparison begins there");
+        return PastCluster.Open(context, $"{oldest}");
     }
 
     /// <summary>The kinds of both points in time, because a definition may have been deleted between them.</summary>

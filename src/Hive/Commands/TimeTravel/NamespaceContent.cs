@@ -42,6 +42,9 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
     /// <summary>The kinds that were skipped because the user may not list them. Null if there are none.</summary>
     public string? Forbidden => _forbidden.Count == 0 ? null : string.Join(", ", _forbidden);
 
+    /// <summary>The namespace counts as empty before its creation, where the user's rights do not reach.</summary>
+    public bool IsEmptyBeforeCreation { get; init; }
+
     /// <summary>All kinds, inside or outside namespaces, that can be read and created.</summary>
     public static IReadOnlyList<ApiResource> Kinds(ResourceCatalog catalog, bool isNamespaced) =>
     [
@@ -66,6 +69,12 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
                 ApiAnswer answer = await context.Client.GetAsync(path, cancellation);
                 // The kind may not have existed at that time.
                 if (answer.Code == 404 || (answer.Code == 403 && Skips(kind))) break;
+                if (answer.Code == 410 && IsEmptyBeforeCreation
+                    && answer.Message.EndsWith(Api.Http.ApiRequest.BeforeNamespace, StringComparison.Ordinal))
+                {
+                    break;
+                }
+                PastCluster.Warn(answer);
                 if (!answer.Ok || answer.Body is null) throw new UsageException($"{kind.Plural} cannot be listed: {answer.Message}");
                 foreach (JsonObject item in (answer.Body["items"] as JsonArray ?? []).OfType<JsonObject>())
                 {

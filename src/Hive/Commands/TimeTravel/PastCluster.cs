@@ -11,6 +11,8 @@ internal static class PastCluster
     /// <summary>The option for commands that only read.</summary>
     public static readonly Option<string?> At = new("--at") { Description = $"Show the state at this point in time: {MomentText.Forms}" };
 
+    private static readonly HashSet<string> Warned = new(StringComparer.Ordinal);
+
     /// <summary>
     /// Returns a context that reads the cluster at an earlier time. It shares the connections of
     /// the given one.
@@ -29,6 +31,12 @@ internal static class PastCluster
         return moment.Revision is { } revision
             ? string.Create(CultureInfo.InvariantCulture, $"/history/{revision}")
             : $"/history/{moment.Time!.Value.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'", CultureInfo.InvariantCulture)}";
+    }
+
+    /// <summary>Prints what an answer about the past lacks. Each warning is printed once.</summary>
+    public static void Warn(ApiAnswer answer)
+    {
+        foreach (string warning in answer.Warnings.Where(Warned.Add)) Console.Error.WriteLine(TerminalText.Escape($"Warning: {warning}"));
     }
 
     /// <summary>

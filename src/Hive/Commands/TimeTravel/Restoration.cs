@@ -158,10 +158,10 @@ internal sealed class Restoration(CommandContext context, IReadOnlyList<RestoreS
     /// <summary>Helm does not know of a rollback that leaves its records alone.</summary>
     private void MentionHelm(IEnumerable<RestoreStep> open)
     {
-        foreach (string? release in open.Where(step => step.Then is not null).Select(step => step.InstalledBy).Distinct())
+        foreach (string? release in open.Select(step => step.Then).OfType<JsonObject>().Select(HelmRelease.Installing).Distinct())
         {
             if (release is null || steps.Any(step => step.RecordOf == release)) continue;
-            Console.WriteLine($"The next `helm upgrade` of {TerminalText.Escape(release)} applies its chart and values again.");
+            Console.WriteLine(HelmRelease.Reminder(TerminalText.Escape(release)));
         }
     }
 

@@ -26,13 +26,6 @@ internal sealed record RestoreStep(ObjectKey Key, JsonObject? Then, JsonObject? 
     public int Rank => Key.IsNamespace || Key.IsDefinition ? 0
         : Key.Resource.Group is "apps" or "batch" || Key.Resource.Plural is "pods" or "replicationcontrollers" ? 2 : 1;
 
-    /// <summary>The name of the Helm release, if the object is Helm's record of one of its revisions.</summary>
-    public string? RecordOf => Key.Resource is { Group: "", Plural: "secrets" or "configmaps" }
-        && Key.Name.StartsWith("sh.helm.release.", StringComparison.Ordinal)
-        && (Then ?? Now)?["metadata"]?["labels"] is JsonObject labels && (string?)labels["owner"] == "helm"
-            ? (string?)labels["name"]
-            : null;
-
-    /// <summary>The name of the Helm release that has installed the object.</summary>
-    public string? InstalledBy => (string?)(Then ?? Now)?["metadata"]?["annotations"]?["meta.helm.sh/release-name"];
+    /// <inheritdoc cref="HelmRelease.Recorded"/>
+    public string? RecordOf => (Then ?? Now) is { } value ? HelmRelease.Recorded(value) : null;
 }

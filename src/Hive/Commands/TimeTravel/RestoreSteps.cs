@@ -12,11 +12,15 @@ internal enum Pruning { None = 0, Objects = 1, Claims = 2 }
 /// <summary>Finds the steps that restore an object, and with a namespace or a definition all that was in it.</summary>
 internal sealed class RestoreSteps(CommandContext context, CommandContext past, Pruning pruning, CancellationToken cancellation)
 {
+    /// <summary>False: of a namespace, only the object itself is restored.</summary>
+    public bool WithContent { get; init; } = true;
+
     /// <exception cref="UsageException">The object did not exist then, is being deleted, or cannot be read.</exception>
     public async Task<IReadOnlyList<RestoreStep>> OfAsync(ObjectKey key)
     {
         ApiAnswer then = await past.Client.GetAsync(key.Path, cancellation), now = await context.Client.GetAsync(key.Path, cancellation);
-        if (key.IsNamespace && then.Code == 403)
+        PastCluster.Warn(then);
+        if (key.IsNamespace && WithContent && then.Code == 403)
         {
             Console.WriteLine($"! {key}: you may not read its labels and annotations, so they are not restored");
             return await InNamespaceAsync(key.Name, isMissing: false);
@@ -28,7 +32,7 @@ internal sealed class RestoreSteps(CommandContext context, CommandContext past, 
             throw new UsageException($"{key} did not exist then; `hive history {key.Words}` shows its versions"
                 + (step.Now is null ? "" : $", and `hive delete {key.Words}` removes it"));
         }
-        if (key.IsNamespace) return [step, .. await InNamespaceAsync(key.Name, step.Now is null)];
+        if (key.IsNamespace && WithContent) return [step, .. await InNamespaceAsync(key.Name, step.Now is null)];
         if (key.IsDefinition && step.Now is null) return [step, .. await OfDefinitionAsync(step.Then)];
         return [step with { LeftAlone = WhyClaimIsOther(step) }];
     }

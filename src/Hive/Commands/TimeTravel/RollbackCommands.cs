@@ -34,9 +34,13 @@ internal static class RollbackCommands
         {
             Description = "Also delete claims that were created in the namespace since then, with their volumes",
         };
+        var alone = new Option<bool>("--without-content") { Description = "Of a namespace, restore only its own labels and annotations" };
         var command = new Command("rollback",
             "Restore objects, or a whole namespace, to an earlier state. Shows the changes, and asks before it makes them.\n"
-            + "The files in volumes do not go back") { What, to, CommandContext.Namespace, prune, pruneClaims, NewVolumes, DryRun, Yes };
+            + "The files in volumes do not go back")
+        {
+            What, to, CommandContext.Namespace, prune, pruneClaims, alone, NewVolumes, DryRun, Yes,
+        };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             CommandContext past = PastCluster.Open(context, parsed.GetValue(to));
@@ -44,8 +48,10 @@ internal static class RollbackCommands
             if (!kept.Ok) return CommandContext.Complain(kept, "the past");
             Pruning pruning = (parsed.GetValue(prune) ? Pruning.Objects : 0) | (parsed.GetValue(pruneClaims) ? Pruning.Claims : 0);
             IReadOnlyList<ObjectKey> keys = await HistoryCommand.KeysAsync(context, parsed, parsed.GetValue(What) ?? [], cancellation);
+            if (pruning != Pruning.None && parsed.GetValue(alone)) throw new UsageException("--without-content leaves nothing to prune");
+            var finder = new RestoreSteps(context, past, pruning, cancellation) { WithContent = !parsed.GetValue(alone) };
             var steps = new List<RestoreStep>();
-            foreach (ObjectKey key in keys) steps.AddRange(await new RestoreSteps(context, past, pruning, cancellation).OfAsync(key));
+            foreach (ObjectKey key in keys) steps.AddRange(await finder.OfAsync(key));
             return await new Restoration(context, steps, parsed.GetValue(NewVolumes))
                 .RunAsync(parsed.GetValue(DryRun), parsed.GetValue(Yes), cancellation);
         }));

@@ -1,0 +1,95 @@
+using System.Text.Json.Nodes;
+using Hive.Api.Authorization;
+using Hive.Api.Http;
+using Hive.Api.Storage;
+using Hive.Objects;
+using Hive.Queen;
+using Hive.Store;
+using Hive.Timeline;
+
+namespace Hive.Api.History;
+
+/// <summary>
+/// <c>GET /hive/v1/undo?path=OBJECT&amp;revision=N</c>: the request that gives an object its state of
+/// that revision, and the fields that this changes. The caller sends that request, so it passes the
+/// same checks as any other write.
+/// </summary>
+internal sealed class UndoEndpoint(
+    IQueen queen, ObjectStorage storage, StoreClient store, ServedResources served, Authorizer authorizer, ApiServerOptions options)
+    : IEndpoint
+{
+    public async ValueTask<bool> TryServeAsync(ApiRequest request)
+    {
+        if (request.Path != "/hive/v1/undo") return false;
+        Outcome<JsonObject> outcome = request.IsMethod("GET") ? await PrepareAsync(request) : StatusErrors.MethodNotAllowed;
+        if (outcome.TryGet(out JsonObject? answer, out StatusError? error)) await request.AnswerLineAsync(200, answer);
+        else await request.RefuseAsync(error);
+        return true;
+    }
+
+    private async ValueTask<Outcome<JsonObject>> PrepareAsync(ApiRequest request)
+    {
+        if (!request.Query.Number("revision").TryGet(out long? revision, out StatusError? error)) return error;
+        if (RequestTarget.Parse(Uri.UnescapeDataString(request.Query.Text("path"))) is not { Name.Length: > 0, Subresource: "" } target
+            || revision is not > 0)
+        {
+            return StatusErrors.BadRequest("give the path of one object, and a revision");
+        }
+        // A binding in a namespace also applies to the Namespace object itself.
+        string scope = target is { Group: "", Resource: "namespaces" } ? target.Name : target.Namespace;
+        var access = new AccessRequest("get", target.Group, target.Resource, "", scope, target.Name);
+        if (!authorizer.Decide(request.User, access).Allowed) return access.Forbidden(request.User.Name);
+        if (revision < new Permit(request, access, authorizer, queen.Store).OldestRevision())
+        {
+            return StatusErrors.Expired(ApiRequest.BeforeNamespace);
+        }
+        if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? now, out error)) return error;
+        if (served.Current.Stored.FirstOrDefault(one => one.Group == target.Group && one.Plural == target.Resource) is not { } kind)
+        {
+            return StatusErrors.NoSuchResource;
+        }
+        var name = new ObjectName(kind.Group, kind.Version, kind.Plural, kind.Kind, kind.Namespaced ? target.Namespace : "", target.Name);
+        Outcome<PastState> opened = await PastState.OpenAsync(queen.Store, options.Timeline, new(revision, null), request.Cancellation);
+        if (!opened.TryGet(out PastState? past, out error)) return error;
+        // The cache of decoded objects must not get a version from the timeline, whose status may be a newer one.
+        HiveObject? then = new ObjectStorage(queen, options.Limits, options.Storage)
+            .Find(past.Store.Snapshot(), kind, name.Namespace, name.Name)?.Value;
+        if (then is null || past.Keys?.Unknown.Count > 0)
+        {
+            return StatusErrors.Expired($"no version of {name} at revision {revision} is kept; `hive history {name}` lists the kept ones");
+        }
+        HiveObject? present = storage.Find(now, kind, name.Namespace, name.Name)?.Value;
+        if (present?.Metadata.DeletionTimestamp is not null) return Refusal($"{name} is still being deleted; try again later");
+        if (present is null && then is Namespace or CustomResourceDefinition or PersistentVolumeClaim)
+        {
+            string rest = then is PersistentVolumeClaim ? "its volume" : "its objects";
+            return Refusal($"{name} must come back with {rest}; run `{new Undo(name, revision.Value, IsDeleted: true).Command}`");
+        }
+        return Describe(name, Json(kind, then), present is null ? null : Json(kind, present));
+    }
+
+    private static JsonObject Describe(ObjectName name, JsonObject then, JsonObject? now)
+    {
+        var answer = new JsonObject
+        {
+            ["changes"] = new JsonArray(now is null ? [] : [.. FieldChanges.OfObject(now, then).Select(change => change.ToJson())]),
+        };
+        if (now is not null && JsonNode.DeepEquals(ObjectContent.Of(then), ObjectContent.Of(now))) return answer;
+        answer["request"] = RestoreRequest.Of(name.Path, then, now).ToJson();
+        answer["notes"] = new JsonArray([.. new[]
+        {
+            HelmRelease.Installing(then) is { } release ? HelmRelease.Reminder(release) : null,
+            now is null && ObjectContent.IsDone(then) ? "It was complete, and will run again." : null,
+        }.OfType<string>().Select(note => JsonValue.Create(note))]);
+        return answer;
+    }
+
+    private static JsonObject Json(KindDefinition kind, HiveObject value)
+    {
+        JsonObject json = HiveJson.ToNode(value);
+        (json["apiVersion"], json["kind"]) = (kind.ApiVersion, kind.Kind);
+        return json;
+    }
+
+    private static StatusError Refusal(string message) => new(409, "Conflict", message);
+}
