@@ -136,6 +136,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new RecordsEndpoint(options.Timeline, limits),
             new WhyEndpoint(storage, store, _served, authorizer, timeline, ServiceRange.Dns(options.ServiceRanges.Primary),
                 limits, time),
+            new DifferenceEndpoint(),
             new SessionEndpoint(browsers),
             new QueensEndpoint(queen, _queens, authorizer),
             new QueenJoinEndpoint(queen, storage, store, bootstrap, options.GrantQueen),

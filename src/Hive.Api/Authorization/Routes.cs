@@ -88,6 +88,8 @@ public static class Routes
         new("/hive/v1/timeline/records", RouteRule.Superusers),
         // It only converts the text that it gets.
         new("/hive/v1/manifests", RouteRule.Authenticated),
+        // It only compares the objects that it gets.
+        new("/hive/v1/difference", RouteRule.Authenticated),
         // They read each object with the caller's own permissions.
         new("/hive/v1/undo", RouteRule.Authenticated),
         new("/hive/v1/why", RouteRule.Authenticated),

@@ -47,7 +47,7 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
     private async Task<ProbedQueen[]> AskAllAsync(HttpClient client)
     {
         QueenStatus own = queen.Status;
-        ProbedQueen[] all = await Task.WhenAll(own.Members.Select(
+        ProbedQueen[] all = await Task.WhenAll(own.Members.OrderBy(member => member.Name, StringComparer.Ordinal).Select(
             member => member.Id == own.Self ? Task.FromResult(Self(member, own)) : AskAsync(client, member)));
         Volatile.Write(ref _endedAt, time.GetTimestamp());
         return all;

@@ -74,6 +74,7 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("api GET /hive/v1/keys", Top),
         ("api GET /hive/v1/queens", Top),
         ("api GET /hive/v1/verdict", Known),
+        ("api POST /hive/v1/difference", Known),
         ("api POST /hive/v1/browser-session", Known),
         ("api DELETE /hive/v1/browser-session", Known),
         ("api GET /hive/v1/encryption", Top),

@@ -4,7 +4,7 @@ import { make } from './dom.js';
 import { alertOf, clock, soft } from './parts.js';
 import { repeat } from './timing.js';
 
-const ASK_EVERY = 5000, KEPT = 30 * 60000, SHORTEST_AXIS = 30000, GAP = 60000;
+const ASK_EVERY = 5000, KEPT = 30 * 60000, SHORTEST_AXIS = 5000, GAP = 60000;
 const WIDTH = 300, HEIGHT = 60;
 /** @type {Record<string, number>} */
 const FACTORS = { n: 1e-9, u: 1e-6, m: 1e-3, k: 1e3, M: 1e6, G: 1e9, T: 1e12, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, Ti: 2 ** 40 };
@@ -42,7 +42,9 @@ export function shape(tag, attributes, ...children) {
  */
 function chart(title, samples, field, format, limit) {
   const last = samples[samples.length - 1], begin = Math.min(samples[0].at, last.at - SHORTEST_AXIS);
-  const peak = Math.max(...samples.map(sample => sample[field])), top = Math.max(limit, peak * 1.25, field === 'cpu' ? 0.01 : 1);
+  // A distant limit would press the line flat.
+  const peak = Math.max(...samples.map(sample => sample[field]));
+  const top = Math.max(limit < 4 * peak ? limit : 0, peak * 1.25, field === 'cpu' ? 0.01 : 1);
   const x = (/** @type {Sample} */ sample) => WIDTH * (sample.at - begin) / (last.at - begin);
   const y = (/** @type {Sample} */ sample) => HEIGHT * (1 - sample[field] / top);
   /** @type {Sample[][]} The line is broken where nothing was measured. */

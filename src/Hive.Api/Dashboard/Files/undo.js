@@ -33,8 +33,8 @@ export function undoButton({ command, path, revision }, title = 'Undo') {
     }
     const { changes = [], request, notes = [] } = plan;
     if (!request) return 'The object already is as it was then.';
-    const shown = [changes.length ? [make('p', {}, 'These fields change now:'), difference(changes)]
-      : make('p', {}, 'The object comes back.'),
+    const shown = [changes.length > 0 ? [make('p', {}, 'These fields change now:'), difference(changes)]
+      : make('p', {}, 'The object gets the state that it had then.'),
       notes.map((/** @type {string} */ note) => make('p', { className: 'wait' }, note)),
       soft('On the command line: ', make('code', {}, command))];
     if (!await ask(`Undo the change of ${decodeURIComponent(path.split('/').at(-1) ?? '')}?`, shown, 'Undo the change')) return '';
