@@ -61,12 +61,15 @@ public sealed class Site : IAsyncDisposable
     }
 
     /// <summary>Starts a cluster with one drone for each address, on machine 1 and the following ones.</summary>
-    public async Task<SiteCluster> StartClusterAsync(params string[] addresses)
+    public Task<SiteCluster> StartClusterAsync(params string[] addresses) => StartClusterAsync(1, addresses);
+
+    /// <summary>Starts a cluster whose first machines also have a queen each.</summary>
+    public async Task<SiteCluster> StartClusterAsync(int queens, string[] addresses)
     {
         // Clusters on the same machines need different ports.
         var cluster = new SiteCluster(this, 16_400 + 10 * _clusters.Count);
         _clusters.Add(cluster);
-        await cluster.StartAsync(addresses);
+        await cluster.StartAsync(addresses, queens);
         return cluster;
     }
 

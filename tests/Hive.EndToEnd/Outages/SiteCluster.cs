@@ -47,7 +47,7 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
 
     public static string Drone(int machine) => $"drone-{machine}";
 
-    public async Task StartAsync(string[] addresses)
+    public async Task StartAsync(string[] addresses, int queens = 1)
     {
         _drones = addresses.Length;
         var description = new JsonObject
@@ -56,13 +56,13 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
             ["data"] = ".",
             ["podRange"] = site.IsDualStack ? "10.42.0.0/16,fd42::/48" : "10.42.0.0/16",
             ["serviceRange"] = site.IsDualStack ? "10.43.0.0/16,fd43::/112" : "10.43.0.0/16",
-            ["queens"] = new JsonArray(new JsonObject
+            ["queens"] = new JsonArray([.. addresses.Take(queens).Select((address, i) => new JsonObject
             {
-                ["name"] = Queen,
-                ["peer"] = $"{addresses[0]}:{firstPort}",
-                ["etcd"] = $"{addresses[0]}:{firstPort + 1}",
-                ["api"] = $"{addresses[0]}:{firstPort + 2}",
-            }),
+                ["name"] = $"queen-{i + 1}",
+                ["peer"] = $"{address}:{firstPort}",
+                ["etcd"] = $"{address}:{firstPort + 1}",
+                ["api"] = $"{address}:{firstPort + 2}",
+            })]),
             ["drones"] = new JsonArray([.. addresses.Select((address, i) => new JsonObject
             {
                 ["name"] = Drone(i + 1), ["listen"] = $"{address}:{firstPort + 3}", ["runtime"] = "process",
@@ -70,7 +70,7 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
         };
         await File.WriteAllTextAsync(ClusterFile, description.ToJsonString());
         (await Tool.RunAsync(Tool.Hive, ["certs", "--cluster", ClusterFile])).Must();
-        Start(Queen);
+        for (int i = 1; i <= queens; i++) Start($"queen-{i}");
         for (int i = 1; i <= _drones; i++) Start(Drone(i));
         await WaitUntilReadyAsync();
     }
@@ -84,7 +84,7 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
     public void Start(string name, string? path = null)
     {
         string[] program = path is null ? [Tool.Hive] : ["env", $"PATH={path}", Tool.Hive];
-        string[] command = name == Queen ? ["queen"] : ["drone", "--remove-pods-at-exit"];
+        string[] command = IsQueen(name) ? ["queen"] : ["drone", "--remove-pods-at-exit"];
         Process process = _running[name] = Tool.Start(
             "nsenter", [$"--net={site.Place(name[^1] - '0')}", .. program, .. command, "--cluster", ClusterFile, "--name", name]);
         void Take(object sender, DataReceivedEventArgs line)
@@ -107,6 +107,8 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
     }
 
     public bool IsRunning(string name) => !_running[name].HasExited;
+
+    public int ProcessOf(string name) => _running[name].Id;
 
     /// <summary>The output of kubectl. Fails if the command fails.</summary>
     public async Task<string> KubectlAsync(params string[] arguments) => (await TryKubectlAsync(null, arguments)).Must().Output;
@@ -162,8 +164,8 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_running.Where(member => member.Key != Queen).Select(member => StopAsync(member.Value)));
-        if (_running.ContainsKey(Queen)) await KillAsync(Queen);
+        await Task.WhenAll(_running.Where(member => !IsQueen(member.Key)).Select(member => StopAsync(member.Value)));
+        foreach (string queen in _running.Keys.Where(IsQueen).ToArray()) await KillAsync(queen);
         KillRemainingPods();
         Delete();
     }
@@ -175,6 +177,8 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
         Mounts.Clear(Folder);
         Directory.Delete(Folder, recursive: true);
     }
+
+    private static bool IsQueen(string name) => name.StartsWith("queen-", StringComparison.Ordinal);
 
     private Task<ToolResult> TryKubectlAsync(string? input, params string[] arguments) => Tool.RunAsync("nsenter",
         [$"--net={site.Place(1)}", "kubectl", "--kubeconfig", Path.Combine(Folder, "kubeconfig"), "--cache-dir", Folder, .. arguments],

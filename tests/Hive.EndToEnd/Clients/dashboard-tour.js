@@ -1,0 +1,319 @@
+// Opens each page of the dashboard while the shop is healthy, while it is broken, with a dead queen, and without a majority.
+// Arguments: the program hive, the cluster's folder, a folder for the pictures, and the process ids of the three queens.
+const assert = require('node:assert/strict');
+const { execFileSync, spawnSync } = require('node:child_process');
+const { writeFileSync } = require('node:fs');
+const { chromium } = require('playwright-core');
+
+const [program, folder, pictures, ...queens] = process.argv.slice(2);
+const WIDE = { width: 1280, height: 800 }, NARROW = { width: 390, height: 800 };
+const ADMIN = ['--profile', `${folder}/client.json`], ALICE = ['--kubeconfig', `${folder}/alice.yaml`];
+const problems = [];
+let browser, latest;
+
+const hive = (user, ...words) => spawnSync(program, [...words, ...user], { encoding: 'utf8' });
+
+function must(user, ...words) {
+  const { status, stdout, stderr } = hive(user, ...words);
+  assert.equal(status, 0, `hive ${words.join(' ')}: ${stdout}${stderr}`);
+  return stdout;
+}
+
+const kubectl = (...words) =>
+  execFileSync('kubectl', ['--kubeconfig', `${folder}/kubeconfig`, '--cache-dir', folder, '-n', 'shop', ...words], { encoding: 'utf8' });
+
+/** Each page, and a text that it has when it is complete. */
+const PAGES = [
+  ['#/', 'Latest changes'], ['#/map', 'shop.example'], ['#/timeline', 'created'], ['#/list//pods', 'db-0'],
+  ['#/list/apps/deployments', 'front'], ['#/all', 'configmaps'], ['#/store', 'Keys'], ['#/apply', 'Plan runs'],
+  ['#/search/front', 'objects found'], ['#/view/apps/deployments/shop/api', 'migrate (init)'], ['#/view//pods/shop/db-0', 'data-db-0'],
+];
+
+class Visitor {
+  /** Opens the link of `hive ui`. */
+  static async of(user) {
+    const visitor = new Visitor(), link = must(user, 'ui').trim();
+    const page = visitor.page = await (await browser.newContext({ ignoreHTTPSErrors: true, viewport: WIDE })).newPage();
+    visitor.host = new URL(link).hostname;
+    page.setDefaultTimeout(Number(process.env.HIVE_PAGE_SECONDS ?? 90) * 1000);
+    page.on('pageerror', error => problems.push(error.stack));
+    page.on('console', message => {
+      if (message.type() === 'error'
+        && !visitor.expected?.test(message.text())) problems.push(`${message.text()} ${message.location().url}`);
+    });
+    await page.goto(link);
+    await visitor.sees('.verdict');
+    return visitor;
+  }
+
+  /** Waits for an element with all the texts. */
+  async sees(selector, ...texts) {
+    latest = this.page;
+    await texts.reduce((found, hasText) => found.filter({ hasText }), this.page.locator(selector)).first().waitFor();
+  }
+
+  async open(hash, ...texts) {
+    const before = await this.page.$('main > div:last-child');
+    if (await this.page.evaluate(hash => location.hash !== hash && (location.hash = hash),
+      hash)) await before.waitForElementState('hidden');
+    await this.sees('main', ...texts);
+  }
+
+  press(name) {
+    return this.page.getByRole('button', { name, exact: true }).first().click();
+  }
+
+  tab(name) {
+    return this.page.getByRole('tab', { name }).click();
+  }
+
+  async assertFits(what) {
+    const excess = await this.page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
+    if (excess > 0) problems.push(`${what} is ${excess} pixels too wide`);
+  }
+
+  /** Takes the page in light, in dark, and narrow. */
+  async pictures(name) {
+    await this.page.evaluate(() => { document.getElementById('notice').hidden = true; });
+    for (const [look, colorScheme, size] of [['dark', 'dark', WIDE], ['narrow', 'light', NARROW], ['light', 'light', WIDE]]) {
+      await this.page.emulateMedia({ colorScheme });
+      await this.page.setViewportSize(size);
+      await this.page.screenshot({ path: `${pictures}/${name}-${look}.png` });
+      await this.assertFits(`${name} (${look})`);
+    }
+  }
+
+  /** Visits every page, wide and narrow. None may show an error. */
+  async tour(check = async () => {}) {
+    for (const [hash, text] of PAGES) {
+      await this.open(hash, text);
+      await this.page.waitForFunction(() => !document.querySelector('main .loading:empty'));
+      assert.deepEqual(await this.page.locator('main [role=alert]').allTextContents(), [], hash);
+      await check(hash);
+      for (const size of [NARROW, WIDE]) {
+        await this.page.setViewportSize(size);
+        await this.assertFits(hash);
+      }
+    }
+  }
+
+  /** The texts of the elements that are drawn in green. */
+  green() {
+    return this.page.locator('main .good').evaluateAll(all => all.filter(element => {
+      const [red, green, blue] = getComputedStyle(element).color.match(/[\d.]+/g).map(Number);
+      return green > red + 20 && green > blue + 20;
+    }).map(element => element.outerHTML));
+  }
+}
+
+async function healthy(admin) {
+  await admin.sees('.verdict.good', 'All is well', 'All 3 queens work: 1 may fail', '6 / 6');
+  await admin.sees('.chart', 'Memory');
+  assert.equal(await admin.page.locator('.queens .card').filter({ hasText: /(leader|follower) · (no lag|\d+ entr)/ }).count(), 3);
+  assert.notDeepEqual(await admin.green(), []);
+  await admin.pictures('healthy');
+  assert.match(must(ADMIN, 'status'),
+    /^All 3 queens work: 1 may fail\.[^]*queen-2 +https:[^]* [KM]iB [^]*no trouble found\nhistory: reaches back/);
+  await admin.tour(async hash => assert.ok(await admin.page.locator('#banner').isHidden(), hash));
+
+  await admin.open('#/view/networking.k8s.io/ingresses/shop/shop');
+  await admin.sees('tr', 'shop.example', '/api', '80');
+  await admin.page.click('td a:text-is("api")');
+  await admin.sees('main', 'app=api', '80/TCP', '8080');
+  await admin.open('#/view/networking.k8s.io/networkpolicies/shop/db', 'from pods with app=api in this namespace, on 8080/TCP');
+  await admin.open('#/view//pods/shop/db-0');
+  await admin.page.click('dd a:has-text("StatefulSet")');
+  await admin.sees('h1', 'db', '1 of 1 ready');
+  await admin.tab('Map');
+  for (const box of ['1 pod serves', 'db-0', 'data-db-0', 'drone-1']) await admin.sees('.box.good', box);
+
+  await admin.open('#/view/apps/deployments/shop/api/logs');
+  await admin.page.locator('.log div', { hasText: 'INFO listening <b>on 8080</b>' }).nth(1).waitFor();
+  await admin.sees('.log div', '/migrate', 'the schema is current');
+  await admin.sees('.log .ansi-2', 'INFO');
+  await admin.pictures('logs');
+
+  await admin.page.fill('#search', 'db');
+  await admin.page.keyboard.press('Enter');
+  await admin.sees('main', 'objects found', 'PersistentVolumeClaim', 'NetworkPolicy', 'StatefulSet');
+}
+
+async function scaling(visitor) {
+  await visitor.open('#/view/apps/deployments/shop/front');
+  await visitor.press('Scale');
+  for (const wrong of ['4x', '', '-1', '1.5']) {
+    await visitor.page.fill('dialog input', wrong);
+    await visitor.press('Set replicas');
+    await visitor.sees('dialog [role=alert]', `"${wrong}" is no number`);
+  }
+  await visitor.page.fill('dialog input', '0');
+  await visitor.press('Set replicas');
+  await visitor.sees('dialog', 'Stop all pods of front?');
+  await visitor.press('Cancel');
+  assert.equal(kubectl('get', 'deployment', 'front', '-o', 'jsonpath={.spec.replicas} {.metadata.generation}'), '3 1');
+  await visitor.press('Scale');
+  await visitor.page.fill('dialog input', '4');
+  await visitor.press('Set replicas');
+  await visitor.sees('h1', '4 of 4 ready');
+  await visitor.sees('.chart', 'Memory', 'of 256 MiB');
+  await visitor.pictures('deployment');
+
+  await visitor.tab('History');
+  await visitor.sees('.entry', 'by alice', '.spec.replicas');
+  await visitor.press('Go back to before this');
+  await visitor.press('Undo the change');
+  await visitor.sees('h1', '3 of 3 ready');
+}
+
+async function planning(visitor) {
+  await visitor.open('#/apply');
+  const manifests = 'apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: front, namespace: shop}\nspec: {replicas: 20}\n'
+    + '---\napiVersion: v1\nkind: Service\nmetadata: {name: db, namespace: shop}\nspec: {selector: {app: bd}}';
+  await visitor.page.fill('textarea', manifests);
+  await visitor.press('Plan');
+  await visitor.sees('.verdict.bad', 'would cause trouble');
+  await visitor.sees('main', 'exceeded quota');
+  await visitor.sees('.diagnosis', 'shop/db', 'app=bd');
+  await visitor.sees('.difference', '.spec.selector.app', '+ "bd"');
+  await visitor.pictures('plan');
+}
+
+/** Alice has the role edit in the shop, and nothing else. */
+async function withFewRights(alice) {
+  await alice.sees('#user', 'alice');
+  await alice.sees('.verdict.good', 'All is well in shop');
+  await alice.sees('main', 'You may not see the single queens', 'You may not see the state of the nodes');
+  await alice.sees('.chart', 'Memory');
+  await alice.tour(async () => assert.doesNotMatch(await alice.page.locator('main').innerText(), /10\.217\./));
+  await alice.open('#/list//nodes', 'Listing nodes is forbidden');
+  await alice.open('#/search/db', 'Not searched', 'clusterroles');
+  const status = must(ALICE, 'status');
+  assert.match(status, /^All 3 queens work/);
+  assert.doesNotMatch(status, /not answering|queen-1/);
+  await scaling(alice);
+  await planning(alice);
+}
+
+async function broken(admin, alice) {
+  execFileSync('kubectl', [...ALICE, '--cache-dir', folder, 'set', 'env', 'deployment/api', '-c', 'api', 'DATABASE=postgres']);
+  for (const visitor of [admin, alice]) {
+    await visitor.open('#/');
+    await visitor.sees('.diagnosis:has(.undo)', 'shop/api', 'alice');
+    await visitor.sees('.verdict.bad', 'trouble');
+  }
+  await admin.pictures('broken');
+  assert.match(must(ADMIN, 'status'), /shop\/api.*`hive why`/);
+  await admin.tour();
+  await admin.open('#/list/apps/deployments');
+  await admin.sees('td.bad', '0/2');
+  await admin.open('#/map');
+  await admin.sees('.box.bad', '0 pods serve');
+  await admin.pictures('map');
+  await admin.open('#/view/apps/deployments/shop/api/why');
+  await admin.sees('.diagnosis', 'shop/api');
+  await admin.tab('Summary');
+  await admin.page.click('.table a:has-text("api-")');
+  await admin.sees('.container', 'Last run ended', 'exit code 3');
+  await admin.sees('dd', /^[1-9]\d*$/);
+  await admin.pictures('pod');
+  await admin.tab('Logs');
+  await admin.page.getByLabel('Previous run').check();
+  await admin.sees('.log', 'cannot reach the database postgres');
+  await admin.open('#/timeline');
+  await admin.sees('.entry.crashed', 'cannot reach the database postgres');
+  await admin.sees('.entry.changed', 'by alice', 'postgres');
+  await admin.pictures('timeline');
+
+  // A mark leads to its entries, and an entry to the cluster of its moment.
+  await admin.page.locator('#marks button').first().click();
+  await admin.sees('dialog .entry');
+  await admin.press('Close');
+  await admin.page.locator('.entry.changed', { hasText: '+ 4' }).locator('.when').click();
+  await admin.sees('#time.past', 'read-only');
+  await admin.open('#/view/apps/deployments/shop/front', 'of 4 ready');
+  assert.equal(await admin.page.locator('button:text("Scale")').count(), 0);
+  await admin.press('Back to now');
+
+  await alice.page.locator('.diagnosis .undo').first().click();
+  await alice.sees('dialog .difference', 'postgres');
+  await alice.pictures('undo');
+  await alice.press('Undo the change');
+  await alice.sees('.verdict.good', 'All is well', '6 / 6');
+}
+
+async function draining(admin) {
+  const node = kubectl('get', 'pods', '-o', 'jsonpath={..nodeName}').split(' ').find(name => name !== 'drone-1');
+  await admin.open(`#/view//nodes/-/${node}`);
+  await admin.press('Drain');
+  await admin.press('Drain it');
+  await admin.sees('#notice', `${node} is drained`);
+  assert.ok(!kubectl('get', 'pods', '-o', 'jsonpath={..nodeName}').includes(node));
+  await admin.press('Uncordon');
+  await admin.open('#/');
+  await admin.sees('.verdict.good', '6 / 6');
+}
+
+const kill = visitor => {
+  visitor.expected = /net::ERR_/;
+  process.kill(Number(queens[Number(visitor.host.split('.')[3]) - 2]), 'SIGKILL');
+};
+
+async function losingQueens(first) {
+  kill(first);
+  await first.sees('#banner', 'This queen does not answer', 'last known state');
+  await first.sees('.pods a');
+  assert.deepEqual(await first.green(), []);
+  await first.page.close();
+
+  const admin = await Visitor.of(ADMIN);
+  assert.notEqual(admin.host, first.host);
+  await admin.sees('.verdict:not(.good)', 'one more failure stops the cluster');
+  await admin.sees('.queens .card', 'not answering');
+  await admin.pictures('one-dead');
+  assert.match(must(ADMIN, 'status'), /^2 of 3 queens work: one more failure stops the cluster\./);
+  await admin.tour(() => admin.sees('#banner', 'one more failure stops the cluster'));
+
+  kill({ host: ['10.217.0.2', '10.217.0.3', '10.217.0.4'].find(host => host !== first.host && host !== admin.host) });
+  admin.expected = /status of 50[34]/;
+  await admin.sees('#banner', 'No majority: 1 of 3 queens answers');
+  await admin.page.close();
+  for (const user of [ADMIN, ALICE]) {
+    const { status, stdout } = hive(user, 'status');
+    assert.deepEqual([status, stdout.split(':')[0]], [1, 'No majority']);
+    const visitor = await Visitor.of(user);
+    await visitor.sees('.verdict.bad', 'The present state is unknown');
+    await visitor.sees('.pods a');
+    if (user === ADMIN) await visitor.pictures('no-majority');
+    await visitor.tour(async hash => {
+      await visitor.sees('#banner', 'No majority', /last known state, of [\d:]+, \w+ ago/);
+      assert.deepEqual(await visitor.green(), [], hash);
+      assert.doesNotMatch(await visitor.page.locator('main').innerText(), /There are none/);
+    });
+  }
+}
+
+async function main() {
+  const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim();
+  browser = await chromium.launch({ executablePath,
+    args: ['--disable-gpu', '--disable-background-networking', '--disable-component-update'] });
+  try {
+    writeFileSync(ALICE[1], must(ADMIN, 'kubeconfig', '--user', 'alice', '--role', 'edit', '-n', 'shop'));
+    const admin = await Visitor.of(ADMIN);
+    await healthy(admin);
+    const alice = await Visitor.of(ALICE);
+    await withFewRights(alice);
+    await broken(admin, alice);
+    await alice.page.close();
+    await draining(admin);
+    await losingQueens(admin);
+    assert.deepEqual(problems, []);
+    console.log('ok');
+  } catch (problem) {
+    console.error(problem, problems, latest?.isClosed() === false ? await latest.locator('body').innerText() : '');
+    process.exitCode = 1;
+  } finally {
+    await browser.close();
+  }
+}
+
+main();
