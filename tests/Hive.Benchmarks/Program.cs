@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Hive.Benchmarks.Consensus;
 using Hive.Benchmarks.Etcd;
 using Hive.Benchmarks.Failover;
+using Hive.Benchmarks.History;
 using Hive.Benchmarks.Kubernetes;
 using Hive.Benchmarks.Member;
 using Hive.Benchmarks.Nodes;
@@ -30,6 +31,8 @@ try
         ["pods", .. var rest] => await PodStarts.RunAsync(rest, stop.Token),
         ["nodes", .. var rest] => await NodeComparison.RunAsync(rest, stop.Token),
         ["scale", .. var rest] => await ScaleRun.RunAsync(rest, stop.Token),
+        ["past", .. var rest] => await PastReads.RunAsync(rest, stop.Token),
+        ["timeline", .. var rest] => await TimelineCost.RunAsync(rest, stop.Token),
         ["patience", .. var rest] => await PatienceRun.RunAsync(rest, stop.Token),
         _ => Usage(),
     };
@@ -63,6 +66,8 @@ static int Usage()
         {PodStarts.Usage}
         {NodeComparison.Usage}
         {ScaleRun.Usage}
+        {PastReads.Usage}
+        {TimelineCost.Usage}
         {PatienceRun.Usage}
         """);
     return 2;

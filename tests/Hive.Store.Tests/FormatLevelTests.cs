@@ -31,6 +31,19 @@ public sealed class FormatLevelTests
     }
 
     [Fact]
+    public void Author_needs_the_third_level_and_leaves_no_trace_in_the_state()
+    {
+        var authored = new MutateCommand(Put) { Author = Author.Of("ada", "kubectl") };
+        Assert.Equal(FormatLevel.Rebuild, CommandCodec.LevelOf(Encode(authored)));
+        Assert.True(CommandCodec.TryDecode(Encode(authored), out Command? decoded));
+        Assert.Equal("ada (kubectl)", $"{Assert.IsType<MutateCommand>(decoded).Author}");
+        StoreDriver with = new(), without = new();
+        with.ApplyBytes(Encode(authored));
+        without.ApplyBytes(Encode(new MutateCommand(Put)));
+        Assert.Equal(without.Store.Digest, with.Store.Digest);
+    }
+
+    [Fact]
     public void Level_of_a_command_is_that_of_its_newest_part()
     {
         Assert.Equal(FormatLevel.First, CommandCodec.LevelOf(Encode(new MutateCommand(Put))));

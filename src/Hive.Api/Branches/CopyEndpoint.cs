@@ -111,8 +111,8 @@ internal sealed class CopyEndpoint(
         if (target.Name.Length > 0) past.Keys.Find(KeySpace.Bytes(key), past.Store.Revision);
         if (past.Keys.Unknown.Count > 0)
         {
-            return StatusErrors.Expired(
-                $"the timeline no longer has the version of {kind.Plural} \"{target.Name}\" at that time; `hive history` lists the kept ones");
+            return StatusErrors.Expired($"the timeline no longer has the version of {kind.Plural} \"{target.Name}\" at that time; "
+                + "`hive history` lists the kept ones");
         }
         request.Http.Response.OnStarting(() =>
         {

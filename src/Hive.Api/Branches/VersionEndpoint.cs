@@ -13,7 +13,8 @@ namespace Hive.Api.Branches;
 /// <c>GET /history/api/v1/namespaces/NAMESPACE/KIND/NAME</c>: all kept versions of one object,
 /// newest first, with their authors. The content of a version is at <c>/history/REVISION/...</c>.
 /// </summary>
-internal sealed class VersionEndpoint(ServedResources served, ObjectStorage storage, StoreClient store, TimelineKeeper? timeline) : IEndpoint
+internal sealed class VersionEndpoint(
+    ServedResources served, ObjectStorage storage, StoreClient store, TimelineKeeper? timeline) : IEndpoint
 {
     /// <summary>
     /// Maximum number of versions in one answer. <c>before=REVISION</c> requests older ones.
@@ -46,8 +47,9 @@ internal sealed class VersionEndpoint(ServedResources served, ObjectStorage stor
         // Each step is described at once, so that at most two versions are in memory.
         JsonArray versions = [];
         Step? newer = null;
-        foreach (Step? step in StepsOf(now, ObjectStorage.KeyOf(kind, target.Namespace, target.Name), before > 0 ? before.Value : long.MaxValue)
-            .TakeWhile(step => step.Revision >= oldest).Append(null))
+        string key = ObjectStorage.KeyOf(kind, target.Namespace, target.Name);
+        foreach (Step? step in StepsOf(now, key, before > 0 ? before.Value : long.MaxValue).TakeWhile(step => step.Revision >= oldest)
+            .Append(null))
         {
             if (newer is not null) versions.Add(Describe(kind, newer, step));
             newer = step;

@@ -21,7 +21,8 @@ internal sealed class CrashLines(TimelineKeeper keeper, ObjectStorage storage, D
     private async ValueTask AddAsync(TimelineRecord crash, CancellationToken cancellation)
     {
         if (await FetchAsync(crash, cancellation) is not { Length: > 0 } log) return;
-        await keeper.RunAsync(writer => writer.Replace([crash with { Lines = Crashes.LastLines(log) }]), keeper.Limits.DiskTimeout, cancellation);
+        await keeper.RunAsync(writer => writer.Replace([crash with { Lines = Crashes.LastLines(log) }]), keeper.Limits.DiskTimeout,
+            cancellation);
     }
 
     /// <summary>Null if the drone no longer has the log of that run, or does not answer.</summary>
@@ -58,7 +59,8 @@ internal sealed class CrashLines(TimelineKeeper keeper, ObjectStorage storage, D
     private async Task<string?> ReadAsync(DroneAddress drone, string container, bool previous, CancellationToken cancellation)
     {
         string query = $"tailLines={Crashes.MostLines}&limitBytes={MostBytes}{(previous ? "&previous=true" : "")}";
-        using HttpResponseMessage answer = await dialer.SendAsync(HttpMethod.Get, drone, $"/containerLogs/{container}?{query}", null, cancellation);
+        using HttpResponseMessage answer =
+            await dialer.SendAsync(HttpMethod.Get, drone, $"/containerLogs/{container}?{query}", null, cancellation);
         if (!answer.IsSuccessStatusCode) return null;
         await using Stream log = await answer.Content.ReadAsStreamAsync(cancellation);
         byte[] bytes = new byte[MostBytes];

@@ -23,29 +23,43 @@ public sealed class GapFiller(
 
     private TimelineLimits Limits => keeper.Limits;
 
-    /// <summary>Runs until cancelled. The pauses grow while the same gaps remain.</summary>
+    /// <summary>Runs until cancelled, and never throws.</summary>
     public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (!cancellation.IsCancellationRequested)
+        {
+            try
+            {
+                await FillAsync(cancellation);
+            }
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception bug)
+            {
+                keeper.Log.TimelineNotFilled(bug);
+                await Task.Delay(Limits.FillPause.Longest, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>The pauses grow while the same gaps remain.</summary>
+    private async Task FillAsync(CancellationToken cancellation)
     {
         long[] left = [];
         (int attempts, long triedAt) = (0, 0);
-        try
+        while (true)
         {
-            while (true)
-            {
-                await Task.Delay(Limits.FillPause.First, time, cancellation);
-                if (keeper.Problem is not null || queen.Status is { Leader.IsNone: true } or { IsRebuilding: true }) continue;
-                RevisionSpan[] gaps = await GapsAsync(cancellation);
-                if (!gaps.Select(gap => gap.After).SequenceEqual(left)) attempts = 0;
-                double pause = Math.Min(Limits.FillPause.First.TotalSeconds * Math.Pow(2, attempts), Limits.FillPause.Longest.TotalSeconds);
-                if (gaps.Length == 0 || (attempts > 0 && time.GetElapsedTime(triedAt).TotalSeconds < pause)) continue;
-                (attempts, triedAt) = (attempts + 1, time.GetTimestamp());
-                if (await AskPeersAsync(cancellation) || attempts >= AttemptsForAuthors) await ReadStoreAsync(cancellation);
-                left = [.. (await GapsAsync(cancellation)).Select(gap => gap.After)];
-            }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            // The queen is stopping.
+            await Task.Delay(Limits.FillPause.First, time, cancellation);
+            if (keeper.Problem is not null || queen.Status is { Leader.IsNone: true } or { IsRebuilding: true }) continue;
+            RevisionSpan[] gaps = await GapsAsync(cancellation);
+            if (!gaps.Select(gap => gap.After).SequenceEqual(left)) attempts = 0;
+            double pause = Math.Min(Limits.FillPause.First.TotalSeconds * Math.Pow(2, attempts), Limits.FillPause.Longest.TotalSeconds);
+            if (gaps.Length == 0 || (attempts > 0 && time.GetElapsedTime(triedAt).TotalSeconds < pause)) continue;
+            (attempts, triedAt) = (attempts + 1, time.GetTimestamp());
+            if (await AskPeersAsync(cancellation) || attempts >= AttemptsForAuthors) await ReadStoreAsync(cancellation);
+            left = [.. (await GapsAsync(cancellation)).Select(gap => gap.After)];
         }
     }
 
@@ -115,7 +129,10 @@ public sealed class GapFiller(
         {
             StoreSnapshot now = queen.Store.Snapshot();
             long after = Math.Max(gap.After, now.OldestKept.Value);
-            if (after >= gap.Last || now.History(new Revision(after + 1), out IEnumerable<RevisionChanges> history) != StoreError.None) continue;
+            if (after >= gap.Last || now.History(new Revision(after + 1), out IEnumerable<RevisionChanges> history) != StoreError.None)
+            {
+                continue;
+            }
             // An empty last part stands for the revisions at the end that changed no key.
             foreach (RevisionChanges[] part in history.TakeWhile(one => one.Revision.Value <= gap.Last).Chunk(RevisionsAtOnce).Append([]))
             {
@@ -130,7 +147,8 @@ public sealed class GapFiller(
         }
     }
 
-    private Task<bool> AddAsync(IReadOnlyList<TimelineRecord> records, RevisionSpan stretch, string source, CancellationToken cancellation) =>
+    private Task<bool> AddAsync(
+        IReadOnlyList<TimelineRecord> records, RevisionSpan stretch, string source, CancellationToken cancellation) =>
         keeper.RunAsync(writer =>
         {
             writer.Add(records);

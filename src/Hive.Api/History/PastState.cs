@@ -34,9 +34,15 @@ internal sealed record PastState(KeyValueStore Store, PastKeys? Keys)
     {
         if (Keys is null) yield break;
         yield return "this state is from the timeline: a status may be newer, and objects that controllers made and removed are missing";
-        if (Keys.HasGapAfter(Store.Revision)) yield return "this queen's timeline has a gap after that time, so deleted objects may be missing";
+        if (Keys.HasGapAfter(Store.Revision))
+        {
+            yield return "this queen's timeline has a gap after that time, so deleted objects may be missing";
+        }
         string[] objects = [.. Keys.Unknown.Where(key => key[^1] != '/')];
-        if (objects.Length < Keys.Unknown.Count) yield return "the timeline has dropped old entries of this kind, so deleted objects may be missing";
+        if (objects.Length < Keys.Unknown.Count)
+        {
+            yield return "the timeline has dropped old entries of this kind, so deleted objects may be missing";
+        }
         if (objects.Length == 0) yield break;
         yield return $"the versions of that time are lost for {objects.Length} objects, which are shown as they are now: "
             + string.Join(", ", objects.Take(NamedKeys).Select(key => key[RegistryKeys.Root.Length..]));
@@ -54,8 +60,10 @@ internal sealed record PastState(KeyValueStore Store, PastKeys? Keys)
     /// <summary>The revision before the first record or gap after the time.</summary>
     private static long RevisionAt(TimelineStore timeline, DateTimeOffset time)
     {
-        Slot? next = timeline.Look(index => index.All.FirstOrDefault(slot => slot.Time > time && slot.Position < Position.After(slot.Revision)));
-        long beforeGap = timeline.Coverage.Gaps.Where(gap => gap.Until > time).Select(gap => gap.After).DefaultIfEmpty(long.MaxValue).First();
+        Slot? next =
+            timeline.Look(index => index.All.FirstOrDefault(slot => slot.Time > time && slot.Position < Position.After(slot.Revision)));
+        long beforeGap =
+            timeline.Coverage.Gaps.Where(gap => gap.Until > time).Select(gap => gap.After).DefaultIfEmpty(long.MaxValue).First();
         return Math.Min(next?.Revision - 1 ?? long.MaxValue, beforeGap);
     }
 

@@ -37,6 +37,8 @@ internal sealed class RecordsEndpoint(TimelineKeeper? keeper, ApiLimits limits) 
         }
         RevisionSpan stretch = known with { After = Math.Max(known.After, after.Value), Last = Math.Min(known.Last, last.Value) };
         Slot[] slots = keeper.Store.Look(index => Select(index, ref stretch, keeper.Limits.AnswerBytes));
+        // When a revision was made is known only for records.
+        if (stretch.After > known.After) stretch = stretch with { Since = slots is [var first, ..] ? first.Time : stretch.Until };
         using var answer = new MemoryStream();
         JsonSerializer.Serialize(answer, stretch, TimelineJson.Default.RevisionSpan);
         answer.Write([(byte)'\n', .. RecordCodec.FileHeader]);

@@ -54,10 +54,11 @@ internal sealed class TimelineEndpoint(
         bool isSettled = keeper is null || await keeper.SettleAsync(_limits.SettleTimeout, request.Cancellation);
         StoreSnapshot now = queen.Store.Snapshot();
         var rights = new EntryRights(authorizer, request.User, now);
-        JsonArray entries = [];
-        var answer = new JsonObject { ["entries"] = entries };
-        if (!isCurrent && Outage(now, asked, rights) is { } outage) entries.Add((JsonNode)ToJson(outage));
-        if (Fill(entries, asked, rights) is { } next) answer["next"] = next.ToString();
+        TimelineEntry? outage = isCurrent ? null : Outage(now, asked, rights);
+        int? gaps = keeper?.Store.Coverage.Spans.Length;
+        JsonObject answer = Page(asked, rights, outage);
+        // A damaged record becomes a gap when it is read.
+        if (keeper?.Store.Coverage.Spans.Length > gaps) answer = Page(asked, rights, outage);
         (HistoryReach reach, HistoryReach exact) = (HistoryReach.Of(now, keeper), HistoryReach.Of(now));
         (answer["oldestRevision"], answer["oldestTime"]) = (reach.Revision, HistoryReach.Text(reach.Time));
         (answer["exactRevision"], answer["exactTime"]) = (exact.Revision, HistoryReach.Text(exact.Time));
@@ -95,18 +96,22 @@ internal sealed class TimelineEndpoint(
         return isShown ? new TimelineEntry(now.Revision.Value, last, EntryType.NoMajority, null) { Summary = summary } : null;
     }
 
-    /// <summary>Adds entries up to the limits. Returns the cursor for the rest, or null.</summary>
-    private Position? Fill(JsonArray entries, TimelineRequest asked, EntryRights rights)
+    /// <summary>The entries up to the limits, and the cursor for the rest.</summary>
+    private JsonObject Page(TimelineRequest asked, EntryRights rights, TimelineEntry? outage)
     {
+        JsonArray entries = outage is null ? new JsonArray() : new JsonArray(ToJson(outage));
         Position last = new(queen.Store.Revision.Value, long.MaxValue - 1);
         long bytes = 0;
         foreach ((Position position, Slot? slot, TimelineEntry? gap) in Candidates(asked, rights))
         {
-            if (entries.Count >= asked.Limit || bytes >= _limits.AnswerBytes) return last;
+            if (entries.Count >= asked.Limit || bytes >= _limits.AnswerBytes)
+            {
+                return new JsonObject { ["entries"] = entries, ["next"] = last.ToString() };
+            }
             (last, bytes) = (position, bytes + (slot?.Place.Length ?? 0));
             if ((gap ?? reader.EntryOf(slot!)) is { } entry) entries.Add((JsonNode)ToJson(rights.WithAllowedLines(entry)));
         }
-        return null;
+        return new JsonObject { ["entries"] = entries };
     }
 
     /// <summary>The allowed records and the gaps between them, newest first.</summary>

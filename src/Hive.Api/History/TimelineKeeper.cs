@@ -14,6 +14,9 @@ namespace Hive.Api.History;
 /// </summary>
 public sealed class TimelineKeeper : IMetricsSource, IAsyncDisposable
 {
+    /// <summary>The name of the timeline's folder in that of a queen.</summary>
+    public const string FolderName = "timeline";
+
     private readonly string _folder;
     private readonly TimeProvider _time;
     private readonly TimelineInbox _inbox;
@@ -25,13 +28,14 @@ public sealed class TimelineKeeper : IMetricsSource, IAsyncDisposable
     private volatile string? _failure;
     private long _failures, _failedAt;
 
-    public TimelineKeeper(string folder, ClusterId cluster, ILogger log, TimelineLimits? limits = null, TimeProvider? time = null)
+    /// <param name="cluster">The cluster's name, which a restore keeps. The timeline of another cluster is deleted.</param>
+    public TimelineKeeper(string folder, string cluster, ILogger log, TimelineLimits? limits = null, TimeProvider? time = null)
     {
         (_folder, Log, Limits, _time) = (folder, log, limits ?? new TimelineLimits(), time ?? TimeProvider.System);
         _inbox = new TimelineInbox(Limits.WaitingBytes, _wake.Set);
         _crashes = Channel.CreateBounded<TimelineRecord>(
             new BoundedChannelOptions(Limits.WaitingCrashes) { FullMode = BoundedChannelFullMode.DropOldest });
-        Store = new TimelineStore(folder, cluster.ToString(), log);
+        Store = new TimelineStore(folder, cluster, log);
     }
 
     /// <summary>The store must have it before it applies its first entry.</summary>
@@ -54,11 +58,15 @@ public sealed class TimelineKeeper : IMetricsSource, IAsyncDisposable
 
     public void Start(IQueen queen, StorageCodec codec)
     {
-        var writer = new TimelineWriter(_folder, Store, queen, codec, Limits, _time, Log) { Crashed = crash => _crashes.Writer.TryWrite(crash) };
+        var writer =
+            new TimelineWriter(_folder, Store, queen, codec, Limits, _time, Log) { Crashed = crash => _crashes.Writer.TryWrite(crash) };
         _running = Task.Factory.StartNew(() => Run(writer), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    /// <summary>Waits until all that the store has applied is recorded, and all Secrets have the current key. False if that fails.</summary>
+    /// <summary>
+    /// Waits until all that the store has applied is recorded, and all Secrets have the current key. False
+    /// if that fails.
+    /// </summary>
     public Task<bool> SettleAsync(TimeSpan timeout, CancellationToken cancellation) => RunAsync(null, timeout, cancellation);
 
     public void Write(MetricsText text)
@@ -129,7 +137,7 @@ public sealed class TimelineKeeper : IMetricsSource, IAsyncDisposable
         Arrivals arrivals = _inbox.Take();
         bool works = _isOpen && Attempt(() => Switch(writer)) && (_isOff || Attempt(() => writer.Record(arrivals)));
         if (_isOpen && !_isOff && (mayRetry || works)) works &= Attempt(writer.Maintain);
-        if (works && _failure is not null && Store.HasUnsynced)
+        if (works && _failure is not null && mayRetry && Attempt(writer.Probe))
         {
             _failure = null;
             Log.TimelineWorks(_folder);

@@ -17,7 +17,7 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
     private readonly SortedDictionary<int, SegmentState> _segments = [];
     private readonly HashSet<int> _unsynced = [];
     private TimelineIndex _index = new();
-    private int _active, _lastNumber;
+    private int _active, _lastNumber, _unreadable;
     private long _bytes;
 
     public Coverage Coverage { get; private set; } = Coverage.None;
@@ -47,12 +47,27 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
 
     public IReadOnlyList<string> KeysIn(string start, string limit) => Look(index => index.KeysIn(start, limit).ToArray());
 
-    /// <summary>The revision of a damaged record becomes a gap, which other queens can fill.</summary>
+    /// <summary>Like <see cref="Load"/>, for requests: a failing disk is logged, and yields no record.</summary>
     public TimelineRecord? Read(Slot slot)
+    {
+        try
+        {
+            return Load(slot);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            if (Interlocked.Exchange(ref _unreadable, slot.Place.Segment) != slot.Place.Segment) log.TimelineFails(folder, failed.Message);
+            return null;
+        }
+    }
+
+    /// <summary>Null for a damaged record. Its revision becomes a gap, which other queens can fill.</summary>
+    public TimelineRecord? Load(Slot slot)
     {
         while (true)
         {
             if (_files.Read(slot.Place) is { } record && record.Head.Position == slot.Position) return record;
+            long length = _files.LengthOf(slot.Place.Segment);
             lock (_gate)
             {
                 // The record may have been moved or dropped since the caller found it.
@@ -62,8 +77,7 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
                     slot = present;
                     continue;
                 }
-                _index.Drop([slot]);
-                Coverage = Coverage.Without(new RevisionSpan(slot.Revision - 1, slot.Revision, slot.Time, slot.Time));
+                Lose(length < slot.Place.Offset + slot.Place.Length ? SlotsBeyond(slot.Place.Segment, length) : [slot]);
             }
             log.TimelineDamaged(_files.PathOf(slot.Place.Segment));
             return null;
@@ -158,12 +172,12 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
     /// <summary>Makes the records durable, and then the claim that they cover their revisions.</summary>
     public void Sync()
     {
-        DropIfShortened();
+        foreach (int segment in _segments.Keys.ToArray()) CheckLength(segment);
         foreach (int segment in _unsynced.Where(segment => _files.LengthOf(segment) > 0)) _files.Sync(segment);
         _unsynced.Clear();
         PrivateFiles.CreateFolder(folder);
-        new TimelineState(RecordCodec.Version, cluster, EncryptedWith, Look(index => index.Horizon), [.. Coverage.Spans], [.. _segments.Values])
-            .Save(folder);
+        Position horizon = Look(index => index.Horizon);
+        new TimelineState(RecordCodec.Version, cluster, EncryptedWith, horizon, [.. Coverage.Spans], [.. _segments.Values]).Save(folder);
     }
 
     /// <summary>
@@ -175,11 +189,15 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
         Dictionary<int, long> live = LiveBytes();
         int[] dead = [.. _segments.Keys.Where(number => !live.ContainsKey(number))];
         if (dead.Length > 0) Remove(dead);
-        foreach (SegmentState sparse in WithDeadRecords(live).OrderBy(one => (double)live[one.Number] / one.Length).ToArray())
+        double LivePart(SegmentState segment) => (double)live.GetValueOrDefault(segment.Number) / segment.Length;
+        foreach (SegmentState sparse in WithDeadRecords(live).OrderBy(LivePart).ToArray())
         {
             if (Bytes > bytes) Empty([sparse.Number]);
         }
-        if (_segments.Count > segments) Empty([.. _segments.Values.OrderBy(one => one.Length).Take(segments / 2).Select(one => one.Number)]);
+        if (_segments.Count > segments)
+        {
+            Empty([.. _segments.Values.OrderBy(one => one.Length).Take(segments / 2).Select(one => one.Number)]);
+        }
     }
 
     /// <summary>Removes every dropped or replaced record from the disk.</summary>
@@ -211,7 +229,7 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
     private void Write(MemoryStream buffer, List<(RecordHead Head, int Length)> heads)
     {
         if (heads.Count == 0) return;
-        DropIfShortened();
+        CheckLength(_active);
         SegmentState? active = _segments.GetValueOrDefault(_active) is { } open && open.Length < SegmentBytes ? open : null;
         int number = active?.Number ?? _lastNumber + 1, offset = active?.Length ?? RecordCodec.FileHeader.Length;
         if (active is null) _files.Write(number, 0, RecordCodec.FileHeader);
@@ -232,17 +250,30 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
         heads.Clear();
     }
 
-    /// <summary>Gives up the active file if somebody has deleted or cut it.</summary>
-    private void DropIfShortened()
+    /// <summary>Gives up what is lost if somebody has deleted or cut a file.</summary>
+    private void CheckLength(int segment)
     {
-        if (_segments.GetValueOrDefault(_active) is not { } active || _files.LengthOf(_active) >= active.Length) return;
-        log.TimelineDamaged(_files.PathOf(_active));
-        lock (_gate)
+        if (_segments.GetValueOrDefault(segment) is not { } known || _files.LengthOf(segment) is var length && length >= known.Length)
         {
-            _index.Drop([.. _index.All.Where(slot => slot.Place.Segment == _active)]);
-            Coverage = Coverage.Without(active.Holds);
+            return;
         }
-        EndSegment();
+        log.TimelineDamaged(_files.PathOf(segment));
+        lock (_gate) Lose(SlotsBeyond(segment, length));
+        _segments[segment] = known with { Length = (int)length };
+        if (segment == _active) EndSegment();
+    }
+
+    private Slot[] SlotsBeyond(int segment, long length) =>
+        [.. _index.All.Where(slot => slot.Place.Segment == segment && slot.Place.Offset + slot.Place.Length > length)];
+
+    /// <summary>Call it with the lock, and with the oldest slot first.</summary>
+    private void Lose(Slot[] slots)
+    {
+        if (slots.Length == 0) return;
+        _index.Drop(slots);
+        // An election follows its revision, so it belongs to the stretch of the next one.
+        long last = slots[^1].Revision + (slots[^1].Position > Position.After(slots[^1].Revision) ? 1 : 0);
+        Coverage = Coverage.Without(new RevisionSpan(slots[0].Revision - 1, last, slots[0].Time, slots[^1].Time));
     }
 
     private Dictionary<int, long> LiveBytes() =>
@@ -255,7 +286,8 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
     private void Empty(int[] segments)
     {
         if (segments.Contains(_active)) EndSegment();
-        Append(Look(index => index.All.Where(slot => segments.Contains(slot.Place.Segment)).ToArray()).Select(Read).OfType<TimelineRecord>());
+        Slot[] moving = Look(index => index.All.Where(slot => segments.Contains(slot.Place.Segment)).ToArray());
+        Append(moving.Select(Load).OfType<TimelineRecord>());
         Remove(segments);
     }
 

@@ -58,11 +58,15 @@ internal sealed class TimelineWriter(
 
     public void Replace(IEnumerable<TimelineRecord> records)
     {
-        if (DiskCalls.SpaceAt(folder) is { Bytes: > 0 } disk && disk.AvailableBytes < Math.Min(limits.DiskReserve, disk.Bytes * limits.DiskShare))
-        {
-            throw new IOException("the disk is nearly full");
-        }
+        CheckRoom();
         store.Append(records.Select(record => RecordEncryption.Protect(record, codec.Keys)));
+    }
+
+    /// <summary>Throws unless the disk takes writes.</summary>
+    public void Probe()
+    {
+        CheckRoom();
+        Sync();
     }
 
     /// <summary>Does what is due: dropping records, encrypting with a new key, and syncing.</summary>
@@ -70,11 +74,13 @@ internal sealed class TimelineWriter(
     {
         ClusterSettings settings = Settings;
         (long Seconds, long Size) bounds = (settings.Get(SettingTable.KeepTimeline), settings.Get(SettingTable.TimelineSize).Value);
-        long size = DiskCalls.SpaceAt(folder) is { Bytes: > 0 } disk ? Math.Min(bounds.Size, (long)(disk.Bytes * limits.DiskShare)) : bounds.Size;
+        long size = bounds.Size;
+        if (DiskCalls.SpaceAt(folder) is { Bytes: > 0 } disk) size = Math.Min(size, (long)(disk.Bytes * limits.DiskShare));
         store.SegmentBytes = Math.Min(LargestSegment, size / SegmentsPerSize);
         bool isFull = store.Bytes > size || store.Look(index => index.Weight) > size;
+        bool isDue = bounds != _bounds || time.GetElapsedTime(_keptAt) >= limits.UpkeepEvery;
         // A queen that is catching up has old settings, which must not delete anything.
-        if (isFull || (IsCurrent() && (bounds != _bounds || time.GetElapsedTime(_keptAt) >= limits.UpkeepEvery)))
+        if ((isFull && !queen.IsRebuilding) || (isDue && IsCurrent()))
         {
             (_bounds, _keptAt) = (IsCurrent() ? bounds : default, time.GetTimestamp());
             if (IsCurrent()) Expire(TimeSpan.FromSeconds(bounds.Seconds));
@@ -90,6 +96,15 @@ internal sealed class TimelineWriter(
     public bool IsCurrent() => queen.Status is { Leader.IsNone: false, IsRebuilding: false } status
         && queen.Store.AppliedTerm == status.Term && status.Committed.Value <= status.Applied.Value + 100;
 
+    private void CheckRoom()
+    {
+        if (DiskCalls.SpaceAt(folder) is not { Bytes: > 0 } disk) return;
+        if (disk.AvailableBytes < Math.Min(limits.DiskReserve, disk.Bytes * limits.DiskShare))
+        {
+            throw new IOException("the disk is nearly full");
+        }
+    }
+
     private void Sync()
     {
         _syncedAt = time.GetTimestamp();
@@ -103,7 +118,9 @@ internal sealed class TimelineWriter(
             store.EndSegment();
             _segmentBegunAt = time.GetTimestamp();
         }
-        DateTimeOffset oldest = time.GetUtcNow() - age;
+        // Both this queen's clock and the leader's must agree, so that one wrong clock deletes nothing.
+        long now = Math.Min(time.GetUtcNow().UtcTicks, queen.Store.LastStamp.Wall.Ticks);
+        var oldest = new DateTimeOffset(Math.Max(0, now - age.Ticks), TimeSpan.Zero);
         store.Expire(store.Look(index => Thinning.LastBefore(index, oldest))?.Position ?? default, oldest);
     }
 
@@ -118,8 +135,9 @@ internal sealed class TimelineWriter(
     /// <summary>Encrypts all kept Secrets with the key that the store now writes with, and removes their earlier forms.</summary>
     private void Encrypt(string key)
     {
-        Slot[] secrets = store.Look(index => index.All.Where(slot => slot.IsVersion && RecordEncryption.IsConfidential(slot.Key)).ToArray());
-        store.Append(secrets.Select(store.Read).OfType<TimelineRecord>().Select(record => RecordEncryption.Protect(record, codec.Keys)));
+        Slot[] secrets =
+            store.Look(index => index.All.Where(slot => slot.IsVersion && RecordEncryption.IsConfidential(slot.Key)).ToArray());
+        store.Append(secrets.Select(store.Load).OfType<TimelineRecord>().Select(record => RecordEncryption.Protect(record, codec.Keys)));
         store.Purge();
         store.EncryptedWith = key;
         Sync();

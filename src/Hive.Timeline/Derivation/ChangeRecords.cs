@@ -67,7 +67,8 @@ public static class ChangeRecords
         StoredOutline earlier = Outline(before, keys);
         if (outline.HasContentOf(earlier)) return null;
         if (outline.IsEnding && !earlier.IsEnding) return RecordType.Deleted;
-        return isByHive ? RecordType.Unlisted : RecordType.Changed;
+        bool isByDrone = isByUser && author!.User.StartsWith("system:node:", StringComparison.Ordinal);
+        return isByHive || isByDrone ? RecordType.Unlisted : RecordType.Changed;
     }
 
     /// <summary>True for the most frequent updates by drones and controllers. They are not even compared.</summary>

@@ -23,7 +23,8 @@ public static class Crashes
         ? []
         : [.. log.TrimEnd('\n').Split('\n').TakeLast(MostLines).Select(line => line[..Math.Min(line.Length, LongestLine)].TrimEnd('\r'))];
 
-    public static IEnumerable<ContainerStatus> ContainersOf(Pod pod) => pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses);
+    public static IEnumerable<ContainerStatus> ContainersOf(Pod pod) =>
+        pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses);
 
     internal static Incident[] Between(ReadOnlyMemory<byte> before, ReadOnlyMemory<byte> after)
     {
@@ -56,5 +57,6 @@ public static class Crashes
         return false;
     }
 
-    private static Pod? Decode(ReadOnlyMemory<byte> value) => KindOf<Pod>.Definition.ReadStored(value) is { Ok: true } read ? (Pod)read.Value : null;
+    private static Pod? Decode(ReadOnlyMemory<byte> value) =>
+        KindOf<Pod>.Definition.ReadStored(value) is { Ok: true } read ? (Pod)read.Value : null;
 }

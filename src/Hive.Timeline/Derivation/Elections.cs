@@ -18,10 +18,8 @@ public static class Elections
     {
         if (began.Before is { } before && began.Time - before >= Outage)
         {
-            yield return new TimelineRecord(new RecordHead(Position.OfTerm(began.Revision, began.Term, 0), before, RecordType.NoMajority, ""))
-            {
-                Summary = $"the queens had no majority for {Length(began.Time - before)}",
-            };
+            var head = new RecordHead(Position.OfTerm(began.Revision, began.Term, 0), before, RecordType.NoMajority, "");
+            yield return new TimelineRecord(head) { Summary = $"the queens had no majority for {Length(began.Time - before)}" };
         }
         yield return new TimelineRecord(new RecordHead(Position.OfTerm(began.Revision, began.Term, 1), began.Time, RecordType.Elected, ""))
         {

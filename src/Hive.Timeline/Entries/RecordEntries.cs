@@ -28,7 +28,10 @@ public static class RecordEntries
         };
         if (type == EntryType.Gap && name.Length == 0) return entry with { Subject = null };
         if (type != EntryType.Changed) return entry;
-        if (before is null || after is null) return entry with { Summary = "the changed fields are unknown, because a version cannot be read" };
+        if (before is null || after is null)
+        {
+            return entry with { Summary = "the changed fields are unknown, because a version cannot be read" };
+        }
         FieldChange[] changes = [.. FieldChanges.OfObject(before, after), .. FurtherMetadata
             .Select(field => new FieldChange($".metadata.{field}", before["metadata"]?[field], after["metadata"]?[field]))
             .Where(change => !JsonNode.DeepEquals(change.Before, change.After))];

@@ -34,7 +34,8 @@ public static class Thinning
     }
 
     /// <summary>The newest record before a time. Null if there is none.</summary>
-    public static Slot? LastBefore(TimelineIndex index, DateTimeOffset time) => index.All.TakeWhile(slot => slot.Time < time).LastOrDefault();
+    public static Slot? LastBefore(TimelineIndex index, DateTimeOffset time) =>
+        index.All.TakeWhile(slot => slot.Time < time).LastOrDefault();
 
     private static long Excess(TimelineIndex index, long size) => index.Weight - (long)(size * Target);
 
@@ -64,7 +65,10 @@ public static class Thinning
         foreach ((Slot[] slots, long weight) in busy.Where(group => group.Weight > limit))
         {
             int dropped = 0;
-            for (long left = weight + Slot.LeastWeight; left > limit && dropped < slots.Length - 1; dropped++) left -= slots[dropped].Weight;
+            for (long left = weight + Slot.LeastWeight; left > limit && dropped < slots.Length - 1; dropped++)
+            {
+                left -= slots[dropped].Weight;
+            }
             if (slots.Take(dropped).Sum(slot => slot.Weight) > Slot.LeastWeight) yield return slots[dropped - 1];
         }
     }

@@ -114,7 +114,10 @@ public sealed class TimelineIndex
         Slot? First(string of) => family.Objects.GetValueOrDefault(of) is [{ Type: RecordType.Thinned } first, ..] ? first : null;
     }
 
-    /// <summary>The keys in [start, limit) that have records, and the prefixes of thinned families that reach into it. Not sorted.</summary>
+    /// <summary>
+    /// The keys in [start, limit) that have records, and the prefixes of thinned families that reach into
+    /// it. Not sorted.
+    /// </summary>
     public IEnumerable<string> KeysIn(string start, string limit) =>
         from family in _families.Values
         where family.Prefix.Length > 0 && string.CompareOrdinal(family.Prefix, limit) < 0

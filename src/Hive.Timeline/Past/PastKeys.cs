@@ -66,9 +66,10 @@ public sealed class PastKeys(StoreSnapshot store, IRecordSource records, DateTim
         }
         if (version?.CreateRevision.Value > at) version = null;
         bool hasGap = !_coverage.Has(at, Math.Min(seenAt, version?.ModRevision.Value ?? seenAt));
-        bool isOlderThanLast = version is null ? hasGap : version.ModRevision.Value < last?.Revision;
-        // A restore has put an older state in place of this one, or the deletion lies in a gap.
-        if (isOlderThanLast && last is { Type: not RecordType.Deleted }) return records.Read(last) is { } written ? written.After : Lost(key);
+        // The last record counts if a restore has put an older version in its place, or if the deletion lies in a later gap.
+        bool lastCounts = version is not null ? version.ModRevision.Value < last?.Revision
+            : hasGap && last is { Type: not RecordType.Deleted } && _coverage.Has(last.Revision, at);
+        if (lastCounts) return records.Read(last!) is { } written ? written.After : Lost(key);
         if (version is null) return null;
         if (last is null && askedTime is { } time && StoredOutline.Of(version.Value).CreatedAt > time.AddSeconds(1)) return null;
         if (version.ModRevision.Value <= at) return version;

@@ -20,7 +20,8 @@ public readonly record struct Position(long Revision, long Sequence) : IComparab
     public static Position After(long revision) => new(revision, AfterChanges);
 
     /// <param name="record">0 or 1.</param>
-    public static Position OfTerm(long revision, Term term, int record) => new(revision, AfterChanges + 1 + ((long)term.Value * 2) + record);
+    public static Position OfTerm(long revision, Term term, int record) =>
+        new(revision, AfterChanges + 1 + ((long)term.Value * 2) + record);
 
     public static bool operator <(Position left, Position right) => left.CompareTo(right) < 0;
     public static bool operator >(Position left, Position right) => left.CompareTo(right) > 0;
@@ -34,7 +35,8 @@ public readonly record struct Position(long Revision, long Sequence) : IComparab
             ? new Position(revision, sequence)
             : null;
 
-    public int CompareTo(Position other) => Revision != other.Revision ? Revision.CompareTo(other.Revision) : Sequence.CompareTo(other.Sequence);
+    public int CompareTo(Position other) =>
+        Revision != other.Revision ? Revision.CompareTo(other.Revision) : Sequence.CompareTo(other.Sequence);
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Revision}-{Sequence}");
 }

@@ -49,7 +49,10 @@ public static class RecordCodec
         return frame.Length;
     }
 
-    /// <summary>Where the head and the frame end, according to its first <see cref="PrefixBytes"/>. Null if they cannot be a frame's.</summary>
+    /// <summary>
+    /// Where the head and the frame end, according to its first <see cref="PrefixBytes"/>. Null if they
+    /// cannot be a frame's.
+    /// </summary>
     public static (int Head, int Frame)? Measure(ReadOnlySpan<byte> prefix)
     {
         if (prefix.Length < PrefixBytes) return null;

@@ -74,11 +74,13 @@ internal static class GetCommand
         bool single = targets.Count == 1 && targets[0].Name is not null;
         int code = 0;
         bool printed = false;
+        var warned = new HashSet<string>(StringComparer.Ordinal);
         foreach ((ApiResource resource, string? name) in targets)
         {
             string path = Path(context, parsed, resource, name, listOnly: false);
             ApiAnswer answer = await context.Client.GetAsync(path, cancellation,
                 form is OutputForm.Table or OutputForm.Wide ? KubernetesClient.Table : KubernetesClient.Json);
+            CommandContext.ShowWarnings(answer with { Warnings = [.. answer.Warnings.Where(warned.Add)] });
             if (!answer.Ok || answer.Body is null)
             {
                 code = CommandContext.Complain(answer, "");

@@ -41,7 +41,8 @@ internal sealed class KubernetesHost(
         cluster, self, _storage, new ClientCredentials(certificates.LoadAuthority(), tls.Own), loggers.CreateLogger("backup"));
 
     /// <summary>It must follow the store from its start until its end, so the owner of this host disposes it.</summary>
-    public TimelineKeeper Timeline { get; } = new(Path.Combine(dataFolder, "timeline"), cluster.Id, loggers.CreateLogger("timeline"));
+    public TimelineKeeper Timeline { get; } =
+        new(Path.Combine(dataFolder, TimelineKeeper.FolderName), cluster.Name, loggers.CreateLogger("timeline"));
 
     /// <summary>Null before the start.</summary>
     public ApiServer? Server { get; private set; }
@@ -127,7 +128,8 @@ internal sealed class KubernetesHost(
     }
 
     private string[] OtherQueens(IQueen queen) =>
-        [.. new CurrentCluster(cluster, queen).Read().Cluster.Queens.Where(other => other.Id != self.Id).Select(other => $"https://{other.Api}")];
+        [.. new CurrentCluster(cluster, queen).Read().Cluster.Queens.Where(other => other.Id != self.Id)
+            .Select(other => $"https://{other.Api}")];
 
     private ControllerCatalog Controllers() =>
         StandardControllers.Create(ControlLimits.Default, cluster.ServiceRanges, cluster.LoadBalancers, cluster.PodRanges, _storage);

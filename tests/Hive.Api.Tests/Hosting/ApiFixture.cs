@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Api.Auditing;
 using Hive.Api.Encryption;
+using Hive.Api.History;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
@@ -50,11 +51,25 @@ public sealed class ApiFixture : IAsyncLifetime
     /// <summary>The server's clock. Set it before the server starts.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The timeline. Its owner starts it before the server.</summary>
+    public TimelineKeeper? Timeline { get; set; }
+
     public Uri Address => new($"https://127.0.0.1:{_server.Endpoint.Port}");
 
     public HttpClient Admin { get; private set; } = null!;
 
     public async Task InitializeAsync()
+    {
+        await StartServerAsync();
+        foreach (string name in (string[])["default", "kube-system", "kube-node-lease"])
+        {
+            await SendAsync(Admin, HttpMethod.Post, "/api/v1/namespaces", $$$"""{"metadata":{"name":"{{{name}}}"}}""",
+                HttpStatusCode.Created);
+        }
+    }
+
+    /// <summary>Starts the server, also after a stop. It gets a new address, and <see cref="Admin"/> a new client.</summary>
+    public async Task StartServerAsync()
     {
         _server = await ApiServer.StartAsync(Queen, new ApiServerOptions
         {
@@ -72,14 +87,10 @@ public sealed class ApiFixture : IAsyncLifetime
             ServiceRanges = ServiceRanges,
             Objects = Objects,
             KeyFile = KeyFile,
+            Timeline = Timeline,
             Rehearsals = Rehearsals,
         });
         Admin = Client(Authority.Issue("admin", "system:masters"));
-        foreach (string name in (string[])["default", "kube-system", "kube-node-lease"])
-        {
-            await SendAsync(Admin, HttpMethod.Post, "/api/v1/namespaces", $$$"""{"metadata":{"name":"{{{name}}}"}}""",
-                HttpStatusCode.Created);
-        }
     }
 
     public async Task DisposeAsync()

@@ -47,11 +47,14 @@ public sealed class LocalQueen : IQueen
     /// <summary>If it is exhausted, only essential commands may make the state larger.</summary>
     public StoreSpace Space { get; set; }
 
+    /// <summary>The lowest level of the cluster's members.</summary>
+    public FormatLevel Level { get; set; } = FormatTable.Newest;
+
     public QueenStatus Status => new(
         new MemberId(1), new ClusterId(7), Fault is QueenCode.NoLeader ? MemberId.None : new MemberId(1), Term, new LogIndex(_index),
         new LogIndex(_index), Store.Revision,
         false, 0, [new QueenMember(new MemberId(1), "q1", [], [], false)], [])
-    { Space = Space };
+    { Space = Space, Level = Level };
 
     public Stamp Now
     {

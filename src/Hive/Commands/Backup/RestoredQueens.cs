@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Hive.Api.History;
 using Hive.Api.Encryption;
 using Hive.Commands.Members;
 using Hive.Composition;
@@ -46,7 +47,7 @@ internal static class RestoredQueens
 
     private static void CheckEmpty(string folder)
     {
-        bool IsData(string entry) => entry != Unfinished(folder) && Path.GetFileName(entry) != "lost+found";
+        bool IsData(string entry) => entry != Unfinished(folder) && Path.GetFileName(entry) is not ("lost+found" or TimelineKeeper.FolderName);
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any(IsData))
         {
             throw new UsageException(

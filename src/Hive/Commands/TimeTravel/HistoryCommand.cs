@@ -100,7 +100,10 @@ internal static class HistoryCommand
             Output.TryWrite(form, timeline);
             return 0;
         }
-        if (entries.Length == 0 && single is not null && times.Length == 0 && timeline["note"] is not null) return ShowVersions(versions!, form);
+        if (entries.Length == 0 && single is not null && times.Length == 0 && timeline["note"] is not null)
+        {
+            return ShowVersions(versions!, form);
+        }
         if (entries.Length > 0) new TimelineTable(single is null, isAll, form == OutputForm.Wide).Print(Console.Out, entries);
         Console.WriteLine(timeline["next"] is not null
             ? "(there are older entries; --limit 0 shows all)"
@@ -112,7 +115,8 @@ internal static class HistoryCommand
     {
         if (when is null) return "";
         Moment moment = MomentText.Parse(when);
-        return string.Create(CultureInfo.InvariantCulture, $"&{name}={moment.Revision}{moment.Time?.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffffffZ}");
+        return string.Create(CultureInfo.InvariantCulture,
+            $"&{name}={moment.Revision}{moment.Time?.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffffffZ}");
     }
 
     /// <summary>Reads pages until the limit is reached, and joins their entries.</summary>

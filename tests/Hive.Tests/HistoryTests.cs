@@ -1,0 +1,151 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Hive.EndToEnd.World;
+using Xunit;
+
+namespace Hive.Tests;
+
+/// <summary><c>hive history</c> and the timeline of real queens.</summary>
+public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluster>
+{
+    private const string Settings = "{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {colour: blue}}";
+
+    private const string Web = """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: web}
+        spec:
+          replicas: 1
+          selector: {matchLabels: {app: web}}
+          template:
+            metadata: {labels: {app: web}}
+            spec: {containers: [{name: web, image: "hive.io/sample-web:1"}]}
+        """;
+
+    private TestCluster Cluster => small.Cluster;
+
+    private static async Task<JsonNode[]> EntriesAsync(TestCluster cluster, string queen)
+    {
+        using var client = cluster.Kubernetes(queen);
+        JsonNode? entries = (await client.GetAsync("/hive/v1/timeline?limit=1000", default)).Body?["entries"];
+        return [.. (entries as JsonArray ?? []).OfType<JsonNode>()];
+    }
+
+    private static async Task CompactAsync(TestCluster cluster)
+    {
+        (await cluster.HiveAsync("kv", "put", "other", "1")).Must();
+        (await cluster.EtcdctlAsync(null, "compact", await cluster.RevisionAsync())).Must();
+    }
+
+    private async Task<string> HiveAsync(string words) => (await Cluster.HiveAsync(words.Split(' '))).Must().Output;
+
+    private async Task MakeAsync(string space)
+    {
+        (await Cluster.KubectlAsync("create", "namespace", space)).Must();
+        await Cluster.ApplyAsync(space, Settings, Web);
+    }
+
+    [Fact]
+    public async Task History_says_who_changed_what_and_leaves_out_status_updates()
+    {
+        await MakeAsync("told");
+        (await Cluster.KubectlAsync("scale", "-n", "told", "deployment/web", "--replicas=2")).Must();
+        (await Cluster.KubectlAsync("rollout", "status", "-n", "told", "deployment/web")).Must();
+
+        Assert.Collection((await HiveAsync("history -n told deployment/web")).TrimEnd().Split('\n'),
+            line => Assert.Matches("^REVISION +TIME +BY +WHAT$", line),
+            line => Assert.Matches(@"\d\d:\d\d:\d\d +hive-admin \(kubectl\) +\.spec\.replicas: 1 -> 2$", line),
+            line => Assert.Matches("hive-admin .* created$", line),
+            line => Assert.StartsWith("(the history begins at revision 1, ", line, StringComparison.Ordinal));
+        Assert.Matches("configmap/settings +created[^$]*namespace/told +created", await HiveAsync("history namespace/told --since 1h"));
+        Assert.Matches("-n told deployment/web[^$]*became the leader", await HiveAsync("history -A --limit 0"));
+        Assert.Contains("no entries", await HiveAsync("history -n told --until 1h"), StringComparison.Ordinal);
+        JsonObject json = JsonNode.Parse(await HiveAsync("history -n told deployment/web -o json"))!.AsObject();
+        Assert.All((string[])["oldestRevision", "oldestTime", "more", "versions", "entries"], field => Assert.NotNull(json[field]));
+        (await Cluster.HiveAsync("history", "-A", "-n", "told")).MustFail("-A shows the whole cluster");
+
+        Func<string[], Task<ToolResult>> editor = await Cluster.UserAsync("told", "edit");
+        string seen = (await editor(["history", "-A"])).Must().Output;
+        Assert.Contains("deployment/web", seen, StringComparison.Ordinal);
+        Assert.DoesNotMatch("node/|leader|rolebinding", seen);
+    }
+
+    [Fact]
+    public async Task A_crash_has_its_exit_code_and_its_last_lines()
+    {
+        (await Cluster.KubectlAsync("run", "crash", "--restart=Never", "--image=hive.io/host:1", "--command", "--",
+            "sh", "-c", "echo starting; echo no database; exit 3")).Must();
+        string history = "";
+        await Tool.EventuallyAsync(
+            async () => (history = await HiveAsync("history pod/crash")).Contains("| no database", StringComparison.Ordinal), "the lines");
+        Assert.Contains("crashed: container crash ended with exit code 3", history, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Get_diff_rollback_and_undelete_reach_back_after_a_compaction()
+    {
+        await MakeAsync("far");
+        string then = await Cluster.RevisionAsync();
+        (await Cluster.KubectlAsync("patch", "-n", "far", "configmap/settings", "-p", """{"data":{"colour":"red"}}""")).Must();
+        await CompactAsync(Cluster);
+
+        ToolResult old = (await Cluster.HiveAsync("get", "-n", "far", "configmap/settings", "--at", then, "-o", "yaml")).Must();
+        Assert.Contains("colour: blue", old.Output, StringComparison.Ordinal);
+        Assert.Contains("from the timeline", old.Error, StringComparison.Ordinal);
+        Assert.Matches("blue.*red", (await Cluster.HiveAsync("diff", "-n", "far", "--from", then)).Output);
+        await HiveAsync($"rollback namespace/far --to {then} --yes");
+        Assert.Contains("colour: blue", await HiveAsync("get -n far configmap/settings -o yaml"), StringComparison.Ordinal);
+
+        (await Cluster.KubectlAsync("delete", "namespace", "far")).Must();
+        await CompactAsync(Cluster);
+        await HiveAsync("undelete namespace far");
+        Assert.Contains("colour: blue", await HiveAsync("get -n far configmap/settings -o yaml"), StringComparison.Ordinal);
+        (await Cluster.KubectlAsync("rollout", "status", "-n", "far", "deployment/web")).Must();
+    }
+
+    [Fact]
+    public async Task Every_queen_tells_the_same_night()
+    {
+        Needs.Root();
+        var settings = new JsonObject { ["snapshotEntries"] = 100 };
+        await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, settings, queens: 3, drones: 1);
+        await cluster.StartAllAsync();
+        async Task UntilAsync(string queen, string what, Func<JsonNode, bool> isIt) =>
+            await Tool.EventuallyAsync(async () => (await EntriesAsync(cluster, queen)).Any(isIt), $"{what} on {queen}");
+        static Func<JsonNode, bool> Is(string type) => entry => $"{entry["type"]}" == type;
+
+        await cluster.ApplyAsync("default", Settings);
+        await cluster.KillAsync("drone-1");
+        await UntilAsync("queen-1", "the lost node", Is("nodeLost"));
+        cluster.Start("drone-1");
+        await UntilAsync("queen-1", "the returned node", Is("nodeBack"));
+        await cluster.KillAsync("queen-2", "queen-3");
+        await UntilAsync("queen-1", "the present outage",
+            entry => $"{entry["summary"]}".Contains("still has none", StringComparison.Ordinal));
+
+        cluster.Start("queen-2");
+        await cluster.UntilServingAsync("queen-2");
+        (await cluster.KubectlAsync("delete", "configmap", "settings")).Must();
+
+        // Snapshots replace the log. So queen-3, which was away, and queen-2, which loses its timeline, need the others.
+        using (var etcd = cluster.Etcd("queen-1"))
+        {
+            for (int put = 0; put < 300; put++) await etcd.PutAsync([1], [1], default);
+        }
+        cluster.Start("queen-3");
+        await cluster.UntilServingAsync("queen-3");
+        await cluster.KillAsync("queen-2");
+        Directory.Delete(Path.Combine(cluster.Folder, "queen-2", "timeline"), recursive: true);
+        cluster.Start("queen-2");
+        foreach (string queen in cluster.Queens)
+        {
+            await UntilAsync(queen, "the deletion", entry => Is("deleted")(entry) && $"{entry["user"]}" == "hive-admin");
+            await UntilAsync(queen, "the ended outage", entry => $"{entry["summary"]}".Contains("queens had no", StringComparison.Ordinal));
+            await UntilAsync(queen, "the lost node", Is("nodeLost"));
+            await Tool.EventuallyAsync(async () => !(await EntriesAsync(cluster, queen)).Any(Is("gap")), $"no gap on {queen}");
+            Assert.Single(await EntriesAsync(cluster, queen), entry => Is("created")(entry) && $"{entry["object"]!["name"]}" == "settings");
+        }
+        string log = cluster.Printed("queen-3", "log");
+        Assert.True(Regex.IsMatch(log, "The timeline got the revisions .* from https"), log);
+    }
+}
