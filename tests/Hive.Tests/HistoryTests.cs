@@ -130,7 +130,13 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
         // Snapshots replace the log. So queen-3, which was away, and queen-2, which loses its timeline, need the others.
         using (var etcd = cluster.Etcd("queen-1"))
         {
-            for (int put = 0; put < 300; put++) await etcd.PutAsync([1], [1], default);
+            int Snapshots(string queen) => cluster.Printed(queen, "log").Split("took a snapshot").Length;
+            (int first, int second) = (Snapshots("queen-1"), Snapshots("queen-2"));
+            await Tool.EventuallyAsync(async () =>
+            {
+                for (int put = 0; put < 50; put++) await etcd.PutAsync([1], [1], default);
+                return Snapshots("queen-1") >= first + 3 && Snapshots("queen-2") >= second + 3;
+            }, "three snapshots on both queens");
         }
         cluster.Start("queen-3");
         await cluster.UntilServingAsync("queen-3");
@@ -146,6 +152,6 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
             Assert.Single(await EntriesAsync(cluster, queen), entry => Is("created")(entry) && $"{entry["object"]!["name"]}" == "settings");
         }
         string log = cluster.Printed("queen-3", "log");
-        Assert.True(Regex.IsMatch(log, "The timeline got the revisions .* from https"), log);
+        Assert.True(Regex.IsMatch(log, "The timeline got the revisions .* from https"), log + cluster.Printed("queen-1", "log"));
     }
 }
