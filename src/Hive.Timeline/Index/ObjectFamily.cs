@@ -8,8 +8,8 @@ public sealed class ObjectFamily
     internal ObjectFamily(string prefix)
     {
         Prefix = prefix;
-        RegistryKeys.TryParse(prefix + "name", out RegistryKey? key);
-        (QualifiedResource, Namespace) = (key?.Resource ?? "", key?.Namespace ?? "");
+        (QualifiedResource, Namespace) =
+            RegistryKeys.TryParse(prefix + "name", out RegistryKey? key) ? (key.Value.Resource, key.Value.Namespace) : ("", "");
         string[] parts = QualifiedResource.Split('.', 2);
         (Resource, Group) = (parts[0], parts.Length > 1 ? parts[1] : "");
     }
