@@ -44,10 +44,12 @@ public static class Diagnoser
         List<Trouble> all = withCluster ? [.. RuleCatalog.OfCluster.SelectMany(rule => rule(cluster))] : [];
         foreach (NamespaceView space in spaces)
         {
-            var found = new List<Trouble>();
+            List<Trouble> found = space.Found;
+            found.Clear();
             foreach (NamespaceRule rule in RuleCatalog.OfNamespaces)
             {
-                found.AddRange(rule(space, found).ToArray());
+                Trouble[] more = [.. rule(space)];
+                found.AddRange(more);
                 // Whatever else fails in a namespace that is being deleted is an effect of that.
                 if (space.IsEnding) break;
             }

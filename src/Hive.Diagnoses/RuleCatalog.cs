@@ -1,8 +1,7 @@
 namespace Hive.Diagnoses;
 
 /// <summary>Finds the troubles of one namespace.</summary>
-/// <param name="found">What the rules before this one have found there.</param>
-internal delegate IEnumerable<Trouble> NamespaceRule(NamespaceView space, IReadOnlyList<Trouble> found);
+internal delegate IEnumerable<Trouble> NamespaceRule(NamespaceView space);
 
 /// <summary>Finds troubles of objects outside namespaces.</summary>
 internal delegate IEnumerable<Trouble> ClusterRule(ClusterView cluster);

@@ -187,7 +187,8 @@ public sealed class OwnershipTests
 
         var leaving = _cluster.Get<Namespace>("", "team");
         Assert.Equal("Terminating", leaving.Status.Phase);
-        Assert.Contains(leaving.Status.Conditions, condition => condition.Type == "NamespaceFinalizersRemaining");
+        Assert.Contains(leaving.Status.Conditions, condition => condition.Type == "NamespaceFinalizersRemaining"
+            && condition.Message.EndsWith("remaining: mine.io/hold", StringComparison.Ordinal));
         Assert.Empty(_cluster.All<Pod>("team"));
         _cluster.Remove<ConfigMap>("team", "held");
         _cluster.Run(2, drones.Work);

@@ -154,6 +154,44 @@ public sealed class BlameTests
     }
 
     [Fact]
+    public void Lower_memory_limit_is_blamed_although_the_pod_ran_for_hours()
+    {
+        string small = Spec("web:1", "resources: {limits: {memory: 24Mi}}");
+        _world.Delete(Start());
+        _world.Deploy("web", "b", small);
+        _world.PodOf("web", "b", small);
+        _world.Pass(Day / 4);
+        _world.PodOf("web", "b", small, _world.Crashed("OOMKilled"));
+        Diagnosis found = _world.Later();
+        Assert.Equal("container main was killed 2 times at its memory limit of 24Mi", found.Cause);
+        Assert.Equal("deployment/web", $"{found.Undo?.Target}");
+    }
+
+    [Fact]
+    public void Repair_is_not_undone_while_a_pod_of_the_old_template_still_crashes()
+    {
+        _world.Delete(Start());
+        _world.Deploy("web", "b", Spec("web:2"));
+        Crash("b", Spec("web:2"));
+        _world.Pass(60);
+        _world.Deploy("web", "c", Spec("web:3"));
+        Assert.Null(_world.Later().Undo);
+    }
+
+    [Fact]
+    public void ConfigMap_that_was_put_back_is_not_undone_again()
+    {
+        Start();
+        Configure("fats");
+        _world.Deploy("web", "b", Spec("web:1"));
+        Crash("b", Spec("web:1"));
+        Assert.NotNull(_world.Later().Undo);
+        Configure("fast");
+        Assert.Null(_world.Later().Undo);
+        Assert.Contains("at its next restart", Assert.Single(_world.Later().Evidence), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Workload_that_never_worked_has_no_undo()
     {
         _world.Deploy("web", "a");

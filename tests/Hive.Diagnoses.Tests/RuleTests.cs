@@ -13,7 +13,8 @@ public sealed class RuleTests
     private const string Probed = "containers: [{name: main, image: w, readinessProbe: {httpGet: {path: /, port: 80}}}]";
     private const string Pod = "{kind: Pod, metadata: {name: p, labels: {app: p}}, spec: {" + World.Web + ", ";
     private const string Unplaced = "}, status: {phase: Pending, conditions: [{type: PodScheduled, status: 'False', message: ";
-    private const string Cordoned = "{kind: Node, metadata: {name: n1}, spec: {unschedulable: true}, status: {conditions: [{type: Ready, status: 'True'}]}}";
+    private const string Cordoned =
+        "{kind: Node, metadata: {name: n1}, spec: {unschedulable: true}, status: {conditions: [{type: Ready, status: 'True'}]}}";
     private readonly World _world = new();
 
     [Theory]
@@ -24,7 +25,8 @@ public sealed class RuleTests
     [InlineData("pod-rejected", "OutOfcpu", Pod + "}, status: {phase: Failed, reason: OutOfcpu}}")]
     [InlineData("unschedulable", "host port", Pod + Unplaced + "1 node(s) did not have free ports}]}}")]
     [InlineData("unschedulable", "taints of the nodes: n1", Pod + Unplaced + "1 node(s) had untolerated taint}]}}",
-        "{kind: Node, metadata: {name: n1}, spec: {taints: [{key: a, effect: NoSchedule}]}, status: {conditions: [{type: Ready, status: 'True'}]}}")]
+        "{kind: Node, metadata: {name: n1}, spec: {taints: [{key: a, effect: NoSchedule}]}, "
+        + "status: {conditions: [{type: Ready, status: 'True'}]}}")]
     [InlineData("readiness-gate", "a.io/lb", Pod + "nodeName: n1, readinessGates: [{conditionType: a.io/lb}]}, "
         + "status: {phase: Running, containerStatuses: [{name: main, ready: true}]}}")]
     [InlineData("init-waits", "init container wait", Pod + "nodeName: n1, initContainers: [{name: wait, image: w}]}, "
@@ -36,13 +38,15 @@ public sealed class RuleTests
     [InlineData("claim-in-use", "pod p still uses it",
         Pod + "nodeName: n1, volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]}, status: {" + World.Ready + "}}",
         "{kind: PersistentVolumeClaim, metadata: {name: c, deletionTimestamp: " + Long + "}, status: {phase: Bound}}")]
-    [InlineData("claim-lost", "lost its volume v", "{kind: PersistentVolumeClaim, metadata: {name: c}, spec: {volumeName: v}, status: {phase: Lost}}")]
+    [InlineData("claim-lost", "lost its volume v",
+        "{kind: PersistentVolumeClaim, metadata: {name: c}, spec: {volumeName: v}, status: {phase: Lost}}")]
     [InlineData("paused", "paused", "{kind: Deployment, metadata: {name: d}, spec: {paused: true}, "
         + "status: {conditions: [{type: Progressing, status: Unknown, lastTransitionTime: " + Long + "}]}}")]
     [InlineData("unknown", "deadline", "{kind: Deployment, metadata: {name: d}, "
         + "status: {conditions: [{type: Progressing, status: 'False', reason: ProgressDeadlineExceeded}]}}")]
     [InlineData("pods-refused", "the webhook says no", "{kind: Deployment, metadata: {name: d}, "
-        + "status: {conditions: [{type: ReplicaFailure, status: 'True', message: the webhook says no, lastTransitionTime: " + Long + "}]}}")]
+        + "status: {conditions: [{type: ReplicaFailure, status: 'True', message: the webhook says no, lastTransitionTime: " + Long
+            + "}]}}")]
     [InlineData("ingress-class", "IngressClass other", "{kind: Ingress, metadata: {name: i}, spec: {ingressClassName: other}}")]
     [InlineData("autoscaler", "missing request for cpu", "{kind: Deployment, metadata: {name: d}}",
         "{kind: HorizontalPodAutoscaler, metadata: {name: h}, spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: d}}, "
@@ -107,7 +111,8 @@ public sealed class RuleTests
         }
         _world.Delete(secret);
         Diagnosis found = _world.Later();
-        Assert.Equal(("holds up deployment/api, deployment/web", "hive undelete -n shop secret/token"), (found.Summary, found.Undo?.Command));
+        Assert.Equal(("holds up deployment/api, deployment/web", "hive undelete -n shop secret/token"),
+            (found.Summary, found.Undo?.Command));
     }
 
     [Fact]
@@ -116,8 +121,10 @@ public sealed class RuleTests
         _world.Deploy("web", "a");
         _world.PodOf("web", "a", World.Web, "phase: Running, conditions: [{type: Ready, status: 'False', reason: NodeNotReady}]");
         _world.Service("web", "web");
-        HiveObject ingress = _world.Put("{kind: Ingress, metadata: {name: i}, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}}");
-        _world.Record(EntryType.NodeLost, _world.Put("{kind: Node, metadata: {name: n1}, status: {conditions: [{type: Ready, status: Unknown}]}}"));
+        HiveObject ingress =
+            _world.Put("{kind: Ingress, metadata: {name: i}, spec: {defaultBackend: {service: {name: web, port: {number: 80}}}}}");
+        _world.Record(EntryType.NodeLost,
+            _world.Put("{kind: Node, metadata: {name: n1}, status: {conditions: [{type: Ready, status: Unknown}]}}"));
         Assert.Equal("it was lost", _world.Later().Since?.Text);
         Assert.Equal("node n1 does not answer", Assert.Single(_world.Why(ingress).Diagnoses).Cause);
         _world.Denied.Add("nodes");
@@ -158,7 +165,8 @@ public sealed class RuleTests
         after.Deploy("web", "a", Needy);
         after.PodOf("web", "a", Needy);
         after.Put("{kind: NetworkPolicy, metadata: {name: closed}, spec: {podSelector: {}}}");
-        Assert.Equal(["deployment/web would wait for Secret token", "service/api would lose all its endpoints", "service/db would be cut off from all callers"],
+        Assert.Equal(["deployment/web would wait for Secret token", "service/api would lose all its endpoints",
+            "service/db would be cut off from all callers"],
             Diagnoser.Caused(new ClusterView(_world, _world.Now) { IsPlan = true }, new ClusterView(after, after.Now) { IsPlan = true })
                 .Select(found => $"{found.Subject} {found.Summary}"));
     }
@@ -168,7 +176,8 @@ public sealed class RuleTests
     {
         _world.PodOf("db", "a");
         _world.Service("db", "db");
-        _world.Put("{kind: NetworkPolicy, metadata: {name: db}, spec: {podSelector: {}, ingress: [{from: [{podSelector: {matchLabels: {app: dump}}}]}]}}");
+        _world.Put("{kind: NetworkPolicy, metadata: {name: db}, "
+            + "spec: {podSelector: {}, ingress: [{from: [{podSelector: {matchLabels: {app: dump}}}]}]}}");
         Assert.Equal("network-policy", _world.Later().Rule);
         _world.Put("{kind: CronJob, metadata: {name: dump}, spec: {jobTemplate: {spec: {template: {metadata: {labels: {app: dump}}}}}}}");
         Assert.Empty(_world.Why().Diagnoses);
@@ -187,7 +196,8 @@ public sealed class RuleTests
         _world.PodOf("db", "a", World.Web, $"{World.Ready}, podIP: 10.0.0.2");
         _world.Service("db", "db");
         _world.Put($"{{kind: NetworkPolicy, metadata: {{name: p}}, spec: {{podSelector: {{}}, {policy}}}}}");
-        Report report = new Connection(from, "shop", "db", "", IPAddress.Parse("10.96.0.10")).Examine(new ClusterView(_world, _world.Now), _world);
+        Report report = new Connection(from, "shop", "db", "", IPAddress.Parse("10.96.0.10"))
+            .Examine(new ClusterView(_world, _world.Now), _world);
         Assert.Contains(told, report.Diagnoses is [var one] ? one.Cause : report.Note, StringComparison.Ordinal);
     }
 }

@@ -42,7 +42,8 @@ internal sealed class World : IObjectSource, ITimeline
         json["apiVersion"] = kind.ApiVersion;
         Decoded<HiveObject> read = kind.Read(HiveJson.WriteNode(json), BodyFormat.Json, strict: true);
         HiveObject value = kind.WithDefaults(read.Ok ? read.Value : throw new ArgumentException(read.Error));
-        string space = !kind.Namespaced ? "" : value.Namespace.Length > 0 ? value.Namespace : "shop", key = kind.StorageKey(space, value.Name);
+        string space = !kind.Namespaced ? "" : value.Namespace.Length > 0 ? value.Namespace : "shop";
+        string key = kind.StorageKey(space, value.Name);
         HiveObject? old = _objects.GetValueOrDefault(key);
         _objects[key] = value = value with
         {
@@ -85,7 +86,8 @@ internal sealed class World : IObjectSource, ITimeline
         + $"{Owner("ReplicaSet", $"{app}-{version}")}}}, spec: {{nodeName: n1, {spec}}}, status: {{{status}}}}}");
 
     public HiveObject Service(string name, string app, string target = "8080") =>
-        Put($"{{kind: Service, metadata: {{name: {name}}}, spec: {{selector: {{app: {app}}}, ports: [{{port: 80, targetPort: {target}}}]}}}}");
+        Put($"{{kind: Service, metadata: {{name: {name}}}, "
+            + $"spec: {{selector: {{app: {app}}}, ports: [{{port: 80, targetPort: {target}}}]}}}}");
 
     public void Warn(string about, string reason, string message) => Put(
         $"{{kind: Event, metadata: {{name: {about}.{Revision}}}, type: Warning, reason: {reason}, message: '{message}', "
@@ -97,7 +99,8 @@ internal sealed class World : IObjectSource, ITimeline
         + $"startedAt: {Stamp}, finishedAt: {Stamp}}}}}}}]";
 
     /// <summary>The status of a pod whose container has just started.</summary>
-    public string Running(bool isReady) => $"phase: Running, conditions: [{{type: Ready, status: '{isReady}', lastTransitionTime: {Stamp}}}], "
+    public string Running(bool isReady) =>
+        $"phase: Running, conditions: [{{type: Ready, status: '{isReady}', lastTransitionTime: {Stamp}}}], "
         + $"containerStatuses: [{{name: main, ready: {(isReady ? "true" : "false")}, state: {{running: {{startedAt: {Stamp}}}}}}}]";
 
     public static string Owner(string kind, string name) =>

@@ -28,7 +28,8 @@ internal sealed class CallerObjects(ObjectStorage storage, StoreSnapshot at, Res
 
     /// <summary>As in a request for a Namespace, the roles within that namespace count.</summary>
     public static AccessRequest Access(KindDefinition kind, string space, string name, string subresource = "") =>
-        new(name.Length == 0 ? "list" : "get", kind.Group, kind.Plural, subresource, kind == KindOf<Namespace>.Definition ? name : space, name);
+        new(name.Length == 0 ? "list" : "get", kind.Group, kind.Plural, subresource,
+            kind == KindOf<Namespace>.Definition ? name : space, name);
 
     /// <summary>One Secret that this queen cannot decrypt must not hide all other diagnoses.</summary>
     private HiveObject Decode(KindDefinition kind, string space, KeyValue pair)

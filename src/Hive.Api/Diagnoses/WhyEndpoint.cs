@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Api.Authorization;
@@ -16,6 +17,7 @@ namespace Hive.Api.Diagnoses;
 /// <c>GET /hive/v1/why/connection</c> tells whether a pod reaches a Service. Without a majority,
 /// both answer from this queen's own state, and say so.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so it holds nothing to release.")]
 internal sealed class WhyEndpoint(
     ObjectStorage storage, StoreClient store, ServedResources served, Authorizer authorizer, ITimeline timeline, IPAddress dns,
     ApiLimits limits, TimeProvider time) : IEndpoint

@@ -20,11 +20,17 @@ internal static class ChangeText
         string field = isOwn ? $"its {NameOf(first)}" : $"{NameOf(first)} of {what}";
         string more = suspect.Fields.Count > 1 ? $", and {Words.Count(suspect.Fields.Count - 1, "more field")}" : "";
         bool isShown = entry.Subject?.Resource != "secrets" && !first.IsText;
+        (string before, string after) = (TextOf(first.Before), TextOf(first.After));
+        // Of long values, the part from the first difference on is shown.
+        int same = Math.Max(before.Length, after.Length) > ValueLength ? before.AsSpan().CommonPrefixLength(after) : 0;
+        same = before.AsSpan(0, same).LastIndexOfAny(" /,:") + 1;
+        string Show(string value) => $"{(same > 0 ? "..." : "")}{Words.Quote(value[same..], ValueLength)}";
+
         return first switch
         {
             { After: null } => $"{who} removed {field}{more}",
-            { Before: null } => $"{who} set {field}{(isShown ? $" to {Show(first.After)}" : "")}{more}",
-            _ => $"{who} changed {field}{(isShown ? $" from {Show(first.Before)} to {Show(first.After)}" : "")}{more}",
+            { Before: null } => $"{who} set {field}{(isShown ? $" to {Show(after)}" : "")}{more}",
+            _ => $"{who} changed {field}{(isShown ? $" from {Show(before)} to {Show(after)}" : "")}{more}",
         };
     }
 
@@ -40,6 +46,5 @@ internal static class ChangeText
         return path[(prefix?.Length ?? 1)..];
     }
 
-    private static string Show(JsonNode? value) =>
-        Words.Quote(Fields.Text(value) is { Length: > 0 } text ? text : FieldChange.Show(value), ValueLength);
+    private static string TextOf(JsonNode? value) => Fields.Text(value) is { Length: > 0 } text ? text : FieldChange.Show(value);
 }

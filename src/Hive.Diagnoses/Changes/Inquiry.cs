@@ -37,7 +37,8 @@ internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble t
     /// <summary>The objects of a kind that were deleted and are still missing, the newest first.</summary>
     public IEnumerable<Suspect> Deleted<T>(string space) where T : HiveObject => timeline
         .Read(new TimelineQuery(space, KindOf<T>.Definition.Group, KindOf<T>.Definition.Plural)).Take(DiagnosisLimits.Entries)
-        .Where(entry => entry is { Type: EntryType.Deleted, Subject: { } name } && cluster.MayRead(name) && cluster.Lacks<T>(space, name.Name))
+        .Where(entry => entry is { Type: EntryType.Deleted, Subject: { } name } && cluster.MayRead(name)
+            && cluster.Lacks<T>(space, name.Name))
         .DistinctBy(entry => entry.Subject).Select(entry => new Suspect(entry, []));
 
     /// <summary>The change or the creation with which an object began to name another one.</summary>

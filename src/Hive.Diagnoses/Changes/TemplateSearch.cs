@@ -19,6 +19,9 @@ internal sealed class TemplateSearch
     private readonly DateTimeOffset _born, _onset;
     private readonly Pod[] _working;
 
+    /// <summary>A suspected ConfigMap or Secret that has changed again since the failure began, perhaps by the undo.</summary>
+    private ObjectName? _repaired;
+
     /// <param name="onset">When a pod began to fail.</param>
     public TemplateSearch(Inquiry inquiry, Func<Pod, Time?> onset)
     {
@@ -76,9 +79,16 @@ internal sealed class TemplateSearch
                 .Any(map => Fields.Touches(change, one.Key.Length == 0 ? map : $"{map}.{one.Key}")));
 
             // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
-            yield return _inquiry.Changes(used.Key, IsRead).FirstOrDefault(one => proven is { } started
+            Suspect[] changes = [.. _inquiry.Changes(used.Key, IsRead)];
+            Suspect? suspect = changes.FirstOrDefault(one => proven is { } started
                 ? Time.From(one.Entry.Time) >= started && one.Entry.Time <= _onset + Skew
                 : IsShortlyBefore(one, _onset));
+            if (suspect is not null && !ReferenceEquals(suspect, changes[0]))
+            {
+                _repaired = used.Key;
+                continue;
+            }
+            yield return suspect;
         }
         string[] hosts = [.. container.Env.Select(variable => variable.Value).Concat(container.Args).Concat(container.Command)
             .SelectMany(text => text.Split([' ', '/', ':', '@', '=', ',', '"', '\''])).Select(host => host.Split('.')[0])];
@@ -91,14 +101,27 @@ internal sealed class TemplateSearch
     /// <summary>Blames the one suspect. Without any, it blames the creation of a workload that has never worked.</summary>
     public Blame Among(params IEnumerable<Suspect?> suspects)
     {
+        if (IsOutdated()) return Blame.Nobody.With(["the template has changed since; delete these pods if they are not replaced"]);
         Suspect[] found = [.. suspects.OfType<Suspect>()];
+        if (_repaired is not null)
+        {
+            return Blame.Nobody.With([$"{_repaired} has changed before and since the failure began; "
+                + "a pod reads it again at its next restart, or at once if you delete the pod"]);
+        }
         if (found.Length > 0) return _inquiry.Only(found);
-        return _working.Length == 0 && _inquiry.Created(_inquiry.Trouble.Subject) is { } made && _onset - made.Entry.Time < DiagnosisLimits.Grace
+        return _working.Length == 0 && _inquiry.Created(_inquiry.Trouble.Subject) is { } made
+            && _onset - made.Entry.Time < DiagnosisLimits.Grace
             ? _inquiry.Newest(made)
             : Blame.Nobody;
     }
 
-    private bool IsOfPods(FieldChange change) => Fields.Touches(change, _inquiry.Trouble.Workload is null ? ".spec" : $"{TemplatePath}.spec");
+    /// <summary>True if all failing pods are older than the template. An undo would then take back what may be the repair.</summary>
+    private bool IsOutdated() =>
+        _inquiry.Trouble is { Workload: not null } trouble && _inquiry.Changed(trouble.Subject, IsOfPods) is { } last
+        && Time.From(last.Entry.Time - Skew) > trouble.Pods.Max(pod => pod.Metadata.CreationTimestamp);
+
+    private bool IsOfPods(FieldChange change) =>
+        Fields.Touches(change, _inquiry.Trouble.Workload is null ? ".spec" : $"{TemplatePath}.spec");
 
     private static bool IsShortlyBefore(Suspect suspect, DateTimeOffset time) =>
         suspect.Entry.Time <= time + Skew && time - suspect.Entry.Time <= DiagnosisLimits.Suspicion;

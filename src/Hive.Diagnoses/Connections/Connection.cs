@@ -18,11 +18,17 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
 
         if (there.Lacks<Service>(Service)) return Stopped(Missing(there, name));
         if (there.Find<Service>(Service) is not { } service) return Answer(Health.Unknown, "You may not read the Service.");
-        if (!SelectorRule.HasSelector(service)) return Answer(Health.Unknown, "The Service has no selector, so Hive does not know what is behind it.");
+        if (!SelectorRule.HasSelector(service))
+        {
+            return Answer(Health.Unknown, "The Service has no selector, so Hive does not know what is behind it.");
+        }
         ServicePort[] ports = [.. service.Spec.Ports.Where(
             one => Port.Length == 0 || one.Name == Port || one.Port.ToString(CultureInfo.InvariantCulture) == Port)];
         if (ports.Length == 0 && Port.Length > 0 && service.Spec.ClusterIP != "None") return Stopped(NoPort(service));
-        if (ports.Length == 0 && int.TryParse(Port, CultureInfo.InvariantCulture, out int direct)) ports = [new() { Port = direct, Protocol = "TCP" }];
+        if (ports.Length == 0 && int.TryParse(Port, CultureInfo.InvariantCulture, out int direct))
+        {
+            ports = [new() { Port = direct, Protocol = "TCP" }];
+        }
         if (ports.DistinctBy(one => one.Port).Count() != 1)
         {
             return Answer(Health.Unknown, $"Name a port, as in service/{Service}:PORT. The Service has {IngressRule.PortsOf(service)}.");
@@ -44,7 +50,9 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
         if (doubt.Length > 0) return Answer(Health.Unknown, doubt);
         if (blocked is not null)
         {
-            return Stopped(blocked, stopped < targets.Length ? $"{stopped} of its {targets.Length} pods cannot be reached" : "cannot be reached");
+            return Stopped(blocked, stopped < targets.Length
+                ? $"{stopped} of its {targets.Length} pods cannot be reached"
+                : "cannot be reached");
         }
         if (!targets.Any(pod => TargetPortRule.MayListen(pod, port)))
         {
@@ -86,11 +94,13 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
         }
         return check.AllowsDns(From)
             ? (null, 0, "")
-            : (PolicyText.Blocked(here, From, isIngress: false, $"does not let pod {From.Name} ask DNS (UDP port 53) for the name"), targets.Length, "");
+            : (PolicyText.Blocked(here, From, isIngress: false, $"does not let pod {From.Name} ask DNS (UDP port 53) for the name"),
+                targets.Length, "");
     }
 
     private Finding Missing(NamespaceView there, ObjectName name) =>
-        new("no-such-service", $"the name {Service} does not resolve: namespace {Namespace} has no such Service", "Correct the name, or create the Service.")
+        new("no-such-service", $"the name {Service} does not resolve: namespace {Namespace} has no such Service",
+            "Correct the name, or create the Service.")
         {
             Evidence =
             [

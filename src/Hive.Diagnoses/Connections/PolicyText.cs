@@ -44,11 +44,13 @@ internal static class PolicyText
     }
 
     private static string Describe(NetworkPolicyPort port) =>
-        $"{port.Port?.ToString() ?? "any"}{(port.EndPort is { } end ? $"-{end}" : "")}{(port.Protocol is null or "TCP" ? "" : $"/{port.Protocol}")}";
+        $"{port.Port?.ToString() ?? "any"}{(port.EndPort is { } end ? $"-{end}" : "")}"
+        + $"{(port.Protocol is null or "TCP" ? "" : $"/{port.Protocol}")}";
 
     private static string Describe(NetworkPolicyPeer peer) => peer.IpBlock is { } block
         ? $"{block.Cidr}{(block.Except.Count > 0 ? $" except {Words.List(block.Except)}" : "")}"
-        : $"{Describe(peer.PodSelector, "pods")} in {(peer.NamespaceSelector is { } spaces ? Describe(spaces, "namespaces") : "its namespace")}";
+        : $"{Describe(peer.PodSelector, "pods")} in "
+            + $"{(peer.NamespaceSelector is { } spaces ? Describe(spaces, "namespaces") : "its namespace")}";
 
     private static string Describe(LabelSelector? selector, string things) =>
         selector is not null && LabelQuery.TryCompile(selector, out LabelQuery? query) && !query.MatchesEverything

@@ -3,7 +3,7 @@ namespace Hive.Diagnoses;
 /// <summary>An autoscaler has no target, or no metrics.</summary>
 internal static class AutoscalerRule
 {
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         foreach (HorizontalPodAutoscaler scaler in space.All<HorizontalPodAutoscaler>())
         {
@@ -30,7 +30,7 @@ internal static class AutoscalerRule
             bool lacksRequest = failed.Message.Contains("missing request", StringComparison.Ordinal);
             if (!lacksRequest && !cluster.HasLasted(failed.LastTransitionTime, DiagnosisLimits.StartGrace)) continue;
             // Pods that are down have no metrics.
-            if (found.FirstOrDefault(trouble => trouble.Subject == root) is { } first && !lacksRequest) first.Affected.Add(name);
+            if (space.Found.FirstOrDefault(trouble => trouble.Subject == root) is { } first && !lacksRequest) first.Affected.Add(name);
             else
             {
                 yield return new Trouble(name, "does not scale", new Finding("autoscaler", Words.Quote(failed.Message),

@@ -3,7 +3,7 @@ namespace Hive.Diagnoses;
 /// <summary>A disruption budget allows no eviction although all its pods are healthy, and one of them is on a cordoned node.</summary>
 internal static class BudgetRule
 {
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         foreach (PodDisruptionBudget budget in space.All<PodDisruptionBudget>())
         {
@@ -11,12 +11,14 @@ internal static class BudgetRule
             if (status.ExpectedPods == 0 || status.DesiredHealthy < status.ExpectedPods) continue;
             if (!LabelQuery.TryCompile(budget.Spec.Selector, out LabelQuery? query)) continue;
             Node[] nodes = [.. space.All<Pod>().Where(pod => !PodStates.IsFinished(pod) && query.Matches(pod.Metadata.Labels))
-                .Select(pod => space.Cluster.Find<Node>("", pod.Spec.NodeName)).OfType<Node>().Where(node => node.Spec.Unschedulable).Distinct()];
+                .Select(pod => space.Cluster.Find<Node>("", pod.Spec.NodeName)).OfType<Node>().Where(node => node.Spec.Unschedulable)
+                    .Distinct()];
             if (nodes.Length == 0) continue;
             string names = Words.List(nodes.Select(node => node.Name));
             yield return new Trouble(space.Cluster.NameOf(budget), $"blocks the drain of {names}",
                 new Finding("disruption-budget", $"it needs {status.DesiredHealthy} of {status.ExpectedPods} pods, so none may be evicted",
-                    "Add a replica, or allow one pod to be unavailable.") { Would = $"block the drain of {names}" })
+                    "Add a replica, or allow one pod to be unavailable.")
+                { Would = $"block the drain of {names}" })
             {
                 Affected = [.. nodes.Select(space.Cluster.NameOf)],
             };

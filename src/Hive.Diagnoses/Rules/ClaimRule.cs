@@ -3,11 +3,11 @@ namespace Hive.Diagnoses;
 /// <summary>A claim gets no volume, or has lost it.</summary>
 internal static class ClaimRule
 {
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         foreach (PersistentVolumeClaim claim in space.All<PersistentVolumeClaim>())
         {
-            if (Explain(space, claim) is not { } finding || found.Any(trouble => trouble.Finding.Root == finding.Root)) continue;
+            if (Explain(space, claim) is not { } finding || space.Found.Any(trouble => trouble.Finding.Root == finding.Root)) continue;
             yield return new Trouble(finding.Root!, $"has no volume ({claim.Status.Phase})", finding);
         }
     }

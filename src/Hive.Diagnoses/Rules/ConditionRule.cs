@@ -5,14 +5,16 @@ namespace Hive.Diagnoses;
 /// <summary>A custom resource, a definition of one, or an APIService reports a failure in its conditions.</summary>
 internal static class ConditionRule
 {
-    private static readonly string[] Good = ["Ready", "Available", "Healthy", "Synced", "Established", "NamesAccepted", "Accepted", "Programmed"];
+    private static readonly string[] Good = ["Ready", "Available", "Healthy", "Synced", "Established", "NamesAccepted", "Accepted",
+        "Programmed"];
     private static readonly string[] Bad = ["Degraded", "Failed", "Stalled", "Error"];
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found) =>
+    public static IEnumerable<Trouble> Examine(NamespaceView space) =>
         Among(space.Cluster, CustomObjects(space.Cluster, space.Name))
-            .Where(own => !found.Any(trouble => Dependents.Owners(space, trouble).Contains(own.Subject)));
+            .Where(own => !space.Found.Any(trouble => Dependents.Owners(space, trouble).Contains(own.Subject)));
 
-    public static IEnumerable<Trouble> Examine(ClusterView cluster) => Among(cluster, CustomObjects(cluster, "").Concat(cluster.All<APIService>())
+    public static IEnumerable<Trouble> Examine(ClusterView cluster) =>
+        Among(cluster, CustomObjects(cluster, "").Concat(cluster.All<APIService>())
         .Concat(cluster.All<CustomResourceDefinition>().Select(one => one with { Spec = new() })));
 
     public static IEnumerable<HiveObject> CustomObjects(ClusterView cluster, string space) =>
@@ -39,12 +41,14 @@ internal static class ConditionRule
             if (!cluster.HasLasted(since, isBusy ? DiagnosisLimits.LongGrace : DiagnosisLimits.Grace)) continue;
             string cause = string.Join(": ", new[] { Text(first, "reason"), Text(first, "message") }.Where(part => part.Length > 0));
             yield return new Trouble(cluster.NameOf(value), $"{Show(first)} for {Words.Span(cluster.Age(since))}",
-                new Finding("condition", cause.Length > 0 ? Words.Quote(cause) : "its controller gives no reason", "Read the log of its controller.")
+                new Finding("condition", cause.Length > 0 ? Words.Quote(cause) : "its controller gives no reason",
+                    "Read the log of its controller.")
                 {
                     Would = $"report {Show(first)}",
                     Evidence = [.. failing.Where(one => one != first).Take(DiagnosisLimits.Names)
                         .Select(one => Words.Quote($"{Show(one)} {Text(one, "message")}"))],
-                    Blame = past => past.Newest(past.Changes(past.Trouble.Subject, change => Fields.Touches(change, ".spec")).FirstOrDefault(
+                    Blame = past =>
+                        past.Newest(past.Changes(past.Trouble.Subject, change => Fields.Touches(change, ".spec")).FirstOrDefault(
                         one => Time.From(one.Entry.Time) <= since && since - Time.From(one.Entry.Time) <= DiagnosisLimits.Grace)),
                 });
         }

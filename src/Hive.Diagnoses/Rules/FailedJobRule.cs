@@ -6,18 +6,21 @@ internal static class FailedJobRule
     public static JobCondition? Failure(Job job) =>
         job.Status.Conditions.FirstOrDefault(one => one is { Type: "Failed", Status: ConditionStatus.True });
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (var runs in space.All<Job>().Where(job => job.Metadata.DeletionTimestamp is null && (Fails(job) || job.Status.Succeeded > 0))
+        foreach (var runs in space.All<Job>()
+            .Where(job => job.Metadata.DeletionTimestamp is null && (Fails(job) || job.Status.Succeeded > 0))
             .GroupBy(job => (space.ParentOf(job) ?? job).Metadata.Uid))
         {
             Job job = runs.MaxBy(one => one.Metadata.CreationTimestamp)!;
-            if (!Fails(job) || found.Any(trouble => trouble.Workload?.Uid == job.Metadata.Uid)) continue;
+            if (!Fails(job) || space.Found.Any(trouble => trouble.Workload?.Uid == job.Metadata.Uid)) continue;
             Workload workload = Workload.Of(job)!;
             Pod[] pods = [.. space.PodsOf(workload).Where(pod => pod.Status.Phase == PodPhase.Failed)
                 .OrderByDescending(pod => pod.Metadata.CreationTimestamp)];
             JobCondition? failure = Failure(job);
-            Finding? ofPod = pods.Length == 0 || failure?.Reason == "DeadlineExceeded" ? null : PodTroubles.Explain(new PodCase(space, pods[0]));
+            Finding? ofPod = pods.Length == 0 || failure?.Reason == "DeadlineExceeded"
+                ? null
+                : PodTroubles.Explain(new PodCase(space, pods[0]));
             string told = Words.Quote(failure?.Message ?? $"{job.Status.Failed} pods have failed");
             HiveObject owner = space.ParentOf(job) ?? job;
             var finding = new Finding("job-failed", ofPod?.Cause ?? told, ofPod?.Remedy ?? "Correct the Job, and create it again.")

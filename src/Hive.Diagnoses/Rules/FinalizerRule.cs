@@ -8,7 +8,7 @@ internal static class FinalizerRule
     /// <summary>These wait for other objects, which have rules of their own.</summary>
     private static readonly string[] Waiting = ["foregroundDeletion", "orphan", ClaimProtection, "kubernetes.io/pv-protection"];
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found) => Among(space.Cluster, space.Name,
+    public static IEnumerable<Trouble> Examine(NamespaceView space) => Among(space.Cluster, space.Name,
         space.Cluster.All<Deployment>(space.Name).Concat<HiveObject>(space.All<StatefulSet>()).Concat(space.All<DaemonSet>())
             .Concat(space.All<Job>()).Concat(space.All<Service>()).Concat(space.All<Ingress>()).Concat(space.All<PersistentVolumeClaim>()));
 
@@ -38,9 +38,12 @@ internal static class FinalizerRule
         if (cluster.Asked is { } asked and not (Pod or Namespace) && asked.Namespace == space) all = all.Append(asked);
         foreach (HiveObject value in all.Where(one => one.Metadata.DeletionTimestamp is not null).DistinctBy(one => one.Metadata.Uid))
         {
-            Finding? finding = IsHeld(cluster, value) ? Held(cluster, value) : value is PersistentVolumeClaim ? InUse(cluster, value) : null;
+            Finding? finding = IsHeld(cluster, value) ? Held(cluster, value)
+                : value is PersistentVolumeClaim ? InUse(cluster, value)
+                : null;
             if (finding is null) continue;
-            yield return new Trouble(cluster.NameOf(value), $"Terminating for {Words.Span(cluster.Age(value.Metadata.DeletionTimestamp))}", finding);
+            yield return new Trouble(cluster.NameOf(value), $"Terminating for {Words.Span(cluster.Age(value.Metadata.DeletionTimestamp))}",
+                finding);
         }
     }
 
@@ -50,6 +53,7 @@ internal static class FinalizerRule
             && pod.Spec.Volumes.Any(volume => volume.PersistentVolumeClaim?.ClaimName == claim.Name)).Select(pod => pod.Name)];
         if (users.Length == 0 || !cluster.HasLasted(claim.Metadata.DeletionTimestamp, DiagnosisLimits.ShortGrace)) return null;
         return new Finding("claim-in-use", $"claim {claim.Name} was deleted, but pod {Words.List(users)} still uses it",
-            "The claim goes when the pod ends. If you need its data, copy it first.") { Would = "be deleted when its pods end" };
+            "The claim goes when the pod ends. If you need its data, copy it first.")
+        { Would = "be deleted when its pods end" };
     }
 }

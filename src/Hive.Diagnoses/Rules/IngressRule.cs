@@ -3,10 +3,11 @@ namespace Hive.Diagnoses;
 /// <summary>An Ingress names a Service, a port, a certificate or a class that does not exist, or asks for what Hive refuses.</summary>
 internal static class IngressRule
 {
-    public static IEnumerable<IngressServiceBackend> Backends(Ingress ingress) => ingress.Spec.Rules.SelectMany(rule => rule.Http?.Paths ?? [])
-        .Select(path => path.Backend).Append(ingress.Spec.DefaultBackend).Select(backend => backend?.Service).OfType<IngressServiceBackend>();
+    public static IEnumerable<IngressServiceBackend> Backends(Ingress ingress) =>
+        ingress.Spec.Rules.SelectMany(rule => rule.Http?.Paths ?? []).Select(path => path.Backend).Append(ingress.Spec.DefaultBackend)
+            .Select(backend => backend?.Service).OfType<IngressServiceBackend>();
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found) => space.All<Ingress>()
+    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.All<Ingress>()
         .Where(ingress => space.Cluster.HasLasted(ingress.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))
         .SelectMany(ingress => Examine(space, ingress).DistinctBy(trouble => trouble.Id));
 
@@ -39,9 +40,11 @@ internal static class IngressRule
         {
             if (space.Lacks<Service>(backend.Name))
             {
-                yield return Missing("ingress-backend", ClusterView.NameOf<Service>(space.Name, backend.Name), "a route has no backend", ".service");
+                yield return Missing("ingress-backend", ClusterView.NameOf<Service>(space.Name, backend.Name), "a route has no backend",
+                    ".service");
             }
-            else if (space.Find<Service>(backend.Name) is { Spec.Type: not "ExternalName" } service && WrongPort(space, backend, service) is { } wrong)
+            else if (space.Find<Service>(backend.Name) is { Spec.Type: not "ExternalName" } service
+                && WrongPort(space, backend, service) is { } wrong)
             {
                 yield return new Trouble(name, "a route has no backend", wrong);
             }
@@ -54,7 +57,8 @@ internal static class IngressRule
         }
         foreach (IngressTLS tls in ingress.Spec.Tls.Where(one => one.SecretName.Length > 0 && space.Lacks<Secret>(one.SecretName)))
         {
-            yield return Missing("ingress-certificate", ClusterView.NameOf<Secret>(space.Name, tls.SecretName), "has no certificate", "secretName");
+            yield return Missing("ingress-certificate", ClusterView.NameOf<Secret>(space.Name, tls.SecretName), "has no certificate",
+                "secretName");
         }
     }
 
@@ -64,7 +68,8 @@ internal static class IngressRule
         if (service.Spec.Ports.Any(port => isNamed ? port.Name == backend.Port.Name : port.Port == backend.Port.Number)) return null;
         string asked = isNamed ? backend.Port.Name : $"{backend.Port.Number}";
         ObjectName root = space.Cluster.NameOf(service);
-        return new Finding("ingress-port", $"Service {service.Name} has no port {asked}; it has {PortsOf(service)}", "Name a port of the Service.")
+        return new Finding("ingress-port", $"Service {service.Name} has no port {asked}; it has {PortsOf(service)}",
+            "Name a port of the Service.")
         {
             Key = $"{service.Name}:{asked}",
             Root = root,

@@ -3,19 +3,25 @@ namespace Hive.Diagnoses;
 /// <summary>A Service of the type LoadBalancer gets no address.</summary>
 internal static class LoadBalancerRule
 {
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         foreach (Service service in space.All<Service>())
         {
-            if (service is not { Spec.Type: "LoadBalancer", Status.LoadBalancer.Ingress.Count: 0, Metadata.DeletionTimestamp: null }) continue;
+            if (service is not { Spec.Type: "LoadBalancer", Status.LoadBalancer.Ingress.Count: 0 }) continue;
+            if (service.Metadata.DeletionTimestamp is not null) continue;
             if (!space.Cluster.HasLasted(service.Metadata.CreationTimestamp, DiagnosisLimits.Grace)) continue;
             string? cause = service.Status.Conditions.FirstOrDefault(one => one.Message.Length > 0)?.Message
                 ?? space.WarningOf(service)?.Message;
             // A plan does not run the controllers of other classes.
             if (cause is null && space.Cluster.IsPlan) continue;
-            cause ??= service.Spec.LoadBalancerClass is { } kind ? $"no controller of the class {kind} has given it one" : "Hive does not know why";
+            cause ??= service.Spec.LoadBalancerClass is { } kind
+                ? $"no controller of the class {kind} has given it one"
+                : "Hive does not know why";
             yield return new Trouble(space.Cluster.NameOf(service), "has no external address",
-                new Finding("load-balancer", Words.Quote(cause), "Correct its ports, its address or its class.") { Would = "get no external address" });
+                new Finding("load-balancer", Words.Quote(cause), "Correct what the cause names, or use the type NodePort.")
+                {
+                    Would = "get no external address",
+                });
         }
     }
 }

@@ -20,7 +20,8 @@ internal static class NodeRule
         ObjectName name = cluster.NameOf(node);
         return new Trouble(name, $"not ready for {Words.Span(cluster.Age(ready?.LastTransitionTime ?? node.Metadata.CreationTimestamp))}",
             new Finding(NotReady,
-                isSilent ? $"node {node.Name} does not answer" : $"node {node.Name} is not ready: {Words.Quote(ready?.Message ?? "it has no status")}",
+                isSilent ? $"node {node.Name} does not answer"
+                    : $"node {node.Name} is not ready: {Words.Quote(ready?.Message ?? "it has no status")}",
                 "Check the machine and its network, and run `hive doctor` there.")
             {
                 Key = node.Name,
@@ -33,8 +34,10 @@ internal static class NodeRule
     }
 
     private static IEnumerable<Trouble> Pressures(ClusterView cluster, Node node) => node.Status.Conditions
-        .Where(one => one is { Status: ConditionStatus.True, Type: "MemoryPressure" or "DiskPressure" or "PIDPressure" or "NetworkUnavailable" })
+        .Where(one =>
+            one is { Status: ConditionStatus.True, Type: "MemoryPressure" or "DiskPressure" or "PIDPressure" or "NetworkUnavailable" })
         .Select(one => new Trouble(cluster.NameOf(node), $"{one.Type} for {Words.Span(cluster.Age(one.LastTransitionTime))}",
             new Finding("node-pressure", Words.Quote(one.Message.Length > 0 ? one.Message : one.Reason),
-                "Run `hive doctor` on the machine, and free what it lacks.") { Key = one.Type }));
+                "Run `hive doctor` on the machine, and free what it lacks.")
+            { Key = one.Type }));
 }

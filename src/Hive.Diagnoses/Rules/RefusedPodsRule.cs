@@ -3,14 +3,15 @@ namespace Hive.Diagnoses;
 /// <summary>The API server refuses the pods of a workload: for a service account, a quota, a limit, or a policy.</summary>
 internal static class RefusedPodsRule
 {
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         foreach (Workload workload in space.Workloads.Where(one => one.Wanted > 0))
         {
             string? refusal = RefusalOf(space, workload);
             if ((MissingAccount(space, workload) ?? (refusal is null ? null : Refused(space, refusal))) is not { } finding) continue;
             string summary = refusal is null ? "cannot make new pods"
-                : workload.Ready >= workload.Wanted ? $"rollout stuck; {Words.Count(workload.Ready, "old pod")} still {(workload.Ready == 1 ? "serves" : "serve")}"
+                : workload.Ready >= workload.Wanted
+                    ? $"rollout stuck; {Words.Count(workload.Ready, "old pod")} still {(workload.Ready == 1 ? "serves" : "serve")}"
                 : $"its pods are refused; {workload.Ready} of {workload.Wanted} ready";
             yield return new Trouble(space.Cluster.NameOf(workload.Object), summary, finding)
             {
@@ -64,7 +65,8 @@ internal static class RefusedPodsRule
         {
             Would = $"not get its pods: {cause}",
             Blame = past => past.Newest(others(past).Append(
-                past.Changed(past.Trouble.Subject, change => Fields.Has(change, fields) && (!Fields.Has(change, "replicas") || Fields.Raises(change)))
+                past.Changed(past.Trouble.Subject, change => Fields.Has(change, fields)
+                    && (!Fields.Has(change, "replicas") || Fields.Raises(change)))
                 ?? past.Created(past.Trouble.Subject))),
         };
 

@@ -3,14 +3,14 @@ namespace Hive.Diagnoses;
 /// <summary>A Deployment is paused with work left, or has passed its deadline for a reason that no other rule has found.</summary>
 internal static class RolloutRule
 {
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         foreach (Deployment deployment in space.All<Deployment>())
         {
             if (deployment.Status.Conditions.Find("Progressing") is not { Status: not ConditionStatus.True } progress) continue;
             ObjectName name = space.Cluster.NameOf(deployment);
             int wanted = deployment.Spec.Replicas ?? 1, updated = deployment.Status.UpdatedReplicas;
-            if (found.Any(trouble => trouble.Subject == name)) continue;
+            if (space.Found.Any(trouble => trouble.Subject == name)) continue;
             Finding? finding = null;
             if (deployment.Spec.Paused && updated < wanted && space.Cluster.HasLasted(progress.LastTransitionTime, DiagnosisLimits.Grace))
             {
@@ -25,7 +25,10 @@ internal static class RolloutRule
                     $"Look at it: hive describe -n {space.Name} {name}");
             }
             if (finding is null) continue;
-            yield return new Trouble(name, $"rollout stands still; {updated} of {wanted} pods are new", finding) { Workload = Workload.Of(deployment) };
+            yield return new Trouble(name, $"rollout stands still; {updated} of {wanted} pods are new", finding)
+            {
+                Workload = Workload.Of(deployment),
+            };
         }
     }
 }

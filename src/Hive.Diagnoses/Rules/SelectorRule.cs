@@ -7,9 +7,10 @@ internal static class SelectorRule
 
     public static bool HasSelector(Service service) => !service.Spec.Selector.IsEmpty && service.Spec.Type != "ExternalName";
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found) => space.All<Service>()
+    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.All<Service>()
         .Where(service => space.Cluster.HasLasted(service.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))
-        .Select(service => Explain(space, service) is { } finding ? new Trouble(space.Cluster.NameOf(service), "has no endpoints", finding) : null)
+        .Select(service => Explain(space, service) is { } finding ? new Trouble(space.Cluster.NameOf(service), "has no endpoints", finding)
+            : null)
         .OfType<Trouble>();
 
     public static Finding? Explain(NamespaceView space, Service service)
@@ -31,11 +32,13 @@ internal static class SelectorRule
     }
 
     private static Finding ScaledToZero(ObjectName workload, bool isDaemon) =>
-        new("scaled-to-zero", isDaemon ? $"{workload} runs on no node" : $"{workload} is scaled to 0", "Give it pods, or delete the Service.")
+        new("scaled-to-zero", isDaemon ? $"{workload} runs on no node" : $"{workload} is scaled to 0",
+            "Give it pods, or delete the Service.")
         {
             Root = workload,
             Would = "lose all its endpoints",
-            Blame = past => past.Newest(past.Changed(workload, change => change.Path == ".spec.replicas" && Fields.Text(change.After) == "0")),
+            Blame = past =>
+                past.Newest(past.Changed(workload, change => change.Path == ".spec.replicas" && Fields.Text(change.After) == "0")),
         };
 
     /// <summary>A selector that differs in one label and matches pods.</summary>
@@ -45,7 +48,8 @@ internal static class SelectorRule
         {
             StringMap rest = selector.Without(key);
             Pod[] pods = [.. rest.IsEmpty ? space.All<Pod>().Where(pod => !PodStates.IsFinished(pod)) : space.PodsWith(rest)];
-            IEnumerable<string> values = pods.Select(pod => pod.Metadata.Labels.Get(key)).OfType<string>().Distinct().Where(one => one != value);
+            IEnumerable<string> values = pods.Select(pod => pod.Metadata.Labels.Get(key)).OfType<string>().Distinct()
+                .Where(one => one != value);
             if (Spelling.Nearest(value, values) is { } near) return selector.With(key, near);
             if (!rest.IsEmpty && pods.Length > 0 && pods.DistinctBy(pod => Workload.ControllerOf(pod)?.Uid).Count() == 1) return rest;
         }

@@ -3,7 +3,7 @@ namespace Hive.Diagnoses;
 /// <summary>A Service sends to a port that its pods do not have.</summary>
 internal static class TargetPortRule
 {
-    public static IEnumerable<Trouble> Examine(NamespaceView space, IReadOnlyList<Trouble> found)
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         foreach (Service service in space.All<Service>().Where(SelectorRule.HasSelector))
         {
@@ -14,7 +14,8 @@ internal static class TargetPortRule
             bool isPlain = wrong.Length == service.Spec.Ports.Count && service.Spec.ClusterIP != "None";
             if ((wrong.FirstOrDefault(port => port.TargetPort.IsText) ?? (isPlain ? wrong[0] : null)) is not { } first) continue;
             yield return new Trouble(space.Cluster.NameOf(service),
-                $"port {first.Port} {(first.TargetPort.IsText ? "has no endpoints" : "probably refuses connections")}", Explain(space, first, pods));
+                $"port {first.Port} {(first.TargetPort.IsText ? "has no endpoints" : "probably refuses connections")}",
+                    Explain(space, first, pods));
         }
     }
 
@@ -43,5 +44,6 @@ internal static class TargetPortRule
         };
     }
 
-    private static IEnumerable<ContainerPort> PortsOf(Pod pod) => pod.Spec.Containers.Concat(pod.Spec.InitContainers).SelectMany(one => one.Ports);
+    private static IEnumerable<ContainerPort> PortsOf(Pod pod) =>
+        pod.Spec.Containers.Concat(pod.Spec.InitContainers).SelectMany(one => one.Ports);
 }

@@ -8,7 +8,8 @@ internal static class WebhookRule
         var hooks = cluster.All<ValidatingWebhookConfiguration>()
             .SelectMany(all => all.Webhooks.Select(one => (Owner: (HiveObject)all, one.Name, one.FailurePolicy, one.ClientConfig.Service)))
             .Concat(cluster.All<MutatingWebhookConfiguration>()
-                .SelectMany(all => all.Webhooks.Select(one => (Owner: (HiveObject)all, one.Name, one.FailurePolicy, one.ClientConfig.Service))));
+                .SelectMany(all =>
+                    all.Webhooks.Select(one => (Owner: (HiveObject)all, one.Name, one.FailurePolicy, one.ClientConfig.Service))));
         foreach (var (owner, hook, policy, service) in hooks)
         {
             if (policy == "Ignore" || service is null || !cluster.Lacks<Service>(service.Namespace, service.Name)) continue;

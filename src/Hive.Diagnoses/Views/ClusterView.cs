@@ -11,7 +11,6 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     private readonly Dictionary<(KindDefinition, string, string), HiveObject?> _found = [];
     private readonly Dictionary<string, NamespaceView> _spaces = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _unreadable = new(StringComparer.Ordinal);
-    private FreeRoom? _room;
     private KindDefinition[]? _custom;
 
     /// <summary>The state is the result of a plan. There is no grace period, because its time does not go on.</summary>
@@ -28,7 +27,7 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
 
     internal IReadOnlyList<string> Unreadable => [.. _unreadable];
 
-    internal FreeRoom Room => _room ??= new FreeRoom(this);
+    internal FreeRoom Room => field ??= new FreeRoom(this);
 
     internal static ObjectName NameOf(KindDefinition kind, string space, string name) =>
         new(kind.Group, kind.Version, kind.Plural, kind.Kind, kind.Namespaced ? space : "", name);

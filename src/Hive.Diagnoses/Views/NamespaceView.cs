@@ -22,6 +22,9 @@ internal sealed class NamespaceView(ClusterView cluster, string name)
 
     public string Name => name;
 
+    /// <summary>What the rules that have run so far have found here.</summary>
+    public List<Trouble> Found { get; } = [];
+
     public Namespace? Object => cluster.Find<Namespace>("", name);
 
     public bool IsEnding => Object?.Metadata.DeletionTimestamp is not null;

@@ -46,7 +46,8 @@ internal static class References
     private static IEnumerable<Reference> Of(Volume volume)
     {
         IEnumerable<Reference> Items(KindDefinition kind, string name, IReadOnlyList<KeyToPath> items, bool? optional) => items
-            .Select(item => item.Key).DefaultIfEmpty("").Select(key => new Reference(kind, name, key, optional == true, $"volume {volume.Name}"));
+            .Select(item => item.Key).DefaultIfEmpty("")
+                .Select(key => new Reference(kind, name, key, optional == true, $"volume {volume.Name}"));
 
         if (volume.ConfigMap is { } map) return Items(Maps, map.Name, map.Items, map.Optional);
         if (volume.Secret is { } secret) return Items(Secrets, secret.SecretName, secret.Items, secret.Optional);

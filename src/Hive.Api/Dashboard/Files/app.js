@@ -53,7 +53,6 @@ async function show() {
   page.replaceChildren(caveats, content);
   try {
     const [name = '', ...words] = location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
-    document.getElementById('search').value = name === 'search' ? words[0] ?? '' : '';
     await (Object.hasOwn(routes, name) ? routes[name] : overview)(content, words, signal, spaces.value);
   } catch (problem) {
     if (signal.aborted) return;
@@ -204,9 +203,7 @@ async function start() {
 document.querySelector('nav').append(...MENU.map(([title, href]) => href ? make('a', { href }, title) : make('span', {}, title)));
 document.querySelector('.skip').addEventListener('click', event => { event.preventDefault(); page.focus(); });
 document.getElementById('search').addEventListener('keydown', ({ key, target }) => {
-  if (key !== 'Enter' || !target.value.trim()) return;
-  location.hash = `#/search/${encodeURIComponent(target.value.trim())}`;
-  target.blur();
+  if (key === 'Enter' && target.value.trim()) location.hash = `#/search/${encodeURIComponent(target.value.trim())}`;
 });
 spaces.addEventListener('change', changeNamespace);
 user.querySelector('button').addEventListener('click', logOut);

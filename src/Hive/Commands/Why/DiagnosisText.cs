@@ -44,7 +44,8 @@ internal static class DiagnosisText
         if (Affected(diagnosis) is { Length: > 0 } affected) Line("affects", affected);
         if (diagnosis["since"] is JsonObject since)
         {
-            Line("since", $"{MomentText.Show(DateTimeOffset.Parse($"{since["time"]}", CultureInfo.InvariantCulture))}, when {since["text"]}");
+            Line("since",
+                $"{MomentText.Show(DateTimeOffset.Parse($"{since["time"]}", CultureInfo.InvariantCulture))}, when {since["text"]}");
         }
         if (diagnosis["undo"] is JsonObject undo) Line("undo", $"{undo["command"]}");
         else Line("remedy", $"{diagnosis["remedy"]}");
@@ -64,7 +65,8 @@ internal static class DiagnosisText
         bool isGlobal = $"{diagnosis["object"]!["namespace"]}".Length == 0;
         string[] names = [.. (diagnosis["affected"] as JsonArray ?? []).OfType<JsonObject>()
             .Where(name => $"{name["kind"]}" is not ("Pod" or "ReplicaSet"))
-            .Select(name => $"{(isGlobal ? $"{name["namespace"]}/" : "")}{$"{name["kind"]}".ToLowerInvariant()}/{name["name"]}".TrimStart('/'))];
+            .Select(name =>
+                $"{(isGlobal ? $"{name["namespace"]}/" : "")}{$"{name["kind"]}".ToLowerInvariant()}/{name["name"]}".TrimStart('/'))];
         return string.Join(", ", names.Take(ShownNames)) + (names.Length > ShownNames ? " and more" : "");
     }
 

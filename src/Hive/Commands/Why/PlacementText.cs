@@ -28,7 +28,8 @@ internal static class PlacementText
         else if (!(bool)report["isThen"]!)
         {
             Console.WriteLine(
-                $"pod/{name} {place} {node}. The state of that time is no longer in the history. With the current state, the scheduler would decide:");
+                $"pod/{name} {place} {node}. The state of that time is no longer in the history. "
+                + "With the current state, the scheduler would decide:");
         }
         else
         {
@@ -38,8 +39,8 @@ internal static class PlacementText
         }
         if (report["room"] is JsonObject room)
         {
-            Console.WriteLine(
-                $"It starts on {room["node"]} when these pods of lower priority have ended: {string.Join(", ", (room["ending"] as JsonArray ?? []).Select(other => $"{other}"))}.");
+            string ending = string.Join(", ", (room["ending"] as JsonArray ?? []).Select(other => $"{other}"));
+            Console.WriteLine($"It starts on {room["node"]} when these pods of lower priority have ended: {ending}.");
         }
         if ($"{report["stops"]}" is { Length: > 0 } reason) Console.WriteLine($"It is being stopped. {TerminalText.Escape(reason)}.");
         Output.Columns(Console.Out, ["NODE", "SCORE", "VERDICT"],

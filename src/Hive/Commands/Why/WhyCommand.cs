@@ -36,7 +36,10 @@ internal static class WhyCommand
                 : await ObjectQuestionAsync(context, space, words, cancellation);
             string title = pod is not null ? $"pod/{pod}" : string.Join('/', words);
             ApiAnswer answer = await context.Client.GetAsync(question, cancellation);
-            if (pod is not null && parsed.GetValue(to) is null) return await TellOfPodAsync(context, space, pod, answer, output, cancellation);
+            if (pod is not null && parsed.GetValue(to) is null)
+            {
+                return await TellOfPodAsync(context, space, pod, answer, output, cancellation);
+            }
             if (!answer.Ok || answer.Body is null) return CommandContext.Complain(answer, title);
             if (Output.TryWrite(output, answer.Body)) return 0;
             DiagnosisText.PrintReport(answer.Body, parsed.GetValue(to) is { } service ? $"{title} to {service}" : title);
@@ -56,7 +59,8 @@ internal static class WhyCommand
     private static string Question(string space, string group, string resource, string name) =>
         $"/hive/v1/why?namespace={Uri.EscapeDataString(space)}&group={group}&resource={resource}&name={Uri.EscapeDataString(name)}";
 
-    private static async Task<string> ObjectQuestionAsync(CommandContext context, string space, string[] words, CancellationToken cancellation)
+    private static async Task<string> ObjectQuestionAsync(CommandContext context, string space, string[] words,
+        CancellationToken cancellation)
     {
         if ((words is [var one] ? one.Split('/') : words) is not [var type, { Length: > 0 } name] || $"{type}{name}".Contains('/'))
         {
@@ -86,12 +90,14 @@ internal static class WhyCommand
         // A queen of an earlier release has only the scheduler's verdicts, and a role may grant only them.
         if (report is null ? answer.Code is 403 or 404 : (bool?)report["majority"] != false)
         {
-            ApiAnswer placed = await context.Client.GetAsync($"/why/{Uri.EscapeDataString(space)}/{Uri.EscapeDataString(pod)}", cancellation);
+            ApiAnswer placed = await context.Client.GetAsync($"/why/{Uri.EscapeDataString(space)}/{Uri.EscapeDataString(pod)}",
+                cancellation);
             if (placed.Ok) placement = placed.Body;
             else if (report is not null && placed.Code != 403) CommandContext.Complain(placed, "the scheduler's verdicts");
         }
         if (report is null && placement is null) return CommandContext.Complain(answer, $"pod/{pod}");
-        var both = new JsonObject((placement ?? []).Concat(report ?? []).Select(field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
+        var both = new JsonObject((placement ?? []).Concat(report ?? [])
+            .Select(field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
         if (Output.TryWrite(output, both)) return 0;
         bool isTroubled = report?["diagnoses"] is JsonArray { Count: > 0 };
         if (placement is null || isTroubled) DiagnosisText.PrintReport(report!, $"pod/{pod}");
