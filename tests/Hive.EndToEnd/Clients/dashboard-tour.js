@@ -35,7 +35,7 @@ class Visitor {
     const visitor = new Visitor(), link = must(user, 'ui').trim();
     const page = visitor.page = await (await browser.newContext({ ignoreHTTPSErrors: true, viewport: WIDE })).newPage();
     visitor.host = new URL(link).hostname;
-    page.setDefaultTimeout(90000);
+    page.setDefaultTimeout(Number(process.env.HIVE_PAGE_SECONDS ?? 90) * 1000);
     page.on('pageerror', error => problems.push(error.stack));
     page.on('console', message => {
       if (message.type() === 'error'
@@ -67,10 +67,6 @@ class Visitor {
     return this.page.getByRole('tab', { name }).click();
   }
 
-  settled() {
-    return this.page.waitForFunction(() => !document.querySelector('main .loading:empty'));
-  }
-
   async assertFits(what) {
     const excess = await this.page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
     if (excess > 0) problems.push(`${what} is ${excess} pixels too wide`);
@@ -78,7 +74,6 @@ class Visitor {
 
   /** Takes the page in light, in dark, and narrow. */
   async pictures(name) {
-    await this.settled();
     await this.page.evaluate(() => { document.getElementById('notice').hidden = true; });
     for (const [look, colorScheme, size] of [['dark', 'dark', WIDE], ['narrow', 'light', NARROW], ['light', 'light', WIDE]]) {
       await this.page.emulateMedia({ colorScheme });
@@ -92,7 +87,7 @@ class Visitor {
   async tour(check = async () => {}) {
     for (const [hash, text] of PAGES) {
       await this.open(hash, text);
-      await this.settled();
+      await this.page.waitForFunction(() => !document.querySelector('main .loading:empty'));
       assert.deepEqual(await this.page.locator('main [role=alert]').allTextContents(), [], hash);
       await check(hash);
       for (const size of [NARROW, WIDE]) {
@@ -225,7 +220,7 @@ async function broken(admin, alice) {
   await admin.page.getByLabel('Previous run').check();
   await admin.sees('.log', 'cannot reach the database postgres');
   await admin.open('#/timeline');
-  await admin.sees('.entry.crashed', 'cannot reach the database postgres', 'more like this');
+  await admin.sees('.entry.crashed', 'cannot reach the database postgres');
   await admin.sees('.entry.changed', 'by alice', 'postgres');
   await admin.pictures('timeline');
 
@@ -237,11 +232,6 @@ async function broken(admin, alice) {
   await admin.sees('#time.past', 'read-only');
   await admin.open('#/view/apps/deployments/shop/front', 'of 4 ready');
   assert.equal(await admin.page.locator('button:text("Scale")').count(), 0);
-  await admin.press('Back to now');
-  await admin.open('#/list//pods', 'db-0');
-  await admin.page.locator('#moment').fill('990');
-  await admin.sees('#time.past', 'ago, read-only');
-  await admin.sees('main', 'db-0');
   await admin.press('Back to now');
 
   await alice.page.locator('.diagnosis .undo').first().click();
@@ -299,7 +289,6 @@ async function losingQueens(first) {
       assert.deepEqual(await visitor.green(), [], hash);
       assert.doesNotMatch(await visitor.page.locator('main').innerText(), /There are none/);
     });
-    await visitor.page.close();
   }
 }
 

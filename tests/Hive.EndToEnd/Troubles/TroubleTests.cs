@@ -1,0 +1,283 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Hive.EndToEnd.World;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Hive.EndToEnd.Troubles;
+
+/// <summary>Makes all troubles side by side on one cluster, and checks what the command and the page say about them.</summary>
+public sealed class TroubleTests(ITestOutputHelper output)
+{
+    private const string Backups = """
+        {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: backups.example.com},
+          spec: {group: example.com, scope: Namespaced, names: {plural: backups, kind: Backup}, versions: [{name: v1, served: true,
+            storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}
+        ---
+        {apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole,
+          rules: [{apiGroups: [example.com], resources: [backups], verbs: ['*']}],
+          metadata: {name: backups, labels: {rbac.authorization.k8s.io/aggregate-to-edit: 'true'}}}
+        """;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private TestCluster _cluster = null!;
+    private string _token = "";
+
+    private string EditorConfig => Path.Combine(_cluster.Folder, "editor.kubeconfig");
+
+    [Fact]
+    public async Task Command_and_page_name_each_cause_and_each_undo_heals()
+    {
+        Needs.Program("busybox");
+        string address = TestCluster.FreeAddresses(1)[0];
+        using var registry = new HttpListener { Prefixes = { $"http://{address}/" } };
+        registry.Start();
+        Task refusing = RefuseAllAsync(registry);
+        await using TestCluster cluster = _cluster = await TestCluster.StartAsync(queens: 1, drones: 2);
+        Trouble[] troubles = TroubleCatalog.All(address);
+        Assert.True(troubles.Length >= 30);
+
+        await SetUpAsync(troubles);
+        await HealthyRolloutHasNoDiagnosisAsync();
+        // The last ones have the longest grace periods.
+        foreach (Trouble trouble in Enumerable.Reverse(troubles))
+        {
+            foreach (string[] step in trouble.Steps)
+            {
+                await (step[0][0] == '{' ? ApplyAsync(trouble.Namespace, step) : KubectlAsync(trouble.Namespace, step));
+            }
+        }
+        JsonObject[] ofAdmin = await UntilAllAreNamedAsync(troubles, asEditor: false);
+        JsonObject[] ofEditor = await UntilAllAreNamedAsync(troubles, asEditor: true);
+        await CheckAnswersAboutObjectsAsync();
+        await CheckConnectionsAsync();
+        await CheckPageAsync(troubles);
+        await UndoAllAsync(troubles, ofAdmin, ofEditor);
+        registry.Stop();
+        await refusing;
+    }
+
+    [Fact]
+    public async Task Without_a_majority_the_command_says_that_first()
+    {
+        await using TestCluster cluster = _cluster = await TestCluster.StartAsync(queens: 3);
+        await ApplyAsync("default", [TroubleCatalog.Service("api")]);
+        await Tool.EventuallyAsync(async () => (await HiveAsync(false, "why")).Contains("matches no pod", StringComparison.Ordinal),
+            "a diagnosis");
+        await cluster.KillAsync("queen-1", "queen-2");
+        Assert.Matches("(?s)^The queens have no majority.*default/service/api   has no endpoints", await HiveAsync(false, "why"));
+        Assert.Equal("unknown", (string?)JsonNode.Parse(await HiveAsync(false, "why", "-o", "json"))!["verdict"]);
+    }
+
+    private async Task SetUpAsync(Trouble[] troubles)
+    {
+        await ApplyAsync("",
+            [Backups, .. TroubleCatalog.Namespaces.Append("private").Select(name => TroubleCatalog.Object("v1", "Namespace", name))]);
+        await KubectlAsync("shop", "create", "serviceaccount", "editor");
+        foreach (string space in TroubleCatalog.Namespaces)
+        {
+            await KubectlAsync(space, "create", "rolebinding", "editor", "--clusterrole=edit", "--serviceaccount=shop:editor");
+            string[] manifests = [.. troubles.Where(trouble => trouble.Namespace == space).SelectMany(trouble => trouble.Healthy)];
+            if (manifests.Length > 0) await ApplyAsync(space, manifests);
+        }
+        await ApplyAsync("shop", [TroubleCatalog.App("calm"), TroubleCatalog.Service("calm"), TroubleCatalog.Ingress("calm", "calm"),
+            TroubleCatalog.Job("done", "true")]);
+        _token = (await KubectlAsync("shop", "create", "token", "editor")).Trim();
+        await File.WriteAllTextAsync(EditorConfig, $$"""
+            apiVersion: v1
+            kind: Config
+            current-context: shop
+            clusters: [{name: shop, cluster: {server: "{{_cluster.Api("queen-1")}}", certificate-authority: {{_cluster.Pki}}/ca.crt} }]
+            users: [{name: editor, user: {token: {{_token}} } }]
+            contexts: [{name: shop, context: {cluster: shop, user: editor, namespace: shop} }]
+            """);
+        await UntilRolledOutAsync(_ => true);
+    }
+
+    private async Task HealthyRolloutHasNoDiagnosisAsync()
+    {
+        await ApplyAsync("shop", [TroubleCatalog.App("calm", $"{TroubleCatalog.Web}, readinessProbe: {{httpGet: {{port: http}}, "
+            + "initialDelaySeconds: 2, periodSeconds: 1, timeoutSeconds: 10}", replicas: 3)]);
+        Task rollout = KubectlAsync("shop", "rollout", "status", "deployment/calm");
+        do Assert.StartsWith("No trouble found.", await HiveAsync(false, "why"), StringComparison.Ordinal);
+        while (!rollout.IsCompleted);
+        await rollout;
+        Assert.StartsWith("pod/client to service/db: no trouble found. Nothing stops it: db:80 leads to port 8080 of 1 ready pod",
+            await HiveAsync(true, "why", "-n", "guarded", "pod/client", "--to", "service/db"), StringComparison.Ordinal);
+        await ApplyAsync("private", [TroubleCatalog.Service("hidden")]);
+    }
+
+    private async Task<JsonObject[]> UntilAllAreNamedAsync(Trouble[] troubles, bool asEditor)
+    {
+        JsonObject[] all = [];
+        string text = "";
+        await UntilNoneAsync(async () =>
+        {
+            all = await DiagnosesAsync(asEditor);
+            text = await HiveAsync(asEditor, "why");
+            string[] expected = [.. troubles.Select(trouble => trouble.Subject), "private/service/hidden"];
+            return [.. troubles.Select(trouble => Complaint(trouble, all, text, asEditor)).OfType<string>(),
+                .. all.Where(one => !expected.Contains(SubjectOf(one))).Select(one => $"not expected: {one.ToJsonString()}")];
+        });
+        output.WriteLine(text);
+        Assert.DoesNotContain("hunter2", text, StringComparison.Ordinal);
+        if (!asEditor)
+        {
+            Assert.Contains("private/service/hidden", text, StringComparison.Ordinal);
+            return all;
+        }
+        Assert.DoesNotMatch("private|hidden|drone-[12]", text);
+        Assert.Matches("Skipped, because you may not read them: .*nodes", text);
+        return all;
+    }
+
+    /// <summary>Null if the trouble has exactly one diagnosis, and that is right.</summary>
+    private static string? Complaint(Trouble trouble, JsonObject[] all, string text, bool asEditor)
+    {
+        JsonObject[] own = [.. all.Where(one => SubjectOf(one) == trouble.Subject)];
+        string title = trouble.Subject.Replace("/deployment/", "/", StringComparison.Ordinal).TrimStart('/');
+        string printed = text.Split("\n\n").FirstOrDefault(part => part.StartsWith($"{title}   ", StringComparison.Ordinal)) ?? "";
+        string? undoes = asEditor && trouble.IsUndoneByAdmin ? null : trouble.Undoes;
+        bool isRight = own is [var one] && Regex.IsMatch($"{one["cause"]}", trouble.Cause)
+            && Regex.IsMatch(printed, $"cause .*({trouble.Cause})")
+            && (undoes is null ? one["undo"] is null : $"{one["undo"]?["command"]} ".Contains($" {undoes} ", StringComparison.Ordinal))
+            && (asEditor || Regex.IsMatch(printed, trouble.Details, RegexOptions.Singleline));
+        return isRight ? null
+            : $"{trouble.Subject} has {own.Length} diagnoses; wanted /{trouble.Cause}/, /{trouble.Details}/, undo {undoes}:\n{printed}";
+    }
+
+    private async Task CheckAnswersAboutObjectsAsync()
+    {
+        string pod = (await KubectlAsync("shop", "get", "pods", "-l", "app=search", "-o", "name")).Trim();
+        foreach (bool asEditor in new[] { false, true })
+        {
+            Assert.Contains("answers 404", await HiveAsync(asEditor, "why", "-n", "shop", "ingress", "front"), StringComparison.Ordinal);
+            Assert.StartsWith("deploy/calm: no trouble found. 3 of 3 pods ready.",
+                await HiveAsync(asEditor, "why", "-n", "shop", "deploy/calm"),
+                StringComparison.Ordinal);
+            string ofPod = await HiveAsync(asEditor, "why", "-n", "shop", pod);
+            Assert.Contains("asks for the class fast", ofPod, StringComparison.Ordinal);
+            Assert.DoesNotContain("takes the pod", ofPod, StringComparison.Ordinal);
+        }
+        JsonNode json = JsonNode.Parse(await HiveAsync(false, "why", "-n", "shop", pod, "-o", "json"))!;
+        Assert.Equal((2, "troubled"), (json["nodes"]!.AsArray().Count, (string?)json["verdict"]));
+        (await RunAsync(true, "why", "-n", "private", "service/hidden")).MustFail("cannot get resource");
+        (await RunAsync(true, "why", "node/drone-1")).MustFail("cannot get resource");
+        (await RunAsync(false, "why", "deployment/nothing")).MustFail("not found");
+        (await RunAsync(false, "why", "deployment/calm", "--to", "service/calm")).MustFail("--to needs the pod that calls");
+    }
+
+    private async Task CheckConnectionsAsync()
+    {
+        (string To, string Told)[] questions =
+        [
+            ("service/db", @"NetworkPolicy db does not admit pod client \(app=client\) on port 8080\n +db admits pods with app=clients"),
+            ("service/calm", @"the name calm does not resolve.*\n +namespace shop has one; its name is calm.shop"),
+            ("service/calm.shop:8080", "it has no port 8080; it has 80"),
+            ("service/calm.shop:80", "Nothing stops it"),
+        ];
+        foreach ((string to, string told) in questions)
+        {
+            foreach (bool asEditor in new[] { false, true })
+            {
+                Assert.Matches(told, await HiveAsync(asEditor, "why", "-n", "guarded", "pod/client", "--to", to));
+            }
+        }
+    }
+
+    private async Task CheckPageAsync(Trouble[] troubles)
+    {
+        var causes = new JsonObject();
+        foreach (var space in troubles.GroupBy(trouble => trouble.Namespace.Length > 0 ? trouble.Namespace : trouble.Name))
+        {
+            causes[space.Key] = new JsonArray([.. space.Select(trouble => JsonValue.Create(trouble.Cause))]);
+        }
+        var environment = new Dictionary<string, string> { ["NODE_PATH"] = Path.Combine(Tool.Installed, "node_modules") };
+        string script = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Clients", "troubles.js");
+        ToolResult result;
+        int visits = 0;
+        // The browser cancels page loads when the network of the machine changes, as it does when a pod starts.
+        do result = await Tool.RunAsync("node", [script, (await HiveAsync(false, "ui")).Trim(), _token], environment,
+            causes.ToJsonString());
+        while (result.All.Contains("ERR_NETWORK_CHANGED", StringComparison.Ordinal) && ++visits < 20);
+        result.Must();
+    }
+
+    private async Task UndoAllAsync(Trouble[] troubles, JsonObject[] ofAdmin, JsonObject[] ofEditor)
+    {
+        Trouble[] undone = [.. troubles.Where(trouble => trouble.Undoes is not null)];
+        await Parallel.ForEachAsync(undone, new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (trouble, _) =>
+        {
+            // A user with edit may read the namespace, but may not change it.
+            bool asEditor = !trouble.IsUndoneByAdmin && trouble.Undoes != "namespace/strict";
+            string command = $"{(asEditor ? ofEditor : ofAdmin).Single(one => SubjectOf(one) == trouble.Subject)["undo"]!["command"]}";
+            // A rollback asks before it writes, and here is no terminal.
+            string[] words = command.Split(' ')[1..];
+            await HiveAsync(asEditor, words[0] == "rollback" ? [.. words, "--yes"] : words);
+        });
+        // A container reads a repaired ConfigMap at its next restart, which may be minutes away. A new pod starts at once.
+        await KubectlAsync("shop", "delete", "pods", "-l", "app=configured", "--wait=false");
+        await UntilRolledOutAsync(name => name != "search");
+        await UntilNoneAsync(async () => [.. (await DiagnosesAsync(false))
+            .Where(one => undone.Any(trouble => trouble.Subject == SubjectOf(one))).Select(one => $"not healed: {one.ToJsonString()}")]);
+        Assert.Contains("Nothing stops it", await HiveAsync(true, "why", "-n", "guarded", "pod/client", "--to", "service/db"),
+            StringComparison.Ordinal);
+    }
+
+    /// <summary>Judges by the Deployments' own status, so that the diagnoses do not vouch for themselves.</summary>
+    private Task UntilRolledOutAsync(Func<string, bool> counts) => UntilNoneAsync(async () =>
+    [
+        .. JsonNode.Parse(await KubectlAsync("", "get", "deployments", "-A", "-o", "json"))!["items"]!.AsArray()
+            .Where(one => counts($"{one!["metadata"]!["name"]}")
+                && ($"{one["status"]!["observedGeneration"]}" != $"{one["metadata"]!["generation"]}"
+                || ((string[])["replicas", "updatedReplicas", "availableReplicas"]).Any(
+                    field => $"{one["status"]![field]}" != $"{one["spec"]!["replicas"]}")))
+            .Select(one => $"{one!["metadata"]!["name"]} is not rolled out: {one["status"]!.ToJsonString()}"),
+    ]);
+
+    private static async Task UntilNoneAsync(Func<Task<string[]>> complaints)
+    {
+        using var deadline = new CancellationTokenSource(Patience);
+        while (await complaints() is { Length: > 0 } open)
+        {
+            Assert.False(deadline.IsCancellationRequested, string.Join("\n\n", open));
+            await Task.Delay(TimeSpan.FromSeconds(2), CancellationToken.None);
+        }
+    }
+
+    private static string SubjectOf(JsonObject diagnosis) =>
+        $"{diagnosis["object"]!["namespace"]}/{$"{diagnosis["object"]!["kind"]}".ToLowerInvariant()}/{diagnosis["object"]!["name"]}";
+
+    private async Task<JsonObject[]> DiagnosesAsync(bool asEditor) =>
+        [.. JsonNode.Parse(await HiveAsync(asEditor, "why", "-o", "json"))!["diagnoses"]!.AsArray().OfType<JsonObject>()];
+
+    private async Task<string> HiveAsync(bool asEditor, params string[] words) => (await RunAsync(asEditor, words)).Must().Output;
+
+    private Task<ToolResult> RunAsync(bool asEditor, params string[] words) => asEditor
+        ? Tool.RunAsync(Tool.Hive, words, new Dictionary<string, string> { ["KUBECONFIG"] = EditorConfig, ["HOME"] = _cluster.Folder })
+        : _cluster.HiveAsync(words);
+
+    private async Task<string> KubectlAsync(string space, params string[] words) =>
+        (await _cluster.KubectlAsync([.. space.Length > 0 ? ["-n", space] : Array.Empty<string>(), .. words])).Must().Output;
+
+    private async Task<string> ApplyAsync(string space, string[] manifests) => (await _cluster.KubectlOfAsync("kubectl",
+        string.Concat(manifests.Select(one => $"---\n{one}\n")), "apply", "-n", space.Length > 0 ? space : "default", "-f", "-"))
+            .Must().Output;
+
+    private static async Task RefuseAllAsync(HttpListener registry)
+    {
+        try
+        {
+            while (true)
+            {
+                using HttpListenerResponse response = (await registry.GetContextAsync()).Response;
+                response.StatusCode = 404;
+            }
+        }
+        catch (Exception stopped) when (stopped is HttpListenerException or ObjectDisposedException && !registry.IsListening)
+        {
+            // The test has ended.
+        }
+    }
+}
