@@ -11,6 +11,7 @@ using Hive.Benchmarks.Pods;
 using Hive.Benchmarks.Scale;
 using Hive.Benchmarks.Scheduling;
 using Hive.Benchmarks.Store;
+using Hive.Benchmarks.Why;
 
 using var stop = new CancellationTokenSource();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
@@ -33,6 +34,7 @@ try
         ["scale", .. var rest] => await ScaleRun.RunAsync(rest, stop.Token),
         ["past", .. var rest] => await PastReads.RunAsync(rest, stop.Token),
         ["timeline", .. var rest] => await TimelineCost.RunAsync(rest, stop.Token),
+        ["why", .. var rest] => await WhyRun.RunAsync(rest, stop.Token),
         ["patience", .. var rest] => await PatienceRun.RunAsync(rest, stop.Token),
         _ => Usage(),
     };
@@ -68,6 +70,7 @@ static int Usage()
         {ScaleRun.Usage}
         {PastReads.Usage}
         {TimelineCost.Usage}
+        {WhyRun.Usage}
         {PatienceRun.Usage}
         """);
     return 2;

@@ -185,10 +185,11 @@ internal static class ScaleRun
     }
 
     /// <summary>Writes many objects in a transaction, as a restored backup brings them.</summary>
-    private static async Task LoadAsync(TestCluster cluster, IEnumerable<HiveObject> objects, CancellationToken cancellation)
+    public static async Task LoadAsync(
+        TestCluster cluster, IEnumerable<HiveObject> objects, CancellationToken cancellation, int together = Together)
     {
         using EtcdClient client = cluster.Etcd();
-        await Parallel.ForEachAsync(objects.Chunk(Together), new ParallelOptions
+        await Parallel.ForEachAsync(objects.Chunk(together), new ParallelOptions
         {
             MaxDegreeOfParallelism = Loaders,
             CancellationToken = cancellation,
@@ -204,7 +205,7 @@ internal static class ScaleRun
         new ObjectKey(value switch { Pod => Resources.Pods, ReplicaSet => Resources.ReplicaSets, _ => Resources.Nodes },
             value.Metadata.Namespace, value.Metadata.Name).ToStoreKey();
 
-    private static int Option(string[] args, string name, int usual) =>
+    public static int Option(string[] args, string name, int usual) =>
         Array.IndexOf(args, name) is >= 0 and var at && at + 1 < args.Length
             ? int.Parse(args[at + 1], CultureInfo.InvariantCulture)
             : usual;
