@@ -99,7 +99,8 @@ internal sealed class TimelineEndpoint(
     /// <summary>The entries up to the limits, and the cursor for the rest.</summary>
     private JsonObject Page(TimelineRequest asked, EntryRights rights, TimelineEntry? outage)
     {
-        JsonArray entries = outage is null ? new JsonArray() : new JsonArray(ToJson(outage));
+        JsonArray entries = [];
+        if (outage is not null) entries.Add((JsonNode)ToJson(outage));
         Position last = new(queen.Store.Revision.Value, long.MaxValue - 1);
         long bytes = 0;
         foreach ((Position position, Slot? slot, TimelineEntry? gap) in Candidates(asked, rights))

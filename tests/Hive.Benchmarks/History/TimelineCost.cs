@@ -82,7 +82,7 @@ internal static class TimelineCost
     {
         byte[] value = new byte[256];
         return RateAsync(clients, duration, number => side.Cluster.Etcd(side.Cluster.Queens[number % side.Cluster.Queens.Count]),
-            async (EtcdClient etcd, int number) =>
+            async (etcd, number) =>
             {
                 EtcdAnswer answer = await etcd.PutAsync(Encoding.UTF8.GetBytes($"key-{number}"), value, cancellation);
                 if (answer.Error is not null) throw new InvalidOperationException($"a put failed: {answer.Error}");
