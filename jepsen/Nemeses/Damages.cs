@@ -83,8 +83,12 @@ public static class Damages
         };
     }
 
-    private static string? AnyFile(QueenFiles files, Random random) =>
-        files.All().Where(file => UsedBytes(file) > 0).ToArray() is { Length: > 0 } used ? used[random.Next(used.Length)] : null;
+    /// <summary>The timeline's files are left out. They hold no state, and would only make damage to the journal rarer.</summary>
+    private static string? AnyFile(QueenFiles files, Random random)
+    {
+        string[] used = [.. files.All().Where(file => Path.GetFileName(Path.GetDirectoryName(file)) != "timeline" && UsedBytes(file) > 0)];
+        return used.Length > 0 ? used[random.Next(used.Length)] : null;
+    }
 
     /// <summary>The length without the zeros that are allocated in advance.</summary>
     private static long UsedBytes(string file) => File.ReadAllBytes(file).AsSpan().LastIndexOfAnyExcept((byte)0) + 1;

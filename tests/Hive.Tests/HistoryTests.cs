@@ -104,6 +104,29 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
     }
 
     [Fact]
+    public async Task A_timeline_that_is_left_in_place_outlives_a_restore()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
+        string folder = Path.Combine(cluster.Folder, "queen-1"), saved = Path.Combine(cluster.Folder, "saved.snap");
+        (await cluster.KubectlAsync("create", "namespace", "shop")).Must();
+        (await cluster.HiveAsync("snapshot", "save", saved)).Must();
+        await cluster.ApplyAsync("shop", Settings);
+        string then = await cluster.RevisionAsync();
+        await cluster.StopAsync("queen-1");
+        Directory.Move(folder, folder + ".old");
+        Directory.Move(Path.Combine(folder + ".old", "timeline"), Path.Combine(Directory.CreateDirectory(folder).FullName, "timeline"));
+        (await cluster.HiveAsync("snapshot", "restore", saved, "--cluster", Path.Combine(cluster.Folder, "cluster.json"))).Must();
+        await cluster.LookAgainAsync();
+        await cluster.StartAllAsync();
+
+        (await cluster.HiveAsync("get", "-n", "shop", "configmap/settings")).MustFail("not found");
+        await Tool.EventuallyAsync(async () => Regex.IsMatch((await cluster.HiveAsync("history", "-n", "shop")).Output,
+            "no record of[^$]*configmap/settings +created"), "the gap and the discarded change");
+        (await cluster.HiveAsync("rollback", "-n", "shop", "configmap/settings", "--to", then, "--yes")).Must();
+        (await cluster.HiveAsync("get", "-n", "shop", "configmap/settings")).Must();
+    }
+
+    [Fact]
     public async Task Every_queen_tells_the_same_night()
     {
         Needs.Root();

@@ -40,7 +40,7 @@ internal sealed class TimelineWriter(
         [
             .. arrivals.Revisions.Where(applied => !covered.Has(applied.Revision - 1, applied.Revision))
                 .SelectMany(applied => ChangeRecords.Of(applied, codec.Keys))
-                .Concat(arrivals.Terms.SelectMany(began => Elections.Of(began, LeaderOf(began.Term))))
+                .Concat(arrivals.Terms.SelectMany(began => Elections.Of(After(covered, began), LeaderOf(began.Term))))
                 .OrderBy(record => record.Head.Position),
         ];
         foreach (TimelineRecord added in Add(records).Where(record => record.Run is not null)) Crashed(added);
@@ -95,6 +95,12 @@ internal sealed class TimelineWriter(
     /// <summary>True if this queen has a leader and has applied nearly all that it knows to be committed.</summary>
     public bool IsCurrent() => queen.Status is { Leader.IsNone: false, IsRebuilding: false } status
         && queen.Store.AppliedTerm == status.Term && status.Committed.Value <= status.Applied.Value + 100;
+
+    /// <summary>A restored log ends at the time of its backup, but the cluster worked as long as the timeline went on.</summary>
+    private static AppliedTerm After(Coverage covered, AppliedTerm began) =>
+        covered.Newest is { } known && known.Last < began.Revision && known.Until > began.Before
+            ? began with { Before = known.Until }
+            : began;
 
     private void CheckRoom()
     {
