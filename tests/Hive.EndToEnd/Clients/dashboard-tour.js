@@ -8,6 +8,7 @@ const { chromium } = require('playwright-core');
 const [program, folder, pictures, ...queens] = process.argv.slice(2);
 const WIDE = { width: 1280, height: 800 }, NARROW = { width: 390, height: 800 };
 const ADMIN = ['--profile', `${folder}/client.json`], ALICE = ['--kubeconfig', `${folder}/alice.yaml`];
+const PATIENCE = 90000;
 const problems = [];
 let browser, latest;
 
@@ -17,6 +18,15 @@ function must(user, ...words) {
   const { status, stdout, stderr } = hive(user, ...words);
   assert.equal(status, 0, `hive ${words.join(' ')}: ${stdout}${stderr}`);
   return stdout;
+}
+
+/** On a loaded machine, an election can come between. */
+function statusBecomes(user, pattern) {
+  for (const end = Date.now() + PATIENCE; ;) {
+    const { status, stdout } = hive(user, 'status');
+    if (status === 0 && pattern.test(stdout)) return stdout;
+    assert.ok(Date.now() < end, `hive status ends with ${status} and does not match ${pattern}: ${stdout}`);
+  }
 }
 
 const kubectl = (...words) =>
@@ -35,7 +45,7 @@ class Visitor {
     const visitor = new Visitor(), link = must(user, 'ui').trim();
     const page = visitor.page = await (await browser.newContext({ ignoreHTTPSErrors: true, viewport: WIDE })).newPage();
     visitor.host = new URL(link).hostname;
-    page.setDefaultTimeout(Number(process.env.HIVE_PAGE_SECONDS ?? 90) * 1000);
+    page.setDefaultTimeout(PATIENCE);
     page.on('pageerror', error => problems.push(error.stack));
     page.on('console', message => {
       if (message.type() === 'error'
@@ -67,6 +77,10 @@ class Visitor {
     return this.page.getByRole('tab', { name }).click();
   }
 
+  settled() {
+    return this.page.waitForFunction(() => !document.querySelector('main .loading:empty'));
+  }
+
   async assertFits(what) {
     const excess = await this.page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
     if (excess > 0) problems.push(`${what} is ${excess} pixels too wide`);
@@ -74,6 +88,7 @@ class Visitor {
 
   /** Takes the page in light, in dark, and narrow. */
   async pictures(name) {
+    await this.settled();
     await this.page.evaluate(() => { document.getElementById('notice').hidden = true; });
     for (const [look, colorScheme, size] of [['dark', 'dark', WIDE], ['narrow', 'light', NARROW], ['light', 'light', WIDE]]) {
       await this.page.emulateMedia({ colorScheme });
@@ -87,7 +102,7 @@ class Visitor {
   async tour(check = async () => {}) {
     for (const [hash, text] of PAGES) {
       await this.open(hash, text);
-      await this.page.waitForFunction(() => !document.querySelector('main .loading:empty'));
+      await this.settled();
       assert.deepEqual(await this.page.locator('main [role=alert]').allTextContents(), [], hash);
       await check(hash);
       for (const size of [NARROW, WIDE]) {
@@ -109,12 +124,11 @@ class Visitor {
 async function healthy(admin) {
   await admin.sees('.verdict.good', 'All is well', 'All 3 queens work: 1 may fail', '6 / 6');
   await admin.sees('.chart', 'Memory');
-  assert.equal(await admin.page.locator('.queens .card').filter({ hasText: /(leader|follower) · (no lag|\d+ entr)/ }).count(), 3);
+  await admin.page.locator('.queens .card').filter({ hasText: /(leader|follower) · (no lag|\d+ entr)/ }).nth(2).waitFor();
   assert.notDeepEqual(await admin.green(), []);
   await admin.pictures('healthy');
-  assert.match(must(ADMIN, 'status'),
-    /^All 3 queens work: 1 may fail\.[^]*queen-2 +https:[^]* [KM]iB [^]*no trouble found\nhistory: reaches back/);
-  await admin.tour(async hash => assert.ok(await admin.page.locator('#banner').isHidden(), hash));
+  statusBecomes(ADMIN, /^All 3 queens work: 1 may fail\.[^]*queen-2 +https:[^]* [KM]iB [^]*no trouble found\nhistory: reaches back/);
+  await admin.tour(() => admin.page.locator('#banner').waitFor({ state: 'hidden' }));
 
   await admin.open('#/view/networking.k8s.io/ingresses/shop/shop');
   await admin.sees('tr', 'shop.example', '/api', '80');
@@ -187,9 +201,7 @@ async function withFewRights(alice) {
   await alice.tour(async () => assert.doesNotMatch(await alice.page.locator('main').innerText(), /10\.217\./));
   await alice.open('#/list//nodes', 'Listing nodes is forbidden');
   await alice.open('#/search/db', 'Not searched', 'clusterroles');
-  const status = must(ALICE, 'status');
-  assert.match(status, /^All 3 queens work/);
-  assert.doesNotMatch(status, /not answering|queen-1/);
+  assert.doesNotMatch(statusBecomes(ALICE, /^All 3 queens work/), /not answering|queen-1/);
   await scaling(alice);
   await planning(alice);
 }
@@ -202,7 +214,7 @@ async function broken(admin, alice) {
     await visitor.sees('.verdict.bad', 'trouble');
   }
   await admin.pictures('broken');
-  assert.match(must(ADMIN, 'status'), /shop\/api.*`hive why`/);
+  statusBecomes(ADMIN, /shop\/api.*`hive why`/);
   await admin.tour();
   await admin.open('#/list/apps/deployments');
   await admin.sees('td.bad', '0/2');
@@ -220,7 +232,7 @@ async function broken(admin, alice) {
   await admin.page.getByLabel('Previous run').check();
   await admin.sees('.log', 'cannot reach the database postgres');
   await admin.open('#/timeline');
-  await admin.sees('.entry.crashed', 'cannot reach the database postgres');
+  await admin.sees('.entry.crashed', 'cannot reach the database postgres', 'more like this');
   await admin.sees('.entry.changed', 'by alice', 'postgres');
   await admin.pictures('timeline');
 
@@ -232,6 +244,11 @@ async function broken(admin, alice) {
   await admin.sees('#time.past', 'read-only');
   await admin.open('#/view/apps/deployments/shop/front', 'of 4 ready');
   assert.equal(await admin.page.locator('button:text("Scale")').count(), 0);
+  await admin.press('Back to now');
+  await admin.open('#/list//pods', 'db-0');
+  await admin.page.locator('#moment').fill('990');
+  await admin.sees('#time.past', 'ago, read-only');
+  await admin.sees('main', 'db-0');
   await admin.press('Back to now');
 
   await alice.page.locator('.diagnosis .undo').first().click();
@@ -270,7 +287,7 @@ async function losingQueens(first) {
   await admin.sees('.verdict:not(.good)', 'one more failure stops the cluster');
   await admin.sees('.queens .card', 'not answering');
   await admin.pictures('one-dead');
-  assert.match(must(ADMIN, 'status'), /^2 of 3 queens work: one more failure stops the cluster\./);
+  statusBecomes(ADMIN, /^2 of 3 queens work: one more failure stops the cluster\./);
   await admin.tour(() => admin.sees('#banner', 'one more failure stops the cluster'));
 
   kill({ host: ['10.217.0.2', '10.217.0.3', '10.217.0.4'].find(host => host !== first.host && host !== admin.host) });
@@ -289,6 +306,7 @@ async function losingQueens(first) {
       assert.deepEqual(await visitor.green(), [], hash);
       assert.doesNotMatch(await visitor.page.locator('main').innerText(), /There are none/);
     });
+    await visitor.page.close();
   }
 }
 

@@ -53,6 +53,7 @@ async function show() {
   page.replaceChildren(caveats, content);
   try {
     const [name = '', ...words] = location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
+    document.getElementById('search').value = name === 'search' ? words[0] ?? '' : '';
     await (Object.hasOwn(routes, name) ? routes[name] : overview)(content, words, signal, spaces.value);
   } catch (problem) {
     if (signal.aborted) return;
@@ -156,7 +157,7 @@ function showAll() {
 function followMajority() {
   let wasCurrent = source.isCurrent;
   onVerdict(loggedIn.signal, () => {
-    if (wasCurrent !== source.isCurrent && !page.querySelector('textarea')) show();
+    if (wasCurrent !== source.isCurrent && !document.querySelector('main textarea, dialog[open] input')) show();
     wasCurrent = source.isCurrent;
   });
   followQueens(loggedIn.signal, () => logIn('The login has ended.'));
@@ -203,7 +204,9 @@ async function start() {
 document.querySelector('nav').append(...MENU.map(([title, href]) => href ? make('a', { href }, title) : make('span', {}, title)));
 document.querySelector('.skip').addEventListener('click', event => { event.preventDefault(); page.focus(); });
 document.getElementById('search').addEventListener('keydown', ({ key, target }) => {
-  if (key === 'Enter' && target.value.trim()) location.hash = `#/search/${encodeURIComponent(target.value.trim())}`;
+  if (key !== 'Enter' || !target.value.trim()) return;
+  location.hash = `#/search/${encodeURIComponent(target.value.trim())}`;
+  target.blur();
 });
 spaces.addEventListener('change', changeNamespace);
 user.querySelector('button').addEventListener('click', logOut);

@@ -25,7 +25,7 @@ export const entryText = ({ time, type, object }) =>
 export const readTimeline = query => get(`/hive/v1/timeline?${queryOf(query)}`);
 
 /** @param {any} entry */
-export function entryOf(entry, undoTitle = 'Undo') {
+function entryOf(entry, undoTitle = 'Undo') {
   const { revision, time, type, object, user, program, summary, changes = [], lines = [], undo } = entry;
   const visit = () => travel.dispatchEvent(new CustomEvent('go', { detail: { at: String(revision), date: Date.parse(time) } }));
   const author = [user && `by ${userText(user)}`, program && `with ${program}`].filter(Boolean).join(' ');
@@ -40,4 +40,29 @@ export function entryOf(entry, undoTitle = 'Undo') {
       Boolean(summary) && changes.length === 0 && summary !== type && make('div', {}, summary),
       changes.length > 0 && difference(changes),
       lines.length > 0 && make('pre', {}, lines.join('\n'))));
+}
+
+/** Crashes of the same kind in pods of one workload have the same key. Other entries have none. */
+const crashKey = (/** @type {any} */ { type, object, summary }) =>
+  type === 'crashed' && `${object?.namespace} ${object?.name.replace(/-[^-]*$/, '')} ${summary}`;
+
+/**
+ * A run of like crashes is folded, so that a crash loop does not hide the change before it.
+ * @param {any[]} entries
+ */
+export function entriesOf(entries, undoTitle = 'Undo') {
+  /** @type {any[][]} */
+  const runs = [];
+  for (const entry of entries) {
+    const run = runs.at(-1);
+    if (run && crashKey(entry) && crashKey(entry) === crashKey(run[0])) run.push(entry);
+    else runs.push([entry]);
+  }
+  return runs.map(([newest, ...older]) => {
+    const element = entryOf(newest, undoTitle);
+    if (older.length === 0) return element;
+    const title = make('summary', { className: 'soft' }, `${older.length} more like this, since ${clock(older.at(-1).time)}`);
+    element.lastChild.append(make('details', {}, title, older.map(entry => entryOf(entry))));
+    return element;
+  });
 }

@@ -83,7 +83,8 @@ export function queenCards(signal) {
 
 /** @param {any} queen */
 function card({ name, state, lag, address, problem, isSelf }) {
-  const behind = lag === null || lag === undefined ? '' : lag === 0 ? ' · no lag' : ` · ${lag} ${lag === 1 ? 'entry' : 'entries'} behind`;
+  const behind = lag === null || lag === undefined || cluster.isOld ? '' : lag === 0 ? ' · no lag'
+    : ` · ${lag} ${lag === 1 ? 'entry' : 'entries'} behind`;
   return make('section', { className: 'card' }, make('h3', {}, name, isSelf && make('small', {}, 'serves this page')),
     make('span', { className: mood(state) }, state), behind, make('div', { className: 'soft small' }, address),
     problem !== '' && make('div', { className: 'bad small' }, problem));

@@ -1,7 +1,7 @@
 // The slider spans the timeline, and has its entries as marks. Its scale is logarithmic, so the last minutes have room beside two weeks.
 import { time } from './api.js';
 import { make } from './dom.js';
-import { entryMood, entryOf, entryText, readTimeline, travel } from './entries.js';
+import { entriesOf, entryMood, entryText, readTimeline, travel } from './entries.js';
 import { age } from './live.js';
 import { clock, count, openDialog } from './parts.js';
 import { repeat } from './timing.js';
@@ -101,7 +101,7 @@ function drawMarks(entries) {
     mark.style.left = `${100 * slot / slots}%`;
     mark.addEventListener('click', () => {
       mark.blur();
-      openDialog(`Around ${clock(here[0].time, false)}`, here.map(entry => entryOf(entry)));
+      openDialog(`Around ${clock(here[0].time, false)}`, entriesOf(here));
     });
     return mark;
   }));

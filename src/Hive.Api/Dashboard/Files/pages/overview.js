@@ -3,7 +3,7 @@ import { findResource, listPath, may, time } from '../api.js';
 import { showCharts } from '../charts.js';
 import { showDiagnoses } from '../diagnoses.js';
 import { make, mood } from '../dom.js';
-import { entryOf, readTimeline } from '../entries.js';
+import { entriesOf, readTimeline } from '../entries.js';
 import { rowMood, worst } from '../health.js';
 import { LiveRows } from '../live.js';
 import { clock, count, keepFresh, soft } from '../parts.js';
@@ -12,7 +12,7 @@ import { throttled } from '../timing.js';
 
 const CHANGES_EVERY = 5000;
 const DRAW_EVERY = 250;
-const LISTED = 5;
+const LISTED = 10;
 /** From so many pods on their squares are small. */
 const MANY = 1500;
 
@@ -42,8 +42,8 @@ export async function overview(content, words, signal, namespace) {
     seesNodes && nodeRows.run(), seesPods && podRows.run(),
     showDiagnoses(troubles, { namespace }, signal, report => { known.why = report; showVerdict(); }),
     showCharts(charts, { resource: seesNodes && !namespace ? 'nodes' : 'pods', namespace, query: {}, limits }, signal),
-    keepFresh(changes, CHANGES_EVERY, signal, () => readTimeline({ namespace, until, limit: LISTED }),
-      ({ entries }) => entries.length ? entries.map(entry => entryOf(entry)) : soft('Nothing is recorded.')),
+    keepFresh(changes, CHANGES_EVERY, signal, async () => (await readTimeline({ namespace, until, limit: LISTED })).entries,
+      entries => entries.length ? entriesOf(entries) : soft('Nothing is recorded.')),
   ]);
 }
 
@@ -52,7 +52,7 @@ function judge({ namespace, why, nodes, pods, seesPods }) {
   const where = namespace && ` in ${namespace}`, found = why?.diagnoses.length ?? 0;
   const [lost, unwell] = [nodes, pods].map(rows => rows ? rows.filter(row => row.mood !== 'good') : []);
   if (time.at) return ['', `The cluster at ${clock(time.date)}`, 'This is the past. It cannot be changed.'];
-  if (cluster.isOld) return ['bad', 'The present state is unknown', cluster.text];
+  if (cluster.isOld) return ['bad', 'The present state is unknown', 'Pods may still run, but their state cannot be confirmed.'];
   if (found) return ['bad', `${count(found, 'trouble')}${where}`, cluster.text];
   if (cluster.mood !== 'good') return [cluster.mood, cluster.text, why?.verdict === 'healthy'
     ? `No trouble is found in the workloads${where}.` : ''];
@@ -65,9 +65,10 @@ function judge({ namespace, why, nodes, pods, seesPods }) {
 
 function drawVerdict(place, known) {
   const [colour, title, text] = judge(known);
-  const queens = time.at ? null : cluster.report.queens?.map(queen => ({ mood: mood(queen.state) }));
-  const figures = [[queens, 'queens work', '#/store'], [known.nodes, 'nodes ready', '#/list//nodes'],
-    [known.pods, 'pods well', '#/list//pods']]
+  const were = cluster.isOld || time.at ? 'were ' : '';
+  const queens = time.at ? null : cluster.report.queens?.map(queen => ({ mood: queen.answers ? 'good' : 'bad' }));
+  const figures = [[queens, 'queens answer', '#/store'], [known.nodes, `nodes ${were}ready`, '#/list//nodes'],
+    [known.pods, `pods ${were}well`, '#/list//pods']]
     .filter(([rows]) => rows).map(([rows, name, href]) => [rows.filter(row => row.mood === 'good').length, rows.length, name, href]);
   const state = JSON.stringify([colour, title, text, figures]);
   if (place.state === state) return;

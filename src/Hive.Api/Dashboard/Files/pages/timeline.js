@@ -1,6 +1,6 @@
 // What happened in the cluster, in a namespace or to one object.
 import { make } from '../dom.js';
-import { entryOf, readTimeline } from '../entries.js';
+import { entriesOf, readTimeline } from '../entries.js';
 import { button, clock, keepFresh, soft } from '../parts.js';
 
 const ASK_EVERY = 3000, PAGE = 50;
@@ -36,7 +36,7 @@ export function showEntries(content, query, signal, undoTitle = 'Undo') {
       following.abort();
       older.replaceWith(...draw(await readTimeline({ ...query, before: next, limit: PAGE })));
     });
-    return [note ? make('p', { className: 'wait' }, note) : '', ...entries.map((/** @type {any} */ entry) => entryOf(entry, undoTitle)),
+    return [note ? make('p', { className: 'wait' }, note) : '', ...entriesOf(entries, undoTitle),
       next ? older : soft(`Nothing ${entries.length ? 'earlier ' : ''}is recorded${oldestTime ? ` since ${clock(oldestTime)}` : ''}.`)];
   };
   const read = async () => {
