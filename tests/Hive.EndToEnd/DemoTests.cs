@@ -28,7 +28,8 @@ public sealed class DemoTests(ITestOutputHelper output)
         Assert.True(demo.ExitCode == 0, demo.All);
         Assert.Contains("30 of 30 requests to its Service are answered, by 3 pods", demo.Output, StringComparison.Ordinal);
         Assert.Contains("were acknowledged, none is lost", demo.Output, StringComparison.Ordinal);
-        Assert.Matches(@"(?s)\$ hive why\n.*probe.*8081.*\$ hive rollback .*1 object restored.*finds no trouble", demo.Output);
+        Assert.Matches(@"(?s)\$ hive why\n.*Secret web-token does not exist.*\$ hive rollback .*1 object restored.*finds no trouble",
+            demo.Output);
         Assert.Contains("all stopped and cleaned up", demo.Output, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(folder, ".hive", "demo")), "the demo leaves its folder behind");
         if (engine is not null) Assert.Equal("", (await engine.RunAsync("ps", "-aq")).Trim());

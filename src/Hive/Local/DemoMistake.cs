@@ -8,7 +8,7 @@ namespace Hive.Local;
 /// <summary>The last part of the demo: a bad change, its explanation by <c>hive why</c>, and the undo that this prints.</summary>
 internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, Action<string> say, CancellationToken cancellation)
 {
-    private const int WrongPort = 8081;
+    private const string Missing = "web-token";
 
     /// <summary>Returns what went wrong, or null.</summary>
     public async Task<string?> ShowAsync()
@@ -17,13 +17,12 @@ internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, A
         if (!web.Ok) return $"the Deployment cannot be read: {web.Message}";
         string name = $"{web.Body?["spec"]?["template"]?["spec"]?["containers"]?[0]?["name"]}";
         var patch = (JsonObject)JsonNode.Parse($$"""
-            {"spec": {"template": {"spec": {"containers": [{"name": "{{name}}", "readinessProbe":
-              {"httpGet": {"port": {{WrongPort}} }, "tcpSocket": null, "exec": null, "grpc": null, "periodSeconds": 1} }]} } } }
+            {"spec": {"template": {"spec": {"containers": [{"name": "{{name}}", "envFrom": [{"secretRef": {"name": "{{Missing}}"} }] }]} } } }
             """)!;
         ApiAnswer changed = await client.PatchAsync(DemoCommand.Deployment + "?fieldManager=hive-demo", patch,
             KubernetesClient.StrategicMergePatch, cancellation);
         if (!changed.Ok) return $"the Deployment cannot be changed: {changed.Message}";
-        say($"a mistake: the readiness probe of web now asks port {WrongPort}");
+        say("a mistake: web now reads a Secret that does not exist; waiting until its rollout is stuck");
 
         string? undo = null;
         if (!await DemoCommand.WithinAsync(async () => (undo = (string?)(await DiagnosesAsync())?.FirstOrDefault()?["undo"]?["command"])
