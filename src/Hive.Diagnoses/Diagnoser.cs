@@ -36,6 +36,8 @@ public static class Diagnoser
     {
         var known = new HashSet<string>(Find(before, [.. before.Namespaces()], true).Select(one => one.Id), StringComparer.Ordinal);
         return [.. Find(after, [.. after.Namespaces()], true).Where(trouble => !known.Contains(trouble.Id))
+            // That a lost node is down with its daemons is the question of a plan, not its answer.
+            .Where(trouble => trouble is not { Finding.Rule: NodeRule.NotReady, Subject.Resource: "nodes" or "daemonsets" })
             .Select(trouble => Of(after, trouble, Blame.Nobody) with { Summary = $"would {trouble.Finding.Would}" })];
     }
 

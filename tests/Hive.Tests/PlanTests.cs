@@ -94,6 +94,13 @@ public sealed class PlanTests(PlanTests.World world) : IClassFixture<PlanTests.W
     }
 
     [Fact]
+    public async Task The_loss_of_a_node_is_no_diagnosis_of_its_own_plan()
+    {
+        JsonNode plan = JsonNode.Parse((await Cluster.HiveAsync("plan", "--lose-node", "drone-2", "-o", "json")).Output)!;
+        Assert.DoesNotContain(plan["diagnoses"]!.AsArray(), found => (string?)found!["object"]!["kind"] == "Node");
+    }
+
+    [Fact]
     public async Task An_editor_plans_within_their_rights_and_a_viewer_may_not()
     {
         Func<string[], Task<ToolResult>> editor = await Cluster.UserAsync("shop", "edit"), viewer = await Cluster.UserAsync("shop", "view");
