@@ -47,7 +47,8 @@ internal static class RestoredQueens
 
     private static void CheckEmpty(string folder)
     {
-        bool IsData(string entry) => entry != Unfinished(folder) && Path.GetFileName(entry) is not ("lost+found" or TimelineKeeper.FolderName);
+        bool IsData(string entry) =>
+            entry != Unfinished(folder) && Path.GetFileName(entry) is not ("lost+found" or TimelineKeeper.FolderName);
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any(IsData))
         {
             throw new UsageException(
