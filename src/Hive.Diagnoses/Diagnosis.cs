@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Hive.Diagnoses;
 
 /// <summary>The change behind a trouble.</summary>
-/// <param name="Text">Such as <c>ada changed its image from a to b</c>.</param>
+/// <param name="Text">Such as <c>hive-admin changed its image from a to b</c>.</param>
 public sealed record Since(DateTimeOffset Time, string User, long Revision, string Text)
 {
     public JsonObject ToJson() =>

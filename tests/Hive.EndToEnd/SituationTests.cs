@@ -49,9 +49,11 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
     [InlineData("picky", "{nodeSelector: {disk: ssd}, " + Program + "}",
         "pod/picky waits: no node is suitable.|drone-1 node(s) didn't match Pod's node affinity/selector|drone-2 node(s) didn't match Pod's node affinity/selector")]
     [InlineData("stores", "{volumes: [{name: data, persistentVolumeClaim: {claimName: data}}], " + Program + "}",
-        "pod/stores waits: 0/2 nodes are available: persistentvolumeclaim \"data\" not found.|drone-1 has room for the pod|drone-2 has room for the pod")]
+        "pod/stores waits: 0/2 nodes are available: persistentvolumeclaim \"data\" not found."
+            + "|drone-1 has room for the pod|drone-2 has room for the pod")]
     [InlineData("gated", "{schedulingGates: [{name: example.com/later}], " + Program + "}",
-        "pod/gated waits: Scheduling is blocked due to non-empty scheduling gates|drone-1 has room for the pod|drone-2 has room for the pod")]
+        "pod/gated waits: Scheduling is blocked due to non-empty scheduling gates"
+            + "|drone-1 has room for the pod|drone-2 has room for the pod")]
     [InlineData("fixed", "{nodeName: drone-1, " + Program + "}",
         "pod/fixed runs on drone-1, as its spec says. The scheduler would decide now:|drone-1 takes the pod|drone-2 takes the pod")]
     public async Task Why_a_pod_waits_or_runs_where_it_does(string pod, string spec, string told)

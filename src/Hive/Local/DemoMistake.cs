@@ -17,7 +17,8 @@ internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, A
         if (!web.Ok) return $"the Deployment cannot be read: {web.Message}";
         string name = $"{web.Body?["spec"]?["template"]?["spec"]?["containers"]?[0]?["name"]}";
         var patch = (JsonObject)JsonNode.Parse($$"""
-            {"spec": {"template": {"spec": {"containers": [{"name": "{{name}}", "envFrom": [{"secretRef": {"name": "{{Missing}}"} }] }]} } } }
+            {"spec": {"template": {"spec": {"containers": [
+              {"name": "{{name}}", "envFrom": [{"secretRef": {"name": "{{Missing}}"} }] }]} } } }
             """)!;
         ApiAnswer changed = await client.PatchAsync(DemoCommand.Deployment + "?fieldManager=hive-demo", patch,
             KubernetesClient.StrategicMergePatch, cancellation);

@@ -7,7 +7,7 @@ const { chromium } = require('playwright-core');
 
 const [program, folder, pictures, ...queens] = process.argv.slice(2);
 const WIDE = { width: 1280, height: 800 }, NARROW = { width: 390, height: 800 };
-const ADMIN = ['--profile', `${folder}/client.json`], ALICE = ['--kubeconfig', `${folder}/alice.yaml`];
+const ADMIN = ['--profile', `${folder}/client.json`], DEPLOYER = ['--kubeconfig', `${folder}/deployer.yaml`];
 const PATIENCE = 90000;
 const problems = [];
 let browser, latest;
@@ -173,7 +173,7 @@ async function scaling(visitor) {
   await visitor.pictures('deployment');
 
   await visitor.tab('History');
-  await visitor.sees('.entry', 'by alice', '.spec.replicas');
+  await visitor.sees('.entry', 'by deployer', '.spec.replicas');
   await visitor.press('Go back to before this');
   await visitor.press('Undo the change');
   await visitor.sees('h1', '3 of 3 ready');
@@ -192,25 +192,25 @@ async function planning(visitor) {
   await visitor.pictures('plan');
 }
 
-/** Alice has the role edit in the shop, and nothing else. */
-async function withFewRights(alice) {
-  await alice.sees('#user', 'alice');
-  await alice.sees('.verdict.good', 'All is well in shop');
-  await alice.sees('main', 'You may not see the single queens', 'You may not see the state of the nodes');
-  await alice.sees('.chart', 'Memory');
-  await alice.tour(async () => assert.doesNotMatch(await alice.page.locator('main').innerText(), /10\.217\./));
-  await alice.open('#/list//nodes', 'Listing nodes is forbidden');
-  await alice.open('#/search/db', 'Not searched', 'clusterroles');
-  assert.doesNotMatch(statusBecomes(ALICE, /^All 3 queens work/), /not answering|queen-1/);
-  await scaling(alice);
-  await planning(alice);
+/** The deployer has the role edit in the shop, and nothing else. */
+async function withFewRights(deployer) {
+  await deployer.sees('#user', 'deployer');
+  await deployer.sees('.verdict.good', 'All is well in shop');
+  await deployer.sees('main', 'You may not see the single queens', 'You may not see the state of the nodes');
+  await deployer.sees('.chart', 'Memory');
+  await deployer.tour(async () => assert.doesNotMatch(await deployer.page.locator('main').innerText(), /10\.217\./));
+  await deployer.open('#/list//nodes', 'Listing nodes is forbidden');
+  await deployer.open('#/search/db', 'Not searched', 'clusterroles');
+  assert.doesNotMatch(statusBecomes(DEPLOYER, /^All 3 queens work/), /not answering|queen-1/);
+  await scaling(deployer);
+  await planning(deployer);
 }
 
-async function broken(admin, alice) {
-  execFileSync('kubectl', [...ALICE, '--cache-dir', folder, 'set', 'env', 'deployment/api', '-c', 'api', 'DATABASE=postgres']);
-  for (const visitor of [admin, alice]) {
+async function broken(admin, deployer) {
+  execFileSync('kubectl', [...DEPLOYER, '--cache-dir', folder, 'set', 'env', 'deployment/api', '-c', 'api', 'DATABASE=postgres']);
+  for (const visitor of [admin, deployer]) {
     await visitor.open('#/');
-    await visitor.sees('.diagnosis:has(.undo)', 'shop/api', 'alice');
+    await visitor.sees('.diagnosis:has(.undo)', 'shop/api', 'deployer');
     await visitor.sees('.verdict.bad', 'trouble');
   }
   await admin.pictures('broken');
@@ -233,7 +233,7 @@ async function broken(admin, alice) {
   await admin.sees('.log', 'cannot reach the database postgres');
   await admin.open('#/timeline');
   await admin.sees('.entry.crashed', 'cannot reach the database postgres', 'more like this');
-  await admin.sees('.entry.changed', 'by alice', 'postgres');
+  await admin.sees('.entry.changed', 'by deployer', 'postgres');
   await admin.pictures('timeline');
 
   // A mark leads to its entries, and an entry to the cluster of its moment.
@@ -251,11 +251,11 @@ async function broken(admin, alice) {
   await admin.sees('main', 'db-0');
   await admin.press('Back to now');
 
-  await alice.page.locator('.diagnosis .undo').first().click();
-  await alice.sees('dialog .difference', 'postgres');
-  await alice.pictures('undo');
-  await alice.press('Undo the change');
-  await alice.sees('.verdict.good', 'All is well', '6 / 6');
+  await deployer.page.locator('.diagnosis .undo').first().click();
+  await deployer.sees('dialog .difference', 'postgres');
+  await deployer.pictures('undo');
+  await deployer.press('Undo the change');
+  await deployer.sees('.verdict.good', 'All is well', '6 / 6');
 }
 
 async function draining(admin) {
@@ -294,7 +294,7 @@ async function losingQueens(first) {
   admin.expected = /status of 50[34]/;
   await admin.sees('#banner', 'No majority: 1 of 3 queens answers');
   await admin.page.close();
-  for (const user of [ADMIN, ALICE]) {
+  for (const user of [ADMIN, DEPLOYER]) {
     const { status, stdout } = hive(user, 'status');
     assert.deepEqual([status, stdout.split(':')[0]], [1, 'No majority']);
     const visitor = await Visitor.of(user);
@@ -315,13 +315,13 @@ async function main() {
   browser = await chromium.launch({ executablePath,
     args: ['--disable-gpu', '--disable-background-networking', '--disable-component-update'] });
   try {
-    writeFileSync(ALICE[1], must(ADMIN, 'kubeconfig', '--user', 'alice', '--role', 'edit', '-n', 'shop'));
+    writeFileSync(DEPLOYER[1], must(ADMIN, 'kubeconfig', '--user', 'deployer', '--role', 'edit', '-n', 'shop'));
     const admin = await Visitor.of(ADMIN);
     await healthy(admin);
-    const alice = await Visitor.of(ALICE);
-    await withFewRights(alice);
-    await broken(admin, alice);
-    await alice.page.close();
+    const deployer = await Visitor.of(DEPLOYER);
+    await withFewRights(deployer);
+    await broken(admin, deployer);
+    await deployer.page.close();
     await draining(admin);
     await losingQueens(admin);
     assert.deepEqual(problems, []);

@@ -61,7 +61,8 @@ internal static class DiffCommand
         IReadOnlyList<(ApiResource Resource, string? Name)> targets = words.Length > 0
             ? await GetCommand.TargetsAsync(context, words, cancellation)
             : AllKinds(await older.CatalogAsync(cancellation), await newer.CatalogAsync(cancellation), @namespace is null);
-        var content = new NamespaceContent([.. targets.Select(target => target.Resource).Distinct()], @namespace) { IsEmptyBeforeCreation = true };
+        ApiResource[] compared = [.. targets.Select(target => target.Resource).Distinct()];
+        var content = new NamespaceContent(compared, @namespace) { IsEmptyBeforeCreation = true };
         var before = await content.ReadAsync(older, cancellation);
         var after = await content.ReadAsync(newer, cancellation);
         if (content.Forbidden is { } kinds) await Console.Error.WriteLineAsync($"Not compared, because you may not list them: {kinds}");
