@@ -81,6 +81,37 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
     }
 
     [Fact]
+    public async Task A_StatefulSet_gets_the_claims_back_that_were_deleted_with_it_also_after_a_compaction()
+    {
+        await SpaceAsync("set");
+        await Cluster.ApplyAsync("set", """
+            apiVersion: apps/v1
+            kind: StatefulSet
+            metadata: {name: db}
+            spec:
+              persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}
+              selector: {matchLabels: {app: db}}
+              template:
+                metadata: {labels: {app: db}}
+                spec: {containers: [{name: db, image: "hive.io/sample-web:1", volumeMounts: [{name: data, mountPath: /data}]}]}
+              volumeClaimTemplates:
+              - {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}
+            """);
+        (await Cluster.KubectlAsync("rollout", "status", "statefulset/db", "-n", "set", "--timeout=100s")).Must();
+        string volume = await FieldAsync("set", "pvc/data-db-0", "{.spec.volumeName}"), then = await Cluster.RevisionAsync();
+        (await Cluster.KubectlAsync("delete", "statefulset", "db", "-n", "set")).Must();
+        await Tool.EventuallyAsync(async () => (await Cluster.KubectlAsync("get", "pv", volume)).ExitCode != 0, "the volume is deleted");
+        (await Cluster.EtcdctlAsync(null, "compact", await Cluster.RevisionAsync())).Must();
+
+        (await Cluster.KubectlAsync("get", "--raw", $"/hive/v1/undo?path=/apis/apps/v1/namespaces/set/statefulsets/db&revision={then}"))
+            .MustFail("must come back with its claims");
+        (await Cluster.HiveAsync("undelete", "statefulset/db", "-n", "set")).Must();
+
+        (await Cluster.KubectlAsync("rollout", "status", "statefulset/db", "-n", "set", "--timeout=100s")).Must();
+        Assert.Equal(volume, await FieldAsync("set", "pvc/data-db-0", "{.spec.volumeName}"));
+    }
+
+    [Fact]
     public async Task Nothing_is_restored_without_consent_if_the_volume_of_a_claim_is_gone()
     {
         await SpaceAsync("gone");

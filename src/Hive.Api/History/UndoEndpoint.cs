@@ -52,18 +52,25 @@ internal sealed class UndoEndpoint(
         Outcome<PastState> opened = await PastState.OpenAsync(queen.Store, options.Timeline, new(revision, null), request.Cancellation);
         if (!opened.TryGet(out PastState? past, out error)) return error;
         // The cache of decoded objects must not get a version from the timeline, whose status may be a newer one.
-        HiveObject? then = new ObjectStorage(queen, options.Limits, options.Storage)
-            .Find(past.Store.Snapshot(), kind, name.Namespace, name.Name)?.Value;
+        var old = new ObjectStorage(queen, options.Limits, options.Storage);
+        HiveObject? then = old.Find(past.Store.Snapshot(), kind, name.Namespace, name.Name)?.Value;
         if (then is null || past.Keys?.Unknown.Count > 0)
         {
             return StatusErrors.Expired($"no version of {name} at revision {revision} is kept; `hive history {name}` lists the kept ones");
         }
         HiveObject? present = storage.Find(now, kind, name.Namespace, name.Name)?.Value;
         if (present?.Metadata.DeletionTimestamp is not null) return Refusal($"{name} is still being deleted; try again later");
-        if (present is null && then is Namespace or CustomResourceDefinition or PersistentVolumeClaim)
+        bool IsGone(string claim) => old.Find<PersistentVolumeClaim>(past.Store.Snapshot(), name.Namespace, claim) is not null
+            && storage.Find<PersistentVolumeClaim>(now, name.Namespace, claim) is not { Value.Metadata.DeletionTimestamp: null };
+        string? rest = (present, then) switch
         {
-            string rest = then is PersistentVolumeClaim ? "its volume" : "its objects";
-            return Refusal($"{name} must come back with {rest}; run `{new Undo(name, revision.Value, IsDeleted: true).Command}`");
+            (null, Namespace or CustomResourceDefinition) => "its objects",
+            (null, PersistentVolumeClaim) => "its volume",
+            _ => StatefulClaims.Of(Json(kind, then)).Any(IsGone) ? "its claims" : null,
+        };
+        if (rest is not null)
+        {
+            return Refusal($"{name} must come back with {rest}; run `{new Undo(name, revision.Value, present is null).Command}`");
         }
         return Describe(name, Json(kind, then), present is null ? null : Json(kind, present));
     }

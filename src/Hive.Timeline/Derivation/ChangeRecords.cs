@@ -60,7 +60,7 @@ public static class ChangeRecords
         KeyValue either = (after ?? before)!;
         if (!isByUser && before is not null && after is not null && IsRoutine(after)) return null;
         StoredOutline outline = Outline(either, keys);
-        if (!isByUser && outline.IsDerived) return null;
+        if (!isByUser && outline.IsDerived && !IsLastingClaim(either)) return null;
         bool isUnlisted = !isByUser && IsEndpoints(either);
         if (before is null) return isByHive || isUnlisted ? RecordType.Unlisted : RecordType.Created;
         if (after is null) return outline.IsEnding || isUnlisted ? RecordType.Unlisted : RecordType.Deleted;
@@ -77,6 +77,10 @@ public static class ChangeRecords
 
     /// <summary>Endpoints have no owner that tells whether Hive derives them.</summary>
     private static bool IsEndpoints(KeyValue pair) => pair.Key.Span.StartsWith("/registry/services/endpoints/"u8);
+
+    /// <summary>A StatefulSet may own its claims, but cannot make their data again. The claim of one pod starts empty anyway.</summary>
+    private static bool IsLastingClaim(KeyValue pair) =>
+        pair.Key.Span.StartsWith("/registry/persistentvolumeclaims/"u8) && pair.Value.Span.IndexOf("\"kind\":\"Pod\""u8) < 0;
 
     private static StoredOutline Outline(KeyValue pair, EncryptionKeys keys) =>
         StoredOutline.Of(keys.Decrypt(pair.Key.Span, pair.Value, out _) ?? pair.Value);

@@ -34,7 +34,24 @@ internal sealed class RestoreSteps(CommandContext context, CommandContext past, 
         }
         if (key.IsNamespace && WithContent) return [step, .. await InNamespaceAsync(key.Name, step.Now is null)];
         if (key.IsDefinition && step.Now is null) return [step, .. await OfDefinitionAsync(step.Then)];
-        return [step with { LeftAlone = WhyClaimIsOther(step) }];
+        return [step with { LeftAlone = WhyClaimIsOther(step) }, .. await DeletedClaimsAsync(key, step.Then)];
+    }
+
+    /// <inheritdoc cref="StatefulClaims"/>
+    private async Task<IEnumerable<RestoreStep>> DeletedClaimsAsync(ObjectKey key, JsonObject then)
+    {
+        HashSet<string> names = [.. StatefulClaims.Of(then)];
+        if (names.Count == 0) return [];
+        var content = new NamespaceContent([await context.ResourceAsync("persistentvolumeclaims", cancellation)], key.Namespace);
+        var now = await content.ReadAsync(context, cancellation);
+        if (now.Values.FirstOrDefault(claim => names.Contains(claim.Key.Name) && IsEnding(claim.Value)).Key is { } ending)
+        {
+            throw new UsageException($"{ending} is still being deleted; try again later");
+        }
+        return (await content.ReadAsync(past, cancellation)).Values.Where(claim => names.Contains(claim.Key.Name))
+            .Select(claim => new RestoreStep(claim.Key, claim.Value, now.GetValueOrDefault(claim.Key.Path).Value))
+            .Select(claim => claim with { LeftAlone = WhyClaimIsOther(claim) })
+            .Where(claim => claim.Now is null || claim.LeftAlone is not null);
     }
 
     private static JsonObject? BodyOf(ObjectKey key, ApiAnswer answer) =>
