@@ -129,7 +129,7 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
     }
 
     [Fact]
-    public async Task A_deleted_definition_comes_back_with_its_objects()
+    public async Task A_deleted_definition_comes_back_with_its_objects_and_their_Secrets()
     {
         await Cluster.ApplyAsync("default", """
             apiVersion: apiextensions.k8s.io/v1
@@ -146,13 +146,35 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
                 schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
             """,
             "{apiVersion: example.com/v1, kind: Gear, metadata: {name: one}, spec: {teeth: 12}}");
+        string owned = "ownerReferences: [{apiVersion: example.com/v1, kind: Gear, name: one, controller: true, uid: "
+            + $"{await FieldAsync("default", "gears.example.com/one", "{.metadata.uid}")}}}]";
+        await Cluster.ApplyAsync("default", $"{{apiVersion: v1, kind: Secret, metadata: {{name: made, {owned}}}, data: {{k: b2xk}}}}");
         string then = await Cluster.RevisionAsync();
         (await Cluster.KubectlAsync("delete", "crd", "gears.example.com")).Must();
+        await Tool.EventuallyAsync(async () => (await Cluster.KubectlAsync("get", "secret/made")).ExitCode != 0, "its Secret is deleted");
         Assert.Contains("- gear.example.com/one", (await Cluster.HiveAsync("diff", "--from", then)).Output, StringComparison.Ordinal);
 
         (await Cluster.HiveAsync("undelete", "crd", "gears.example.com")).Must();
 
         Assert.Equal("12", await FieldAsync("default", "gears.example.com/one", "{.spec.teeth}"));
+        Assert.Equal($"b2xk {await FieldAsync("default", "gears.example.com/one", "{.metadata.uid}")}",
+            await FieldAsync("default", "secret/made", "{.data.k} {.metadata.ownerReferences[0].uid}"));
+    }
+
+    [Fact]
+    public async Task An_object_that_has_lost_its_controller_is_not_pruned_as_a_new_one()
+    {
+        await SpaceAsync("freed");
+        await Cluster.ApplyAsync("freed", "{apiVersion: v1, kind: ConfigMap, metadata: {name: owner}}");
+        string uid = await FieldAsync("freed", "configmap/owner", "{.metadata.uid}");
+        await Cluster.ApplyAsync("freed", "{apiVersion: v1, kind: ConfigMap, metadata: {name: part, "
+            + $"ownerReferences: [{{apiVersion: v1, kind: ConfigMap, name: owner, controller: true, uid: {uid}}}]}}}}");
+        string then = await Cluster.RevisionAsync();
+        (await Cluster.KubectlAsync("delete", "configmap/owner", "-n", "freed", "--cascade=orphan")).Must();
+
+        (await Cluster.HiveAsync("rollback", "namespace/freed", "--to", then, "--prune", "--yes")).Must();
+
+        Assert.Equal("part", await FieldAsync("freed", "configmap/part", "{.metadata.name}"));
     }
 
     [Fact]

@@ -62,10 +62,15 @@ internal sealed class UndoEndpoint(
         if (present?.Metadata.DeletionTimestamp is not null) return Refusal($"{name} is still being deleted; try again later");
         bool IsGone(string claim) => old.Find<PersistentVolumeClaim>(past.Store.Snapshot(), name.Namespace, claim) is not null
             && storage.Find<PersistentVolumeClaim>(now, name.Namespace, claim) is not { Value.Metadata.DeletionTimestamp: null };
+        bool Owned<T>() where T : HiveObject =>
+            authorizer.Decide(request.User, new("list", "", KindOf<T>.Definition.Plural, "", name.Namespace, "")).Allowed
+            && old.Scan<T>(past.Store.Snapshot(), name.Namespace)
+                .Any(value => value.Metadata.OwnerReferences.Any(owner => owner.Uid == then.Metadata.Uid));
         string? rest = (present, then) switch
         {
             (null, Namespace or CustomResourceDefinition) => "its objects",
             (null, PersistentVolumeClaim) => "its volume",
+            (null, CustomObject) when Owned<Secret>() || Owned<PersistentVolumeClaim>() => "the Secrets and claims that it owned",
             _ => StatefulClaims.Of(Json(kind, then)).Any(IsGone) ? "its claims" : null,
         };
         if (rest is not null)
@@ -86,6 +91,9 @@ internal sealed class UndoEndpoint(
         answer["notes"] = new JsonArray([.. new[]
         {
             HelmRelease.Installing(then) is { } release ? HelmRelease.Reminder(release) : null,
+            now is not null && !JsonNode.DeepEquals(now["metadata"]?["uid"], then["metadata"]?["uid"])
+                ? "The object was deleted and created again since then. This overwrites the newer one."
+                : null,
             now is null && ObjectContent.IsDone(then) ? "It was complete, and will run again." : null,
         }.OfType<string>().Select(note => JsonValue.Create(note))]);
         return answer;

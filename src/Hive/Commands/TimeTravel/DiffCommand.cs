@@ -63,24 +63,18 @@ internal static class DiffCommand
             : AllKinds(await older.CatalogAsync(cancellation), await newer.CatalogAsync(cancellation), @namespace is null);
         ApiResource[] compared = [.. targets.Select(target => target.Resource).Distinct()];
         var content = new NamespaceContent(compared, @namespace) { IsEmptyBeforeCreation = true };
-        var before = await content.ReadAsync(older, cancellation);
-        var after = await content.ReadAsync(newer, cancellation);
+        RestoreStep[] objects = await content.CompareAsync(older, newer, cancellation);
         if (content.Forbidden is { } kinds) await Console.Error.WriteLineAsync($"Not compared, because you may not list them: {kinds}");
         foreach ((ApiResource resource, string? name) in targets)
         {
-            if (name is null || before.Values.Concat(after.Values).Any(found => found.Key.Resource == resource && found.Key.Name == name))
-            {
-                continue;
-            }
+            if (name is null || objects.Any(found => found.Key.Resource == resource && found.Key.Name == name)) continue;
             string key = $"{resource.QualifiedSingular}/{name}";
             throw new UsageException(
                 $"{key} existed at neither of the two points in time, or a controller made it; `hive history {key}` shows its versions");
         }
         var changes = new JsonArray();
-        foreach (string path in before.Keys.Union(after.Keys).Order(StringComparer.Ordinal))
+        foreach ((ObjectKey key, JsonObject? then, JsonObject? now) in objects)
         {
-            ObjectKey key = (before.TryGetValue(path, out var left) ? left : after[path]).Key;
-            JsonObject? then = left.Value, now = after.TryGetValue(path, out var right) ? right.Value : null;
             if (!targets.Any(target => target.Resource == key.Resource && (target.Name is null || target.Name == key.Name))) continue;
             if (Describe(key, then, now, form == OutputForm.Table ? Console.Out : TextWriter.Null) is { } change)
             {

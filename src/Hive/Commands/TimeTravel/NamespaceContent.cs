@@ -14,6 +14,9 @@ internal sealed record ObjectKey(ApiResource Resource, string Namespace, string 
 
     public bool IsClaim => Resource is { Group: "", Plural: "persistentvolumeclaims" };
 
+    /// <summary>A controller would create such an object again, but not with the same password or data.</summary>
+    public bool HoldsData => IsClaim || Resource is { Group: "", Plural: "secrets" };
+
     public bool IsDefinition => Resource is { Group: "apiextensions.k8s.io", Plural: "customresourcedefinitions" };
 
     /// <summary>The words that name it in a command.</summary>
@@ -38,12 +41,16 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
         "csinodes.storage.k8s.io", "csistoragecapacities.storage.k8s.io", "ipaddresses.networking.k8s.io"];
 
     private readonly SortedSet<string> _forbidden = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _derived = new(StringComparer.Ordinal);
 
     /// <summary>The kinds that were skipped because the user may not list them. Null if there are none.</summary>
     public string? Forbidden => _forbidden.Count == 0 ? null : string.Join(", ", _forbidden);
 
     /// <summary>The namespace counts as empty before its creation, where the user's rights do not reach.</summary>
     public bool IsEmptyBeforeCreation { get; init; }
+
+    /// <summary>False: it is an error if the user may list none of the kinds.</summary>
+    public bool MayAllBeForbidden { get; init; }
 
     /// <summary>All kinds, inside or outside namespaces, that can be read and created.</summary>
     public static IReadOnlyList<ApiResource> Kinds(ResourceCatalog catalog, bool isNamespaced) =>
@@ -53,9 +60,20 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
             .DistinctBy(resource => (resource.Group, resource.Plural)),
     ];
 
-    /// <summary>Objects, sorted by path.</summary>
+    /// <summary>
+    /// Each object with its two states, sorted by path. One that was a controller's at either time is
+    /// left out, because it would seem to be new or deleted.
+    /// </summary>
     /// <exception cref="UsageException">A kind could not be listed, or the user may list none.</exception>
-    public async Task<SortedDictionary<string, (ObjectKey Key, JsonObject Value)>> ReadAsync(
+    public async Task<RestoreStep[]> CompareAsync(CommandContext older, CommandContext newer, CancellationToken cancellation)
+    {
+        var then = await ReadAsync(older, cancellation);
+        var now = await ReadAsync(newer, cancellation);
+        return [.. then.Keys.Union(now.Keys).Except(_derived).Order(StringComparer.Ordinal).Select(path => new RestoreStep(
+            (then.TryGetValue(path, out var old) ? old : now[path]).Key, old.Value, now.GetValueOrDefault(path).Value))];
+    }
+
+    private async Task<SortedDictionary<string, (ObjectKey Key, JsonObject Value)>> ReadAsync(
         CommandContext context, CancellationToken cancellation)
     {
         var found = new SortedDictionary<string, (ObjectKey, JsonObject)>(StringComparer.Ordinal);
@@ -79,7 +97,11 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
                 foreach (JsonObject item in (answer.Body["items"] as JsonArray ?? []).OfType<JsonObject>())
                 {
                     var key = new ObjectKey(kind, (string?)item["metadata"]?["namespace"] ?? "", (string?)item["metadata"]?["name"] ?? "");
-                    if (IsDerived(key, item)) continue;
+                    if (IsDerived(key, item))
+                    {
+                        _derived.Add(key.Path);
+                        continue;
+                    }
                     item["apiVersion"] = kind.GroupVersion;
                     item["kind"] = kind.Kind;
                     found[key.Path] = (key, item);
@@ -91,9 +113,9 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
         return found;
     }
 
-    /// <summary>A controller would create a claim again too, but without its data. Only the claim of one pod may start empty.</summary>
+    /// <summary>What belongs to one pod may start anew with the next one.</summary>
     private static bool IsDerived(ObjectKey key, JsonObject item) => ObjectContent.HasController(item)
-        && (!key.IsClaim || item["metadata"]!["ownerReferences"]!.AsArray().Any(owner => (string?)owner?["kind"] == "Pod"));
+        && (!key.HoldsData || item["metadata"]!["ownerReferences"]!.AsArray().Any(owner => (string?)owner?["kind"] == "Pod"));
 
     private static bool IsRecord(ApiResource resource) => resource.Plural == "events" || Records.Contains(NameOf(resource));
 
@@ -104,6 +126,6 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
     private bool Skips(ApiResource kind)
     {
         _forbidden.Add(NameOf(kind));
-        return kinds.Any(other => !_forbidden.Contains(NameOf(other)));
+        return MayAllBeForbidden || kinds.Any(other => !_forbidden.Contains(NameOf(other)));
     }
 }

@@ -53,19 +53,25 @@ internal sealed class Restoration(CommandContext context, IReadOnlyList<RestoreS
         {
             return CommandContext.Misused;
         }
-        int restored = 0, deleted = 0;
+        var restored = new List<RestoreStep>();
+        int deleted = 0;
         foreach (RestoreStep step in open)
         {
             ApiAnswer answer = await SendAsync(step, dryRun: false, cancellation);
             if (answer.Ok && step.Then is null) deleted++;
-            else if (answer.Ok) restored++;
+            else if (answer.Ok) restored.Add(step);
             else Console.WriteLine($"! {step.Key}: not restored: {TerminalText.Escape(answer.Message)}");
             // A StatefulSet would create the claim itself, without its data.
             if (!answer.Ok && step is { Key.IsClaim: true, Now: null } && !newVolumes) break;
         }
-        int failed = open.Length - restored - deleted;
-        Console.WriteLine(
-            $"{Count(restored)} restored{(deleted > 0 ? $", {deleted} deleted" : "")}{(failed > 0 ? $", {failed} not changed" : "")}.");
+        var links = new OwnerLinks(context, cancellation);
+        foreach (RestoreStep step in restored)
+        {
+            if (await links.RestoreAsync(step) is { } lack) Console.WriteLine($"! {step.Key}: {TerminalText.Escape(lack)}");
+        }
+        int failed = open.Length - restored.Count - deleted;
+        Console.WriteLine($"{Count(restored.Count)} restored{(deleted > 0 ? $", {deleted} deleted" : "")}"
+            + $"{(failed > 0 ? $", {failed} not changed" : "")}.");
         return failed == 0 && !refused ? 0 : CommandContext.Failed;
     }
 

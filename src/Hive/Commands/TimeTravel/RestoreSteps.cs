@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Composition;
 using Hive.Timeline;
+using KindCatalog = Hive.Objects.KindCatalog;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -33,25 +34,36 @@ internal sealed class RestoreSteps(CommandContext context, CommandContext past, 
                 + (step.Now is null ? "" : $", and `hive delete {key.Words}` removes it"));
         }
         if (key.IsNamespace && WithContent) return [step, .. await InNamespaceAsync(key.Name, step.Now is null)];
-        if (key.IsDefinition && step.Now is null) return [step, .. await OfDefinitionAsync(step.Then)];
-        return [step with { LeftAlone = WhyClaimIsOther(step) }, .. await DeletedClaimsAsync(key, step.Then)];
+        RestoreStep[] steps = key.IsDefinition && step.Now is null
+            ? [step, .. await OfDefinitionAsync(step.Then)]
+            : [step with { LeftAlone = WhyClaimIsOther(step) }];
+        return [.. steps, .. await LostDataAsync(steps, key.Resource.Namespaced ? key.Namespace : null)];
     }
 
-    /// <inheritdoc cref="StatefulClaims"/>
-    private async Task<IEnumerable<RestoreStep>> DeletedClaimsAsync(ObjectKey key, JsonObject then)
+    /// <summary>
+    /// The claims of StatefulSets, and the claims and Secrets that were deleted with custom resources.
+    /// Their controllers would create them anew, with other content.
+    /// </summary>
+    private async Task<IEnumerable<RestoreStep>> LostDataAsync(RestoreStep[] steps, string? space)
     {
-        HashSet<string> names = [.. StatefulClaims.Of(then)];
-        if (names.Count == 0) return [];
-        var content = new NamespaceContent([await context.ResourceAsync("persistentvolumeclaims", cancellation)], key.Namespace);
-        var now = await content.ReadAsync(context, cancellation);
-        if (now.Values.FirstOrDefault(claim => names.Contains(claim.Key.Name) && IsEnding(claim.Value)).Key is { } ending)
+        HashSet<string> claims = [.. steps.SelectMany(step => StatefulClaims.Of(step.Then!))];
+        HashSet<string?> owners = [.. steps.Where(step => step.Now is null && !KindCatalog.BuiltIn.Groups.Contains(step.Key.Resource.Group))
+            .Select(step => (string?)step.Then!["metadata"]?["uid"])];
+        if (claims.Count + owners.Count == 0) return [];
+        ApiResource[] kinds = [.. NamespaceContent.Kinds(await context.CatalogAsync(cancellation), isNamespaced: true)
+            .Where(kind => kind is { Group: "", Plural: "persistentvolumeclaims" }
+                || (kind is { Group: "", Plural: "secrets" } && owners.Count > 0))];
+        var content = new NamespaceContent(kinds, space) { MayAllBeForbidden = true };
+        RestoreStep[] data = [.. (await content.CompareAsync(past, context, cancellation)).Where(step => step.Then is { } then
+            && ((step.Key.IsClaim && claims.Contains(step.Key.Name))
+                || (then["metadata"]?["ownerReferences"] as JsonArray ?? []).Any(owner => owners.Contains((string?)owner?["uid"]))))];
+        if (content.Forbidden is { } skipped) Console.WriteLine($"! not restored with it, because you may not list them: {skipped}");
+        if (data.FirstOrDefault(step => IsEnding(step.Now)) is { } ending)
         {
-            throw new UsageException($"{ending} is still being deleted; try again later");
+            throw new UsageException($"{ending.Key} is still being deleted; try again later");
         }
-        return (await content.ReadAsync(past, cancellation)).Values.Where(claim => names.Contains(claim.Key.Name))
-            .Select(claim => new RestoreStep(claim.Key, claim.Value, now.GetValueOrDefault(claim.Key.Path).Value))
-            .Select(claim => claim with { LeftAlone = WhyClaimIsOther(claim) })
-            .Where(claim => claim.Now is null || claim.LeftAlone is not null);
+        return data.Select(step => step with { LeftAlone = WhyClaimIsOther(step) })
+            .Where(step => step.Now is null || step.LeftAlone is not null);
     }
 
     private static JsonObject? BodyOf(ObjectKey key, ApiAnswer answer) =>
@@ -65,18 +77,17 @@ internal sealed class RestoreSteps(CommandContext context, CommandContext past, 
         (string? group, string? plural) = ((string?)definition["spec"]?["group"], (string?)definition["spec"]?["names"]?["plural"]);
         IEnumerable<ApiResource> kind = (await past.CatalogAsync(cancellation)).Resources
             .Where(resource => resource.Group == group && resource.Plural == plural).Take(1);
-        return (await new NamespaceContent(kind, null).ReadAsync(past, cancellation)).Values
-            .Select(found => new RestoreStep(found.Key, found.Value, null) { LacksPlace = true });
+        return (await new NamespaceContent(kind, null).CompareAsync(past, context, cancellation))
+            .Select(step => step with { LacksPlace = true });
     }
 
     private async Task<IReadOnlyList<RestoreStep>> InNamespaceAsync(string space, bool isMissing)
     {
         var content = new NamespaceContent(NamespaceContent.Kinds(await context.CatalogAsync(cancellation), isNamespaced: true), space);
-        var then = await content.ReadAsync(past, cancellation);
-        var now = await content.ReadAsync(context, cancellation);
+        // A controller's Secret is restored only if it is missing. Otherwise the controller knows best what it must hold.
+        RestoreStep[] steps = [.. (await content.CompareAsync(past, context, cancellation))
+            .Where(step => step.Key.IsClaim || step.Now is null || !ObjectContent.HasController(step.Now))];
         if (content.Forbidden is { } kinds) Console.WriteLine($"! not restored, because you may not list them: {kinds}");
-        RestoreStep[] steps = [.. then.Keys.Union(now.Keys).Select(path => new RestoreStep(
-            (then.TryGetValue(path, out var old) ? old : now[path]).Key, old.Value, now.GetValueOrDefault(path).Value))];
         HashSet<string?> releases = [.. steps.Where(step => step is { Then: not null, RecordOf: not null }).Select(step => step.RecordOf)];
         return [.. steps.Select(step => step with { LeftAlone = WhyLeftAlone(step, releases), LacksPlace = isMissing })];
     }

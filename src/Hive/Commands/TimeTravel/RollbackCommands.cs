@@ -92,6 +92,8 @@ internal static class RollbackCommands
         {
             throw new UsageException((bool?)versions[0]["ending"] == true
                 ? $"{key} is still being deleted; try again later"
+                : versions.FirstOrDefault(version => (bool?)version["deleted"] == true) is { } deletion
+                ? $"{key} exists again; `hive rollback {key.Words} --to {(long)deletion["revision"]! - 1}` gives it the deleted content"
                 : $"{key} exists; `hive rollback {key.Words} --to WHEN` restores an earlier state");
         }
         int whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true && (bool?)version["ending"] != true);
