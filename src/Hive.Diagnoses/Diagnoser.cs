@@ -8,7 +8,7 @@ public static class Diagnoser
     public static Report Examine(ClusterView cluster, ITimeline timeline, string space = "")
     {
         NamespaceView[] spaces = space.Length > 0 ? [cluster.In(space)] : [.. cluster.Namespaces()];
-        List<Trouble> troubles = Find(cluster, spaces, space.Length == 0);
+        List<Trouble> troubles = Confirmed(cluster, timeline, Find(cluster, spaces, space.Length == 0));
         var notes = new List<string>();
         bool seesPods = spaces.Any(one => one.MayList<Pod>());
         if (!seesPods) notes.Add($"You may not list pods {(space.Length > 0 ? $"in {space}" : "in any namespace")}.");
@@ -26,7 +26,7 @@ public static class Diagnoser
         ObjectName name = cluster.NameOf(subject);
         bool isGlobal = name.Namespace.Length == 0;
         List<Trouble> troubles = Find(cluster, isGlobal ? [.. cluster.Namespaces()] : [cluster.In(name.Namespace)], isGlobal);
-        troubles.RemoveAll(trouble => !trouble.Concerns(name));
+        troubles = Confirmed(cluster, timeline, troubles.Where(trouble => trouble.Concerns(name)));
         (Health health, string note) = troubles.Count > 0 ? (Health.Troubled, "") : Wellbeing.Of(cluster, subject);
         return Explain(cluster, timeline, troubles, health, note.Length > 0 ? [note] : []);
     }
@@ -40,6 +40,9 @@ public static class Diagnoser
             .Where(trouble => trouble is not { Finding.Rule: NodeRule.NotReady, Subject.Resource: "nodes" or "daemonsets" })
             .Select(trouble => Of(after, trouble, Blame.Nobody) with { Summary = $"would {trouble.Finding.Would}" })];
     }
+
+    private static List<Trouble> Confirmed(ClusterView cluster, ITimeline timeline, IEnumerable<Trouble> troubles) =>
+        [.. troubles.Where(one => !one.Finding.NeedsChange || one.Finding.Blame(new(cluster, timeline, one)).Since is not null)];
 
     private static List<Trouble> Find(ClusterView cluster, NamespaceView[] spaces, bool withCluster)
     {

@@ -14,6 +14,9 @@ internal sealed record Finding(string Rule, string Cause, string Remedy)
     /// <summary>The object in which the cause lies, if it is not the one that suffers. It may be missing.</summary>
     public ObjectName? Root { get; init; }
 
+    /// <summary>Outside plans, the state is a trouble only if a change is found that has led to it.</summary>
+    public bool NeedsChange { get; init; }
+
     /// <summary>Searches the timeline. It runs only for findings that are reported.</summary>
     public Func<Inquiry, Blame> Blame { get; init; } = _ => Diagnoses.Blame.Nobody;
 }

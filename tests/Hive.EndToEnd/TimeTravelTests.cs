@@ -30,7 +30,7 @@ public sealed class TimeTravelTests
         Assert.Equal("app/name\nshop\n", (await HiveAsync(0, "get", "app/name", "--at", time)).Output);
         Assert.Equal("app/name\nshop\n", (await HiveAsync(0, "get", "app/name", "--at", $"{before}")).Output);
         Assert.Equal("", (await HiveAsync(0, "get", "app/name", "--at", "0s ago")).Output);
-        Assert.Contains("not a point in time", (await HiveAsync(2, "get", "app/name", "--at", "yesterday")).Error,
+        Assert.Contains("not a point in time", (await HiveAsync(2, "get", "app/name", "--at", "sometime")).Error,
             StringComparison.Ordinal);
         // Nothing is compacted yet, so the store was empty before the first write.
         Assert.Equal("", (await HiveAsync(0, "get", "app/", "--prefix", "--at", "-1h")).Output);

@@ -4,6 +4,7 @@ using Hive.Api.Authorization;
 using Hive.Api.Diagnoses;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
+using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;
 
@@ -26,7 +27,8 @@ internal sealed class Planner(IQueen queen, BranchTable branches, IRehearsals re
         ObjectStorage ofChanged = new(queen, limits, options.Storage), ofUnchanged = new(queen, limits, options.Storage);
         CallerObjects Objects(StoreBranch of) =>
             new(of == changed ? ofChanged : ofUnchanged, of.Store.Snapshot(), branch.Kinds, authorizer, user);
-        ClusterView View(StoreBranch of) => new(Objects(of), of.Now.Wall.ToDateTime()) { IsPlan = true };
+        ClusterView View(StoreBranch of) =>
+            new(Objects(of), of.Now.Wall.ToDateTime()) { IsPlan = true, Dns = ServiceRange.Dns(options.ServiceRanges.Primary) };
 
         var plan = (JsonObject)JsonNode.Parse(rehearsals.Run(new PlanRun(changed, unchanged, lost,
             writes => branch.Reviews.ReviewAsync(writes, cancellation).AsTask().GetAwaiter().GetResult(),

@@ -53,7 +53,7 @@ internal sealed class WhyEndpoint(
         await _turns.WaitAsync(request.Cancellation);
         try
         {
-            var cluster = new ClusterView(objects, time.GetUtcNow());
+            var cluster = new ClusterView(objects, time.GetUtcNow()) { Dns = dns };
             // For a large cluster the work takes too long for a thread of the pool.
             outcome = await Task.Factory.StartNew(
                 () => request.Path == Path ? Examine(request, objects, cluster, past) : Connect(request, objects, cluster, past),

@@ -45,7 +45,7 @@ internal sealed class TemplateSearch
     /// <param name="isSlow">The failure may come long after the pod's start.</param>
     public Suspect? OfTemplate(Func<FieldChange, bool> matters, bool isSlow = false)
     {
-        bool hasWorked = _working.Any(pod => Workload.VersionOf(pod) == Workload.VersionOf(_first));
+        bool hasWorked = PodStates.WasReady(_first) || _working.Any(pod => Workload.VersionOf(pod) == Workload.VersionOf(_first));
         if (hasWorked || (!isSlow && _onset - _born > DiagnosisLimits.StartGrace)) return null;
         Suspect[] changes = [.. _inquiry.Changes(_inquiry.Trouble.Subject, change => IsOfPods(change) && matters(change))];
         if (Working is not { } good || _space.ParentOf(_first) is not ReplicaSet failing)
@@ -72,14 +72,12 @@ internal sealed class TemplateSearch
     /// <summary>Changes of the ConfigMaps and Secrets that a container reads, and deletions of Services that it names.</summary>
     public IEnumerable<Suspect?> OfInputs(Container container)
     {
-        Time? proven = _working.Max(pod => pod.Status.ContainerStatuses.Min(status => status.State.Running?.StartedAt));
+        Time? proven = _working.Concat(_inquiry.Trouble.Pods.Where(PodStates.WasReady))
+            .Max(pod => pod.Status.ContainerStatuses.Min(status => status.State.Running?.StartedAt));
         foreach (var used in References.Of(_first.Spec, container).GroupBy(one => ClusterView.NameOf(one.Kind, _space.Name, one.Name)))
         {
-            bool IsRead(FieldChange change) => used.Any(one => ((string[])[".data", ".binaryData"])
-                .Any(map => Fields.Touches(change, one.Key.Length == 0 ? map : $"{map}.{one.Key}")));
-
             // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
-            Suspect[] changes = [.. _inquiry.Changes(used.Key, IsRead)];
+            Suspect[] changes = [.. _inquiry.Changes(used.Key, change => used.Any(one => one.Reads(change)))];
             Suspect? suspect = changes.FirstOrDefault(one => proven is { } started
                 ? Time.From(one.Entry.Time) >= started && one.Entry.Time <= _onset + Skew
                 : IsShortlyBefore(one, _onset));
@@ -109,10 +107,19 @@ internal sealed class TemplateSearch
                 + "a pod reads it again at its next restart, or at once if you delete the pod"]);
         }
         if (found.Length > 0) return _inquiry.Only(found);
-        return _working.Length == 0 && _inquiry.Created(_inquiry.Trouble.Subject) is { } made
+        return _working.Length == 0 && !PodStates.WasReady(_first) && _inquiry.Created(_inquiry.Trouble.Subject) is { } made
             && _onset - made.Entry.Time < DiagnosisLimits.Grace
             ? _inquiry.Newest(made)
             : Blame.Nobody;
+    }
+
+    /// <summary>Names a policy that stops the container's calls. Its change is blamed if it was the last one before the failure.</summary>
+    public Blame WithPolicies(Container container, Blame own)
+    {
+        if (NamedCalls.Blocked(_space, _first, container) is not { } blocked) return own;
+        Blame ofPolicy = blocked.Blame(_inquiry);
+        bool isLast = ofPolicy.Since is { } since && IsShortlyBefore(since.Time, _onset) && !(own.Since?.Revision > since.Revision);
+        return (isLast ? ofPolicy : own).With([blocked.Cause, .. blocked.Evidence]);
     }
 
     /// <summary>True if all failing pods are older than the template. An undo would then take back what may be the repair.</summary>
@@ -123,6 +130,8 @@ internal sealed class TemplateSearch
     private bool IsOfPods(FieldChange change) =>
         Fields.Touches(change, _inquiry.Trouble.Workload is null ? ".spec" : $"{TemplatePath}.spec");
 
-    private static bool IsShortlyBefore(Suspect suspect, DateTimeOffset time) =>
-        suspect.Entry.Time <= time + Skew && time - suspect.Entry.Time <= DiagnosisLimits.Suspicion;
+    private static bool IsShortlyBefore(Suspect suspect, DateTimeOffset time) => IsShortlyBefore(suspect.Entry.Time, time);
+
+    private static bool IsShortlyBefore(DateTimeOffset change, DateTimeOffset time) =>
+        change <= time + Skew && time - change <= DiagnosisLimits.Suspicion;
 }

@@ -22,8 +22,7 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
         {
             return Answer(Health.Unknown, "The Service has no selector, so Hive does not know what is behind it.");
         }
-        ServicePort[] ports = [.. service.Spec.Ports.Where(
-            one => Port.Length == 0 || one.Name == Port || one.Port.ToString(CultureInfo.InvariantCulture) == Port)];
+        ServicePort[] ports = [.. service.Spec.Ports.Where(IsAsked)];
         if (ports.Length == 0 && Port.Length > 0 && service.Spec.ClusterIP != "None") return Stopped(NoPort(service));
         if (ports.Length == 0 && int.TryParse(Port, CultureInfo.InvariantCulture, out int direct))
         {
@@ -59,10 +58,34 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
             return Stopped(TargetPortRule.Explain(there, port, targets), "probably refuses connections");
         }
         if (From.Status.Phase != PodPhase.Running) return Answer(Health.Unknown, $"Nothing stops it, but pod/{From.Name} does not run.");
+        if (LostNodeRule.Examine(new PodCase(cluster.In(From.Namespace), From)) is { } lost)
+        {
+            return Answer(Health.Unknown, $"No name, port or policy stops it, but pod/{From.Name} may not run: {lost.Cause}.");
+        }
         string host = From.Namespace == Namespace ? Service : $"{Service}.{Namespace}";
         return Answer(Health.Healthy, $"Nothing stops it: {host}:{port.Port} leads to port {TargetPortRule.NumberIn(targets[0], port)} of "
             + $"{Words.Count(targets.Length, "ready pod")}, and no policy forbids it.");
     }
+
+    /// <summary>The policy that stops the connection to all pods of the Service on all its ports. Null if none is known to.</summary>
+    internal Finding? BlockingPolicy(ClusterView cluster)
+    {
+        NamespaceView there = cluster.In(Namespace);
+        if (there.Find<Service>(Service) is not { } service || !SelectorRule.HasSelector(service)) return null;
+        Finding? found = null;
+        foreach (ServicePort port in service.Spec.Ports.Where(IsAsked))
+        {
+            Pod[] targets =
+                [.. there.PodsOf(service).Where(pod => TargetPortRule.NumberIn(pod, port) is not null).DistinctBy(Workload.VersionOf)];
+            if (targets.Length == 0 || CheckPolicies(cluster, port, targets) is not ({ } blocked, var stopped, _)) return null;
+            if (stopped < targets.Length) return null;
+            found = blocked;
+        }
+        return found;
+    }
+
+    private bool IsAsked(ServicePort port) =>
+        Port.Length == 0 || port.Name == Port || port.Port.ToString(CultureInfo.InvariantCulture) == Port;
 
     private (Finding? Blocked, int Stopped, string Doubt) CheckPolicies(ClusterView cluster, ServicePort port, Pod[] targets)
     {

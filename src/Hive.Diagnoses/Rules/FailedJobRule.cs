@@ -41,15 +41,26 @@ internal static class FailedJobRule
 
     private static bool Fails(Job job) => Failure(job) is not null || job.Status is { Failed: >= 2, Succeeded: 0, CompletionTime: null };
 
-    /// <summary>The first change of the pods' template between the last run that succeeded and the next one.</summary>
+    /// <summary>The first change, after the last run that succeeded, of the pods' template or of a ConfigMap or Secret in it.</summary>
     private static Blame ChangedBetweenRuns(Inquiry past, Job failed, IEnumerable<Job> runs)
     {
         if (runs.Where(job => !Fails(job)).MaxBy(job => job.Metadata.CreationTimestamp) is not { } good) return Blame.Nobody;
-        if (FieldChanges.Between(HiveJson.ToNode(good.Spec.Template.Spec), HiveJson.ToNode(failed.Spec.Template.Spec)).Count == 0)
+        Suspect[] Since(ObjectName name, Func<FieldChange, bool> matters) =>
+            [.. past.Changes(name, matters).Where(one => Time.From(one.Entry.Time) >= good.Metadata.CreationTimestamp)];
+
+        PodSpec spec = failed.Spec.Template.Spec;
+        List<Suspect[]> suspects = [.. References.Of(spec).GroupBy(one => ClusterView.NameOf(one.Kind, failed.Namespace, one.Name))
+            .Select(used => Since(used.Key, change => used.Any(one => one.Reads(change))))];
+        if (FieldChanges.Between(HiveJson.ToNode(good.Spec.Template.Spec), HiveJson.ToNode(spec)).Count > 0)
         {
-            return Blame.Nobody;
+            suspects.Add(Since(past.Trouble.Subject, change => Fields.Touches(change, ".spec.jobTemplate.spec.template.spec")));
         }
-        return past.Newest(past.Changes(past.Trouble.Subject, change => Fields.Touches(change, ".spec.jobTemplate.spec.template.spec"))
-            .LastOrDefault(one => Time.From(one.Entry.Time) >= good.Metadata.CreationTimestamp));
+        // A change after the failed run may be the repair, which an undo would take back.
+        Time? ran = failed.Metadata.CreationTimestamp;
+        if (suspects.SelectMany(all => all).FirstOrDefault(one => Time.From(one.Entry.Time) > ran) is { } late)
+        {
+            return Blame.Nobody.With([$"{late.Entry.Subject} has changed since that run; the next run uses it"]);
+        }
+        return past.Only(suspects.Select(all => all.LastOrDefault()));
     }
 }

@@ -26,7 +26,7 @@ internal static class NodeRule
             {
                 Key = node.Name,
                 Root = name,
-                Would = $"be down with node {node.Name}",
+                Would = $"lose its pods on node {node.Name}",
                 Evidence = isSilent && ready!.Message.Length > 0 ? [Words.Quote(ready.Message)] : [],
                 Blame = past => past.Newest(past.Happened(name, EntryType.NodeLost), past.Happened(name, EntryType.NodeBack)) is var last
                     && last.Since?.Revision == past.Happened(name, EntryType.NodeLost)?.Entry.Revision ? last : Blame.Nobody,

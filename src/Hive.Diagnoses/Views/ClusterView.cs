@@ -16,6 +16,9 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     /// <summary>The state is the result of a plan. There is no grace period, because its time does not go on.</summary>
     public bool IsPlan { get; init; }
 
+    /// <summary>The address of the cluster's DNS, which policies may name.</summary>
+    public System.Net.IPAddress Dns { get; init; } = System.Net.IPAddress.None;
+
     internal DateTimeOffset Now => now;
 
     internal ResourceCatalog Kinds => source.Kinds;

@@ -14,6 +14,14 @@ internal static class PodStates
     public static Time? DownSince(Pod pod) =>
         pod.Status.Conditions.Find(PodConditionType.Ready)?.LastTransitionTime ?? pod.Metadata.CreationTimestamp;
 
+    /// <summary>
+    /// True if a pod that is not ready has been ready with the containers that still run. A pod's first
+    /// status may come a little after their start.
+    /// </summary>
+    public static bool WasReady(Pod pod) => !IsReady(pod) && pod.Status.ContainerStatuses.Count > 0
+        && pod.Status.ContainerStatuses.All(
+            status => status.RestartCount == 0 && DownSince(pod) - status.State.Running?.StartedAt > DiagnosisLimits.ShortGrace);
+
     /// <summary>Why a pod has failed.</summary>
     public static string EndOf(Pod pod) =>
         pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses)

@@ -3,7 +3,13 @@ namespace Hive.Diagnoses;
 /// <summary>A ConfigMap or a Secret that a pod uses.</summary>
 /// <param name="Key">Empty if the pod uses all keys.</param>
 /// <param name="Use">Such as <c>variable TOKEN</c>.</param>
-internal readonly record struct Reference(KindDefinition Kind, string Name, string Key, bool IsOptional, string Use);
+internal readonly record struct Reference(KindDefinition Kind, string Name, string Key, bool IsOptional, string Use)
+{
+    /// <summary>True if a change of the ConfigMap or Secret concerns the keys that are used.</summary>
+    public bool Reads(FieldChange change) => Fields.Touches(change, PathIn(".data")) || Fields.Touches(change, PathIn(".binaryData"));
+
+    private string PathIn(string map) => Key.Length == 0 ? map : $"{map}.{Key}";
+}
 
 /// <summary>Finds the ConfigMaps and Secrets in a pod's specification.</summary>
 internal static class References

@@ -13,7 +13,7 @@ public static class ObjectContent
 
     /// <summary>Annotations that controllers write.</summary>
     private static readonly string[] AssignedAnnotations = ["deployment.kubernetes.io/", "pv.kubernetes.io/", "volume.kubernetes.io/",
-        "volume.beta.kubernetes.io/"];
+        "volume.beta.kubernetes.io/", "deprecated.daemonset.template.generation"];
 
     /// <summary>Finalizers that a deletion adds.</summary>
     private static readonly string[] DeletionFinalizers = ["foregroundDeletion", "orphan"];
