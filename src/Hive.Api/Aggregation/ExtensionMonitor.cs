@@ -2,11 +2,9 @@ using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Hive.Api.Authentication;
 using Hive.Api.Http;
-using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Queen;
-using Hive.Store;
 
 namespace Hive.Api.Aggregation;
 
@@ -24,19 +22,13 @@ public sealed class ExtensionMonitor(
 
     private static WriteIntent Intent => WriteIntent.OfServer(Self, "hive-aggregator");
 
-    private readonly WakeSignal _wake = new();
-
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        byte[] prefix = KeySpace.Bytes(KindOf<APIService>.Definition.StoragePrefix(""));
-        using Watcher changes = queen.Store.Watches.Open(new WatchQuery(prefix, KeySpace.End(prefix)), _wake.Set);
         while (true)
         {
-            while (changes.TryTake(limits.WatchTurnBytes, out _))
-            {
-                // The current objects are read from the store below.
-            }
+            // A watcher of the store would be woken before the list is renewed, and could read the old one.
+            Task changed = servers.Changed;
             IReadOnlyList<APIService> all = servers.All;
             ExtensionState[] states = await Task.WhenAll(all.Select(server => AskAsync(server, cancellation)));
             servers.States = all.Zip(states).ToImmutableDictionary(each => each.First.Metadata.Name, each => each.Second);
@@ -45,7 +37,8 @@ public sealed class ExtensionMonitor(
                 if (queen.Status.IsLeader) await ReportAsync(server, state, cancellation);
             }
             bool allAnswer = states.All(state => state.Problem is null);
-            await _wake.WaitAsync(allAnswer ? Later : Soon, cancellation);
+            await changed.WaitAsync(allAnswer ? Later : Soon, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
         }
     }
 

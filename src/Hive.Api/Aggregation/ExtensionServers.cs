@@ -27,6 +27,9 @@ public sealed class ExtensionServers : IDisposable
     /// <summary>All of them, by the priority of their groups.</summary>
     public IReadOnlyList<APIService> All => _services.Current;
 
+    /// <inheritdoc cref="Published{T}.Changed"/>
+    public Task Changed => _services.Changed;
+
     /// <summary>Results by the name of the APIService. Set by <see cref="ExtensionMonitor"/>.</summary>
     public ImmutableDictionary<string, ExtensionState> States { get; set; } = ImmutableDictionary<string, ExtensionState>.Empty;
 
