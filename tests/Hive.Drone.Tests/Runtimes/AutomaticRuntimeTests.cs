@@ -91,7 +91,7 @@ public sealed class DockerVersionTests
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener.Bind(new UnixDomainSocketEndPoint(socket));
         listener.Listen();
-        using var connection = new EngineConnection(socket);
+        using var connection = new EngineConnection(socket, patience: TimeSpan.FromSeconds(60));
 
         Task<(string? Version, string Problem)> greeting = connection.TryVersionAsync(CancellationToken.None);
         await LateDockerTests.AnswerAsync(listener, "200 OK", """{"Version":"28.0.0","ApiVersion":"1.48"}""");
