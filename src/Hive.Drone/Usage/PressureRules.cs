@@ -83,7 +83,7 @@ public static class PressureRules
     /// resource.
     /// </summary>
     public static EvictionCandidate? Victim(IEnumerable<EvictionCandidate> candidates, Pressure pressure) =>
-        candidates.Where(c => c.Used > 0 && MayEvict(c.Pod) && c.Pod.Pod.Status.Phase == PodPhase.Running)
+        candidates.Where(c => c.Used > 0 && MayEvict(c.Pod))
             .OrderByDescending(c => c.Used > Requested(c.Pod, pressure)).ThenBy(c => c.Pod.Pod.Spec.Priority ?? 0)
             .ThenByDescending(c => c.Used - Requested(c.Pod, pressure)).ThenBy(c => c.Pod.Uid).FirstOrDefault();
 

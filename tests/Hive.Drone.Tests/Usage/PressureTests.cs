@@ -21,6 +21,14 @@ public sealed class PressureTests
     }
 
     [Fact]
+    public void Pod_that_is_not_reported_as_running_yet_is_evicted_for_what_it_uses()
+    {
+        EvictionCandidate greedy = Pod("greedy", 300, 50);
+        greedy = greedy with { Pod = greedy.Pod with { Pod = greedy.Pod.Pod with { Status = new() { Phase = "Pending" } } } };
+        Assert.Equal("greedy", PressureRules.Victim([Pod("modest", 100, 200), greedy], Pressure.Memory)!.Pod.Name);
+    }
+
+    [Fact]
     public void Memory_pressure_ends_at_a_higher_threshold_than_it_begins()
     {
         NodeCapacity Room(long memory) => new(memory, 100L << 30, 50L << 30);

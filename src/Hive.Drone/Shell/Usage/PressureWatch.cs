@@ -16,7 +16,12 @@ internal sealed class PressureWatch(
 {
     private const string Evictions = "kubelet_evictions";
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
+
+    /// <summary>The longest wait for an evicted pod to free what it uses, before the next one is evicted.</summary>
+    private static readonly TimeSpan Cleanup = TimeSpan.FromSeconds(30);
+
     private readonly ConcurrentDictionary<string, long> _evictions = new(StringComparer.Ordinal);
+    private (DesiredPod? Pod, long At) _lastEvicted;
 
     /// <summary>A folder on the disk of the runtime's images and containers. Null until a container has run.</summary>
     private string? _layers;
@@ -114,6 +119,11 @@ internal sealed class PressureWatch(
         {
             foreach ((ulong device, NodeCapacity room) in disks.Where(disk => PressureRules.Of(disk.Room, Current).HasFlag(shortage)))
             {
+                if (options.Clock.GetElapsedTime(_lastEvicted.At) < Cleanup && loop.View.Any(
+                    pod => pod.Desired is not null && pod.Uid == _lastEvicted.Pod?.Uid && UseOf(pod, shortage, device) > 0))
+                {
+                    continue;
+                }
                 EvictionCandidate? victim = PressureRules.Victim(
                     running.Select(pod => new EvictionCandidate(pod.Desired!, UseOf(pod, shortage, device))), shortage);
                 if (victim is null) continue;
@@ -144,6 +154,7 @@ internal sealed class PressureWatch(
 
     private ValueTask EvictAsync(DesiredPod pod, string signal, string message, CancellationToken cancellation)
     {
+        _lastEvicted = (pod, options.Clock.GetTimestamp());
         _evictions.AddOrUpdate(signal, 1, static (_, count) => count + 1);
         return loop.EvictAsync(pod.Uid, message, cancellation);
     }
