@@ -34,7 +34,7 @@ public sealed class FormatLevelTests
     public void Author_needs_the_third_level_and_leaves_no_trace_in_the_state()
     {
         var authored = new MutateCommand(Put) { Author = Author.Of("ada", "kubectl") };
-        Assert.Equal(FormatLevel.Rebuild, CommandCodec.LevelOf(Encode(authored)));
+        Assert.Equal(FormatLevel.Authors, CommandCodec.LevelOf(Encode(authored)));
         Assert.True(CommandCodec.TryDecode(Encode(authored), out Command? decoded));
         Assert.Equal("ada (kubectl)", $"{Assert.IsType<MutateCommand>(decoded).Author}");
         StoreDriver with = new(), without = new();

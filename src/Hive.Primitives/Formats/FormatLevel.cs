@@ -12,6 +12,9 @@ public enum FormatLevel : byte
     /// <summary>Release 3b485d8f: batches of commands, guards that compare, encrypted Secrets.</summary>
     Batches = 2,
 
-    /// <summary>Version 0.2.0: files state their level, a member that lost data rebuilds itself, and writes name their authors.</summary>
+    /// <summary>Version 0.2.0: files state their level, and a member that lost data rebuilds itself.</summary>
     Rebuild = 3,
+
+    /// <summary>Version 0.2.0: writes name their authors.</summary>
+    Authors = 4,
 }

@@ -16,14 +16,14 @@ public readonly record struct FormatRow(FormatFamily Family, byte Kind, string N
 public static class FormatTable
 {
     /// <summary>The level of this program.</summary>
-    public const FormatLevel Newest = FormatLevel.Rebuild;
+    public const FormatLevel Newest = FormatLevel.Authors;
 
     public static ImmutableArray<FormatRow> Rows { get; } =
     [
         .. Of(FormatFamily.Command, FormatLevel.First, 1, "Mutate", "Compact", "LeaseGrant", "LeaseRevoke", "LeaseRenew", "Tick",
             "ControlBatch", "SetRetention", "SetRecord", "Restore", "AdvanceRevision", "Guarded", "SetBoundedRetention"),
         .. Of(FormatFamily.Command, FormatLevel.Batches, 14, "Batch"),
-        .. Of(FormatFamily.Command, FormatLevel.Rebuild, 15, "AuthoredMutate"),
+        .. Of(FormatFamily.Command, FormatLevel.Authors, 15, "AuthoredMutate"),
         .. Of(FormatFamily.Guard, FormatLevel.First, 1, "Unchanged", "Incarnation", "Hidden", "Lease", "Record"),
         .. Of(FormatFamily.Guard, FormatLevel.Batches, 6, "Comparison"),
         .. Of(FormatFamily.Operation, FormatLevel.First, 1, "Put", "Delete", "Range", "Txn"),

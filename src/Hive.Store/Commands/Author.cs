@@ -6,7 +6,7 @@ namespace Hive.Store;
 public sealed class Author : IEquatable<Author>
 {
     /// <summary>The first level that can read a command with an author.</summary>
-    public const FormatLevel Level = FormatLevel.Rebuild;
+    public const FormatLevel Level = FormatLevel.Authors;
 
     /// <summary>Longer names are cut.</summary>
     public const int LongestName = 256;
