@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using Hive.Benchmarks.Churn;
 using Hive.Benchmarks.Consensus;
+using Hive.Benchmarks.Cost;
 using Hive.Benchmarks.Etcd;
 using Hive.Benchmarks.Failover;
 using Hive.Benchmarks.History;
@@ -31,6 +33,8 @@ try
         ["scheduler", .. var rest] => await SchedulerRates.RunAsync(rest, stop.Token),
         ["pods", .. var rest] => await PodStarts.RunAsync(rest, stop.Token),
         ["nodes", .. var rest] => await NodeComparison.RunAsync(rest, stop.Token),
+        ["cost", .. var rest] => await CostComparison.RunAsync(rest, stop.Token),
+        ["churn", .. var rest] => await ChurnRun.RunAsync(rest, stop.Token),
         ["scale", .. var rest] => await ScaleRun.RunAsync(rest, stop.Token),
         ["past", .. var rest] => await PastReads.RunAsync(rest, stop.Token),
         ["timeline", .. var rest] => await TimelineCost.RunAsync(rest, stop.Token),
@@ -67,6 +71,8 @@ static int Usage()
         {SchedulerRates.Usage}
         {PodStarts.Usage}
         {NodeComparison.Usage}
+        {CostComparison.Usage}
+        {ChurnRun.Usage}
         {ScaleRun.Usage}
         {PastReads.Usage}
         {TimelineCost.Usage}

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -11,21 +10,6 @@ namespace Hive.Benchmarks.History;
 internal static class BenchmarkCluster
 {
     public const string Maps = "/api/v1/namespaces/default/configmaps";
-
-    /// <summary>Null if an option is unknown, or its value is no positive number.</summary>
-    /// <param name="numbers">The options besides <c>--hive</c>, with their defaults. They are overwritten.</param>
-    public static string? ReadOptions(string[] args, Dictionary<string, int> numbers)
-    {
-        string program = Tool.Hive;
-        foreach (string[] pair in args.Chunk(2))
-        {
-            if (pair is ["--hive", var path]) program = Path.GetFullPath(path);
-            else if (pair is [var name, var text] && numbers.ContainsKey(name)
-                && int.TryParse(text, CultureInfo.InvariantCulture, out int number) && number > 0) numbers[name] = number;
-            else return null;
-        }
-        return program;
-    }
 
     /// <summary>Starts the queens. The result owns the cluster.</summary>
     public static async Task<ApiTarget> StartAsync(TestCluster cluster, string name)

@@ -25,16 +25,15 @@ internal static class PastReads
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        var numbers = new Dictionary<string, int> { ["--mebibytes"] = 2048, ["--reads"] = 20 };
-        if (ReadOptions(args, numbers) is not { } program)
+        if (BenchmarkOptions.Read(args, "--hive", "--mebibytes", "--reads") is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
         }
-        (int mebibytes, int reads) = (numbers["--mebibytes"], numbers["--reads"]);
+        (int mebibytes, int reads) = (options.Number("--mebibytes", 2048), options.Number("--reads", 20));
         // An object counts against the quota as stored and as decoded.
         var settings = new JsonObject { ["storeQuota"] = $"{(mebibytes * 8L) + 256}Mi" };
-        TestCluster cluster = await TestCluster.CreateAsync(program, settings, queens: 1, drones: 0);
+        TestCluster cluster = await TestCluster.CreateAsync(options.Hive, settings, queens: 1, drones: 0);
         await using ApiTarget queen = await StartAsync(cluster, "hive");
         using HttpClient client = queen.Connect(0);
         await FillAsync(cluster, client, mebibytes, cancellation);

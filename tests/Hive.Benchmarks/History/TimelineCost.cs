@@ -14,7 +14,7 @@ internal static class TimelineCost
 {
     public const string Usage =
         """
-               Hive.Benchmarks timeline [--hive PROGRAM] [--rounds 5] [--seconds 3] [--clients 16] [--queens 3]
+               Hive.Benchmarks timeline [--hive PROGRAM] [--rounds 5] [--seconds 3] [--clients 16] [--queens 3] [--only pods]
                  the rate of etcd puts, updates of ConfigMaps and creations of pods, with the timeline on and off
         """;
 
@@ -22,20 +22,19 @@ internal static class TimelineCost
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        var numbers = new Dictionary<string, int> { ["--rounds"] = 5, ["--seconds"] = 3, ["--clients"] = 16, ["--queens"] = 3 };
-        if (ReadOptions(args, numbers) is not { } program)
+        if (BenchmarkOptions.Read(args, "--hive", "--rounds", "--seconds", "--clients", "--queens", "--only") is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
         }
         (int rounds, int clients, TimeSpan duration) =
-            (numbers["--rounds"], numbers["--clients"], TimeSpan.FromSeconds(numbers["--seconds"]));
+            (options.Number("--rounds", 5), options.Number("--clients", 16), TimeSpan.FromSeconds(options.Number("--seconds", 3)));
         var sides = new List<Side>();
         try
         {
             foreach (string keep in (string[])["14d", "0s"])
             {
-                TestCluster cluster = await TestCluster.CreateAsync(program, [], numbers["--queens"], drones: 0);
+                TestCluster cluster = await TestCluster.CreateAsync(options.Hive, [], options.Number("--queens", 3), drones: 0);
                 ApiTarget target = await StartAsync(cluster, keep);
                 sides.Add(new Side(cluster, target, new ApiLoad(target)));
                 (await cluster.HiveAsync("config", "set", "keepTimeline", keep)).Must();
@@ -44,9 +43,13 @@ internal static class TimelineCost
                 for (int number = 0; number < clients; number++) await WriteAsync(client, $"map-{number}", "", isNew: true, cancellation);
             }
             Console.WriteLine($"{clients} clients, medians of {rounds} runs by turns | on | off | cost (least to most) | goal");
-            await CompareAsync("etcd puts", sides, rounds, side => PutAsync(side, clients, duration, cancellation));
-            await CompareAsync("updates of ConfigMaps", sides, rounds, side => UpdateAsync(side, clients, duration, cancellation));
-            await CompareAsync("creations of pods", sides, rounds, async side =>
+            Task RowAsync(string name, Func<Side, Task<double>> run) =>
+                name.Contains(options.Text("--only") ?? "", StringComparison.Ordinal) ? CompareAsync(name, sides, rounds, run)
+                    : Task.CompletedTask;
+
+            await RowAsync("etcd puts", side => PutAsync(side, clients, duration, cancellation));
+            await RowAsync("updates of ConfigMaps", side => UpdateAsync(side, clients, duration, cancellation));
+            await RowAsync("creations of pods", async side =>
             {
                 await side.Pods.ClearAsync(cancellation);
                 return await side.Pods.CreateAsync(clients, duration, cancellation);

@@ -2,11 +2,12 @@ using System.Diagnostics;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Hive.Benchmarks.Etcd;
 using Hive.EndToEnd.World;
 
 namespace Hive.Benchmarks.Kubernetes;
 
-/// <summary>Kubernetes' own API server with one member of the installed etcd, in a folder and on ports of their own.</summary>
+/// <summary>Kubernetes' own API servers with the installed etcd, in a folder and on ports of their own.</summary>
 internal sealed class KubeApiServer : IAsyncDisposable
 {
     private const string Kubeconfig = "kubeconfig";
@@ -24,44 +25,50 @@ internal sealed class KubeApiServer : IAsyncDisposable
     /// <param name="program">The executable kube-apiserver.</param>
     /// <param name="cancellation">Ends the wait for it.</param>
     public static Task<ApiTarget> StartAsync(string program, CancellationToken cancellation) =>
-        StartAsync(new KubeApiServer(), program, [], cancellation);
+        StartAsync(new KubeApiServer(), program, [], 1, cancellation);
 
     /// <summary>Also starts the controllers and the scheduler.</summary>
     /// <param name="programs">The folder with the programs of Kubernetes.</param>
+    /// <param name="members">How many of each program run, etcd too.</param>
     /// <param name="cancellation">Ends the wait for the API server.</param>
-    public static async Task<(ApiTarget Target, string Kubeconfig)> StartControlPlaneAsync(string programs, CancellationToken cancellation)
+    public static async Task<(ApiTarget Target, string Kubeconfig)> StartControlPlaneAsync(
+        string programs, int members, CancellationToken cancellation)
     {
         var server = new KubeApiServer();
         string[] clients = [Path.Combine(programs, "kube-controller-manager"), Path.Combine(programs, "kube-scheduler")];
-        return (await StartAsync(server, Path.Combine(programs, "kube-apiserver"), clients, cancellation), server.In(Kubeconfig));
+        return (await StartAsync(server, Path.Combine(programs, "kube-apiserver"), clients, members, cancellation), server.In(Kubeconfig));
     }
 
-    private static async Task<ApiTarget> StartAsync(KubeApiServer server, string program, string[] clients, CancellationToken cancellation)
+    private static async Task<ApiTarget> StartAsync(
+        KubeApiServer server, string program, string[] clients, int members, CancellationToken cancellation)
     {
         try
         {
-            var ports = FreePorts.Take(3);
             var administrator = server.MakeCertificates();
-            var (etcd, peer) = ($"http://127.0.0.1:{ports[0]}", $"http://127.0.0.1:{ports[1]}");
-            server.Start("etcd",
-                "--data-dir", server.In("etcd"), "--logger", "zap", "--log-level", "error", "--listen-client-urls", etcd,
-                "--advertise-client-urls", etcd,
-                "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", $"default={peer}");
-            server.Start(program,
-                $"--etcd-servers={etcd}", $"--secure-port={ports[2]}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
-                "--endpoint-reconciler-type=none",
-                $"--tls-cert-file={server.In("server.crt")}", $"--tls-private-key-file={server.In("server.key")}",
-                $"--client-ca-file={server.In("ca.crt")}",
-                "--service-account-issuer=https://kubernetes.default.svc", $"--service-account-key-file={server.In("server.key")}",
-                $"--service-account-signing-key-file={server.In("server.key")}",
-                "--service-cluster-ip-range=10.96.0.0/16", "--authorization-mode=RBAC", $"--cert-dir={server._folder.FullName}");
-            var address = new Uri($"https://127.0.0.1:{ports[2]}");
-            ApiTarget Target() => new("kubernetes", [address], administrator, [.. server._processes.Select(process => process.Id)], server);
-            await server.UntilReadyAsync(Target(), cancellation).WaitAsync(Patience, cancellation);
-            server.WriteKubeconfig(address, administrator);
-            foreach (var client in clients)
+            var etcd = EtcdMembers.Describe(server._folder.FullName, members);
+            foreach (var member in etcd.Starts) server.Start(member.FileName, [.. member.ArgumentList]);
+            Uri[] addresses = [.. FreePorts.Take(members).Select(port => new Uri($"https://127.0.0.1:{port}"))];
+            foreach (var (address, store) in addresses.Zip(etcd.Clients))
             {
-                server.Start(client, $"--kubeconfig={server.In(Kubeconfig)}", "--leader-elect=false", "--secure-port=0");
+                server.Start(program,
+                    $"--etcd-servers=http://{store}", $"--secure-port={address.Port}", "--bind-address=127.0.0.1",
+                    "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
+                    $"--tls-cert-file={server.In("server.crt")}", $"--tls-private-key-file={server.In("server.key")}",
+                    $"--client-ca-file={server.In("ca.crt")}",
+                    "--service-account-issuer=https://kubernetes.default.svc", $"--service-account-key-file={server.In("server.key")}",
+                    $"--service-account-signing-key-file={server.In("server.key")}",
+                    "--service-cluster-ip-range=10.96.0.0/16", "--authorization-mode=RBAC", $"--cert-dir={server._folder.FullName}");
+            }
+            ApiTarget Target() => new("kubernetes", addresses, administrator, [.. server._processes.Select(process => process.Id)], server);
+            for (var member = 0; member < members; member++)
+            {
+                await server.UntilReadyAsync(Target(), member, cancellation).WaitAsync(Patience, cancellation);
+            }
+            server.WriteKubeconfig(addresses[0], administrator);
+            foreach (var (address, client) in addresses.SelectMany(address => clients.Select(client => (address, client))))
+            {
+                server.Start(client, $"--kubeconfig={server.In(Kubeconfig)}", $"--master={address}", $"--leader-elect={members > 1}",
+                    "--secure-port=0");
             }
             return Target();
         }
@@ -85,9 +92,9 @@ internal sealed class KubeApiServer : IAsyncDisposable
 
     private string In(string file) => Path.Combine(_folder.FullName, file);
 
-    private async Task UntilReadyAsync(ApiTarget target, CancellationToken cancellation)
+    private async Task UntilReadyAsync(ApiTarget target, int member, CancellationToken cancellation)
     {
-        using var client = target.Connect(0);
+        using var client = target.Connect(member);
         while (true)
         {
             if (_processes.Find(process => process.HasExited) is { } ended)

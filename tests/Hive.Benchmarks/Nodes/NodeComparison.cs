@@ -1,6 +1,3 @@
-using System.Globalization;
-using Hive.EndToEnd.World;
-
 namespace Hive.Benchmarks.Nodes;
 
 /// <summary>A drone with the built-in runtime beside a kubelet with containerd. Both clusters run, and they start pods by turns.</summary>
@@ -20,33 +17,28 @@ internal static class NodeComparison
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        var options = args.Chunk(2).ToDictionary(pair => pair[0], pair => pair[^1]);
-        if (args.Length % 2 != 0 || !options.TryGetValue("--kubernetes", out string? programs)
-            || options.Keys.Except(["--kubernetes", "--hive", "--cni", "--rounds", "--singles", "--pods"]).Any())
+        if (BenchmarkOptions.Read(args, "--kubernetes", "--hive", "--cni", "--rounds", "--singles", "--pods") is not { } options
+            || options.Text("--kubernetes") is not { } programs)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
         }
-        string plugins = Path.GetFullPath(options.GetValueOrDefault("--cni", "/usr/lib/cni"));
+        string plugins = Path.GetFullPath(options.Text("--cni") ?? "/usr/lib/cni");
         if (!Environment.IsPrivilegedProcess || !File.Exists(Path.Combine(plugins, "bridge")))
         {
             await Console.Error.WriteLineAsync($"Run this as root, with the package containernetworking-plugins in {plugins}.");
             return 2;
         }
-        int Number(string name, int usual) => options.TryGetValue(name, out string? text)
-            ? int.Parse(text, CultureInfo.InvariantCulture)
-            : usual;
-
         (NodeTarget peer, string archive) = await NodeTarget.StartKubernetesAsync(Path.GetFullPath(programs), plugins, cancellation);
         await using (peer)
         {
             using var kubernetes = new NodeLoad(peer);
             await kubernetes.PrepareAsync(cancellation);
-            string program = Path.GetFullPath(options.GetValueOrDefault("--hive", Tool.Hive));
-            await using NodeTarget own = await NodeTarget.StartHiveAsync(program, archive, cancellation);
+            await using NodeTarget own = await NodeTarget.StartHiveAsync(options.Hive, archive, cancellation);
             using var hive = new NodeLoad(own);
             await hive.PrepareAsync(cancellation);
-            await CompareAsync([hive, kubernetes], Number("--rounds", 5), Number("--singles", 5), Number("--pods", 100), cancellation);
+            await CompareAsync([hive, kubernetes], options.Number("--rounds", 5), options.Number("--singles", 5),
+                options.Number("--pods", 100), cancellation);
         }
         return 0;
     }
@@ -77,7 +69,7 @@ internal static class NodeComparison
         {
             double[] ours = [.. turns[0].SelectMany(values)], theirs = [.. turns[1].SelectMany(values)];
             double ratio = Distribution.Median(ours) / Distribution.Median(theirs);
-            Console.WriteLine($"{name} | {Spread(ours)} | {Spread(theirs)} | {ratio:n2} x | {goal}");
+            Console.WriteLine($"{name} | {Distribution.Spread(ours)} | {Distribution.Spread(theirs)} | {ratio:n2} x | {goal}");
         }
     }
 
@@ -100,7 +92,4 @@ internal static class NodeComparison
         await Task.Delay(LongRest, cancellation);
         return new Turn(times, all, (node - empty.Node) / pods, (controlPlane - empty.ControlPlane) / pods);
     }
-
-    private static string Spread(double[] values) =>
-        $"{Distribution.Median(values):#,0.##} ({values.Min():#,0.##} to {values.Max():#,0.##})";
 }

@@ -14,15 +14,21 @@ internal sealed record NodeTarget(ApiTarget Api, Func<IEnumerable<int>> FindProc
 
     /// <summary>The control plane of Kubernetes, and a kubelet on containerd.</summary>
     /// <param name="programs">The folder with the programs of Kubernetes.</param>
-    /// <param name="plugins">The folder with the CNI plugins.</param>
+    /// <param name="plugins">The folder with the CNI plugins. Empty: pods have no network, and kube-proxy runs.</param>
+    /// <param name="members">The number of machines that the control plane stands for.</param>
     /// <returns>Also the archive of the image, once the node has made it.</returns>
     public static async Task<(NodeTarget Target, string Archive)> StartKubernetesAsync(
-        string programs, string plugins, CancellationToken cancellation)
+        string programs, string plugins, CancellationToken cancellation, int members = 1)
     {
-        (ApiTarget api, string kubeconfig) = await KubeApiServer.StartControlPlaneAsync(programs, cancellation);
+        (ApiTarget api, string kubeconfig) = await KubeApiServer.StartControlPlaneAsync(programs, members, cancellation);
         string folder = Path.ChangeExtension(kubeconfig, "node"), script = Path.Combine(Tool.Repository, "tests", "Hive.Peers", "node");
         Process node = Tool.Start("sh", ["-c", "exec \"$0\" \"$@\" >\"$1.log\" 2>&1", script, folder, kubeconfig, plugins],
-            new Dictionary<string, string> { ["HIVE_PEERS"] = programs, ["CONTAINERD_ADDRESS"] = "/run/containerd/containerd.sock" });
+            new Dictionary<string, string>
+            {
+                ["HIVE_PEERS"] = programs,
+                ["HIVE_PEER_PROXY"] = plugins.Length == 0 ? "yes" : "",
+                ["CONTAINERD_ADDRESS"] = "/run/containerd/containerd.sock",
+            });
         return (new NodeTarget(api, () => ProcessTable.Below(node.Id), StopAsync), Path.Combine(folder, "image.tar"));
 
         async Task StopAsync()
@@ -33,20 +39,21 @@ internal sealed record NodeTarget(ApiTarget Api, Func<IEnumerable<int>> FindProc
         }
     }
 
-    /// <summary>A queen, and a drone with the built-in runtime.</summary>
-    public static async Task<NodeTarget> StartHiveAsync(string program, string archive, CancellationToken cancellation)
+    /// <summary>Queens, and a drone with the built-in runtime.</summary>
+    /// <param name="archive">Of the image. Null if no pod will run.</param>
+    public static async Task<NodeTarget> StartHiveAsync(string program, string? archive, CancellationToken cancellation, int queens = 1)
     {
-        TestCluster cluster = await TestCluster.CreateAsync(program, [], queens: 1, drones: 1);
+        TestCluster cluster = await TestCluster.CreateAsync(program, [], queens, drones: 1);
         try
         {
             await cluster.StartAllAsync();
             (string queen, string drone) = (cluster.Queens[0], cluster.Drones[0]);
             using KubernetesClient client = cluster.Kubernetes();
-            ApiAnswer pushed = await client.UploadAsync(
+            ApiAnswer? pushed = archive is null ? null : await client.UploadAsync(
                 $"/hive/v1/nodes/{drone}/image?name={Image}", () => new StreamContent(File.OpenRead(archive)), cancellation);
-            if (!pushed.Ok) throw new InvalidOperationException(pushed.Message);
+            if (pushed is { Ok: false }) throw new InvalidOperationException(pushed.Message);
             var administrator = X509Certificate2.CreateFromPemFile(cluster.Profile.CertificateFile!, cluster.Profile.KeyFile);
-            var api = new ApiTarget("hive", [cluster.Api(queen)], administrator, [cluster.ProcessId(queen)], cluster);
+            var api = new ApiTarget("hive", [cluster.Api(queen)], administrator, [.. cluster.Queens.Select(cluster.ProcessId)], cluster);
             // The cells are not children of the drone. Their command lines name its folder.
             IEnumerable<int> Processes() => ProcessTable.Below(
                 [cluster.ProcessId(drone), .. ProcessTable.Naming(Path.Combine(cluster.Folder, drone))]);

@@ -21,6 +21,13 @@ internal static class ProcessTable
     /// <summary>The sum of the proportional set sizes, in which a shared page counts once.</summary>
     public static double Mebibytes(IEnumerable<int> processes) => processes.Sum(process => Field(process, "smaps_rollup", "Pss:")) / 1024.0;
 
+    /// <summary>The bytes that the processes have caused to be written to a disk.</summary>
+    public static long WrittenBytes(IEnumerable<int> processes) => processes.Sum(process => Field(process, "io", "write_bytes:"));
+
+    /// <summary>With that of the children that they have waited for. Linux counts it in hundredths of a second.</summary>
+    public static TimeSpan ProcessorTime(IEnumerable<int> processes) => TimeSpan.FromMilliseconds(10 * processes.Sum(process =>
+        Read(process, "stat").Split(") ")[^1].Split(' ').Skip(11).Take(4).Sum(ticks => long.Parse(ticks, CultureInfo.InvariantCulture))));
+
     private static IEnumerable<int> All() => Directory.EnumerateDirectories("/proc")
         .Select(folder => int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out int process) ? process : 0)
         .Where(process => process > 0);

@@ -22,12 +22,14 @@ internal static class WhyRun
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        string program = Array.IndexOf(args, "--hive") is >= 0 and var at && at + 1 < args.Length
-            ? Path.GetFullPath(args[at + 1])
-            : Tool.Hive;
-        int pods = ScaleRun.Option(args, "--pods", 10_000), rounds = ScaleRun.Option(args, "--rounds", 10);
+        if (BenchmarkOptions.Read(args, "--hive", "--pods", "--rounds") is not { } options)
+        {
+            await Console.Error.WriteLineAsync(Usage);
+            return 2;
+        }
+        int pods = options.Number("--pods", 10_000), rounds = options.Number("--rounds", 10);
         int nodes = (pods + PodsOfOneNode - 1) / PodsOfOneNode;
-        await using TestCluster cluster = await TestCluster.CreateAsync(program, [], queens: 3, drones: 0);
+        await using TestCluster cluster = await TestCluster.CreateAsync(options.Hive, [], queens: 3, drones: 0);
         await cluster.StartAllAsync();
         await ScaleRun.LoadAsync(cluster, Enumerable.Range(0, nodes).Select(SimulatedCluster.Node), cancellation);
         await using SimulatedDrones drones = await SimulatedDrones.StartAsync(cluster, nodes, DronesTogether, cancellation);
