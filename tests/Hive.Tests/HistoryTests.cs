@@ -153,13 +153,15 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
         // Snapshots replace the log. So queen-3, which was away, and queen-2, which loses its timeline, need the others.
         using (var etcd = cluster.Etcd("queen-1"))
         {
-            int Snapshots(string queen) => cluster.Printed(queen, "log").Split("took a snapshot").Length;
-            (int first, int second) = (Snapshots("queen-1"), Snapshots("queen-2"));
+            // The log is dropped by whole files.
+            string[] segments = [.. cluster.Queens.Take(2)
+                .Select(queen => Directory.GetFiles(Path.Combine(cluster.Folder, queen, "journal"), "*.seg").Order().First())];
+            byte[] value = new byte[64 * 1024];
             await Tool.EventuallyAsync(async () =>
             {
-                for (int put = 0; put < 50; put++) await etcd.PutAsync([1], [1], default);
-                return Snapshots("queen-1") >= first + 3 && Snapshots("queen-2") >= second + 3;
-            }, "three snapshots on both queens");
+                for (int put = 0; put < 50; put++) await etcd.PutAsync([1], value, default);
+                return !segments.Any(File.Exists);
+            }, "both queens have dropped the start of their logs");
         }
         cluster.Start("queen-3");
         await cluster.UntilServingAsync("queen-3");
