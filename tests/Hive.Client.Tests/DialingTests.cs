@@ -125,7 +125,7 @@ public sealed class DialingTests
                 accepted.LingerState = new LingerOption(true, 0);
             }
         }
-        catch (SocketException)
+        catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
         {
             return; // The listener was stopped: the test is over.
         }
