@@ -153,7 +153,6 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
         // Snapshots replace the log. So queen-3, which was away, and queen-2, which loses its timeline, need the others.
         using (var etcd = cluster.Etcd("queen-1"))
         {
-            // The log is dropped by whole files.
             string[] segments = [.. cluster.Queens.Take(2)
                 .Select(queen => Directory.GetFiles(Path.Combine(cluster.Folder, queen, "journal"), "*.seg").Order().First())];
             byte[] value = new byte[64 * 1024];
@@ -163,7 +162,9 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
                 return !segments.Any(File.Exists);
             }, "both queens have dropped the start of their logs");
         }
-        cluster.Start("queen-3");
+        // The leader may still have the dropped entries in its queue of messages for queen-3. A restart empties that.
+        await Task.WhenAll(cluster.StopAsync("queen-1"), cluster.StopAsync("queen-2"));
+        foreach (string queen in cluster.Queens) cluster.Start(queen);
         await cluster.UntilServingAsync("queen-3");
         await cluster.KillAsync("queen-2");
         Directory.Delete(Path.Combine(cluster.Folder, "queen-2", "timeline"), recursive: true);
