@@ -30,6 +30,9 @@ export async function overview(content, words, signal, namespace) {
   // Many changes come together: a rollout, or the pages of a long list.
   const draw = throttled(DRAW_EVERY, signal, () => {
     const [allNodes, pods] = [nodeRows, podRows].map(rows => rows.named().map(row => Object.assign(row, { mood: rowMood(row) })));
+    // A silent node cannot take back its pods' last good status.
+    const down = new Set(allNodes.filter(node => !String(node.Status).startsWith('Ready')).map(node => node.Name));
+    for (const pod of pods) if (down.has(pod.Node) && pod.mood === 'good' && pod.Status === 'Running') pod.mood = 'bad';
     Object.assign(known, { nodes: nodeRows.isComplete && allNodes, pods: podRows.isComplete && pods });
     showVerdict();
     drawNodes(nodes, cards, allNodes, pods);
