@@ -17,7 +17,8 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
         string then = await Cluster.RevisionAsync();
         (await Cluster.KubectlAsync("patch", "configmap", "c", "-n", "owners", "-p", """{"data":{"colour":"red"}}""")).Must();
 
-        (await Cluster.HiveAsync("rollback", "configmap/c", "-n", "owners", "--to", then, "--yes")).Must();
+        ToolResult undo = await Cluster.HiveAsync("rollback", "configmap/c", "-n", "owners", "--to", then, "--yes", "--prune");
+        Assert.Contains("nothing is pruned", undo.Must().Error, StringComparison.Ordinal);
         await ApplyOnServerAsync("green");
         (await Cluster.KubectlAsync("delete", "configmap", "c", "-n", "owners")).Must();
         (await Cluster.HiveAsync("undelete", "configmap/c", "-n", "owners")).Must();

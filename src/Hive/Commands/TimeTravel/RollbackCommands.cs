@@ -49,6 +49,10 @@ internal static class RollbackCommands
             Pruning pruning = (parsed.GetValue(prune) ? Pruning.Objects : 0) | (parsed.GetValue(pruneClaims) ? Pruning.Claims : 0);
             IReadOnlyList<ObjectKey> keys = await HistoryCommand.KeysAsync(context, parsed, parsed.GetValue(What) ?? [], cancellation);
             if (pruning != Pruning.None && parsed.GetValue(alone)) throw new UsageException("--without-content leaves nothing to prune");
+            if (pruning != Pruning.None && !keys.Any(key => key.IsNamespace))
+            {
+                await Console.Error.WriteLineAsync("Warning: nothing is pruned, because no namespace/NAME is given");
+            }
             var finder = new RestoreSteps(context, past, pruning, cancellation) { WithContent = !parsed.GetValue(alone) };
             var steps = new List<RestoreStep>();
             foreach (ObjectKey key in keys) steps.AddRange(await finder.OfAsync(key));
