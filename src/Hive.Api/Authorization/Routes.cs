@@ -24,7 +24,7 @@ public enum RouteRule : byte
     /// <summary>By roles, and for a GET the drone that the path names.</summary>
     OwnDroneReads,
 
-    /// <summary>Nobody else, whatever the roles say.</summary>
+    /// <summary>Only administrators and queens. Roles do not count.</summary>
     Superusers,
 
     /// <summary>By roles, and users who may write objects. The endpoint limits what these see and do.</summary>
