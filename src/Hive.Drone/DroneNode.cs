@@ -76,6 +76,9 @@ public sealed class DroneNode
     /// <summary>The session is certainly valid until this time. Null if there has never been one.</summary>
     public HostTime? SessionDeadline => _clock.Deadline;
 
+    /// <summary>True if a container may depend on <see cref="SessionDeadline"/>. That includes containers of unknown pods.</summary>
+    public bool MayHaveUniquePods => _seenAt is null || _pods.Values.Any(pod => pod.Desired is null or { Unique: true });
+
     /// <inheritdoc cref="LeaseClock.IsRenewed"/>
     public bool IsRenewed => _clock.IsRenewed;
 

@@ -34,18 +34,26 @@ internal sealed class DeadlineFile(string path, string bootId, ILogger log)
     }
 
     /// <summary>
+    /// For a node without unique pods, which should not wear out its disk. An outdated deadline is
+    /// safe if it is too early, so only the first one and an earlier one are written.
+    /// </summary>
+    public void Shorten(HostTime deadline)
+    {
+        if (_written == default || deadline < _written) Write(deadline);
+    }
+
+    /// <summary>
     /// Writes a changed deadline. Does not sync, because no pod runs after a power failure.
     /// </summary>
     public void Write(HostTime deadline)
     {
         if (deadline == _written) return;
-        _written = deadline;
         long kill = (deadline + KillAfter).Ticks * 100;
         byte[] line = Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{kill} {deadline.Ticks} {bootId}\n"));
         try
         {
             Store(line);
-            _hasTold = false;
+            (_written, _hasTold) = (deadline, false);
         }
         catch (IOException failure)
         {

@@ -140,7 +140,11 @@ internal sealed class DroneLoop
     private void Carry(DroneReady ready, CancellationToken cancellation)
     {
         _journal.Append(ready.PersistFirst);
-        if (_node.SessionDeadline is { } deadline) _deadline.Write(deadline);
+        if (_node.SessionDeadline is { } deadline)
+        {
+            if (_node.MayHaveUniquePods) _deadline.Write(deadline);
+            else _deadline.Shorten(deadline);
+        }
         IsRenewed = _node.IsRenewed;
         _running.RemoveAll(t => t.IsCompleted);
         foreach (string notice in ready.Notices) _options.Log.Notice(notice);

@@ -136,8 +136,14 @@ public sealed partial class QueensInMemory : IQueenLink
         Unreachable ? Away<SessionGrant>() : Task.FromResult(
             LinkAnswer<SessionGrant>.Of(new SessionGrant(new LeaseId(++_session), SessionLife)));
 
-    public Task<LinkAnswer<TimeSpan>> RenewAsync(string node, LeaseId lease, long sequence, CancellationToken cancellation) =>
-        Unreachable ? Away<TimeSpan>() : Task.FromResult(LinkAnswer<TimeSpan>.Of(SessionLife));
+    public Task<LinkAnswer<TimeSpan>> RenewAsync(string node, LeaseId lease, long sequence, CancellationToken cancellation)
+    {
+        LastRenewal = sequence;
+        return Unreachable ? Away<TimeSpan>() : Task.FromResult(LinkAnswer<TimeSpan>.Of(SessionLife));
+    }
+
+    /// <summary>The number of the drone's newest renewal.</summary>
+    public long LastRenewal { get; private set; }
 
     public async IAsyncEnumerable<DesiredUpdate> FollowPodsAsync(
         string node, Revision reached, [EnumeratorCancellation] CancellationToken cancellation)
