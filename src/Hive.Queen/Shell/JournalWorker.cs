@@ -26,6 +26,7 @@ internal sealed class JournalWorker(
     private readonly Journal.Journal _journal = storage.Journal;
     private readonly JournalBatch _batch = new();
     private readonly Inbox<Order> _inbox = new();
+    private readonly SealDelay _sealDelay = new(options.Limits);
     private bool _saidFull;
     private long _lastWrite;
 
@@ -40,7 +41,11 @@ internal sealed class JournalWorker(
     {
         while (_inbox.Take(options.Limits.JournalIdle, out List<Order> orders))
         {
-            if (orders.Count == 0 && Stopwatch.GetElapsedTime(_lastWrite) >= options.Limits.JournalIdle) _journal.Seal();
+            if (orders.Count == 0 && Stopwatch.GetElapsedTime(_lastWrite) >= _sealDelay.Current)
+            {
+                _journal.Seal();
+                _sealDelay.Sealed();
+            }
             Write(orders);
             _inbox.Release();
             turn();
@@ -117,6 +122,7 @@ internal sealed class JournalWorker(
 
     private void Encode(Order order)
     {
+        _sealDelay.Written(order.Compact is null && !order.Repaired ? order.Ready : null);
         if (order.Compact is { } start) _batch.Compact(start);
         if (order.Repaired) _batch.MarkRepaired();
         if (order.Ready is not { } ready) return;

@@ -107,6 +107,9 @@ public static class CommandCodec
     /// <summary>Whether an encoded command is a <see cref="BatchCommand"/>, which members of earlier versions do not know.</summary>
     public static bool IsBatch(ReadOnlySpan<byte> encoded) => encoded is [Batch, ..];
 
+    /// <summary>Whether an encoded command is a <see cref="LeaseRenewCommand"/>.</summary>
+    public static bool IsRenewal(ReadOnlySpan<byte> encoded) => encoded is [LeaseRenew, ..];
+
     /// <summary>
     /// The number of single puts in an encoded command, guarded or not, in a batch or not. 0 if it
     /// contains anything else. The cost of a put hardly depends on the content of the store.

@@ -16,6 +16,7 @@ internal sealed class JournalPart(SimMember member, QueenStorage storage)
     private sealed record Order(Ready? Ready, ReceivedFile? Received, LogPosition? Compact, bool Repaired);
 
     private readonly List<Order> _queue = [];
+    private readonly SealDelay _sealDelay = new(member.World.Limits);
     private readonly JournalBatch _batch = new();
     private bool _busy;
     private long _writes;
@@ -70,11 +71,18 @@ internal sealed class JournalPart(SimMember member, QueenStorage storage)
         _busy = false;
         long writes = ++_writes;
         PlanWrite();
-        if (!_busy) member.Later(member.World.Limits.JournalIdle, () => { if (writes == _writes && !_busy) _journal.Seal(); });
+        if (_busy) return;
+        member.Later(_sealDelay.Current, () =>
+        {
+            if (writes != _writes || _busy) return;
+            _journal.Seal();
+            _sealDelay.Sealed();
+        });
     }
 
     private void Encode(Order order)
     {
+        _sealDelay.Written(order.Compact is null && !order.Repaired ? order.Ready : null);
         if (order.Compact is { } start) _batch.Compact(start);
         if (order.Repaired) _batch.MarkRepaired();
         if (order.Ready is not { } ready) return;
