@@ -103,6 +103,7 @@ internal sealed class RaftCore
         Role.Tick();
         Repair?.Tick();
         Rebuild?.Tick();
+        Log.EvictOld(Clock.Now.Log);
     }
 
     /// <summary>Makes this a full member again. The only voter need not wait for an election time-out.</summary>

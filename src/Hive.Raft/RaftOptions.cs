@@ -137,6 +137,12 @@ public sealed record RaftLimits
     /// </summary>
     public long CacheBytes { get; init; } = 32L * 1024 * 1024;
 
+    /// <summary>
+    /// Applied entries leave the memory at this age, so that an idle member does not keep the last
+    /// burst of writes. A follower that is in contact needs them much earlier.
+    /// </summary>
+    public TimeSpan CacheAge { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>Maximum bytes of committed entries in one Ready.</summary>
     public long ApplyBytes { get; init; } = 4L * 1024 * 1024;
 

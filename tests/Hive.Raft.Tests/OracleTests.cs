@@ -215,6 +215,25 @@ public class OracleTests
         return rounds.Abandon().Select(r => r.Context.Number).SequenceEqual(naive.Select(r => r.Number));
     });
 
+    [Fact]
+    public void Applied_entries_leave_the_memory_when_they_are_old()
+    {
+        var limits = new RaftLimits();
+        var disk = new MemberDisk(SnapshotMetadata.Genesis(Membership.Empty));
+        var log = new RaftLog(disk, limits);
+        for (ulong i = 1; i <= 10; i++) log.Append(EntryAt(1, i, 36));
+        disk.Write(null, null, log.TakeUnhanded().Entries);
+        log.CommitTo(log.LastIndex);
+        log.PersistedTo(log.LastIndex);
+        long each = log.TakeCommitted()[0].ChargedBytes;
+        log.AppliedTo(new LogIndex(7));
+
+        log.EvictOld(log.LastStamp.Log);
+        Assert.Equal(10 * each, log.CachedBytes);
+        log.EvictOld(log.LastStamp.Log + limits.CacheAge * 2);
+        Assert.Equal(4 * each, log.CachedBytes);
+    }
+
     // If the state machine is slow, waiting entries stay on the disk and not in memory.
     [Fact]
     public void Durable_entries_in_memory_are_limited_even_if_apply_lags()

@@ -265,6 +265,12 @@ internal sealed class RaftLog
         Evict();
     }
 
+    /// <summary>Drops applied entries that are older than <see cref="RaftLimits.CacheAge"/>. The last entry stays.</summary>
+    public void EvictOld(LogTime now)
+    {
+        while (_cache.FirstIndex < Applied && now - _cache[_cache.FirstIndex].Stamp.Log > _limits.CacheAge) _cache.DropFirst();
+    }
+
     /// <summary>Metadata for a snapshot of the state after an applied entry.</summary>
     public SnapshotMetadata MetadataAt(LogIndex index)
     {
