@@ -64,20 +64,19 @@ public sealed class ControlNode
     /// <summary>Webhooks or policies judge writes of this turn.</summary>
     private bool _judged;
 
-    /// <param name="hidden">Hidden counters of this member's store. They may be newer than the
-    /// model, but never older.</param>
+    /// <param name="store">This member's store. It may be newer than the model, but never older.</param>
     /// <param name="shared">Shares the decoded objects with the API server of this member. Null if there is none.</param>
     public ControlNode(
-        ControllerCatalog catalog, ControlLimits limits, IHiddenCounters hidden, IControlObserver? observer = null,
+        ControllerCatalog catalog, ControlLimits limits, Func<StoreSnapshot> store, IControlObserver? observer = null,
         DecodedObjects? shared = null)
     {
         _controllers = catalog.Controllers;
         _watches = new WatchTable(_controllers);
         _admission = catalog.Admission;
         _storage = catalog.Storage;
-        Model = new ClusterModel(_storage, shared);
+        Model = new ClusterModel(_storage, shared, store);
         _limits = limits;
-        _hidden = hidden;
+        _hidden = new StoreCounters(store);
         _observer = observer;
         var figures = new QueueFigures([.. _controllers.Select(controller => controller.Name)]);
         _queue = new WorkQueue(limits, figures);

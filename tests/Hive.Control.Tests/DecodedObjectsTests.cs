@@ -112,6 +112,41 @@ public sealed class DecodedObjectsTests
         Assert.Equal("labelled", Assert.Single(model.Matching(Resources.Events, "default", selector)).Key.Name);
     }
 
+    [Fact]
+    public void Large_content_stays_in_the_store_and_is_read_at_the_revision_of_its_record()
+    {
+        var cluster = new Cluster();
+        var model = new ClusterModel(null, _shared, cluster.Store.Snapshot);
+        cluster.Store.Changed += changes => model.Apply(changes);
+        string first = new('1', 10_000), second = new('2', 10_000);
+        cluster.Put(Map(first));
+        var before = (Stored<ConfigMap>)Assert.Single(model.All(Resources.ConfigMaps));
+        cluster.Put(Map(second));
+        var after = (Stored<ConfigMap>)Assert.Single(model.All(Resources.ConfigMaps));
+
+        Assert.Empty(((ConfigMap)after.Outline!).Data);
+        Assert.Null(_shared.Find(Key, after.ModifiedAt, default));
+        Assert.Equal((first, second), (before.Value.Data.Get("v"), after.Value.Data.Get("v")));
+    }
+
+    [Fact]
+    public void Large_object_keeps_its_content_when_a_controller_changes_its_metadata()
+    {
+        var cluster = Cluster.Leading(new Controllers.GarbageCollector());
+        var owners = new[] { "stays", "goes" }
+            .Select(name => cluster.Put(new ConfigMap { Metadata = new ObjectMeta { Name = name, Namespace = "default" } }))
+            .Select(owner => new OwnerReference { ApiVersion = "v1", Kind = "ConfigMap", Name = owner.Name, Uid = owner.Metadata.Uid });
+        var large = Map(new string('1', 10_000));
+        cluster.Put(large with { Metadata = large.Metadata with { OwnerReferences = [.. owners] } });
+
+        cluster.Remove<ConfigMap>("default", "goes");
+        cluster.Settle();
+
+        var written = HiveJson.Read<ConfigMap>(cluster.Store.Snapshot().Get(Encoding.UTF8.GetBytes(Key))!.Value).Value!;
+        Assert.Equal("stays", Assert.Single(written.Metadata.OwnerReferences).Name);
+        Assert.Equal(large.Data, written.Data);
+    }
+
     private static Event Said(string name) => new()
     {
         Metadata = new ObjectMeta { Name = name, Namespace = "default" },

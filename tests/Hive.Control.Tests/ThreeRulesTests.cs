@@ -29,7 +29,7 @@ public sealed class ThreeRulesTests
             _store.Changed += _unseen.Add;
             Node = new ControlNode(
                 new ControllerCatalog(new ReplicaSetController()), ControlLimits.Default with { Rethrow = true, BatchesInFlight = 2 },
-                new StoreCounters(_store.Snapshot));
+                _store.Snapshot);
             Node.Step(new ControlInput.Rebuilt(_store.Snapshot()));
         }
 
@@ -303,7 +303,7 @@ public sealed class ThreeRulesTests
         var cluster = new Cluster();
         var failures = new Failures();
         var node = new ControlNode(new ControllerCatalog(new Poisoned(new ReplicaSetController())), ControlLimits.Default,
-            new StoreCounters(cluster.Store.Snapshot), failures);
+            cluster.Store.Snapshot, failures);
         cluster.Put(Samples.ReplicaSet("poison", 1));
         cluster.Put(Samples.ReplicaSet("sound", 1));
         node.Step(new ControlInput.Rebuilt(cluster.Store.Snapshot()));

@@ -11,9 +11,12 @@ namespace Hive.Control;
 /// </summary>
 /// <param name="storage">How objects are stored. Null: without encryption.</param>
 /// <param name="shared">Shares the decoded objects with the API server of this member. Null if there is none.</param>
-public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? shared = null)
+/// <param name="store">The store whose changes the model gets. With it, large content is not kept twice.</param>
+public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? shared = null, Func<StoreSnapshot>? store = null)
 {
-    private readonly StorageCodec _storage = storage ?? new StorageCodec(EncryptionKeys.None);
+    private static readonly StorageCodec Plain = new(EncryptionKeys.None);
+    private readonly StorageCodec _storage = storage ?? Plain;
+    private readonly StoredContent? _content = store is null ? null : new StoredContent(store, storage ?? Plain);
     private readonly SortedDictionary<string, SortedDictionary<string, SortedDictionary<string, Stored>>> _resources = new(
         StringComparer.Ordinal);
     private readonly KeyIndex _byOwner = new();
@@ -148,7 +151,8 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
         if ((own ?? RecordDecoding.Read(key, pair, _storage, earlier)) is { } stored)
         {
             Unreadable.Remove(key);
-            if (stored.IsUnread) _shared?.Forget(storeKey);
+            stored = _content?.Shrink(stored, pair.Value.Length) ?? stored;
+            if (stored.IsUnread || stored.Content is not null) _shared?.Forget(storeKey);
             else if (IsShared(stored.Object)) _shared?.Keep(storeKey, stored.ModifiedAt, stored.Object!);
             return stored;
         }

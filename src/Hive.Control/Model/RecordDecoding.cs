@@ -43,7 +43,7 @@ internal static class RecordDecoding
         public override Stored? Read(
             in ObjectKey key, KeyValue pair, StorageCodec storage, (Stored Record, ReadOnlyMemory<byte> Bytes)? before)
         {
-            EarlierVersion? earlier = before is { Record: Stored<T> { HasDuplicates: false } known }
+            EarlierVersion? earlier = before is { Record: Stored<T> { HasDuplicates: false, Content: null } known }
                 ? new EarlierVersion(before.Value.Bytes, known.Value)
                 : null;
             if (storage.Read(kind, pair.Key.Span, pair.Value, earlier) is { Ok: true } read)

@@ -19,11 +19,17 @@ public abstract class Stored(ObjectKey key, Revision createdAt, Revision modifie
     /// <summary>The Kubernetes object. Null for Hive's own records.</summary>
     public abstract HiveObject? Object { get; }
 
+    /// <summary>Like <see cref="Object"/>, but may lack content that is left in the store. Cheap.</summary>
+    public abstract HiveObject? Outline { get; }
+
+    /// <summary>Has the object's content. Null if the record has all of it.</summary>
+    internal StoredContent? Content { get; init; }
+
     /// <summary>True if its bytes contain a field twice. Then later versions cannot share parts with it.</summary>
     internal bool HasDuplicates { get; init; }
 
     /// <summary>Metadata of the object. Empty for Hive's own records.</summary>
-    public virtual ObjectMeta Metadata => Object?.Metadata ?? NoMetadata;
+    public virtual ObjectMeta Metadata => Outline?.Metadata ?? NoMetadata;
 
     /// <summary>True if the object was not decoded yet (<see cref="UnreadEvent"/>).</summary>
     internal virtual bool IsUnread => false;
@@ -50,9 +56,12 @@ public sealed class Stored<T> : Stored where T : class
     internal Stored(ObjectKey key, Revision createdAt, Revision modifiedAt, UnreadEvent unread) : base(key, createdAt, modifiedAt) =>
         _unread = unread;
 
-    public T Value => _value ?? Read();
+    /// <summary>Content that is left in the store is decoded at each call.</summary>
+    public T Value => Content?.Read(this) ?? _value ?? Read();
 
     public override HiveObject? Object => Value as HiveObject;
+
+    public override HiveObject? Outline => (_value ?? Read()) as HiveObject;
 
     public override ObjectMeta Metadata => _unread?.Metadata ?? base.Metadata;
 

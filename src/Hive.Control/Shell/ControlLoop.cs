@@ -42,7 +42,7 @@ public sealed class ControlLoop : IAsyncDisposable
         IControlHost host, ControllerCatalog controllers, ControlLimits limits, IControlObserver? observer, DecodedObjects? shared = null)
     {
         _host = host;
-        _node = new ControlNode(controllers, limits, new StoreCounters(host.Store.Snapshot), observer, shared);
+        _node = new ControlNode(controllers, limits, host.Store.Snapshot, observer, shared);
         _feed = new ModelFeed(host.Store, limits.FeedRevisions, Ring);
     }
 

@@ -77,7 +77,7 @@ internal static partial class SchedulerBudget
         }
         store.Changed += feed.Add;
         ControlNode Member() => new(new ControllerCatalog(new SchedulerController(ControlLimits.Default)), ControlLimits.Default,
-            new StoreCounters(store.Snapshot), null, new DecodedObjects());
+            store.Snapshot, null, new DecodedObjects());
         ControlNode leader = Member(), follower = Member();
         leader.Step(new ControlInput.Rebuilt(store.Snapshot()));
         follower.Step(new ControlInput.Rebuilt(store.Snapshot()));

@@ -26,7 +26,7 @@ internal sealed class Cluster
         Limits = (limits ?? ControlLimits.Default) with { Rethrow = true };
         Store.Changed += _feed.Enqueue;
         Controllers = controllers.Length > 0 ? [.. controllers] : StandardControllers.Create(Limits).Controllers;
-        Node = new ControlNode(new ControllerCatalog(Controllers), Limits, new StoreCounters(Store.Snapshot), observer);
+        Node = new ControlNode(new ControllerCatalog(Controllers), Limits, Store.Snapshot, observer);
         Apply(new MutateCommand(new PutOperation(new ObjectKey(Resources.Namespaces, "", "default").ToStoreKey(),
             HiveJson.Write(Samples.Namespace("default")))));
         _feed.Clear();

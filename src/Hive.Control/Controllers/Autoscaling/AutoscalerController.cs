@@ -42,7 +42,7 @@ public sealed class AutoscalerController : IController
         {
             var reference = autoscaler.Value.Spec.ScaleTargetRef;
             if (reference.Name != change.Key.Name) continue;
-            if ((change.After ?? change.Before)?.Object is { } target && reference.Kind == target.Kind) wake.Add(autoscaler.Key);
+            if ((change.After ?? change.Before)?.Outline is { } target && reference.Kind == target.Kind) wake.Add(autoscaler.Key);
         }
     }
 

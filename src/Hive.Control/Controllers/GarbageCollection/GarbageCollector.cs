@@ -19,7 +19,7 @@ public sealed class GarbageCollector : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        if (view.Find(key) is not { Object: not null } stored) return Plan.Nothing;
+        if (view.Find(key) is not { Outline: not null } stored) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
         if (stored.IsTerminating)
         {

@@ -19,8 +19,8 @@ public sealed class QuotaController : IController
     {
         if (view.Find<ResourceQuota>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
         var quota = stored.Value;
-        var used = QuotaCharges.Sum(quota, view.InNamespace(key.Namespace).Where(other => other.Object is not null)
-            .Select(other => (other.Key.Resource, other.Object!)));
+        var used = QuotaCharges.Sum(quota, view.InNamespace(key.Namespace).Where(other => other.Outline is not null)
+            .Select(other => (other.Key.Resource, other.Outline!)));
         var plan = new PlanBuilder(view, now, Name);
         plan.Replace(stored, quota with { Status = new ResourceQuotaStatus { Hard = quota.Spec.Hard, Used = used } });
         return plan.Build();
@@ -40,5 +40,5 @@ public sealed class QuotaController : IController
     }
 
     private static OrdinalMap<Quantity> Charge(ResourceQuota quota, Stored? stored) =>
-        stored?.Object is { } item ? QuotaCharges.Of(quota, stored.Key.Resource, item) : OrdinalMap<Quantity>.Empty;
+        stored?.Outline is { } item ? QuotaCharges.Of(quota, stored.Key.Resource, item) : OrdinalMap<Quantity>.Empty;
 }

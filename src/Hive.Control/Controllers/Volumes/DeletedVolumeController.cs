@@ -19,6 +19,7 @@ public sealed class DeletedVolumeController : IController
     [
         new(Resources.ConfigMaps, static (in change, _, wake) =>
         {
+            if (change.Key.Namespace != DeletedVolume.Namespace) return;
             if (change.Is<ConfigMap>() is { } map && DeletedVolume.Of(map) is not null) wake.Add(change.Key);
         }),
         new(Resources.PersistentVolumes, static (in change, view, wake) =>
