@@ -13,7 +13,7 @@ internal sealed record Arrivals(List<AppliedRevision> Revisions, List<AppliedTer
 }
 
 /// <summary>Collects changes on the apply thread, and never makes it wait for the disk.</summary>
-/// <param name="wake">Called when an eighth of the room is used.</param>
+/// <param name="wake">Called at the first change after a rest, and when an eighth of the room is used.</param>
 internal sealed class TimelineInbox(long room, Action wake) : IChangeTap
 {
     private const int BytesPerEvent = 256;
@@ -22,6 +22,9 @@ internal sealed class TimelineInbox(long room, Action wake) : IChangeTap
     private Arrivals _waiting = Arrivals.Empty();
     private long _bytes, _dropped, _after, _last;
     private WallTime _since, _until;
+
+    /// <summary>True if <see cref="Take"/> found no change, and none has come since.</summary>
+    public bool IsResting { get; private set; }
 
     /// <summary>While false, the store reports no changes.</summary>
     public bool IsOn { get; set; } = true;
@@ -48,7 +51,8 @@ internal sealed class TimelineInbox(long room, Action wake) : IChangeTap
             (_last, _until) = (revision.Value, time);
             if (bytes == 0) return;
             _waiting.Revisions.Add(new AppliedRevision(revision.Value, time.ToDateTime(), author, events));
-            if ((_bytes += bytes) >= room / 8) wake();
+            if ((_bytes += bytes) >= room / 8 || IsResting) wake();
+            IsResting = false;
         }
     }
 
@@ -68,6 +72,7 @@ internal sealed class TimelineInbox(long room, Action wake) : IChangeTap
         lock (_gate)
         {
             EndSpan();
+            IsResting = _bytes == 0;
             Arrivals taken = _waiting with { Dropped = _dropped };
             (_waiting, _bytes, _dropped) = (Arrivals.Empty(), 0, 0);
             return taken;

@@ -119,7 +119,7 @@ public sealed class TimelineKeeper : IMetricsSource, IAsyncDisposable
         bool isLast;
         do
         {
-            _wake.Wait(Limits.WriteEvery);
+            _wake.Wait(_inbox.IsResting ? Limits.IdlePause : Limits.WriteEvery);
             _wake.Reset();
             isLast = _isStopping;
             Turn(writer);

@@ -9,6 +9,9 @@ public sealed record TimelineLimits
     /// <summary>Changes are collected for this long, and then written together.</summary>
     public TimeSpan WriteEvery { get; init; } = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The pause while nothing changes. A change ends it.</summary>
+    public TimeSpan IdlePause { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>Written records are durable after this time. After a crash, the log yields the others again.</summary>
     public TimeSpan SyncEvery { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -14,6 +14,9 @@ internal sealed class FastFailover(RaftNode raft, QueenLimits limits, IElectionJ
     private int _ticksLeft;
     private MemberId _suspect;
 
+    /// <summary>True while an early election is due within some ticks.</summary>
+    public bool IsCounting => _ticksLeft > 0;
+
     public void Lost(MemberId peer)
     {
         if (_ticksLeft > 0 || peer.IsNone || peer != raft.Leader || raft.Role != RaftRole.Follower) return;

@@ -67,6 +67,9 @@ public sealed class QueenCore
     /// <summary>The lowest format level that the members have announced.</summary>
     public FormatLevel Level => _cluster.Level;
 
+    /// <summary>True if there is a leader and no write is in progress. Ticks may then come a little late, and several together.</summary>
+    public bool IsAtRest => !_raft.Leader.IsNone && !_deadLeader.IsCounting && _raft.IsWhole && _raft.AppliedIndex == _raft.LastIndex;
+
     /// <summary>The inside, for checkers that only watch.</summary>
     internal ProposalBatches Batches => _batches;
 

@@ -75,9 +75,10 @@ internal sealed class LoopWorker(
         core.Observe(ReadClock());
         core.Start();
         _inbox.Release();
-        while (_inbox.Take(UntilNextTick(), out List<QueenInput> inputs))
+        for (bool rests = false; _inbox.Take(UntilNextTick(rests), out List<QueenInput> inputs);)
         {
             Turn(inputs);
+            rests = inputs.Count == 0 && core.IsAtRest;
             List<CoreAnswer> answers = TakeAnswers();
             _inbox.Release();
             if (Follow(answers, LoopRunner.Loop)) TakeTurns(LoopRunner.Loop);
@@ -161,9 +162,11 @@ internal sealed class LoopWorker(
 
     private ClockReading ReadClock() => new(Stopwatch.GetElapsedTime(_started), new WallTime(DateTime.UtcNow.Ticks));
 
-    private TimeSpan UntilNextTick()
+    /// <param name="rests">True: waits for as many ticks as one iteration processes, because waking is most of an idle member's work.</param>
+    private TimeSpan UntilNextTick(bool rests)
     {
         TimeSpan left = _nextTick - Stopwatch.GetElapsedTime(_started);
+        if (rests) left += options.Limits.Tick * (options.Limits.TicksAtOnce - 1);
         // Rounded up to full milliseconds, so that the thread does not wake before the tick.
         return left <= TimeSpan.Zero ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds));
     }

@@ -320,7 +320,7 @@ internal sealed class SimMember : IFaultPoints
                 return;
             }
             Guarded(_wake);
-            if (Life == life) timeline.After(delay, Tick);
+            if (Life == life) timeline.After(Core is { IsAtRest: true } ? delay * _world.Limits.TicksAtOnce : delay, Tick);
         }
         timeline.After(delay, Tick);
     }
