@@ -27,7 +27,7 @@ public sealed class PolicyState : IDisposable
     private readonly SortedSet<string> _changedPods = new(StringComparer.Ordinal);
     private bool _isStale = true;
     private volatile bool _hasChanged = true;
-    private bool _hasPolicies;
+    private volatile bool _hasPolicies;
     private PlannerAt? _current;
     private TaskCompletionSource? _changed;
 
@@ -39,7 +39,8 @@ public sealed class PolicyState : IDisposable
     }
 
     /// <summary>
-    /// Ends at the next change of a pod, policy or namespace. Take it before <see cref="Current"/>, so that no change is missed.
+    /// Ends at the next change of a policy or namespace, or of a pod if there are policies. Take it before <see cref="Current"/>, so that
+    /// no change is missed.
     /// </summary>
     public Task Changed
     {
@@ -63,6 +64,8 @@ public sealed class PolicyState : IDisposable
                 {
                     (isStale, pods) = (_isStale || _current is null, [.. _changedPods]);
                     _isStale = _hasChanged = false;
+                    // Until the policies are read, a change of a pod may matter.
+                    if (isStale) _hasPolicies = true;
                     _changedPods.Clear();
                 }
                 // Taken after the changes, so that all of them are in it.
@@ -116,6 +119,7 @@ public sealed class PolicyState : IDisposable
             }
             if (_isStale) _changedPods.Clear();
             if (isOurs) _hasChanged = true;
+            isOurs &= _isStale || _hasPolicies;
         }
         if (isOurs) Interlocked.Exchange(ref _changed, null)?.TrySetResult();
     }
