@@ -91,6 +91,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         _branches = new BranchTable(queen, ofCopies);
         var objects = new VersionedObjects(storage, ask, store.Identifiers, limits);
         var pods = new PodsByNode(queen);
+        var outlines = new OutlineChanges(queen.Store, storage);
         var lister = new ObjectLister(storage, objects, store, pods, limits, time);
         Reviews = new ControllerReviews(storage,
             new WebhookAdmission(AdmissionChain.Standard(new ServiceNetwork(options.ServiceRanges)), ask, objects, authorizer, isCopy));
@@ -113,6 +114,7 @@ internal sealed class ApiComposition : IAsyncDisposable
                 stop => options.Timeline is { } keeper ? new CrashLines(keeper, storage, _dialer).RunAsync(stop) : Task.CompletedTask),
             ("expiry of branches", _branches.RunAsync),
             ("index of pods by node", pods.RunAsync),
+            ("changes of node outlines", outlines.RunAsync),
             ("certificate issuer", new CertificateIssuer(queen, storage, writer, options.Signer, time).RunAsync),
             ("removal of expired volumes", new VolumeReaper(queen, storage, store,
                 new ObjectRemover(storage, objects, store, writer, limits, time), _dialer, time, _log).RunAsync),
@@ -124,7 +126,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             metrics,
             new AggregationEndpoint(_extensions, _extensionClient),
             new NodeProxyEndpoint(storage, store, reviews, _dialer, limits),
-            Resources(queen, options, storage, objects, store, reviews, writer, lister, pods, negotiation, tokens, authorizer,
+            Resources(queen, options, storage, objects, store, reviews, writer, lister, pods, outlines, negotiation, tokens, authorizer,
                 authenticator),
             new DiscoveryEndpoint(_served, _extensions, () => options.Listen.ToString(), limits),
             new OpenApiEndpoint(_served, _extensions, limits),
@@ -201,7 +203,7 @@ internal sealed class ApiComposition : IAsyncDisposable
 
     private ResourceEndpoint Resources(
         IQueen queen, ApiServerOptions options, ObjectStorage storage, VersionedObjects objects, StoreClient store, RequestReviews reviews,
-        ObjectWriter writer, ObjectLister lister, PodsByNode podsByNode, ContentNegotiation negotiation,
+        ObjectWriter writer, ObjectLister lister, PodsByNode podsByNode, OutlineChanges outlines, ContentNegotiation negotiation,
         ServiceAccountTokens tokens, Authorizer authorizer, Authenticator authenticator)
     {
         ApiLimits limits = options.Limits;
@@ -221,7 +223,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new PatchVerb(writer, patches, apply, negotiation),
             new DeleteVerb(remover, negotiation, limits),
             new DeleteCollectionVerb(lister, remover, negotiation),
-            new WatchVerb(queen, objects, lister, podsByNode, new WatchFrames(negotiation, limits), limits, time),
+            new WatchVerb(queen, objects, lister, podsByNode, outlines, new WatchFrames(negotiation, limits), limits, time),
             new PodSubresources(writer, reviews, remover, new EvictionBudgets(storage, store, writer, time), limits, time),
             new ScaleSubresource(objects, store, writer, negotiation, patches, apply),
             new TokenSubresource(storage, store, tokens, reviews, authorizer, negotiation, time),

@@ -18,6 +18,7 @@ using Hive.Network.Routes;
 using Hive.Network.Services;
 using Hive.Network.Userspace;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Network;
@@ -110,7 +111,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     {
         (_pods, _proxies, _options) = (pods, proxies, options);
         _events = new NetworkEvents(client, options);
-        _nodes = new("/api/v1/nodes", options.StateFile("nodes"));
+        _nodes = new("/api/v1/nodes", options.StateFile("nodes")) { Accept = NodeOutline.Accept, AreSame = NodeOutline.AreSame };
         _services = new("/api/v1/services", options.StateFile("services"));
         _slices = new("/apis/discovery.k8s.io/v1/endpointslices", options.StateFile("endpointslices"));
         if (pods is not null)

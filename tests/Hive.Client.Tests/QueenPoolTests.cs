@@ -33,6 +33,24 @@ public sealed class QueenPoolTests
     }
 
     [Fact]
+    public async Task Spare_connection_goes_to_the_next_queen_that_answers()
+    {
+        using var stop = new CancellationTokenSource(Deadline);
+        var network = new Network(request =>
+        {
+            if (request.RequestUri!.Host == "two") throw Broken(HttpRequestError.ConnectionError);
+            stop.Cancel();
+            return Json("{}");
+        });
+        using var pool = new QueenPool(Queens, network, clock: new HastyClock());
+
+        await pool.KeepSpareAsync(stop.Token);
+
+        Assert.Equal(["GET two", "GET three"], network.Asked);
+        Assert.Equal(Queens[0], pool.Preferred);
+    }
+
+    [Fact]
     public async Task Put_whose_answer_is_cut_off_has_an_unknown_outcome()
     {
         var network = new Network(_ =>

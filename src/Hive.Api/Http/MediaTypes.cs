@@ -1,10 +1,12 @@
+using Hive.Objects.Contracts;
+
 namespace Hive.Api.Http;
 
 /// <summary>The format of a body.</summary>
 public enum WireFormat : byte { Json, Yaml, Protobuf }
 
 /// <summary>The form in which an object is returned.</summary>
-public enum ObjectShape : byte { Full, Table, PartialMetadata }
+public enum ObjectShape : byte { Full, Table, PartialMetadata, NodeOutline }
 
 /// <summary>One alternative of an Accept header.</summary>
 /// <param name="Beta">True if the v1beta1 version of a table or of partial metadata was requested.</param>
@@ -55,7 +57,8 @@ public static class MediaTypes
     /// <summary>Selects the first supported alternative, by quality and then by order.</summary>
     /// <param name="whole">True if the response is not a stored object, so that tables and partial
     /// metadata are not available.</param>
-    public static Outcome<MediaChoice> Choose(string accept, bool watch, bool whole = false, bool protobuf = true)
+    /// <param name="outline">True for a list or watch of nodes.</param>
+    public static Outcome<MediaChoice> Choose(string accept, bool watch, bool whole = false, bool protobuf = true, bool outline = false)
     {
         if (accept.Length == 0) return new MediaChoice(WireFormat.Json);
         bool knownType = false;
@@ -65,6 +68,7 @@ public static class MediaTypes
             knownType = true;
             if (watch && format == WireFormat.Yaml) continue;
             if (ShapeOf(alternative) is not { } shape || (whole && shape.Shape != ObjectShape.Full)) continue;
+            if (shape.Shape == ObjectShape.NodeOutline && !outline) continue;
             if (format == WireFormat.Protobuf && (shape.Shape == ObjectShape.Table || (shape.Shape == ObjectShape.Full && !protobuf)))
             {
                 continue;
@@ -117,6 +121,8 @@ public static class MediaTypes
         string shape = Parameter(alternative, "as");
         if (shape.Length == 0) return (ObjectShape.Full, false);
         string version = Parameter(alternative, "v");
+        bool isOutline = (shape, Parameter(alternative, "g"), version) is (NodeOutline.Shape, NodeOutline.Group, NodeOutline.Version);
+        if (isOutline) return (ObjectShape.NodeOutline, false);
         if (Parameter(alternative, "g") != "meta.k8s.io" || version is not ("v1" or "v1beta1")) return null;
         return shape switch
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using Hive.Api.Http;
 using Hive.Api.Subresources;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Store;
 
 namespace Hive.Api.Verbs;
@@ -75,6 +76,10 @@ public sealed class ContentNegotiation(ApiLimits limits, TimeProvider time)
                     Metadata = meta,
                     Items = parts,
                 }, 200);
+                return;
+            case ObjectShape.NodeOutline:
+                HiveObject[] outlines = [.. items.Select(item => NodeOutline.Of((Node)item) with { Kind = "", ApiVersion = "" })];
+                await WriteAsync(request, media, kind.ListOf([.. outlines], meta), 200);
                 return;
             case ObjectShape.Full when pairs is not null && kind is not CustomKind:
                 request.AnsweredDocument = kind.ListOf([.. items.Select(item => item with { Kind = "", ApiVersion = "" })], meta);

@@ -18,7 +18,8 @@ public sealed record ResourceCall(ApiRequest Request, KindDefinition Kind, strin
     /// protobuf.
     /// </summary>
     public Outcome<MediaChoice> MediaFor(bool watch) =>
-        MediaTypes.Choose(Request.Accept, watch, whole: !Kind.Stored, protobuf: Kind.Schema is not CustomSchema);
+        MediaTypes.Choose(Request.Accept, watch, whole: !Kind.Stored, protobuf: Kind.Schema is not CustomSchema,
+            outline: Kind == KindOf<Node>.Definition && Request.Access?.Verb is "list" or "watch");
 
     /// <summary>Adds warnings about the written object to the response.</summary>
     public void WarnOf(HiveObject written)

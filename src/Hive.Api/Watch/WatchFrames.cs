@@ -6,6 +6,7 @@ using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Api.Watch;
 
@@ -69,6 +70,7 @@ public sealed class WatchFrames(ContentNegotiation negotiation, ApiLimits limits
             ObjectShape.Table => negotiation.Table(kind, [value], new ListMeta { ResourceVersion = value.Metadata.ResourceVersion },
                 include, media, withColumns),
             ObjectShape.PartialMetadata => ContentNegotiation.Partial(value, media),
+            ObjectShape.NodeOutline => NodeOutline.Of((Node)value),
             _ => value,
         };
         return Frame(type, shown, media);

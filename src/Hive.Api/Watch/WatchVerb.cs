@@ -14,7 +14,8 @@ namespace Hive.Api.Watch;
 /// the changes that it needs were compacted, it gets an error, never a gap.
 /// </summary>
 public sealed class WatchVerb(
-    IQueen queen, VersionedObjects objects, ObjectLister lister, PodsByNode pods, WatchFrames frames, ApiLimits limits, TimeProvider time)
+    IQueen queen, VersionedObjects objects, ObjectLister lister, PodsByNode pods, OutlineChanges outlines, WatchFrames frames,
+    ApiLimits limits, TimeProvider time)
 {
     /// <summary>The last bookmark is sent this long before the watch ends because of its time-out.</summary>
     private static readonly TimeSpan LastBookmarkBefore = TimeSpan.FromSeconds(2);
@@ -155,6 +156,8 @@ public sealed class WatchVerb(
         {
             return pods.Watch(node, from, onReady);
         }
+        bool isForOutlines = session.Media.Shape == ObjectShape.NodeOutline && session.Selection.IsEverything;
+        if (isForOutlines && outlines.Watch(from, onReady) is { } watcher) return watcher;
         (byte[] key, byte[] end) = RangeOf(session);
         return queen.Store.Watches.Open(new WatchQuery(key, end, new Revision(from + 1)), onReady);
     }

@@ -45,6 +45,9 @@ public sealed partial class QueenPool : IDisposable
     /// </summary>
     private static readonly TimeSpan Absence = TimeSpan.FromMinutes(10);
 
+    /// <summary>The spare connection is used after one to two times this, so that it is not closed as idle.</summary>
+    private static readonly TimeSpan SpareUse = TimeSpan.FromSeconds(20);
+
     private readonly HttpClient _http;
     private readonly TimeProvider _clock;
     private readonly TimeSpan _timeout;
@@ -111,6 +114,33 @@ public sealed partial class QueenPool : IDisposable
         Attempt<HttpResponseMessage> last = await TryQueensAsync(begin, queen => AttemptAsync(queen, make, patience, cancellation),
             repeatable, cancellation, isRepeated: patience is not null);
         return new PoolResult(last.Answer, last.Fate, last.Problem);
+    }
+
+    /// <summary>
+    /// Keeps a connection to the queen that is next in turn, until cancelled. When a queen dies, its
+    /// clients then need no TLS handshakes, which would take the other queens seconds in a large cluster.
+    /// </summary>
+    public async Task KeepSpareAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(SpareUse * (1 + Random.Shared.NextDouble()), _clock, cancellation);
+                Uri next = Preferred;
+                for (int others = _addresses.Known.Count - 1; others > 0; others--)
+                {
+                    next = _addresses.After(next);
+                    using HttpResponseMessage? answer = (await AttemptAsync(next,
+                        queen => new HttpRequestMessage(HttpMethod.Get, new Uri(queen, "/livez")), Timeout, cancellation)).Answer;
+                    if (answer is not null) break;
+                }
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            // The client is stopping.
+        }
     }
 
     /// <summary>

@@ -36,12 +36,19 @@ public static class Reflector
     /// <summary>Ends only when it is cancelled.</summary>
     /// <param name="collection">Path with an optional query, such as
     /// <c>/api/v1/pods?fieldSelector=spec.nodeName%3Dn1</c>.</param>
+    public static IAsyncEnumerable<WatchEvent> FollowAsync(
+        KubernetesClient client, string collection, TimeProvider clock, CancellationToken cancellation) =>
+        FollowAsync(client, collection, KubernetesClient.Json, clock, cancellation);
+
+    /// <inheritdoc cref="FollowAsync(KubernetesClient, string, TimeProvider, CancellationToken)"/>
+    /// <param name="accept">The form of the objects, as an Accept header.</param>
     public static async IAsyncEnumerable<WatchEvent> FollowAsync(
-        KubernetesClient client, string collection, TimeProvider clock, [EnumeratorCancellation] CancellationToken cancellation)
+        KubernetesClient client, string collection, string accept, TimeProvider clock,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         while (!cancellation.IsCancellationRequested)
         {
-            ApiAnswer list = await client.GetAsync(collection, cancellation);
+            ApiAnswer list = await client.GetAsync(collection, cancellation, accept);
             if (!list.Ok || !long.TryParse(list.ResourceVersion, out long at))
             {
                 yield return new WatchEvent.Interrupted(list.Message);
@@ -53,7 +60,7 @@ public static class Reflector
             while (!compacted && !cancellation.IsCancellationRequested)
             {
                 bool anything = false;
-                await foreach (WatchLine line in client.WatchAsync(collection, $"{at}", cancellation, clock: clock))
+                await foreach (WatchLine line in client.WatchAsync(collection, $"{at}", cancellation, accept, clock))
                 {
                     if (line.Type == "ERROR")
                     {

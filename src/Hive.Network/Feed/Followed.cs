@@ -26,6 +26,12 @@ internal sealed class Followed<T>(string collection, string file) where T : Hive
     /// <summary>True once a queen has sent a complete list to this process.</summary>
     public bool IsHeard { get; private set; }
 
+    /// <summary>The form in which the queens are asked for the objects.</summary>
+    public string Accept { get; init; } = KubernetesClient.Json;
+
+    /// <summary>Tells whether a new version can be ignored, so that it is neither applied nor written to the disk.</summary>
+    public Func<T, T, bool> AreSame { get; init; } = (_, _) => false;
+
     public IEnumerable<T> All() => Volatile.Read(ref _objects).Values;
 
     /// <summary>
@@ -40,7 +46,7 @@ internal sealed class Followed<T>(string collection, string file) where T : Hive
         {
             try
             {
-                await foreach (WatchEvent news in Reflector.FollowAsync(client, collection, clock, cancellation))
+                await foreach (WatchEvent news in Reflector.FollowAsync(client, collection, Accept, clock, cancellation))
                 {
                     lock (_gate)
                     {
@@ -89,6 +95,7 @@ internal sealed class Followed<T>(string collection, string file) where T : Hive
                 IsComplete = IsHeard = true;
                 return true;
             case WatchEvent.Changed changed when Decode(changed.Item, log) is { } value:
+                if (_objects.TryGetValue(Key(value), out T? known) && AreSame(known, value)) return false;
                 Volatile.Write(ref _objects, _objects.SetItem(Key(value), value));
                 return true;
             case WatchEvent.Gone gone when Decode(gone.Item, log) is { } value:

@@ -17,7 +17,7 @@ namespace Hive.Network.LoadBalancers;
 public static class AnnouncementRule
 {
     /// <summary>Nodes with this label accept no calls from outside, as in Kubernetes.</summary>
-    private const string Excluded = "node.kubernetes.io/exclude-from-external-load-balancers";
+    private const string Excluded = Objects.Contracts.NodeOutline.NoBalancingLabel;
 
     /// <summary>The addresses for which a node answers, in the order of the Services.</summary>
     public static ImmutableArray<IPAddress> Of(
