@@ -35,7 +35,8 @@ internal sealed class DroneHost : IAsyncDisposable
         _removeAtExit = removeAtExit;
         _client = client;
         Failure = ObserveAsync(drone);
-        _renewing = Task.WhenAll(renewal.RunAsync(_stop.Token), settings.FollowAsync(client, network.SettingsChanged, _stop.Token));
+        _renewing = Task.WhenAll(renewal.RunAsync(_stop.Token), settings.FollowAsync(client, network.SettingsChanged, _stop.Token),
+            client.Pool.KeepSpareAsync(_stop.Token), IdleCollector.RunAsync(_stop.Token));
     }
 
     /// <summary>Completes with the reason if this drone cannot continue.</summary>

@@ -107,6 +107,7 @@ internal sealed class QueenHost : IAsyncDisposable
                 _log.CertificateNotRenewed).RunAsync,
             new ClientFiles(new CurrentCluster(cluster, _store.Queen), self, certificates, _log).RunAsync,
             stop => snapshots.RunAsync(_store.Queen, stop),
+            IdleCollector.RunAsync,
         ];
         _besides = Task.WhenAll(besides.Select(work => work(_stop.Token)));
     }

@@ -1,0 +1,65 @@
+namespace Hive.Platform;
+
+/// <summary>
+/// Gives memory back to the system when a burst of work has ended. The runtime collects only when a
+/// program allocates, so an idle server would keep the garbage of its last burst for hours.
+/// </summary>
+public static class IdleCollector
+{
+    /// <summary>The process is idle if it allocates less than this in a <see cref="Period"/>.</summary>
+    private const long IdleBytes = 10 << 20;
+
+    /// <summary>The heap must have grown by this much, and by a quarter, since it was last collected here.</summary>
+    private const long LeastGrowth = 8 << 20;
+
+    /// <summary>Compacting stops the process. With more live objects than this, the pause could reach an election time-out.</summary>
+    private const long MostCompacted = 16 << 20;
+
+    /// <summary>The same limit for the whole heap. Large arrays are only copied, which is much faster.</summary>
+    private const long MostMoved = 128 << 20;
+
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(8), ForBackgroundWork = TimeSpan.FromSeconds(2);
+
+    /// <summary>Runs until cancelled.</summary>
+    public static async Task RunAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            for (long collected = 0; ;)
+            {
+                if (!await IsIdleForAsync(Period, cancellation)) continue;
+                long heap = GC.GetTotalMemory(forceFullCollection: false);
+                collected = Math.Min(collected, heap);
+                if (heap < collected + Math.Max(LeastGrowth, collected / 4)) continue;
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+                if (await IsIdleForAsync(ForBackgroundWork, cancellation) && IsSmall())
+                {
+                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                }
+                collected = GC.GetTotalMemory(forceFullCollection: false);
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            // The process is stopping.
+        }
+    }
+
+    private static async Task<bool> IsIdleForAsync(TimeSpan time, CancellationToken cancellation)
+    {
+        long before = GC.GetTotalAllocatedBytes();
+        await Task.Delay(time, cancellation);
+        return GC.GetTotalAllocatedBytes() - before < IdleBytes * (time / Period);
+    }
+
+    private static bool IsSmall()
+    {
+        GCMemoryInfo last = GC.GetGCMemoryInfo(GCKind.Any);
+        long small = 0;
+        foreach (GCGenerationInfo generation in last.GenerationInfo[..(GC.MaxGeneration + 1)])
+        {
+            small += generation.SizeAfterBytes - generation.FragmentationAfterBytes;
+        }
+        return small <= MostCompacted && last.HeapSizeBytes - last.FragmentedBytes <= MostMoved;
+    }
+}
