@@ -20,12 +20,17 @@ internal static class ScaleRun
 {
     public const string Usage =
         """
-        usage: Hive.Benchmarks scale [--nodes N] [--pods N] [--seconds S]
-                 three queens with 5,000 simulated drones and 150,000 running pods: times of API calls for so long (30), memory, processor
-                 time, and what happens when the leader is killed
+        usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 4] [--seconds 30]
+                 three queens with simulated drones that follow pods, nodes and Services of 500 pods: times of API calls, memory,
+                 processor time, and what happens when the leader is killed
         """;
 
     private const int PodsOfOneOwner = SimulatedCluster.PodsOfOneOwner, Together = 64, Loaders = 8, DronesTogether = 32;
+    private const int NetworksTogether = 2;
+
+    /// <summary>Has room for 8,192 nodes.</summary>
+    private const string PodRange = "10.64.0.0/11";
+
     private static readonly TimeSpan BetweenCalls = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
@@ -51,8 +56,15 @@ internal static class ScaleRun
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
         if (GCSettings.IsServerGC) return await RunAgainAsync(args, cancellation);
-        int nodes = Option(args, "--nodes", 5_000), pods = Option(args, "--pods", 150_000), seconds = Option(args, "--seconds", 30);
-        await using TestCluster cluster = await TestCluster.StartAsync(environment: MemoryOfQueens);
+        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds") is not { } options)
+        {
+            await Console.Error.WriteLineAsync(Usage);
+            return 2;
+        }
+        int nodes = options.Number("--nodes", 2_500), pods = options.Number("--pods", 75_000), seconds = options.Number("--seconds", 30);
+        await using TestCluster cluster = await TestCluster.CreateAsync(
+            options.Hive, new JsonObject { ["podRange"] = PodRange }, queens: 3, drones: 0, environment: MemoryOfQueens);
+        await cluster.StartAllAsync();
         long begun = Stopwatch.GetTimestamp();
         await LoadAsync(cluster, Objects(nodes, pods), cancellation);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
@@ -60,6 +72,10 @@ internal static class ScaleRun
         await using SimulatedDrones drones = await SimulatedDrones.StartAsync(cluster, nodes, DronesTogether, cancellation);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{nodes} drones have sessions after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s"));
+        await AddServicesAsync(cluster, options.Number("--services", 4), cancellation);
+        await drones.StartNetworksAsync(NetworksTogether, cancellation);
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+            $"they follow nodes and Services after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {drones.Lost} sessions were lost"));
         await MeasureAsync(cluster, drones, "steady", TimeSpan.FromSeconds(seconds), nodes, pods, cancellation);
 
         await using SteadyWriter writer = SteadyWriter.Start(cluster, "scale/");
@@ -74,6 +90,18 @@ internal static class ScaleRun
         await controllers;
         await calls;
         return 0;
+    }
+
+    private static async Task AddServicesAsync(TestCluster cluster, int count, CancellationToken cancellation)
+    {
+        using KubernetesClient client = cluster.Kubernetes();
+        for (int app = 0; app < count; app++)
+        {
+            ApiAnswer made = await client.CreateAsync("/api/v1/namespaces/default/services", JsonNode.Parse($$"""
+                {"metadata":{"name":"app-{{app}}"},"spec":{"selector":{"app":"app-{{app}}"},"ports":[{"port":8080}]} }
+                """)!.AsObject(), cancellation);
+            if (!made.Ok) throw new InvalidOperationException($"a Service cannot be created: {made.Message}");
+        }
     }
 
     /// <summary>Runs the benchmark in another process, because the settings for memory are read when a process starts.</summary>
@@ -128,6 +156,7 @@ internal static class ScaleRun
         var times = kinds.Select(_ => new Distribution()).ToArray();
         using KubernetesClient client = cluster.Kubernetes();
         long begun = Stopwatch.GetTimestamp(), renewed = drones.Renewals, late = drones.Late, lost = drones.Lost, failed = 0;
+        long changes = drones.Changes, lists = drones.Lists;
         string[] queens = [.. cluster.Queens.Where(cluster.IsRunning)];
         TimeSpan[] used = [.. queens.Select(queen => ProcessorTimeOf(cluster.ProcessId(queen)))];
         TimeSpan own = ProcessorTimeOf(Environment.ProcessId);
@@ -148,6 +177,7 @@ internal static class ScaleRun
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"  {kinds[i].Name,-32} median {times[i].Percentile(0.5).TotalMilliseconds,5:0} ms, p99 {times[i].Percentile(0.99).TotalMilliseconds,5:0} ms"));
         }
+        Console.WriteLine($"  the drones' networks got {drones.Changes - changes} changes and {drones.Lists - lists} lists");
         double elapsed = Stopwatch.GetElapsedTime(begun).TotalSeconds;
         foreach ((string queen, TimeSpan before) in queens.Zip(used).Where(one => cluster.IsRunning(one.First)))
         {
@@ -204,9 +234,4 @@ internal static class ScaleRun
     private static byte[] KeyOf(HiveObject value) =>
         new ObjectKey(value switch { Pod => Resources.Pods, ReplicaSet => Resources.ReplicaSets, _ => Resources.Nodes },
             value.Metadata.Namespace, value.Metadata.Name).ToStoreKey();
-
-    public static int Option(string[] args, string name, int usual) =>
-        Array.IndexOf(args, name) is >= 0 and var at && at + 1 < args.Length
-            ? int.Parse(args[at + 1], CultureInfo.InvariantCulture)
-            : usual;
 }

@@ -12,17 +12,22 @@ namespace Hive.Benchmarks.Scale;
 
 /// <summary>
 /// Drones without containers. Each has its own certificate and connection, and makes the calls of a real drone's agent with the same code:
-/// it registers its node, renews its session every second and the node's Lease every ten, and follows its pods.
+/// it registers its node, renews its session every second and the node's Lease every ten, sends its status every five minutes,
+/// follows its pods, and keeps a spare connection.
 /// </summary>
 internal sealed class SimulatedDrones : IAsyncDisposable
 {
     private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1), LeaseEvery = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StatusEvery = TimeSpan.FromMinutes(5);
+    private readonly List<(KubernetesClient Client, string Node)> _clients = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
     private long _renewals;
     private long _lost;
     private long _late;
     private long _pods;
+    private long _changes;
+    private long _lists;
 
     public long Renewals => Interlocked.Read(ref _renewals);
 
@@ -34,6 +39,12 @@ internal sealed class SimulatedDrones : IAsyncDisposable
 
     /// <summary>Pods that the drones have received, in lists and as changes.</summary>
     public long Pods => Interlocked.Read(ref _pods);
+
+    /// <summary>Changes that the drones' networks have received.</summary>
+    public long Changes => Interlocked.Read(ref _changes);
+
+    /// <summary>Lists that the drones' networks have received.</summary>
+    public long Lists => Interlocked.Read(ref _lists);
 
     /// <param name="together">How many drones start at the same time. All at once would be a cluster after a power cut.</param>
     public static async Task<SimulatedDrones> StartAsync(TestCluster cluster, int count, int together, CancellationToken cancellation)
@@ -58,12 +69,24 @@ internal sealed class SimulatedDrones : IAsyncDisposable
             X509Certificate2 own = authority.Issue(subject, CertificateUse.Client, DateTimeOffset.UtcNow).ToCertificate();
             var pool = new QueenPool(new QueenAddresses(queens), new ClientCredentials(trusted, own), first: i);
             var open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            drones._running.Add(drones.RunAsync(new HttpQueenLink(new KubernetesClient(pool), TimeProvider.System), node, open));
+            var client = new KubernetesClient(pool);
+            drones._clients.Add((client, node.Name));
+            drones._running.Add(drones.RunAsync(new HttpQueenLink(client, TimeProvider.System), node, open));
+            drones._running.Add(pool.KeepSpareAsync(drones._stop.Token));
             opened.Add(ReleaseAsync(open.Task, starting));
         }
         await Task.WhenAll(opened).WaitAsync(cancellation);
         return drones;
     }
+
+    /// <summary>Lets each drone make the requests of its network too. Returns when all have their lists.</summary>
+    public Task StartNetworksAsync(int together, CancellationToken cancellation) => Parallel.ForEachAsync(
+        _clients, new ParallelOptions { MaxDegreeOfParallelism = together, CancellationToken = cancellation }, async (drone, _) =>
+        {
+            Task running = await new SimulatedNetwork(drone.Client, drone.Node, () => Interlocked.Increment(ref _changes),
+                () => Interlocked.Increment(ref _lists), _stop.Token).StartAsync();
+            lock (_running) _running.Add(running);
+        });
 
     public async ValueTask DisposeAsync()
     {
@@ -83,7 +106,7 @@ internal sealed class SimulatedDrones : IAsyncDisposable
         await using (link)
         {
             LeaseId lease = await OpenAsync(link, node);
-            Task others = Task.WhenAll(FollowAsync(link, node.Name), KeepNodeLeaseAsync(link, node));
+            Task others = Task.WhenAll(FollowAsync(link, node.Name), KeepNodeLeaseAsync(link, node), KeepStatusAsync(link, node));
             opened.SetResult();
             for (long sequence = 0; !others.IsFaulted; sequence++)
             {
@@ -132,6 +155,17 @@ internal sealed class SimulatedDrones : IAsyncDisposable
         {
             await link.RenewNodeLeaseAsync(node.Name, node.Metadata.Uid, _stop.Token);
             await Task.Delay(LeaseEvery, _stop.Token);
+        }
+    }
+
+    private async Task KeepStatusAsync(HttpQueenLink link, Node node)
+    {
+        for (TimeSpan pause = StatusEvery * Random.Shared.NextDouble(); ; pause = StatusEvery)
+        {
+            await Task.Delay(pause, _stop.Token);
+            Time now = Time.From(DateTimeOffset.UtcNow);
+            NodeStatus status = node.Status with { Conditions = [.. node.Status.Conditions.Select(c => c with { LastHeartbeatTime = now })] };
+            await link.RegisterAsync(node with { Status = status }, _stop.Token);
         }
     }
 
