@@ -162,7 +162,7 @@ internal sealed class LoopWorker(
 
     private ClockReading ReadClock() => new(Stopwatch.GetElapsedTime(_started), new WallTime(DateTime.UtcNow.Ticks));
 
-    /// <param name="rests">True: waits for as many ticks as one iteration processes, because waking is most of an idle member's work.</param>
+    /// <param name="rests">True: waits for several ticks, because waking is most of an idle member's work.</param>
     private TimeSpan UntilNextTick(bool rests)
     {
         TimeSpan left = _nextTick - Stopwatch.GetElapsedTime(_started);

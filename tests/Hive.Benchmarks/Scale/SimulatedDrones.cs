@@ -164,8 +164,8 @@ internal sealed class SimulatedDrones : IAsyncDisposable
         {
             await Task.Delay(pause, _stop.Token);
             Time now = Time.From(DateTimeOffset.UtcNow);
-            NodeStatus status = node.Status with { Conditions = [.. node.Status.Conditions.Select(c => c with { LastHeartbeatTime = now })] };
-            await link.RegisterAsync(node with { Status = status }, _stop.Token);
+            IEnumerable<NodeCondition> conditions = node.Status.Conditions.Select(condition => condition with { LastHeartbeatTime = now });
+            await link.RegisterAsync(node with { Status = node.Status with { Conditions = [.. conditions] } }, _stop.Token);
         }
     }
 
