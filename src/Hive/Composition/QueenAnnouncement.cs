@@ -18,7 +18,10 @@ namespace Hive.Composition;
 internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, CertificateFolder certificates, ILogger log)
 {
     private const long TimeToLiveSeconds = 10;
-    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>Each renewal is a write to the disks of all queens. Two may fail before the lease ends.</summary>
+    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// Runs until cancelled. Grants a lease, writes the records and renews the lease. Starts again
@@ -31,7 +34,7 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
             while (true)
             {
                 if (await AnnounceAsync(cancellation) is { } lease) await KeepAsync(lease, cancellation);
-                await Task.Delay(RenewEvery, TimeProvider.System, cancellation);
+                await Task.Delay(RetryAfter, TimeProvider.System, cancellation);
             }
         }
         catch (OperationCanceledException)
