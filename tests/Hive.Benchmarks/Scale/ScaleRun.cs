@@ -20,12 +20,12 @@ internal static class ScaleRun
 {
     public const string Usage =
         """
-        usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 4] [--seconds 30]
-                 three queens with simulated drones that follow pods, nodes and Services of 500 pods: times of API calls, memory,
+        usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 20] [--seconds 30]
+                 three queens with simulated drones that follow pods, nodes and Services of 100 pods: times of API calls, memory,
                  processor time, and what happens when the leader is killed
         """;
 
-    private const int PodsOfOneOwner = SimulatedCluster.PodsOfOneOwner, Together = 64, Loaders = 8, DronesTogether = 32;
+    private const int PodsOfOneOwner = 100, Together = 64, Loaders = 8, DronesTogether = 32;
     private const int NetworksTogether = 2;
 
     /// <summary>Has room for 8,192 nodes.</summary>
@@ -66,13 +66,16 @@ internal static class ScaleRun
             options.Hive, new JsonObject { ["podRange"] = PodRange }, queens: 3, drones: 0, environment: MemoryOfQueens);
         await cluster.StartAllAsync();
         long begun = Stopwatch.GetTimestamp();
-        await LoadAsync(cluster, Objects(nodes, pods), cancellation);
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{nodes} nodes and {pods} pods are written after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s"));
+        await LoadAsync(cluster, Enumerable.Range(0, nodes).Select(SimulatedCluster.Node), cancellation);
         await using SimulatedDrones drones = await SimulatedDrones.StartAsync(cluster, nodes, DronesTogether, cancellation);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{nodes} drones have sessions after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s"));
-        await AddServicesAsync(cluster, options.Number("--services", 4), cancellation);
+        // Pods come after the drones and together with their owner. Otherwise the controllers would replace them.
+        await LoadAsync(cluster, Enumerable.Range(0, pods).Chunk(PodsOfOneOwner).SelectMany(some => Application(some, nodes)), cancellation,
+            together: PodsOfOneOwner + 1, loaders: 1);
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+            $"{pods} pods are written after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {drones.Lost} sessions were lost"));
+        await AddServicesAsync(cluster, options.Number("--services", 20), cancellation);
         await drones.StartNetworksAsync(NetworksTogether, cancellation);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"they follow nodes and Services after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {drones.Lost} sessions were lost"));
@@ -195,7 +198,7 @@ internal static class ScaleRun
         return one.TotalProcessorTime;
     }
 
-    private static string PathOf(int pod) => $"/api/v1/namespaces/default/pods/{SimulatedCluster.Plain(pod).Metadata.Name}";
+    private static string PathOf(int pod) => $"/api/v1/namespaces/default/pods/app-{pod / PodsOfOneOwner}-{pod}";
 
     /// <summary>What the process has in memory, as the kernel counts it.</summary>
     private static string MemoryOf(int process) =>
@@ -203,25 +206,21 @@ internal static class ScaleRun
             .Where(line => line.StartsWith("VmRSS", StringComparison.Ordinal) || line.StartsWith("VmHWM", StringComparison.Ordinal))
             .Select(line => string.Join(' ', line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))));
 
-    /// <summary>Nodes, and pods that run on them, each of a ReplicaSet that has as many as it wants.</summary>
-    private static IEnumerable<HiveObject> Objects(int nodes, int pods)
-    {
-        for (int i = 0; i < nodes; i++) yield return SimulatedCluster.Node(i);
-        for (int owner = 0; owner * PodsOfOneOwner < pods; owner++)
-        {
-            yield return SimulatedCluster.OwnerOf(owner, Math.Min(PodsOfOneOwner, pods - owner * PodsOfOneOwner));
-        }
-        for (int i = 0; i < pods; i++) yield return SimulatedCluster.Running(i, i % nodes);
-    }
+    /// <summary>A ReplicaSet that has as many pods as it wants, and these pods.</summary>
+    private static IEnumerable<HiveObject> Application(int[] pods, int nodes) =>
+    [
+        SimulatedCluster.OwnerOf(pods[0] / PodsOfOneOwner, pods.Length),
+        .. pods.Select(i => SimulatedCluster.Running(i, i % nodes, i / PodsOfOneOwner)),
+    ];
 
     /// <summary>Writes many objects in a transaction, as a restored backup brings them.</summary>
     public static async Task LoadAsync(
-        TestCluster cluster, IEnumerable<HiveObject> objects, CancellationToken cancellation, int together = Together)
+        TestCluster cluster, IEnumerable<HiveObject> objects, CancellationToken cancellation, int together = Together, int loaders = Loaders)
     {
         using EtcdClient client = cluster.Etcd();
         await Parallel.ForEachAsync(objects.Chunk(together), new ParallelOptions
         {
-            MaxDegreeOfParallelism = Loaders,
+            MaxDegreeOfParallelism = loaders,
             CancellationToken = cancellation,
         }, async (chunk, stop) =>
         {

@@ -17,6 +17,7 @@ namespace Hive.Benchmarks.Scale;
 /// </summary>
 internal sealed class SimulatedDrones : IAsyncDisposable
 {
+    private const int ToldEvery = 250;
     private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1), LeaseEvery = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StatusEvery = TimeSpan.FromMinutes(5);
     private readonly List<(KubernetesClient Client, string Node)> _clients = [];
@@ -57,9 +58,14 @@ internal sealed class SimulatedDrones : IAsyncDisposable
         Uri[] queens = [.. cluster.Queens.Select(cluster.Api)];
         using var starting = new SemaphoreSlim(together);
         var opened = new List<Task>();
+        long begun = Stopwatch.GetTimestamp();
         for (int i = 0; i < count; i++)
         {
             await starting.WaitAsync(cancellation);
+            if (i > 0 && i % ToldEvery == 0)
+            {
+                Console.WriteLine($"  {i} drones after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {drones.Lost} sessions lost");
+            }
             Node node = SimulatedCluster.Node(i);
             node = node with
             {

@@ -119,9 +119,9 @@ internal static class SimulatedCluster
     }
 
     /// <summary>A pod that runs on a node and is ready.</summary>
-    public static Pod Running(int i, int node)
+    public static Pod Running(int i, int node, int? owner = null)
     {
-        Pod pod = Of(i, i / PodsOfOneOwner);
+        Pod pod = Of(i, owner ?? i / PodsOfOneOwner);
         string address = string.Create(CultureInfo.InvariantCulture, $"10.{64 + i / 65_536}.{i / 256 % 256}.{i % 256}");
         return pod with
         {
