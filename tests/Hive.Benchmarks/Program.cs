@@ -26,6 +26,7 @@ try
         ["pauses", .. var rest] => StorePauses.Run(rest),
         ["store", .. var rest] => StoreBenchmarks.Run(rest),
         ["etcd", .. var rest] => await EtcdComparison.RunAsync(rest, stop.Token),
+        ["go-client", .. var rest] => await GoClientComparison.RunAsync(rest, stop.Token),
         ["consensus", .. var rest] => await ConsensusComparison.RunAsync(rest, stop.Token),
         [MemberProgram.Name, .. var rest] => await MemberProgram.RunAsync(rest),
         ["failover", .. var rest] => await FailoverRun.RunAsync(rest, stop.Token),
@@ -65,6 +66,7 @@ static int Usage()
                  what holds up a stream of puts into a large store: snapshot, large range, compaction; import time
         {MemberPauses.Usage}
         {EtcdComparison.Usage}
+        {GoClientComparison.Usage}
         {ConsensusComparison.Usage}
         {FailoverRun.Usage}
         {ApiComparison.Usage}
