@@ -16,8 +16,8 @@ internal sealed class StoredContent(Func<StoreSnapshot> store, StorageCodec stor
     /// <summary>The record for the model: this one, or one that has only the outline of its object.</summary>
     public Stored Shrink(Stored whole, int storedBytes) => storedBytes < LeastBytes ? whole : whole switch
     {
-        Stored<ConfigMap> map => Outlined(whole, map.Value with { Data = StringMap.Empty, BinaryData = OrdinalMap<Bytes>.Empty }),
-        Stored<Secret> secret => Outlined(whole, secret.Value with { Data = OrdinalMap<Bytes>.Empty }),
+        Stored<ConfigMap> map => Outlined(whole, map.Value with { Data = StringMap.Empty, BinaryData = [] }),
+        Stored<Secret> secret => Outlined(whole, secret.Value with { Data = [] }),
         Stored<CustomObject> custom => Outlined(whole, custom.Value with { Content = [] }),
         _ => whole,
     };

@@ -215,7 +215,8 @@ internal static class ScaleRun
 
     /// <summary>Writes many objects in a transaction, as a restored backup brings them.</summary>
     public static async Task LoadAsync(
-        TestCluster cluster, IEnumerable<HiveObject> objects, CancellationToken cancellation, int together = Together, int loaders = Loaders)
+        TestCluster cluster, IEnumerable<HiveObject> objects, CancellationToken cancellation, int together = Together,
+        int loaders = Loaders)
     {
         using EtcdClient client = cluster.Etcd();
         await Parallel.ForEachAsync(objects.Chunk(together), new ParallelOptions
