@@ -64,11 +64,13 @@ async function main() {
   await other.waitForSelector('.pods a.good');
   await other.goto(new URL('#/view/apps/deployments/default/shop', base).href);
   await other.waitForSelector('dt:text("Replicas")');
-  if (await other.$('button:text("Delete"), button:text("Scale"), button:text("Restart")')) problems.push('a viewer is offered changes');
+  await other.waitForSelector('button:text("Restarts")');
+  const changes = 'button:text-is("Delete"), button:text-is("Scale"), button:text-is("Restart")';
+  if (await other.$(changes)) problems.push('a viewer is offered changes');
 
   await open('#/list/apps/deployments');
   await page.click('tbody a:text("shop")');
-  await page.click('button:text("Scale")');
+  await page.click('button:text-is("Scale")');
   await page.fill('dialog input', '1');
   await page.keyboard.press('Enter');
   await page.waitForSelector('#notice:text("scaled to 1")');
