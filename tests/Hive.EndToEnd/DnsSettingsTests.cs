@@ -71,6 +71,8 @@ public sealed class DnsSettingsTests
             for (IPEndPoint? client = null; ;)
             {
                 byte[] query = socket.Receive(ref client);
+                // Closing the socket can end the wait with an empty datagram.
+                if (query.Length == 0) return;
                 byte[] record = [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, .. IPAddress.Parse(Forwarded).GetAddressBytes()];
                 socket.Send([.. query[..2], 0x81, 0x80, 0, 1, 0, 1, .. query[8..], .. record], client);
             }
