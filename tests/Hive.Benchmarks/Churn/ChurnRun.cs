@@ -30,13 +30,17 @@ internal static class ChurnRun
             await Console.Error.WriteLineAsync($"{Usage}\nRun it as root, with tests/isolated.");
             return 2;
         }
-        await using TestCluster cluster = await TestCluster.CreateAsync(options.Hive, [], queens: 3, drones: 1);
+        // The timeline grows until it has its size. With the default, that would take a day.
+        await using TestCluster cluster = await TestCluster.CreateAsync(
+            options.Hive, new JsonObject { ["timelineSize"] = "8Mi" }, queens: 3, drones: 1);
+        string pods = Path.Combine(cluster.Folder, cluster.Drones[0], "pods");
         await cluster.StartAllAsync();
         var samples = new List<OrderedDictionary<string, double>>();
         long began = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(began).TotalMinutes < options.Number("--minutes", 120) || samples.Count < LeastSamples)
         {
             await new ChurnCycle(cluster, samples.Count, cancellation).RunAsync();
+            await Tool.EventuallyAsync(() => Task.FromResult(Directory.GetDirectories(pods).Length == 0), "the drone has removed all pods");
             samples.Add(await Usages.ReadAsync(cluster, Spared, cluster.Drones[0]));
             if (samples.Count == 1) Console.WriteLine($"minute | {string.Join(" | ", samples[0].Keys)}");
             double[] row = [Stopwatch.GetElapsedTime(began).TotalMinutes, .. samples[^1].Values];
