@@ -30,11 +30,11 @@ internal static class ChurnRun
             await Console.Error.WriteLineAsync($"{Usage}\nRun it as root, with tests/isolated.");
             return 2;
         }
-        // The timeline grows until it has its size. With the default, that would take a day.
-        await using TestCluster cluster = await TestCluster.CreateAsync(
-            options.Hive, new JsonObject { ["timelineSize"] = "8Mi" }, queens: 3, drones: 1);
+        await using TestCluster cluster = await TestCluster.CreateAsync(options.Hive, [], queens: 3, drones: 1);
         string pods = Path.Combine(cluster.Folder, cluster.Drones[0], "pods");
         await cluster.StartAllAsync();
+        // The timeline grows until it has its size. With the default, that would take a day.
+        (await cluster.HiveAsync("config", "set", "timelineSize", "8Mi")).Must();
         var samples = new List<OrderedDictionary<string, double>>();
         long began = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(began).TotalMinutes < options.Number("--minutes", 120) || samples.Count < LeastSamples)
