@@ -32,6 +32,24 @@ public sealed class NodeOutlineTests(ApiFixture api) : IClassFixture<ApiFixture>
     }
 
     [Fact]
+    public async Task Second_list_shows_a_changed_node_as_it_is_now()
+    {
+        async Task<string[]> ListAsync() =>
+        [
+            .. (await api.GetAsync(Nodes, accept: NodeOutline.Accept))["items"]!.AsArray()
+                .Select(node => $"{node!["metadata"]!["name"]} {node["status"]!["conditions"]![0]!["status"]}")
+                .Where(line => line.StartsWith("twice", StringComparison.Ordinal)),
+        ];
+        await api.PostAsync(Nodes, Node("twice-a", "True", 1));
+        await api.PostAsync(Nodes, Node("twice-b", "True", 1));
+        Assert.Equal(["twice-a True", "twice-b True"], await ListAsync());
+
+        await api.PutAsync(Nodes + "/twice-b/status", Node("twice-b", "False", 2));
+
+        Assert.Equal(["twice-a True", "twice-b False"], await ListAsync());
+    }
+
+    [Fact]
     public async Task Other_requests_get_the_second_choice_of_the_header()
     {
         await api.PostAsync(Nodes, Node("single", "True", 1));

@@ -42,7 +42,7 @@ internal static class AuditRecord
         if (level >= AuditLevel.Request && Submitted(request, decision) is { } submitted) record["requestObject"] = submitted;
         if (level >= AuditLevel.RequestResponse && request.AnsweredDocument is { } answered)
         {
-            record["responseObject"] = Shown(answered, decision);
+            record["responseObject"] = Shown(answered(), decision);
         }
         record["requestReceivedTimestamp"] = Text(received);
         record["stageTimestamp"] = Text(now);

@@ -53,8 +53,8 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     /// <summary>The decoded document of the body. Null for a patch or without a body.</summary>
     public TypedDocument? Submitted { get; set; }
 
-    /// <summary>The document of the response. Null if there is none.</summary>
-    public TypedDocument? AnsweredDocument { get; set; }
+    /// <summary>Makes the document of the response. Null if there is none.</summary>
+    public Func<TypedDocument>? AnsweredDocument { get; set; }
 
     /// <summary>The error of a refused request. Null if it was not refused.</summary>
     public StatusError? Refused { get; private set; }

@@ -68,7 +68,7 @@ public static class MediaTypes
             knownType = true;
             if (watch && format == WireFormat.Yaml) continue;
             if (ShapeOf(alternative) is not { } shape || (whole && shape.Shape != ObjectShape.Full)) continue;
-            if (shape.Shape == ObjectShape.NodeOutline && !outline) continue;
+            if (shape.Shape == ObjectShape.NodeOutline && (!outline || format == WireFormat.Protobuf)) continue;
             if (format == WireFormat.Protobuf && (shape.Shape == ObjectShape.Table || (shape.Shape == ObjectShape.Full && !protobuf)))
             {
                 continue;

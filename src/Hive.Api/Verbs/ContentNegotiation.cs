@@ -13,7 +13,8 @@ namespace Hive.Api.Verbs;
 /// </summary>
 public sealed class ContentNegotiation(ApiLimits limits, TimeProvider time)
 {
-    private readonly ProtobufList _protobufList = new(limits);
+    private readonly EncodedItems _protobufItems = new(limits, item => HiveProtobuf.WriteMessage(item));
+    private readonly EncodedItems _outlines = new(limits, item => HiveJson.Write(OutlineOf(item)));
 
     /// <summary>The part of each object that a table's rows include.</summary>
     public static Outcome<IncludeObject> ReadInclude(QueryParameters query) => query.Text("includeObject") switch
@@ -78,15 +79,16 @@ public sealed class ContentNegotiation(ApiLimits limits, TimeProvider time)
                 }, 200);
                 return;
             case ObjectShape.NodeOutline:
-                HiveObject[] outlines = [.. items.Select(item => NodeOutline.Of((Node)item) with { Kind = "", ApiVersion = "" })];
-                await WriteAsync(request, media, kind.ListOf([.. outlines], meta), 200);
+                request.AnsweredDocument = () => kind.ListOf([.. items.Select(OutlineOf)], meta);
+                await ResponseWriting.WriteJsonAsync(
+                    request.Http, 200, StoredList.Join(kind, _outlines.Of(kind, items), meta), media.Format, limits);
                 return;
             case ObjectShape.Full when pairs is not null && kind is not CustomKind:
-                request.AnsweredDocument = kind.ListOf([.. items.Select(item => item with { Kind = "", ApiVersion = "" })], meta);
+                request.AnsweredDocument = () => kind.ListOf([.. items.Select(item => item with { Kind = "", ApiVersion = "" })], meta);
                 if (media.Format == WireFormat.Protobuf)
                 {
-                    await ResponseWriting.WriteAsync(request.Http, 200, _protobufList.Write(kind, items, meta),
-                        MediaTypes.Protobuf, limits);
+                    await ResponseWriting.WriteAsync(request.Http, 200,
+                        HiveProtobuf.WriteList(kind.ListOf([], meta), meta, _protobufItems.Of(kind, items)), MediaTypes.Protobuf, limits);
                 }
                 else
                 {
@@ -104,11 +106,13 @@ public sealed class ContentNegotiation(ApiLimits limits, TimeProvider time)
     /// <summary>Writes a document in the requested format.</summary>
     public ValueTask WriteAsync(ApiRequest request, MediaChoice media, TypedDocument document, int code)
     {
-        request.AnsweredDocument = document;
+        request.AnsweredDocument = () => document;
         return media.Format == WireFormat.Protobuf
             ? ResponseWriting.WriteAsync(request.Http, code, HiveProtobuf.Write(document), MediaTypes.Protobuf, limits)
             : ResponseWriting.WriteJsonAsync(request.Http, code, HiveJson.Write(document), media.Format, limits);
     }
+
+    private static HiveObject OutlineOf(HiveObject item) => NodeOutline.Of((Node)item) with { Kind = "", ApiVersion = "" };
 
     public static PartialObjectMetadata Partial(HiveObject value, MediaChoice media) => new()
     {

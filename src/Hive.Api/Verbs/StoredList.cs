@@ -18,11 +18,8 @@ internal static class StoredList
         KindDefinition kind, IReadOnlyList<HiveObject> items, IReadOnlyList<KeyValue> pairs, ListMeta meta)
     {
         Invariant.Check(items.Count == pairs.Count, "each item of a list has a pair");
-        ReadOnlySpan<byte> frame = HiveJson.Write(kind.ListOf([], meta));
-        Invariant.Check(frame.EndsWith("[]}"u8), "the items are the last field of a list");
         byte[] start = Encoding.UTF8.GetBytes($$"""{"kind":"{{kind.Kind}}","apiVersion":"{{kind.ApiVersion}}","metadata":{""");
-        var output = new ArrayBufferWriter<byte>(frame.Length + pairs.Sum(pair => pair.Value.Length + RoomForVersion) + 1);
-        output.Write(frame[..^2]);
+        ArrayBufferWriter<byte> output = Begin(kind, meta, pairs.Sum(pair => pair.Value.Length + RoomForVersion));
         for (int i = 0; i < items.Count; i++)
         {
             if (i > 0) output.Write(","u8);
@@ -40,5 +37,27 @@ internal static class StoredList
         }
         output.Write("]}\n"u8);
         return output.WrittenMemory;
+    }
+
+    /// <summary>A list of items that are encoded already.</summary>
+    internal static ReadOnlyMemory<byte> Join(KindDefinition kind, byte[][] items, ListMeta meta)
+    {
+        ArrayBufferWriter<byte> output = Begin(kind, meta, items.Sum(item => item.Length + 1));
+        for (int i = 0; i < items.Length; i++)
+        {
+            if (i > 0) output.Write(","u8);
+            output.Write(items[i]);
+        }
+        output.Write("]}\n"u8);
+        return output.WrittenMemory;
+    }
+
+    private static ArrayBufferWriter<byte> Begin(KindDefinition kind, ListMeta meta, int itemBytes)
+    {
+        ReadOnlySpan<byte> frame = HiveJson.Write(kind.ListOf([], meta));
+        Invariant.Check(frame.EndsWith("[]}"u8), "the items are the last field of a list");
+        var output = new ArrayBufferWriter<byte>(frame.Length + itemBytes + 1);
+        output.Write(frame[..^2]);
+        return output;
     }
 }
