@@ -120,6 +120,7 @@ internal sealed class ApiComposition : IAsyncDisposable
                 new ObjectRemover(storage, objects, store, writer, limits, time), _dialer, time, _log).RunAsync),
         ];
         var metrics = new RequestMetrics(_served, options.MetricsSources);
+        var shares = new FairShares(limits, time);
         IEndpoint[] endpoints =
         [
             health,
@@ -147,7 +148,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new EncryptionEndpoint(queen, options.Storage, options.KeyFile, new SecretRewriter(store, options.Storage), options.Timeline),
             new SettingsEndpoint(store, limits, ServiceRange.Dns(options.ServiceRanges.Primary)),
             new DroneEndpoint(sessions, new StatusBatches(storage, store, limits), new NodeSigning(queen, options, sessions, removed),
-                removed, new PolicyFeed(_networkPolicies, store, limits, time)),
+                removed, new PolicyFeed(_networkPolicies, store, limits, time), shares),
             new TaskEndpoint(queen, store, limits, time),
             .. options.Rehearsals is { } rehearsals
                 ? [new BranchEndpoint(queen, store, _branches, rehearsals, authorizer, options)]
@@ -156,7 +157,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new NotFoundEndpoint(health.Paths),
         ];
         Endpoints = endpoints;
-        Pipeline = new Pipeline(authenticator, new Impersonation(authorizer), new FairShares(limits, time), authorizer, store, queen,
+        Pipeline = new Pipeline(authenticator, new Impersonation(authorizer), shares, authorizer, store, queen,
             new CopyEndpoint(queen, ofCopies, _branches, new VersionEndpoint(_served, storage, store, options.Timeline), endpoints),
             endpoints, limits, metrics,
             options.Audit is { } file ? new Auditor(file, options.AuditPolicy, time, _log) : null, time, _log, _stopping.Token);

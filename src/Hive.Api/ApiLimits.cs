@@ -97,6 +97,15 @@ public sealed record ApiLimits
     /// </summary>
     public LevelShare SessionShare { get; init; } = new("sessions", Requests: 16_384, Streams: 0);
 
+    /// <summary>So few streams of drones may all be opened again at once when their queen fails.</summary>
+    public int UnspreadStreams { get; init; } = 256;
+
+    /// <summary>Drones get this much time for each further stream. It is several times what opening one takes a queen.</summary>
+    public TimeSpan SpreadPerStream { get; init; } = TimeSpan.FromMilliseconds(3);
+
+    /// <summary>The longest that a drone goes without news of pods and endpoints after its queen has failed.</summary>
+    public TimeSpan LongestSpread { get; init; } = TimeSpan.FromSeconds(15);
+
     /// <summary>For all other callers with credentials.</summary>
     public LevelShare WorkloadShare { get; init; } = new("workloads", Requests: 256, Streams: 8_000);
 

@@ -22,6 +22,7 @@ public sealed class OverloadTests : IAsyncLifetime
             FirstByteTimeout = TimeSpan.FromSeconds(2),
             BodyTimeout = TimeSpan.FromSeconds(1),
             SystemShare = new LevelShare("system", Requests: 8, Streams: 8),
+            UnspreadStreams = 1,
             AnonymousShare = new LevelShare("anonymous", Requests: 4, Streams: 4),
         },
     };
@@ -106,6 +107,22 @@ public sealed class OverloadTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
         await stop.CancelAsync();
         await Task.WhenAll(writes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    [Fact]
+    public async Task Renewal_advises_a_spread_once_the_queen_has_many_watches()
+    {
+        HttpClient drone = Drone("spread");
+        JsonNode node = await _api.PostAsync("/api/v1/nodes", """{"metadata":{"name":"spread"}}""");
+        JsonNode session = await ApiFixture.SendAsync(drone, HttpMethod.Post, "/hive/v1/drones/spread/session",
+            $$"""{"nodeUid":"{{node["metadata"]!["uid"]}}","bootId":"b"}""");
+        async Task<int?> AdviceAsync() => (int?)(await ApiFixture.SendAsync(drone, HttpMethod.Post, "/hive/v1/drones/spread/renew",
+            $$"""{"lease":"{{session["lease"]}}","sequence":1}"""))["spreadMilliseconds"];
+
+        await using WatchReader first = await WatchReader.OpenAsync(drone, Watch("spread"));
+        Assert.Null(await AdviceAsync());
+        await using WatchReader second = await WatchReader.OpenAsync(drone, Watch("spread"));
+        Assert.Equal(3, await AdviceAsync());
     }
 
     private static StringContent Json(string text) => new(text, Encoding.UTF8, "application/json");

@@ -327,6 +327,50 @@ public sealed class QueenPoolTests
         Assert.Equal(["POST one", "POST two", "POST two", "POST one", "GET one"], network.Asked);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Watch_waits_for_its_moment_after_its_queen_has_failed_and_other_requests_do_not(bool isPoll)
+    {
+        var network = new Network(
+            request => request.RequestUri!.Host == "one" ? throw Broken(HttpRequestError.ConnectionError) : Json("{}"));
+        var clock = new SetClock();
+        using var client = new KubernetesClient(new QueenPool(Queens, network, clock: clock) { WatchSpread = TimeSpan.FromDays(1) });
+
+        Task watch = isPoll
+            ? client.PollAsync("/policies", CancellationToken.None)
+            : client.WatchAsync("/api/v1/pods", "1", CancellationToken.None).CountAsync().AsTask();
+        Assert.True((await client.GetAsync("/api/v1/pods", CancellationToken.None)).Ok);
+        Assert.Equal(["GET one", "GET one", "GET two"], network.Asked);
+        (TimeSpan due, Action ring) = Assert.Single(clock.Timers);
+        Assert.InRange(due, TimeSpan.Zero, TimeSpan.FromDays(1));
+
+        ring();
+        await watch.WaitAsync(Deadline);
+        Assert.Equal("GET two", network.Asked[3]);
+    }
+
+    [Fact]
+    public async Task Watch_that_ended_in_order_or_broke_long_ago_is_opened_at_once()
+    {
+        var body = new Pipe();
+        body.Writer.Complete(new IOException("the queen was killed"));
+        int watches = 0;
+        var network = new Network(_ => ++watches == 2 ? new() { Content = new StreamContent(body.Reader.AsStream()) } : Json(""));
+        var clock = new SetClock();
+        using var client = new KubernetesClient(new QueenPool(Queens, network, clock: clock) { WatchSpread = TimeSpan.FromDays(1) });
+        Task WatchAsync() => client.WatchAsync("/api/v1/pods", "1", CancellationToken.None).CountAsync().AsTask();
+
+        await WatchAsync().WaitAsync(Deadline);
+        await WatchAsync().WaitAsync(Deadline);
+        Assert.Empty(clock.Timers);
+        Assert.False(WatchAsync().IsCompleted);
+        clock.Now += TimeSpan.FromDays(1);
+        await WatchAsync().WaitAsync(Deadline);
+
+        Assert.Equal((1, 3), (clock.Timers.Count, watches));
+    }
+
     private static HttpRequestException Broken(HttpRequestError error) => new(error, "broken");
 
     private static HttpResponseMessage Json(string text) => new(HttpStatusCode.OK)
@@ -340,7 +384,16 @@ public sealed class QueenPoolTests
 
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
+        /// <summary>They ring only when the test says so.</summary>
+        public List<(TimeSpan Due, Action Ring)> Timers { get; } = [];
+
         public override long GetTimestamp() => Now.Ticks;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Timers.Add((dueTime, () => callback(state)));
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
     }
 
     /// <summary>Timers ring at once. Only the first watch is silent for too long.</summary>

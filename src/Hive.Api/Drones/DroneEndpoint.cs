@@ -1,3 +1,4 @@
+using Hive.Api.Fairness;
 using Hive.Api.Http;
 using Hive.Objects.Contracts;
 
@@ -6,8 +7,9 @@ namespace Hive.Api.Drones;
 /// <summary>
 /// Hive's own endpoints for drones: join, certificate, session, renewal, status, network policies.
 /// </summary>
-public sealed class DroneEndpoint(
-    Sessions sessions, StatusBatches statuses, NodeSigning signing, RemovedNodes removed, PolicyFeed policies) : IEndpoint
+internal sealed class DroneEndpoint(
+    Sessions sessions, StatusBatches statuses, NodeSigning signing, RemovedNodes removed, PolicyFeed policies, FairShares shares)
+    : IEndpoint
 {
     private const string Root = "/hive/v1/";
 
@@ -40,7 +42,7 @@ public sealed class DroneEndpoint(
             ["drones", var node, "session"] => await AnswerAsync<SessionRequest, SessionAnswer>(request,
                 body => sessions.OpenAsync(node, body, request.Cancellation)),
             ["drones", var node, "renew"] => await AnswerAsync<RenewRequest, RenewAnswer>(request,
-                body => sessions.RenewAsync(node, body, request.Cancellation)),
+                body => sessions.RenewAsync(node, body, shares.WatchSpread, request.Cancellation)),
             ["drones", var node, "status"] => await AnswerAsync<StatusRequest, StatusAnswer>(request,
                 body => statuses.ReportAsync(node, body, request.Cancellation)),
             _ => StatusErrors.NoSuchResource,

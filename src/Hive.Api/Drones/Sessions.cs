@@ -94,7 +94,9 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
     }
 
     /// <summary>Renews a session. Zero seconds mean that the session has ended.</summary>
-    public async ValueTask<Outcome<RenewAnswer>> RenewAsync(string node, RenewRequest request, CancellationToken cancellation)
+    /// <param name="spread">The advice for <see cref="RenewAnswer.SpreadMilliseconds"/>.</param>
+    public async ValueTask<Outcome<RenewAnswer>> RenewAsync(
+        string node, RenewRequest request, TimeSpan spread, CancellationToken cancellation)
     {
         if (request.Lease is null || !SessionRecord.TryParseLease(request.Lease, out LeaseId lease))
         {
@@ -108,7 +110,7 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
             (QueenCode code, long seconds) = await queen.RenewLeaseAsync(lease, waiting.Token);
             return code switch
             {
-                QueenCode.Ok => new RenewAnswer(request.Sequence, seconds),
+                QueenCode.Ok => new RenewAnswer(request.Sequence, seconds) { SpreadMilliseconds = (int)spread.TotalMilliseconds },
                 QueenCode.TooManyRequests => StatusErrors.Overloaded,
                 _ => StatusErrors.Unavailable($"the lease could not be renewed: {code}"),
             };

@@ -20,6 +20,10 @@ internal sealed class FairShares(ApiLimits limits, TimeProvider time)
     private readonly PriorityLevel _workloads = new(limits.WorkloadShare, limits, time);
     private readonly PriorityLevel _anonymous = new(limits.AnonymousShare, limits, time);
 
+    /// <summary>The time over which the drones of this queen should spread their watches if it fails.</summary>
+    public TimeSpan WatchSpread => TimeSpan.FromTicks(
+        Math.Clamp((_system.Streams - limits.UnspreadStreams) * limits.SpreadPerStream.Ticks, 0, limits.LongestSpread.Ticks));
+
     /// <summary>Returns a slot for the request. Null if the caller must try again later.</summary>
     public ValueTask<RequestPlace?> EnterAsync(ApiRequest request)
     {

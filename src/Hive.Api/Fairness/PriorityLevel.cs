@@ -31,6 +31,9 @@ internal sealed class PriorityLevel(LevelShare share, ApiLimits limits, TimeProv
     private int _queued;
     private int _streams;
 
+    /// <summary>The number of open streams.</summary>
+    public int Streams => Volatile.Read(ref _streams);
+
     private int RequestsPerCaller => Math.Max(1, share.Requests / CallerPart);
 
     /// <summary>The current requests, streams and queue of one caller.</summary>

@@ -54,6 +54,7 @@ public sealed partial class QueenPool : IDisposable
     private readonly QueenAddresses _addresses;
     private readonly ConcurrentDictionary<Uri, GrpcChannel> _channels = new();
     private readonly Uri _first;
+    private readonly StreamSpread _spread;
     private readonly TimeSpan _absence = Absence * (1 + Random.Shared.NextDouble());
     private Uri _preferred;
     private long _leftFirst;
@@ -88,6 +89,7 @@ public sealed partial class QueenPool : IDisposable
         _addresses = addresses;
         _first = _preferred = addresses.Known[first % addresses.Known.Count];
         _clock = clock ?? TimeProvider.System;
+        _spread = new StreamSpread(_clock);
         _timeout = timeout ?? Timeout;
         _http = new HttpClient(handler) { Timeout = System.Threading.Timeout.InfiniteTimeSpan };
         if (token is not null) _http.DefaultRequestHeaders.Authorization = new("Bearer", token);
@@ -98,6 +100,16 @@ public sealed partial class QueenPool : IDisposable
 
     /// <summary>All known queens, in their original order.</summary>
     public IReadOnlyList<Uri> Queens => _addresses.Known;
+
+    /// <summary>
+    /// After a queen has failed, each watch is opened again at a random moment within this time. Default: zero. A drone sets what its
+    /// queen advises.
+    /// </summary>
+    public TimeSpan WatchSpread
+    {
+        get => _spread.Window;
+        set => _spread.Window = value;
+    }
 
     /// <summary>Sends a request. Returns after the response headers have arrived.</summary>
     /// <param name="make">Creates the request for a queen's base address. Called once for each
@@ -115,6 +127,24 @@ public sealed partial class QueenPool : IDisposable
             repeatable, cancellation, isRepeated: patience is not null);
         return new PoolResult(last.Answer, last.Fate, last.Problem);
     }
+
+    /// <summary>Sends a read that stays open for long. It waits once for its moment within <see cref="WatchSpread"/>.</summary>
+    internal async Task<PoolResult> WatchAsync(Func<Uri, HttpRequestMessage> make, CancellationToken cancellation)
+    {
+        TimeSpan? wait = _spread.Draw();
+        if (wait is null && WatchSpread > TimeSpan.Zero)
+        {
+            Attempt<HttpResponseMessage> first = await AttemptAsync(Preferred, make, patience: null, cancellation);
+            if (first.Answer is not null) return new PoolResult(first.Answer, first.Fate, first.Problem);
+            _spread.NoteFailure();
+            wait = _spread.Draw();
+        }
+        await Task.Delay(wait ?? TimeSpan.Zero, _clock, cancellation);
+        return await SendAsync(make, repeatable: true, cancellation);
+    }
+
+    /// <summary>The connection of a watch has broken.</summary>
+    internal void NoteBrokenWatch() => _spread.NoteFailure();
 
     /// <summary>
     /// Keeps a connection to the queen that is next in turn, until cancelled. When a queen dies, its
@@ -206,6 +236,7 @@ public sealed partial class QueenPool : IDisposable
     private void Prefer(Uri queen, Uri before)
     {
         if (queen == before || Interlocked.CompareExchange(ref _preferred, queen, before) != before) return;
+        _spread.NoteFailure();
         if (before == _first) Volatile.Write(ref _leftFirst, _clock.GetTimestamp());
     }
 

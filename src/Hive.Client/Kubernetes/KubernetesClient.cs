@@ -43,6 +43,10 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     public Task<ApiAnswer> GetAsync(string path, CancellationToken cancellation, string accept = Json) =>
         SendAsync(HttpMethod.Get, path, null, Json, accept, cancellation);
 
+    /// <summary>A GET that the server answers only after a change. It counts as a watch for <see cref="QueenPool.WatchSpread"/>.</summary>
+    public async Task<ApiAnswer> PollAsync(string path, CancellationToken cancellation) =>
+        await ReadAsync(await OpenWatchAsync(path, Json, cancellation), HttpMethod.Get, cancellation);
+
     public Task<ApiAnswer> CreateAsync(string collection, JsonObject value, CancellationToken cancellation) =>
         SendAsync(HttpMethod.Post, collection, value, Json, Json, cancellation);
 
@@ -168,7 +172,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     private async IAsyncEnumerable<WatchLine> ReadWatchAsync(
         string path, string accept, TimeSpan longestSilence, TimeProvider? clock, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        PoolResult result = await OpenAsync(HttpMethod.Get, path, null, Json, accept, cancellation);
+        PoolResult result = await OpenWatchAsync(path, accept, cancellation);
         if (result.Response is null) yield break;
         using HttpResponseMessage response = result.Response;
         if (!response.IsSuccessStatusCode)
@@ -190,6 +194,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
             catch (Exception failure) when (failure is HttpRequestException or IOException
                 || (failure is OperationCanceledException && !cancellation.IsCancellationRequested))
             {
+                pool.NoteBrokenWatch();
                 yield break;
             }
             if (line is null) yield break;
@@ -202,6 +207,9 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     }
 
     public void Dispose() => pool.Dispose();
+
+    private Task<PoolResult> OpenWatchAsync(string path, string accept, CancellationToken cancellation) =>
+        pool.WatchAsync(queen => Request(queen, HttpMethod.Get, prefix + path, null, Json, accept), cancellation);
 
     private static HttpRequestMessage Request(Uri queen, HttpMethod method, string path, byte[]? body, string contentType, string accept)
     {

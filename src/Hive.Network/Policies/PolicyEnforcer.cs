@@ -181,7 +181,9 @@ internal sealed class PolicyEnforcer : IDisposable
     /// <summary>Null if no queen answered, or if this version cannot read the answer.</summary>
     private async Task<ReceivedPolicies?> AskAsync(string after, CancellationToken cancellation)
     {
-        ApiAnswer answer = await _client.GetAsync(after.Length == 0 ? _path : $"{_path}?after={after}", cancellation);
+        ApiAnswer answer = after.Length == 0
+            ? await _client.GetAsync(_path, cancellation)
+            : await _client.PollAsync($"{_path}?after={after}", cancellation);
         try
         {
             return answer.Ok ? answer.Body.Deserialize(PolicyJson.Default.ReceivedPolicies) : null;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Hive.Objects.Contracts;
 
@@ -12,7 +13,12 @@ public sealed record SessionAnswer(string Lease, long TtlSeconds);
 /// knows when the answered request was sent.</param>
 public sealed record RenewRequest(string? Lease, long Sequence);
 
-public sealed record RenewAnswer(long Sequence, long TtlSeconds);
+public sealed record RenewAnswer(long Sequence, long TtlSeconds)
+{
+    /// <summary>If this queen fails, the drone opens each of its watches again at a random moment within this time.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int SpreadMilliseconds { get; init; }
+}
 
 /// <summary>Body of <c>POST /hive/v1/join</c>. The request has a join token as its bearer token.</summary>
 public sealed record JoinRequest(string? Node, string? Csr);

@@ -76,9 +76,10 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         {
             ApiAnswer answer = await client.RepeatAsync($"/hive/v1/drones/{node}/renew",
                 LinkJson.Write(new RenewRequest(lease.ToString(), sequence)), Patience.Limit, limit.Token);
-            return answer.Ok
-                ? LinkAnswer<TimeSpan>.Of(TimeSpan.FromSeconds(LinkJson.Read<RenewAnswer>(answer)?.TtlSeconds ?? 0))
-                : Fail<TimeSpan>(answer);
+            if (!answer.Ok) return Fail<TimeSpan>(answer);
+            RenewAnswer? renewed = LinkJson.Read<RenewAnswer>(answer);
+            client.Pool.WatchSpread = TimeSpan.FromMilliseconds(renewed?.SpreadMilliseconds ?? 0);
+            return LinkAnswer<TimeSpan>.Of(TimeSpan.FromSeconds(renewed?.TtlSeconds ?? 0));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
