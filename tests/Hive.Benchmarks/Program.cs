@@ -37,6 +37,7 @@ try
         ["cost", .. var rest] => await CostComparison.RunAsync(rest, stop.Token),
         ["churn", .. var rest] => await ChurnRun.RunAsync(rest, stop.Token),
         ["scale", .. var rest] => await ScaleRun.RunAsync(rest, stop.Token),
+        [DroneProcess.Name, var pki, var count, .. var queens] => await DroneProcess.ServeAsync(pki, count, queens, stop.Token),
         ["past", .. var rest] => await PastReads.RunAsync(rest, stop.Token),
         ["timeline", .. var rest] => await TimelineCost.RunAsync(rest, stop.Token),
         ["why", .. var rest] => await WhyRun.RunAsync(rest, stop.Token),

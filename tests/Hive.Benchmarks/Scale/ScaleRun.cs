@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Runtime;
 using System.Text.Json.Nodes;
 using Hive.Benchmarks.Scheduling;
 using Hive.Client.Etcd;
@@ -25,37 +24,15 @@ internal static class ScaleRun
                  processor time, and what happens when the leader is killed
         """;
 
-    private const int PodsOfOneOwner = 100, Together = 64, Loaders = 8, DronesTogether = 32;
-    private const int NetworksTogether = 2;
+    private const int PodsOfOneOwner = 100, Together = 64, Loaders = 8;
 
     /// <summary>Has room for 8,192 nodes.</summary>
     private const string PodRange = "10.64.0.0/11";
 
-    private static readonly TimeSpan BetweenCalls = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>
-    /// Thousands of simulated drones make much garbage. With Hive's own settings, this process would do little else than collect it.
-    /// </summary>
-    private static readonly Dictionary<string, string> MemoryOfDrones = new()
-    {
-        ["DOTNET_gcServer"] = "0",
-        ["DOTNET_gcConcurrent"] = "0",
-        ["DOTNET_GCgen0size"] = "10000000",
-        ["DOTNET_GCgen0MaxBudget"] = "10000000",
-    };
-
-    /// <summary>Hive's own settings, for the queens.</summary>
-    private static readonly Dictionary<string, string> MemoryOfQueens = new()
-    {
-        ["DOTNET_gcServer"] = "1",
-        ["DOTNET_gcConcurrent"] = "1",
-        ["DOTNET_GCgen0size"] = "0",
-        ["DOTNET_GCgen0MaxBudget"] = "400000",
-    };
+    private static readonly TimeSpan BetweenCalls = TimeSpan.FromMilliseconds(50), BetweenWrites = TimeSpan.FromMilliseconds(10);
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        if (GCSettings.IsServerGC) return await RunAgainAsync(args, cancellation);
         if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds") is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
@@ -63,35 +40,35 @@ internal static class ScaleRun
         }
         int nodes = options.Number("--nodes", 2_500), pods = options.Number("--pods", 75_000), seconds = options.Number("--seconds", 30);
         await using TestCluster cluster = await TestCluster.CreateAsync(
-            options.Hive, new JsonObject { ["podRange"] = PodRange }, queens: 3, drones: 0, environment: MemoryOfQueens);
+            options.Hive, new JsonObject { ["podRange"] = PodRange }, queens: 3, drones: 0);
         await cluster.StartAllAsync();
         long begun = Stopwatch.GetTimestamp();
         await LoadAsync(cluster, Enumerable.Range(0, nodes).Select(SimulatedCluster.Node), cancellation);
-        await using SimulatedDrones drones = await SimulatedDrones.StartAsync(cluster, nodes, DronesTogether, cancellation);
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{nodes} drones have sessions after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s"));
+        await using DroneProcess drones = DroneProcess.Start(cluster, nodes);
+        void Tell(string what, DroneCounts counts) => Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+            $"{what} after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {counts.Lost} sessions were lost"));
+        Tell($"{nodes} drones have sessions", await drones.CountAsync(cancellation));
         // Pods come after the drones and together with their owner. Otherwise the controllers would replace them.
         await LoadAsync(cluster, Enumerable.Range(0, pods).Chunk(PodsOfOneOwner).SelectMany(some => Application(some, nodes)), cancellation,
             together: PodsOfOneOwner + 1, loaders: 1);
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{pods} pods are written after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {drones.Lost} sessions were lost"));
+        Tell($"{pods} pods are written", await drones.CountAsync(cancellation));
         await AddServicesAsync(cluster, options.Number("--services", 20), cancellation);
-        await drones.StartNetworksAsync(NetworksTogether, cancellation);
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"they follow nodes and Services after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {drones.Lost} sessions were lost"));
+        Tell("the drones follow nodes and Services", await drones.StartNetworksAsync(cancellation));
         await MeasureAsync(cluster, drones, "steady", TimeSpan.FromSeconds(seconds), nodes, pods, cancellation);
 
-        await using SteadyWriter writer = SteadyWriter.Start(cluster, "scale/");
+        await using SteadyWriter writer = SteadyWriter.Start(cluster, "scale/", pause: BetweenWrites);
         int before = await writer.MoreAsync(200, "before");
         string leader = await cluster.LeaderAsync();
+        long lost = (await drones.CountAsync(cancellation)).Lost;
         await cluster.KillAsync(leader);
         Task calls = MeasureAsync(cluster, drones, $"after {leader} was killed", TimeSpan.FromSeconds(seconds), nodes, pods, cancellation);
         Task controllers = PrintControllersAsync(cluster, Stopwatch.GetTimestamp(), cancellation);
         await writer.MoreAsync(50, "after the leader was killed");
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"leader killed: writes paused for {writer.WorstGapSince(before):0} ms"));
         await controllers;
         await calls;
+        lost = (await drones.CountAsync(cancellation)).Lost - lost;
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+            $"leader killed: the longest pause of writes was {writer.WorstGapSince(before):0} ms, and {lost} sessions were lost"));
         return 0;
     }
 
@@ -105,16 +82,6 @@ internal static class ScaleRun
                 """)!.AsObject(), cancellation);
             if (!made.Ok) throw new InvalidOperationException($"a Service cannot be created: {made.Message}");
         }
-    }
-
-    /// <summary>Runs the benchmark in another process, because the settings for memory are read when a process starts.</summary>
-    private static async Task<int> RunAgainAsync(string[] args, CancellationToken cancellation)
-    {
-        await using var run = new Running(Tool.Start(
-            Path.Combine(AppContext.BaseDirectory, "Hive.Benchmarks"), ["scale", .. args], MemoryOfDrones), Console.WriteLine);
-        using CancellationTokenRegistration stop = cancellation.Register(() => _ = run.InterruptAsync());
-        await run.Process.WaitForExitAsync(CancellationToken.None);
-        return run.Process.ExitCode;
     }
 
     /// <summary>Prints how long it takes until the controllers and the scheduler of the new leader have made and placed a pod.</summary>
@@ -145,7 +112,7 @@ internal static class ScaleRun
     }
 
     private static async Task MeasureAsync(
-        TestCluster cluster, SimulatedDrones drones, string when, TimeSpan time, int nodes, int pods, CancellationToken cancellation)
+        TestCluster cluster, DroneProcess drones, string when, TimeSpan time, int nodes, int pods, CancellationToken cancellation)
     {
         (string Name, Func<KubernetesClient, int, Task<ApiAnswer>> Call)[] kinds =
         [
@@ -158,11 +125,11 @@ internal static class ScaleRun
         ];
         var times = kinds.Select(_ => new Distribution()).ToArray();
         using KubernetesClient client = cluster.Kubernetes();
-        long begun = Stopwatch.GetTimestamp(), renewed = drones.Renewals, late = drones.Late, lost = drones.Lost, failed = 0;
-        long changes = drones.Changes, lists = drones.Lists;
+        long begun = Stopwatch.GetTimestamp(), failed = 0;
+        DroneCounts first = await drones.CountAsync(cancellation);
         string[] queens = [.. cluster.Queens.Where(cluster.IsRunning)];
         TimeSpan[] used = [.. queens.Select(queen => ProcessorTimeOf(cluster.ProcessId(queen)))];
-        TimeSpan own = ProcessorTimeOf(Environment.ProcessId);
+        TimeSpan own = ProcessorTimeOf(drones.Id);
         for (int i = 0; Stopwatch.GetElapsedTime(begun) < time; i++)
         {
             long start = Stopwatch.GetTimestamp();
@@ -171,16 +138,17 @@ internal static class ScaleRun
             if (!answer.Ok) failed++;
             await Task.Delay(BetweenCalls, cancellation);
         }
+        DroneCounts seen = (await drones.CountAsync(cancellation)).Since(first);
         var all = new Distribution();
         foreach (Distribution some in times) all.Add(some);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{when}: {all.Count} calls, {failed} failed; median {all.Percentile(0.5).TotalMilliseconds:0} ms, p99 {all.Percentile(0.99).TotalMilliseconds:0} ms; {(drones.Renewals - renewed) / Stopwatch.GetElapsedTime(begun).TotalSeconds:0} renewals a second, {drones.Late - late} late, {drones.Lost - lost} sessions lost"));
+            $"{when}: {all.Count} calls, {failed} failed; median {all.Percentile(0.5).TotalMilliseconds:0} ms, p99 {all.Percentile(0.99).TotalMilliseconds:0} ms; {seen.Renewals / Stopwatch.GetElapsedTime(begun).TotalSeconds:0} renewals a second, {seen.Late} late, {seen.Lost} sessions lost"));
         for (int i = 0; i < kinds.Length; i++)
         {
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"  {kinds[i].Name,-32} median {times[i].Percentile(0.5).TotalMilliseconds,5:0} ms, p99 {times[i].Percentile(0.99).TotalMilliseconds,5:0} ms"));
         }
-        Console.WriteLine($"  the drones' networks got {drones.Changes - changes} changes and {drones.Lists - lists} lists");
+        Console.WriteLine($"  the drones' networks got {seen.Changes} changes and {seen.Lists} lists");
         double elapsed = Stopwatch.GetElapsedTime(begun).TotalSeconds;
         foreach ((string queen, TimeSpan before) in queens.Zip(used).Where(one => cluster.IsRunning(one.First)))
         {
@@ -189,7 +157,7 @@ internal static class ScaleRun
                 $"  {queen}: {(ProcessorTimeOf(process) - before).TotalSeconds / elapsed:0.00} processors, {MemoryOf(process)}"));
         }
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"  drones and clients: {(ProcessorTimeOf(Environment.ProcessId) - own).TotalSeconds / elapsed:0.00} processors"));
+            $"  drones: {(ProcessorTimeOf(drones.Id) - own).TotalSeconds / elapsed:0.00} processors"));
     }
 
     private static TimeSpan ProcessorTimeOf(int process)

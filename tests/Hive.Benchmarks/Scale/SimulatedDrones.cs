@@ -4,7 +4,6 @@ using Hive.Benchmarks.Scheduling;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Drone.Shell;
-using Hive.EndToEnd.World;
 using Hive.Objects;
 using Hive.Platform.Certificates;
 
@@ -30,32 +29,19 @@ internal sealed class SimulatedDrones : IAsyncDisposable
     private long _changes;
     private long _lists;
 
-    public long Renewals => Interlocked.Read(ref _renewals);
+    public DroneCounts Counts => new(
+        Interlocked.Read(ref _renewals), Interlocked.Read(ref _late), Interlocked.Read(ref _lost), Interlocked.Read(ref _pods),
+        Interlocked.Read(ref _changes), Interlocked.Read(ref _lists));
 
-    /// <summary>Sessions that ended although their drones renewed them. They are opened anew.</summary>
-    public long Lost => Interlocked.Read(ref _lost);
-
-    /// <summary>Renewals without an answer in time.</summary>
-    public long Late => Interlocked.Read(ref _late);
-
-    /// <summary>Pods that the drones have received, in lists and as changes.</summary>
-    public long Pods => Interlocked.Read(ref _pods);
-
-    /// <summary>Changes that the drones' networks have received.</summary>
-    public long Changes => Interlocked.Read(ref _changes);
-
-    /// <summary>Lists that the drones' networks have received.</summary>
-    public long Lists => Interlocked.Read(ref _lists);
-
+    /// <param name="pki">The folder with the cluster's authority.</param>
     /// <param name="together">How many drones start at the same time. All at once would be a cluster after a power cut.</param>
-    public static async Task<SimulatedDrones> StartAsync(TestCluster cluster, int count, int together, CancellationToken cancellation)
+    public static async Task<SimulatedDrones> StartAsync(string pki, Uri[] queens, int count, int together, CancellationToken cancellation)
     {
         var drones = new SimulatedDrones();
         using var authority = CertificateAuthority.Load(
-            await File.ReadAllTextAsync(Path.Combine(cluster.Pki, "ca.crt"), cancellation),
-            await File.ReadAllTextAsync(Path.Combine(cluster.Pki, "ca.key"), cancellation));
+            await File.ReadAllTextAsync(Path.Combine(pki, "ca.crt"), cancellation),
+            await File.ReadAllTextAsync(Path.Combine(pki, "ca.key"), cancellation));
         var trusted = X509Certificate2.CreateFromPem(authority.CertificatePem);
-        Uri[] queens = [.. cluster.Queens.Select(cluster.Api)];
         using var starting = new SemaphoreSlim(together);
         var opened = new List<Task>();
         long begun = Stopwatch.GetTimestamp();
@@ -64,7 +50,8 @@ internal sealed class SimulatedDrones : IAsyncDisposable
             await starting.WaitAsync(cancellation);
             if (i > 0 && i % ToldEvery == 0)
             {
-                Console.WriteLine($"  {i} drones after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {drones.Lost} sessions lost");
+                await Console.Error.WriteLineAsync(
+                    $"  {i} drones after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {drones.Counts.Lost} sessions lost");
             }
             Node node = SimulatedCluster.Node(i);
             node = node with

@@ -81,7 +81,7 @@ internal sealed partial class SimulatedNetwork(
     {
         for (string tag = ""; ;)
         {
-            ApiAnswer answer = await client.GetAsync($"/hive/v1/drones/{node}/policies?after={tag}", cancellation);
+            ApiAnswer answer = await client.PollAsync($"/hive/v1/drones/{node}/policies?after={tag}", cancellation);
             if (answer.Ok) tag = (string)answer.Body!["tag"]!;
             else await Task.Delay(Pause, cancellation);
         }

@@ -32,7 +32,8 @@ internal static class WhyRun
         await using TestCluster cluster = await TestCluster.CreateAsync(options.Hive, [], queens: 3, drones: 0);
         await cluster.StartAllAsync();
         await ScaleRun.LoadAsync(cluster, Enumerable.Range(0, nodes).Select(SimulatedCluster.Node), cancellation);
-        await using SimulatedDrones drones = await SimulatedDrones.StartAsync(cluster, nodes, DronesTogether, cancellation);
+        await using SimulatedDrones drones = await SimulatedDrones.StartAsync(
+            cluster.Pki, [.. cluster.Queens.Select(cluster.Api)], nodes, DronesTogether, cancellation);
         Pod[] all = [.. Enumerable.Range(0, pods).Select(i => PodOf(i, nodes))];
         Pod[][] applications = [.. all.Chunk(PodsOfOneApplication)];
         // Each application is written in one transaction, so that no controller sees pods without their owner.

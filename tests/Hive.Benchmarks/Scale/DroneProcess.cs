@@ -1,0 +1,75 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using Hive.EndToEnd.World;
+
+namespace Hive.Benchmarks.Scale;
+
+/// <summary>
+/// Runs <see cref="SimulatedDrones"/> in a process of their own. Otherwise the clients that measure
+/// would wait for the threads and the garbage collector of thousands of drones.
+/// </summary>
+internal sealed class DroneProcess(Process process) : IAsyncDisposable
+{
+    public const string Name = "scale-drones";
+
+    private const int DronesTogether = 16, NetworksTogether = 4;
+    private const string Networks = "networks", Count = "count";
+
+    /// <summary>
+    /// Thousands of drones make much garbage. With Hive's own settings, the process would do little else than collect it. On a full
+    /// machine the compiler also never replaces the slow code with which it takes profiles.
+    /// </summary>
+    private static readonly Dictionary<string, string> Runtime = new()
+    {
+        ["DOTNET_gcServer"] = "0",
+        ["DOTNET_gcConcurrent"] = "0",
+        ["DOTNET_GCgen0size"] = "10000000",
+        ["DOTNET_GCgen0MaxBudget"] = "10000000",
+        ["DOTNET_TieredPGO"] = "0",
+        ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
+    };
+
+    public int Id => process.Id;
+
+    /// <summary>Returns at once. The first answer comes when all drones have sessions.</summary>
+    public static DroneProcess Start(TestCluster cluster, int count)
+    {
+        Process process = Tool.Start(Path.Combine(AppContext.BaseDirectory, "Hive.Benchmarks"),
+            [Name, cluster.Pki, $"{count}", .. cluster.Queens.Select(queen => $"{cluster.Api(queen)}")], Runtime);
+        _ = process.StandardError.BaseStream.CopyToAsync(Console.OpenStandardError());
+        return new DroneProcess(process);
+    }
+
+    /// <summary>The other side: answers each line of the input with the counts, until the input ends.</summary>
+    public static async Task<int> ServeAsync(string pki, string count, string[] queens, CancellationToken cancellation)
+    {
+        await using SimulatedDrones drones = await SimulatedDrones.StartAsync(
+            pki, [.. queens.Select(queen => new Uri(queen))], int.Parse(count, CultureInfo.InvariantCulture), DronesTogether, cancellation);
+        while (await Task.Factory.StartNew(Console.ReadLine, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default) is { } order)
+        {
+            if (order == Networks) await drones.StartNetworksAsync(NetworksTogether, cancellation);
+            Console.WriteLine(JsonSerializer.Serialize(drones.Counts));
+        }
+        return 0;
+    }
+
+    public Task<DroneCounts> CountAsync(CancellationToken cancellation) => AskAsync(Count, cancellation);
+
+    /// <inheritdoc cref="SimulatedDrones.StartNetworksAsync"/>
+    public Task<DroneCounts> StartNetworksAsync(CancellationToken cancellation) => AskAsync(Networks, cancellation);
+
+    public async ValueTask DisposeAsync()
+    {
+        process.Kill();
+        await process.WaitForExitAsync();
+        process.Dispose();
+    }
+
+    private async Task<DroneCounts> AskAsync(string order, CancellationToken cancellation)
+    {
+        await process.StandardInput.WriteLineAsync(order);
+        string line = await process.StandardOutput.ReadLineAsync(cancellation) ?? throw new IOException("the drones' process has ended");
+        return JsonSerializer.Deserialize<DroneCounts>(line)!;
+    }
+}
