@@ -112,6 +112,27 @@ public sealed class CustomResourceTests(ApiFixture api) : IClassFixture<ApiFixtu
 
     private static string Widgets(string group) => $"/apis/{group}.example.com/v1/namespaces/default/widgets";
 
+    [Fact]
+    public async Task Metrics_of_a_definition_that_is_no_longer_served_end_with_the_next_new_one()
+    {
+        async Task UseAsync(string group)
+        {
+            await DefineAsync(group);
+            await api.GetAsync($"/apis/{group}/v1/widgets");
+            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+            while (!(await api.Admin.GetStringAsync("/metrics", deadline.Token)).Contains(group)) await Task.Delay(20, deadline.Token);
+        }
+        await UseAsync("stays.metrics.test");
+        await UseAsync("goes.metrics.test");
+        await api.DeleteAsync($"{Definitions}/widgets.goes.metrics.test");
+        await api.PatchAsync($"{Definitions}/widgets.goes.metrics.test", """{"metadata":{"finalizers":null}}""");
+
+        await UseAsync("next.metrics.test");
+
+        string metrics = await api.Admin.GetStringAsync("/metrics");
+        Assert.Equal((true, false), (metrics.Contains("stays.metrics.test"), metrics.Contains("goes.metrics.test")));
+    }
+
     private async Task DefineAsync(string group)
     {
         const string Schema = """

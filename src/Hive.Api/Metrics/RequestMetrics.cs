@@ -25,6 +25,9 @@ public sealed class RequestMetrics(ServedResources served, IReadOnlyList<IMetric
 
     private readonly ConcurrentDictionary<(Subject Subject, int Code), long> _ended = new();
     private readonly ConcurrentDictionary<Subject, DurationHistogram> _durations = new();
+
+    /// <summary>The version in which each resource that has series was last asked for.</summary>
+    private readonly ConcurrentDictionary<(string Group, string Resource), string> _versions = new();
     private long _reading, _writing, _watching;
 
     /// <summary>The labels of one series.</summary>
@@ -41,6 +44,7 @@ public sealed class RequestMetrics(ServedResources served, IReadOnlyList<IMetric
         // The access is null if the request was refused before its content was analysed.
         if (request.Access is not null) Interlocked.Decrement(ref KindOf(request.Access));
         Subject subject = SubjectOf(request.Access, code, IsServed(request.Target));
+        if (subject.Resource.Length > 0) Note((subject.Group, subject.Resource), request.Target!.Version);
         _ended.AddOrUpdate((subject, code), 1, (_, before) => before + 1);
         // Watches are not measured, because the client determines their duration.
         if (subject.Verb != "WATCH")
@@ -84,6 +88,22 @@ public sealed class RequestMetrics(ServedResources served, IReadOnlyList<IMetric
                 text.Histogram(name, subject.Labels, durations);
             }
         }
+    }
+
+    /// <summary>A new resource removes the series of deleted definitions. Otherwise they would pile up.</summary>
+    private void Note((string Group, string Resource) resource, string version)
+    {
+        bool isKnown = _versions.TryGetValue(resource, out string? last);
+        if (last != version) _versions[resource] = version;
+        if (isKnown) return;
+        ResourceCatalog catalog = served.Current;
+        foreach (((string group, string name), string asked) in _versions)
+        {
+            if (!catalog.TryFind(group, asked, name, out _)) _versions.TryRemove((group, name), out _);
+        }
+        bool IsGone(Subject subject) => subject.Resource.Length > 0 && !_versions.ContainsKey((subject.Group, subject.Resource));
+        foreach ((Subject, int) key in _ended.Keys.Where(key => IsGone(key.Subject))) _ended.TryRemove(key, out _);
+        foreach (Subject subject in _durations.Keys.Where(IsGone)) _durations.TryRemove(subject, out _);
     }
 
     private ref long KindOf(AccessRequest request)
