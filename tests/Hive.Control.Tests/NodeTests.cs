@@ -343,6 +343,21 @@ public sealed class NodeTests
     }
 
     [Fact]
+    public void Node_beyond_a_full_range_is_told_the_remedy_which_leaves_the_other_nodes_alone()
+    {
+        Cluster full = Cluster.Leading(new NodeIpamController(AddressRanges.Parse("10.42.0.0/16")));
+        for (int i = 100; i < 357; i++) full.Put(Samples.Node($"n{i}"));
+        full.Settle();
+        Assert.Contains(full.All<Event>(), told => told.InvolvedObject.Name == "n356" && told.Message.Contains("larger podRange"));
+
+        Cluster larger = Cluster.Leading(new NodeIpamController(AddressRanges.Parse("10.64.0.0/11")));
+        foreach (var node in full.All<Hive.Objects.Node>()) larger.Put(node);
+        larger.Settle();
+
+        Assert.Equal(("10.42.255.0/24", "10.64.0.0/24"), (larger.NodeOf("n355").Spec.PodCIDR, larger.NodeOf("n356").Spec.PodCIDR));
+    }
+
+    [Fact]
     public void Node_with_memory_pressure_gets_no_new_pods()
     {
         _drones.Join(Samples.Node("n1"));

@@ -45,8 +45,9 @@ public sealed class NodeIpamController(AddressRanges ranges) : IController
                 while (next[family] < NodeRanges.Count(range) && taken.Contains($"{NodeRanges.At(range, next[family])}")) next[family]++;
                 if (next[family] == NodeRanges.Count(range))
                 {
-                    plan.Tell(node, EventWriting.Warning, "CIDRNotAvailable",
-                        $"The address range for pods, {range}, has no free subnet for this node");
+                    plan.TellOnce(node, EventWriting.Warning, "CIDRNotAvailable",
+                        $"The address range for pods, {range}, has no free subnet for this node. Remove nodes that are gone, or set a "
+                        + "larger podRange in the cluster file of each queen and restart them one by one; other nodes keep their subnets");
                     return plan.Build();
                 }
                 assigned.Add($"{NodeRanges.At(range, next[family]++)}");
