@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Hive.Journal;
 using Hive.Platform;
@@ -269,7 +270,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     private void Run()
     {
-        _rehearsal = Task.Run(Rehearse);
+        if (RuntimeFeature.IsDynamicCodeCompiled) _rehearsal = Task.Run(Rehearse);
         Start("hive-queen-journal", _journal.Run);
         Start("hive-queen-apply", _apply.Run);
         Start("hive-queen-watch", _watches.Run);

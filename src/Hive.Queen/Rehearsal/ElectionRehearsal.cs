@@ -7,9 +7,8 @@ namespace Hive.Queen.Rehearsal;
 
 /// <summary>
 /// Runs elections, writes, a transfer and a lost leader with three members in memory, once per
-/// process. The runtime compiles code at its first use, some of it even in a native build. Without
-/// this, a real change of leadership would take 10 to 20 ms instead of one, while every client
-/// waits.
+/// process. A managed build compiles code at its first use. Without this, a real change of
+/// leadership would take 10 to 20 ms instead of one, while every client waits.
 /// </summary>
 internal static class ElectionRehearsal
 {
