@@ -18,25 +18,21 @@ internal sealed class DroneProcess(Process process) : IAsyncDisposable
 
     /// <summary>
     /// Thousands of drones make much garbage. With Hive's own settings, the process would do little else than collect it. On a full
-    /// machine the compiler also never replaces the slow code with which it takes profiles.
+    /// machine the compiler also never replaces the slow code with which it takes profiles. Environment variables would not win over
+    /// the program's own file of settings.
     /// </summary>
-    private static readonly Dictionary<string, string> Runtime = new()
-    {
-        ["DOTNET_gcServer"] = "0",
-        ["DOTNET_gcConcurrent"] = "0",
-        ["DOTNET_GCgen0size"] = "10000000",
-        ["DOTNET_GCgen0MaxBudget"] = "10000000",
-        ["DOTNET_TieredPGO"] = "0",
-        ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
-    };
+    private static readonly string Runtime = Path.Combine(AppContext.BaseDirectory, "Scale", "drones.runtimeconfig.json");
 
     public int Id => process.Id;
 
     /// <summary>Returns at once. The first answer comes when all drones have sessions.</summary>
     public static DroneProcess Start(TestCluster cluster, int count)
     {
-        Process process = Tool.Start(Path.Combine(AppContext.BaseDirectory, "Hive.Benchmarks"),
-            [Name, cluster.Pki, $"{count}", .. cluster.Queens.Select(queen => $"{cluster.Api(queen)}")], Runtime);
+        Process process = Tool.Start("dotnet",
+        [
+            "exec", "--runtimeconfig", Runtime, typeof(DroneProcess).Assembly.Location,
+            Name, cluster.Pki, $"{count}", .. cluster.Queens.Select(queen => $"{cluster.Api(queen)}"),
+        ]);
         _ = process.StandardError.BaseStream.CopyToAsync(Console.OpenStandardError());
         return new DroneProcess(process);
     }
@@ -46,7 +42,7 @@ internal sealed class DroneProcess(Process process) : IAsyncDisposable
     {
         await using SimulatedDrones drones = await SimulatedDrones.StartAsync(
             pki, [.. queens.Select(queen => new Uri(queen))], int.Parse(count, CultureInfo.InvariantCulture), DronesTogether, cancellation);
-        while (await Task.Factory.StartNew(Console.ReadLine, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default) is { } order)
+        while (await Task.Factory.StartNew(Console.ReadLine, TaskCreationOptions.LongRunning) is { } order)
         {
             if (order == Networks) await drones.StartNetworksAsync(NetworksTogether, cancellation);
             Console.WriteLine(JsonSerializer.Serialize(drones.Counts));
