@@ -36,12 +36,7 @@ internal static class CostComparison
                 using CostLoad hive = new(own.Api, cancellation), kubernetes = new(peer.Api, cancellation);
                 await RunRoundAsync([own, peer], [hive, kubernetes], rest, Add, cancellation);
             }
-        }
-        Console.WriteLine("median (least to most) | hive | kubernetes | ratio");
-        foreach ((string name, List<double>[] values) in figures)
-        {
-            double ratio = Distribution.Median(values[0]) / Distribution.Median(values[1]);
-            Console.WriteLine($"{name} | {Distribution.Spread(values[0])} | {Distribution.Spread(values[1])} | {ratio:n2}");
+            Print(figures, round);
         }
         return 0;
 
@@ -49,6 +44,17 @@ internal static class CostComparison
         {
             figures.TryAdd(name, [[], []]);
             figures[name][which].Add(value);
+        }
+    }
+
+    private static void Print(OrderedDictionary<string, List<double>[]> figures, int rounds)
+    {
+        Console.WriteLine($"median of {rounds} (least to most) | hive | kubernetes | ratio");
+        foreach ((string name, List<double>[] values) in figures)
+        {
+            double peer = Distribution.Median(values[1]);
+            string ratio = peer == 0 ? "-" : $"{Distribution.Median(values[0]) / peer:n2}";
+            Console.WriteLine($"{name} | {Distribution.Spread(values[0])} | {Distribution.Spread(values[1])} | {ratio}");
         }
     }
 
