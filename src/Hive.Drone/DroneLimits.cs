@@ -144,8 +144,15 @@ public static class DroneLimits
     /// <summary>Assumed maximum drift between clocks, as a share of the lease's duration.</summary>
     public const double ClockDrift = 0.001;
 
-    /// <summary>How often a session is renewed. The session lasts four times as long.</summary>
+    /// <summary>How often a session is renewed while no renewal is confirmed, and if the session is short.</summary>
     public static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1);
+
+    /// <summary>The longest pause after a confirmed renewal. A kubelet renews its Lease as often.</summary>
+    public static readonly TimeSpan LongestRenewalPause = TimeSpan.FromSeconds(10);
+
+    /// <summary>The time from sending a renewal that is then confirmed until the next one: a quarter of the session.</summary>
+    public static TimeSpan RenewalPause(TimeSpan timeToLive) =>
+        TimeSpan.FromTicks(Math.Clamp(timeToLive.Ticks / 4, RenewEvery.Ticks, LongestRenewalPause.Ticks));
 
     /// <summary>
     /// Maximum time for an answer of the container engine, as in Kubernetes. A start that takes longer is tried again. Pulls, exports and

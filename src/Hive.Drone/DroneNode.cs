@@ -39,6 +39,9 @@ public sealed class DroneNode
     private bool _halted;
     private LeaseId _session;
     private HostTime? _renewAt;
+
+    /// <summary>The newest renewal of this session.</summary>
+    private RenewRequest? _renewal;
     private long _lastBatch;
     private long? _batchInFlight;
     private DroneNow _now;
@@ -110,7 +113,7 @@ public sealed class DroneNode
             case DroneInput.Seen seen: TakeSeen(seen); break;
             case DroneInput.Done done: TakeDone(done); break;
             case DroneInput.SessionOpened opened: TakeSession(opened); break;
-            case DroneInput.Renewed renewed: _clock.Renewed(renewed.Sequence, renewed.TimeToLive); break;
+            case DroneInput.Renewed renewed: TakeRenewed(renewed); break;
             case DroneInput.SessionLost: (_session, _renewAt) = (LeaseId.None, null); break;
             case DroneInput.Reported reported: TakeReported(reported); break;
             case DroneInput.Halt: _halted = true; break;
@@ -151,7 +154,7 @@ public sealed class DroneNode
         RenewRequest? renew = null;
         if (_renewAt is { } at && at <= _now.Host)
         {
-            renew = _clock.Send(_now.Host);
+            renew = _renewal = _clock.Send(_now.Host);
             _renewAt = _now.Host + DroneLimits.RenewEvery;
         }
         wake = HostTime.Earlier(wake, _renewAt);
@@ -346,11 +349,18 @@ public sealed class DroneNode
         state.Dirty = true;
     }
 
+    private void TakeRenewed(DroneInput.Renewed renewed)
+    {
+        _clock.Renewed(renewed.Sequence, renewed.TimeToLive);
+        if (_renewAt is null || _renewal is not { } newest || newest.Sequence != renewed.Sequence) return;
+        _renewAt = newest.SentAt + DroneLimits.RenewalPause(renewed.TimeToLive);
+    }
+
     private void TakeSession(DroneInput.SessionOpened opened)
     {
         _session = opened.Lease;
         // The queens may have returned an existing lease. Only a renewal tells until when it is valid.
-        _renewAt = _now.Host;
+        (_renewAt, _renewal) = (_now.Host, null);
         _batchInFlight = null;
         // While there was no session, the queens may have marked the pods as not ready.
         foreach (PodState state in _pods.Values)

@@ -97,6 +97,39 @@ public sealed class DroneNodeTests
         Assert.Contains(node.TakeReady().Notices, n => n.Contains("because the current revision is", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(4, 1)]
+    [InlineData(16, 4)]
+    [InlineData(300, 10)]
+    public void Confirmed_session_is_renewed_after_a_quarter_of_its_time_and_then_each_second_until_an_answer(int life, int pause)
+    {
+        DroneNode node = New();
+        node.Step(new DroneInput.SessionOpened(new LeaseId(7)), Now);
+        node.Step(new DroneInput.Renewed(node.TakeReady().Renew!.Value.Sequence, TimeSpan.FromSeconds(life)), Now);
+
+        IEnumerable<int> renewals = Enumerable.Range(1, pause + 2).Where(second =>
+        {
+            node.Step(new DroneInput.Tick(), After(TimeSpan.FromSeconds(second)));
+            return node.TakeReady().Renew is not null;
+        });
+
+        Assert.Equal([pause, pause + 1, pause + 2], renewals.ToArray());
+    }
+
+    [Fact]
+    public void Late_answer_for_a_long_session_does_not_delay_the_renewal_of_the_next_session()
+    {
+        DroneNode node = New();
+        node.Step(new DroneInput.SessionOpened(new LeaseId(7)), Now);
+        long old = node.TakeReady().Renew!.Value.Sequence;
+
+        node.Step(new DroneInput.SessionOpened(new LeaseId(8)), Now);
+        node.Step(new DroneInput.Renewed(old, TimeSpan.FromMinutes(5)), Now);
+
+        Assert.NotNull(node.TakeReady().Renew);
+    }
+
     /// <summary>A node with the unique pod "u" and the pod "v", and a session of four seconds.</summary>
     private static DroneNode WithUniquePodAndAnother()
     {

@@ -19,9 +19,9 @@ internal static class ScaleRun
 {
     public const string Usage =
         """
-        usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 20] [--seconds 30]
+        usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 20] [--seconds 30] [--timeout 4s]
                  three queens with simulated drones that follow pods, nodes and Services of 100 pods: times of API calls, memory,
-                 processor time, and what happens when the leader is killed
+                 processor time, and what happens when the leader is killed. The last option is the setting nodeTimeout
         """;
 
     private const int PodsOfOneOwner = 100, Together = 64, Loaders = 8;
@@ -33,7 +33,7 @@ internal static class ScaleRun
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds") is not { } options)
+        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds", "--timeout") is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
@@ -42,6 +42,7 @@ internal static class ScaleRun
         await using TestCluster cluster = await TestCluster.CreateAsync(
             options.Hive, new JsonObject { ["podRange"] = PodRange }, queens: 3, drones: 0);
         await cluster.StartAllAsync();
+        if (options.Text("--timeout") is { } timeout) (await cluster.HiveAsync("config", "set", "nodeTimeout", timeout)).Must();
         long begun = Stopwatch.GetTimestamp();
         await LoadAsync(cluster, Enumerable.Range(0, nodes).Select(SimulatedCluster.Node), cancellation);
         await using DroneProcess drones = DroneProcess.Start(cluster, nodes);

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Hive.Benchmarks.Scheduling;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Drone;
 using Hive.Drone.Shell;
 using Hive.Objects;
 using Hive.Platform.Certificates;
@@ -11,14 +12,13 @@ namespace Hive.Benchmarks.Scale;
 
 /// <summary>
 /// Drones without containers. Each has its own certificate and connection, and makes the calls of a real drone's agent with the same code:
-/// it registers its node, renews its session every second and the node's Lease every ten, sends its status every five minutes,
+/// it registers its node, renews its session and the node's Lease, sends its status every five minutes,
 /// follows its pods, and keeps a spare connection.
 /// </summary>
 internal sealed class SimulatedDrones : IAsyncDisposable
 {
     private const int ToldEvery = 250;
-    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1), LeaseEvery = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan StatusEvery = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LeaseEvery = TimeSpan.FromSeconds(10), StatusEvery = TimeSpan.FromMinutes(5);
     private readonly List<(KubernetesClient Client, string Node)> _clients = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
@@ -118,7 +118,7 @@ internal sealed class SimulatedDrones : IAsyncDisposable
                     Interlocked.Increment(ref _lost);
                     lease = await OpenAsync(link, node);
                 }
-                TimeSpan left = RenewEvery - Stopwatch.GetElapsedTime(begun);
+                TimeSpan left = DroneLimits.RenewalPause(answer.Value) - Stopwatch.GetElapsedTime(begun);
                 await Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, _stop.Token);
             }
             await others;
@@ -136,7 +136,7 @@ internal sealed class SimulatedDrones : IAsyncDisposable
                 LinkAnswer<SessionGrant> answer = await link.OpenSessionAsync(node.Name, uid, "simulated", _stop.Token);
                 if (answer.Ok) return answer.Value.Lease;
             }
-            await Task.Delay(RenewEvery / 2, _stop.Token);
+            await Task.Delay(DroneLimits.RenewEvery / 2, _stop.Token);
         }
     }
 
