@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Hive.Platform;
 
 /// <summary>
@@ -8,9 +10,6 @@ public static class IdleCollector
 {
     /// <summary>The process is idle if it allocates less than this in a <see cref="Period"/>.</summary>
     private const long IdleBytes = 10 << 20;
-
-    /// <summary>The heap must have grown by this much, and by a quarter, since it was last collected here.</summary>
-    private const long LeastGrowth = 8 << 20;
 
     /// <summary>Compacting stops the process. With more live objects than this, the pause could reach an election time-out.</summary>
     private const long MostCompacted = 16 << 20;
@@ -23,20 +22,20 @@ public static class IdleCollector
     /// <summary>Runs until cancelled.</summary>
     public static async Task RunAsync(CancellationToken cancellation)
     {
+        var collections = new IdleCollections();
+        var time = Stopwatch.StartNew();
         try
         {
-            for (long collected = 0; ;)
+            while (true)
             {
                 if (!await IsIdleForAsync(Period, cancellation)) continue;
-                long heap = GC.GetTotalMemory(forceFullCollection: false);
-                collected = Math.Min(collected, heap);
-                if (heap < collected + Math.Max(LeastGrowth, collected / 4)) continue;
+                if (!collections.IsDue(GC.GetTotalMemory(forceFullCollection: false), time.Elapsed)) continue;
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
                 if (await IsIdleForAsync(ForBackgroundWork, cancellation) && IsSmall())
                 {
                     GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 }
-                collected = GC.GetTotalMemory(forceFullCollection: false);
+                collections.NoteCollection(GC.GetTotalMemory(forceFullCollection: false), time.Elapsed);
             }
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
