@@ -57,6 +57,7 @@ public sealed class RequestMetrics(ServedResources served, IReadOnlyList<IMetric
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
         if (request.Path != "/metrics") return false;
+        ForgetDeletedDefinitions();
         var text = new MetricsText();
         Write(text);
         foreach (IMetricsSource source in others) source.Write(text);
@@ -90,12 +91,16 @@ public sealed class RequestMetrics(ServedResources served, IReadOnlyList<IMetric
         }
     }
 
-    /// <summary>A new resource removes the series of deleted definitions. Otherwise they would pile up.</summary>
     private void Note((string Group, string Resource) resource, string version)
     {
         bool isKnown = _versions.TryGetValue(resource, out string? last);
         if (last != version) _versions[resource] = version;
-        if (isKnown) return;
+        // Series would pile up if no client read the metrics.
+        if (!isKnown) ForgetDeletedDefinitions();
+    }
+
+    private void ForgetDeletedDefinitions()
+    {
         ResourceCatalog catalog = served.Current;
         foreach (((string group, string name), string asked) in _versions)
         {
