@@ -224,7 +224,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new PatchVerb(writer, patches, apply, negotiation),
             new DeleteVerb(remover, negotiation, limits),
             new DeleteCollectionVerb(lister, remover, negotiation),
-            new WatchVerb(queen, objects, lister, podsByNode, outlines, new WatchFrames(negotiation, limits), limits, time),
+            new WatchVerb(queen, _served, objects, lister, podsByNode, outlines, new WatchFrames(negotiation, limits), limits, time),
             new PodSubresources(writer, reviews, remover, new EvictionBudgets(storage, store, writer, time), limits, time),
             new ScaleSubresource(objects, store, writer, negotiation, patches, apply),
             new TokenSubresource(storage, store, tokens, reviews, authorizer, negotiation, time),

@@ -113,7 +113,7 @@ public sealed class CustomResourceTests(ApiFixture api) : IClassFixture<ApiFixtu
     private static string Widgets(string group) => $"/apis/{group}.example.com/v1/namespaces/default/widgets";
 
     [Fact]
-    public async Task Metrics_of_a_definition_that_is_no_longer_served_end_with_the_next_new_one()
+    public async Task Metrics_of_a_deleted_definition_end()
     {
         async Task UseAsync(string group)
         {
@@ -124,13 +124,54 @@ public sealed class CustomResourceTests(ApiFixture api) : IClassFixture<ApiFixtu
         }
         await UseAsync("stays.metrics.test");
         await UseAsync("goes.metrics.test");
-        await api.DeleteAsync($"{Definitions}/widgets.goes.metrics.test");
-        await api.PatchAsync($"{Definitions}/widgets.goes.metrics.test", """{"metadata":{"finalizers":null}}""");
 
-        await UseAsync("next.metrics.test");
+        await RemoveDefinitionAsync("goes.metrics.test");
 
         string metrics = await api.Admin.GetStringAsync("/metrics");
         Assert.Equal((true, false), (metrics.Contains("stays.metrics.test"), metrics.Contains("goes.metrics.test")));
+    }
+
+    [Fact]
+    public async Task Watch_ends_after_its_last_events_when_the_definition_is_deleted()
+    {
+        const string Widgets = "/apis/deleted.watch.test/v1/namespaces/default/widgets";
+        await DefineAsync("deleted.watch.test");
+        await api.PostAsync(Widgets, """{"apiVersion":"deleted.watch.test/v1","kind":"Widget","metadata":{"name":"a"}}""");
+        await using WatchReader watch = await WatchReader.OpenAsync(api.Admin, Widgets + "?watch=true");
+        Assert.Equal("ADDED", $"{(await watch.NextAsync())!["type"]}");
+
+        await RemoveDefinitionAsync("deleted.watch.test", () => api.DeleteAsync(Widgets + "/a"));
+
+        Assert.Equal("DELETED", $"{(await watch.NextAsync())!["type"]}");
+        Assert.Null(await watch.NextAsync());
+    }
+
+    [Fact]
+    public async Task Watch_ends_when_the_schema_changes_and_not_for_a_label()
+    {
+        const string Widgets = "/apis/changed.watch.test/v1/namespaces/default/widgets";
+        const string Definition = Definitions + "/widgets.changed.watch.test";
+        await DefineAsync("changed.watch.test");
+        await using WatchReader watch = await WatchReader.OpenAsync(api.Admin, Widgets + "?watch=true");
+        await api.PatchAsync(Definition, """{"metadata":{"labels":{"a":"b"}}}""");
+        await api.PostAsync(Widgets, """{"apiVersion":"changed.watch.test/v1","kind":"Widget","metadata":{"name":"a"}}""");
+        Assert.Equal("ADDED", $"{(await watch.NextAsync())!["type"]}");
+
+        JsonNode versions = (await api.GetAsync(Definition))["spec"]!["versions"]!;
+        versions[1]!["schema"]!["openAPIV3Schema"]!["properties"]!["added"] = JsonNode.Parse("""{"type":"string"}""");
+        await api.PatchAsync(Definition, $$"""{"spec":{"versions":{{versions.ToJsonString()}} } }""");
+        await api.PatchAsync(Widgets + "/a", """{"added":"new"}""");
+
+        Assert.Null(await watch.NextAsync());
+    }
+
+    /// <summary>No controller runs here to remove the finalizer.</summary>
+    private async Task RemoveDefinitionAsync(string group, Func<Task>? removeObjects = null)
+    {
+        await api.DeleteAsync($"{Definitions}/widgets.{group}");
+        await api.PatchAsync($"{Definitions}/widgets.{group}/status", """{"status":{"storedVersions":["v1","v1beta1"]}}""");
+        await (removeObjects?.Invoke() ?? Task.CompletedTask);
+        await api.PatchAsync($"{Definitions}/widgets.{group}", """{"metadata":{"finalizers":null}}""");
     }
 
     private async Task DefineAsync(string group)

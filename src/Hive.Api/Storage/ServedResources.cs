@@ -20,6 +20,9 @@ public sealed class ServedResources : IDisposable
 
     public ResourceCatalog Current => _catalog.Current;
 
+    /// <inheritdoc cref="Published{T}.Changed"/>
+    public Task Changed => _catalog.Changed;
+
     public void Dispose() => _catalog.Dispose();
 
     private static CustomResourceDefinition Established(CustomResourceDefinition definition) => definition with

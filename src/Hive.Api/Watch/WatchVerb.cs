@@ -14,8 +14,8 @@ namespace Hive.Api.Watch;
 /// the changes that it needs were compacted, it gets an error, never a gap.
 /// </summary>
 public sealed class WatchVerb(
-    IQueen queen, VersionedObjects objects, ObjectLister lister, PodsByNode pods, OutlineChanges outlines, WatchFrames frames,
-    ApiLimits limits, TimeProvider time)
+    IQueen queen, ServedResources served, VersionedObjects objects, ObjectLister lister, PodsByNode pods, OutlineChanges outlines,
+    WatchFrames frames, ApiLimits limits, TimeProvider time)
 {
     /// <summary>The last bookmark is sent this long before the watch ends because of its time-out.</summary>
     private static readonly TimeSpan LastBookmarkBefore = TimeSpan.FromSeconds(2);
@@ -28,7 +28,7 @@ public sealed class WatchVerb(
         if (!ContentNegotiation.ReadInclude(call.Request.Query).TryGet(out IncludeObject include, out error)) return error;
         if (WebSocketRequests.Check(call.Request.Http) is { } malformed) return malformed;
         if (options is { SendsPresent: false, From: > 0 and var from } && call.Request.CheckPast((long)from) is { } hidden) return hidden;
-        var session = new WatchSession(call, media, include, selection, options);
+        var session = new WatchSession(call, media, include, selection, options) { Definition = new DefinitionGuard(served, call.Kind) };
         if ((options.From is null or 0 || options.SendsPresent) && await OpenPresentAsync(session) is { } unopened) return unopened;
         if (call.Request.Permit?.Revocation() is { } revoked) return revoked;
         if (!call.Request.TryBecomeStream()) return StatusErrors.Overloaded;
@@ -55,6 +55,7 @@ public sealed class WatchVerb(
         ending.CancelAfter(session.Call.Request.Copy is { IsHistory: true }
             ? Earlier(limits.PastWatch, session.Options.Lasts)
             : session.Options.Lasts);
+        Task guard = session.Definition.GuardAsync(ending, time);
         try
         {
             long from = session.Present?.Revision.Value ?? (long)session.Options.From!.Value;
@@ -71,8 +72,13 @@ public sealed class WatchVerb(
         }
         catch (OperationCanceledException) when (!session.Call.Request.Http.RequestAborted.IsCancellationRequested)
         {
-            // The time-out has passed, the permit was revoked, or this queen is stopping. The stream ends normally, and the client
-            // can continue with a new watch.
+            // The time-out has passed, the permit was revoked, the definition has changed, or this queen is stopping. The stream ends
+            // normally, and the client can continue with a new watch.
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await guard;
         }
     }
 
@@ -106,8 +112,8 @@ public sealed class WatchVerb(
         return null;
     }
 
-    /// <summary>Follows the store until the watch ends. The answer says why it can follow no further.</summary>
-    private async ValueTask<StatusError> FollowAsync(WatchSession session, long from, WatchOutput output, CancellationToken cancellation)
+    /// <summary>Follows the store until the watch ends. An error says why it can follow no further.</summary>
+    private async ValueTask<StatusError?> FollowAsync(WatchSession session, long from, WatchOutput output, CancellationToken cancellation)
     {
         var wake = new WakeSignal();
         using IWatcher watcher = Open(session, session.Resumed is null ? from : from - 1, wake.Set);
@@ -117,6 +123,7 @@ public sealed class WatchVerb(
         {
             while (watcher.TryTake(limits.WatchTurnBytes, out WatchBatch? batch))
             {
+                if (session.Definition.IsReplaced) return null;
                 KeyValue[] pairs = [.. batch.Changes.SelectMany(changes => changes.Events).SelectMany(StatesOf)];
                 if (!(await objects.ReadAsync(session.Call.Kind, pairs, cancellation)).TryGet(out IReadOnlyList<HiveObject>? states,
                     out StatusError? error))
@@ -232,6 +239,8 @@ public sealed class WatchVerb(
         public Selection Selection { get; } = selection;
 
         public WatchOptions Options { get; } = options;
+
+        public required DefinitionGuard Definition { get; init; }
 
         /// <summary>The state at the start. It is dropped once it was sent, because it keeps deleted data in memory.</summary>
         public StoreSnapshot? Present { get; set; }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Cel;
@@ -103,6 +104,7 @@ public sealed class CustomKind : KindDefinition
         {
             return [];
         }
+        string origin = definition.Metadata.Uid + Convert.ToHexString(SHA256.HashData(HiveJson.Write(definition.Spec)));
         var kinds = new List<CustomKind>();
         var all = new Dictionary<string, CustomKind>(StringComparer.Ordinal);
         foreach (var version in definition.Spec.Versions.OrderBy(version => version.Name, VersionOrder.Instance))
@@ -111,12 +113,16 @@ public sealed class CustomKind : KindDefinition
             var kind = new CustomKind(definition, version, root, definition.Status.AcceptedNames, all)
             {
                 IsStorageVersion = version.Served && kinds.Count == 0,
+                Origin = origin,
             };
             all[kind.ApiVersion] = kind;
             if (version.Served) kinds.Add(kind);
         }
         return kinds;
     }
+
+    /// <summary>Identifies the definition and its spec. The generation would also change when a deletion begins.</summary>
+    public string Origin { get; private init; } = "";
 
     /// <summary>
     /// The webhook that converts objects between versions. If null, versions differ only in their
