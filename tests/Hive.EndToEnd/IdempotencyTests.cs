@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
@@ -35,17 +36,22 @@ public sealed class IdempotencyTests
         foreach ((string id, string path, string body) in Writes) first.Add(await AnswerAsync(http, cluster, leader, path, body, id));
         Assert.Contains("requested lease not found", first[2], StringComparison.Ordinal);
 
+        long before = await RevisionAsync(http, cluster, leader);
         await cluster.KillAsync(leader);
         string[] others = [.. cluster.Queens.Where(queen => queen != leader)];
         await cluster.LeaderAsync();
-        string before = await RevisionAsync(http, cluster, others[0]);
         foreach (string queen in others)
         {
             var again = new List<string>();
             foreach ((string id, string path, string body) in Writes) again.Add(await AnswerAsync(http, cluster, queen, path, body, id));
             Assert.Equal(first, again);
         }
-        Assert.Equal(before, await RevisionAsync(http, cluster, others[0]));
+        // The cluster writes too, for example when the lease of the killed queen ends. No revision may have brought the key back.
+        for (long revision = await RevisionAsync(http, cluster, others[0]); revision >= before; revision--)
+        {
+            string range = await AnswerAsync(http, cluster, others[0], "/v3/kv/range", $$"""{"key":"{{Key}}","revision":"{{revision}}"}""");
+            Assert.Equal(["header"], JsonNode.Parse(range)!.AsObject().Select(field => field.Key));
+        }
 
         // The killed queen catches up, and gives the same answer.
         cluster.Start(leader);
@@ -57,10 +63,10 @@ public sealed class IdempotencyTests
     }
 
     /// <summary>The revision of a linearizable read of a missing key.</summary>
-    private static async Task<string> RevisionAsync(HttpClient http, TestCluster cluster, string queen)
+    private static async Task<long> RevisionAsync(HttpClient http, TestCluster cluster, string queen)
     {
         var answer = JsonNode.Parse(await AnswerAsync(http, cluster, queen, "/v3/kv/range", $$"""{"key":"{{Base64("none")}}"}"""))!;
-        return (string)answer["header"]!["revision"]!;
+        return long.Parse((string)answer["header"]!["revision"]!, CultureInfo.InvariantCulture);
     }
 
     /// <summary>

@@ -143,7 +143,11 @@ internal static class ScaleRun
         var all = new Distribution();
         foreach (Distribution some in times) all.Add(some);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{when}: {all.Count} calls, {failed} failed; median {all.Percentile(0.5).TotalMilliseconds:0} ms, p99 {all.Percentile(0.99).TotalMilliseconds:0} ms; {seen.Renewals / Stopwatch.GetElapsedTime(begun).TotalSeconds:0} renewals a second, {seen.Late} late, {seen.Lost} sessions lost"));
+            $"{when}: {all.Count} calls, {failed} failed; median {all.Percentile(0.5).TotalMilliseconds:0} ms, "
+            + $"p99 {all.Percentile(0.99).TotalMilliseconds:0} ms"));
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+            $"  {seen.Renewals / Stopwatch.GetElapsedTime(begun).TotalSeconds:0} renewals a second, "
+            + $"{seen.Late} late, {seen.Lost} sessions lost"));
         for (int i = 0; i < kinds.Length; i++)
         {
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
