@@ -104,6 +104,37 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Resumed_watcher_gets_its_missed_changes_and_does_not_read_later_ones_of_other_nodes(bool isDeleted)
+    {
+        var queen = new LocalQueen();
+        var index = new PodsByNode(queen);
+        using var stop = new CancellationTokenSource();
+        Task running = index.RunAsync(stop.Token);
+        await PutAsync(queen, "mine", "here");
+        long start = queen.Store.Revision.Value;
+        await PutAsync(queen, "earlier", "there");
+        if (isDeleted) await queen.ProposeAsync(new MutateCommand(new DeleteOperation(Key("mine"))), CancellationToken.None);
+        else await PutAsync(queen, "mine", "here", version: 1);
+        for (int i = 0; i < 100; i++) await PutAsync(queen, $"later-{i}", "there");
+        Assert.NotNull(index.PodsOf("here", queen.Store.Revision));
+
+        using IWatcher watcher = index.Watch("here", start, () => { });
+        var batches = new List<WatchBatch>();
+        await UntilAsync(() =>
+        {
+            while (watcher.TryTake(1, out WatchBatch? batch)) batches.Add(batch);
+            return watcher.Progress >= queen.Store.Revision;
+        });
+
+        Assert.InRange(batches.Count, 1, 2);
+        Assert.Equal(start + 2, Assert.Single(batches.SelectMany(batch => batch.Changes)).Revision.Value);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
     /// <summary>Never continues anything, like a thread pool with too much work.</summary>
     private sealed class BusyPool : SynchronizationContext
     {

@@ -5,7 +5,7 @@ namespace Hive.Api.Storage;
 
 /// <summary>
 /// Watches the pods of one node through <see cref="PodsByNode"/>. At first, and after it was too slow, it reads the changes of all pods
-/// from the store, until it has reached the index.
+/// from the store, but only up to the last change of its node. So a resumed watch costs little even if many other pods have changed.
 /// </summary>
 internal sealed class PodWatcher : IWatcher
 {
@@ -23,8 +23,8 @@ internal sealed class PodWatcher : IWatcher
     /// <summary>Set while this watcher reads from the store.</summary>
     private Watcher? _history;
 
-    /// <summary>The index passes on all changes after this revision. Null while the index is not up to date.</summary>
-    private long? _joinedAt;
+    /// <summary>What the index answered when this watcher joined it. Null while the index is not up to date.</summary>
+    private (long At, long ChangedAt)? _joined;
 
     public PodWatcher(PodsByNode index, string node, long after, Action onReady) =>
         (_index, _node, _position, _onReady) = (index, node, after, onReady);
@@ -53,15 +53,17 @@ internal sealed class PodWatcher : IWatcher
         {
             Join();
             if (_history is not { } history) return TryTakeWaiting(out batch);
-            if (history.TryTake(maxBytes, out batch))
+            bool hasAll = history.Progress.Value >= _joined?.ChangedAt;
+            if (!hasAll && history.TryTake(maxBytes, out WatchBatch? all))
             {
-                Reach(batch.Revision.Value);
+                Reach(all.Revision.Value);
+                batch = new WatchBatch(all.Revision, [.. all.Changes.Select(OfNode).Where(changes => !changes.Events.IsEmpty)]);
                 return true;
             }
             CompactedAt = history.CompactedAt;
             // While the index is not up to date, this watcher stays with the store.
-            if (_joinedAt is not { } joined || history.Progress.Value < joined) return false;
-            Reach(joined);
+            if (_joined is not { } joined || history.Progress.Value < joined.ChangedAt) return false;
+            Reach(joined.At);
             history.Dispose();
             lock (_gate) _history = null;
         }
@@ -96,6 +98,11 @@ internal sealed class PodWatcher : IWatcher
         _onReady();
     }
 
+    private RevisionChanges OfNode(RevisionChanges changes) =>
+        changes with { Events = changes.Events.RemoveAll(change => !IsOfNode(change.Kv) && !IsOfNode(change.Previous)) };
+
+    private bool IsOfNode(KeyValue? pod) => pod is { Value.IsEmpty: false } && PodsByNode.NodeOf(pod.Value.Span) == _node;
+
     private void FallBehindFrom(long revision)
     {
         // While it reads from the store, it has its own position, which may be before what the index passed on.
@@ -119,8 +126,8 @@ internal sealed class PodWatcher : IWatcher
             _history ??= _index.Hub.Open(PodsByNode.Query(_position), _onReady);
         }
         // Changes that the index passes on from here on wait in the queue.
-        _joinedAt = _index.Join(_node, this);
-        if (_joinedAt is not null) return;
+        _joined = _index.Join(_node, this);
+        if (_joined is not null) return;
         lock (_gate) _isBehind = true;
     }
 

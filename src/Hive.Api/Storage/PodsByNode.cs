@@ -28,6 +28,10 @@ public sealed class PodsByNode(IQueen queen)
     /// <summary>The keys of the pods of each node.</summary>
     private readonly Dictionary<string, SortedSet<string>> _pods = new(StringComparer.Ordinal);
 
+    /// <summary>The last revision that changed a pod of each node. For other nodes it is at most <see cref="_othersChangedAt"/>.</summary>
+    private readonly Dictionary<string, long> _changedAt = new(StringComparer.Ordinal);
+    private long _othersChangedAt;
+
     /// <summary>Null while the index is not up to date.</summary>
     private Watcher? _source;
 
@@ -98,18 +102,21 @@ public sealed class PodsByNode(IQueen queen)
         }
     }
 
-    /// <summary>Opens a watcher for the pods of a node. It may deliver changes of other pods, too.</summary>
+    /// <summary>Opens a watcher for the pods of a node.</summary>
     /// <param name="onReady">Called when a reader that found nothing may now find something. Must not block.</param>
     public IWatcher Watch(string node, long after, Action onReady) => new PodWatcher(this, node, after, onReady);
 
-    /// <summary>Adds a watcher. It gets all changes after the returned revision. Null while the index is not up to date.</summary>
-    internal long? Join(string node, PodWatcher watcher)
+    /// <summary>
+    /// Adds a watcher. It gets all changes after <c>At</c>, and no pod of its node has changed between <c>ChangedAt</c> and that.
+    /// Null while the index is not up to date.
+    /// </summary>
+    internal (long At, long ChangedAt)? Join(string node, PodWatcher watcher)
     {
         lock (_gate)
         {
             if (!_watchers.TryGetValue(node, out List<PodWatcher>? some)) _watchers[node] = some = [];
             if (!some.Contains(watcher)) some.Add(watcher);
-            return _source?.Progress.Value;
+            return _source is null ? null : (_source.Progress.Value, _changedAt.GetValueOrDefault(node, _othersChangedAt));
         }
     }
 
@@ -168,6 +175,8 @@ public sealed class PodsByNode(IQueen queen)
         // Without a source, the index has no readers.
         _nodes.Clear();
         _pods.Clear();
+        _changedAt.Clear();
+        _othersChangedAt = state.Revision.Value;
         foreach (KeyValue pod in state.Scan(Prefix, End)) Move(Encoding.Latin1.GetString(pod.Key.Span), "", NodeOf(pod.Value.Span));
         lock (_gate) (_source, _passed) = (source, state.Revision.Value);
     }
@@ -205,14 +214,29 @@ public sealed class PodsByNode(IQueen queen)
             string before = _nodes.GetValueOrDefault(key, "");
             string after = change.Kind == StoreEventKind.Put ? NodeOf(change.Kv.Value.Span) : "";
             Collect(before, change, news);
-            if (before == after) continue;
-            Collect(after, change, news);
-            Move(key, before, after);
+            if (before != after)
+            {
+                Collect(after, change, news);
+                Move(key, before, after);
+                NoteChange(after, changes.Revision.Value);
+            }
+            NoteChange(before, changes.Revision.Value);
         }
         foreach ((string node, ImmutableArray<StoreEvent>.Builder events) in news)
         {
             RevisionChanges some = changes with { Events = events.ToImmutable() };
             foreach (PodWatcher watcher in _watchers[node]) watcher.Add(some);
+        }
+    }
+
+    /// <summary>A node without pods gets no entry, so that removed nodes leave nothing behind.</summary>
+    private void NoteChange(string node, long revision)
+    {
+        if (_pods.ContainsKey(node)) _changedAt[node] = revision;
+        else if (node.Length > 0)
+        {
+            _changedAt.Remove(node);
+            _othersChangedAt = revision;
         }
     }
 
