@@ -13,7 +13,7 @@ internal sealed class DroneProcess(Process process) : IAsyncDisposable
 {
     public const string Name = "scale-drones";
 
-    private const int DronesTogether = 16, NetworksTogether = 4;
+    private const int DronesTogether = 16, NetworksTogether = 2;
     private const string Networks = "networks", Count = "count";
 
     /// <summary>

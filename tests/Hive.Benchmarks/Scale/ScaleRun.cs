@@ -51,7 +51,7 @@ internal static class ScaleRun
         Tell($"{nodes} drones have sessions", await drones.CountAsync(cancellation));
         // Pods come after the drones and together with their owner. Otherwise the controllers would replace them.
         await LoadAsync(cluster, Enumerable.Range(0, pods).Chunk(PodsOfOneOwner).SelectMany(some => Application(some, nodes)), cancellation,
-            together: PodsOfOneOwner + 1, loaders: 1);
+            together: PodsOfOneOwner + 1, loaders: 1, rests: true);
         Tell($"{pods} pods are written", await drones.CountAsync(cancellation));
         await AddServicesAsync(cluster, options.Number("--services", 20), cancellation);
         Tell("the drones follow nodes and Services", await drones.StartNetworksAsync(cancellation));
@@ -187,9 +187,10 @@ internal static class ScaleRun
     ];
 
     /// <summary>Writes many objects in a transaction, as a restored backup brings them.</summary>
+    /// <param name="rests">Waits after each transaction as long as it took, so that the drones get processor time too.</param>
     public static async Task LoadAsync(
         TestCluster cluster, IEnumerable<HiveObject> objects, CancellationToken cancellation, int together = Together,
-        int loaders = Loaders)
+        int loaders = Loaders, bool rests = false)
     {
         using EtcdClient client = cluster.Etcd();
         await Parallel.ForEachAsync(objects.Chunk(together), new ParallelOptions
@@ -198,9 +199,11 @@ internal static class ScaleRun
             CancellationToken = cancellation,
         }, async (chunk, stop) =>
         {
+            long begun = Stopwatch.GetTimestamp();
             EtcdTransactionAnswer written = await client.TransactAsync([],
                 chunk.Select(one => (KeyOf(one), HiveJson.Write(one))), [], stop);
             if (written.Answer.Error is { } error) throw new InvalidOperationException($"the cluster does not take its load: {error}");
+            if (rests) await Task.Delay(Stopwatch.GetElapsedTime(begun), stop);
         });
     }
 
