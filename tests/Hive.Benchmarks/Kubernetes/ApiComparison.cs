@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.EndToEnd.World;
 
 namespace Hive.Benchmarks.Kubernetes;
 
@@ -7,8 +8,9 @@ internal static class ApiComparison
 {
     public const string Usage =
         """
-        usage: Hive.Benchmarks kubernetes [--apiserver PATH] [--rounds 3] [--seconds 4] [--pods 5000]
+        usage: Hive.Benchmarks kubernetes [--apiserver PATH | --against PROGRAM] [--rounds 3] [--seconds 4] [--pods 5000]
                  creates, lists and watches pods through the Kubernetes API of three queens, and of kube-apiserver with the installed etcd when its path is given
+                 --against compares with another build of Hive instead
         """;
 
     private const string Protobuf = "application/vnd.kubernetes.protobuf";
@@ -20,7 +22,9 @@ internal static class ApiComparison
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
         var options = args.Chunk(2).ToDictionary(pair => pair[0], pair => pair[^1]);
-        if (args.Length % 2 != 0 || options.Keys.Except(["--apiserver", "--rounds", "--seconds", "--pods"]).Any())
+        bool hasTwoPeers = options.ContainsKey("--apiserver") && options.ContainsKey("--against");
+        bool hasUnknown = options.Keys.Except(["--apiserver", "--against", "--rounds", "--seconds", "--pods"]).Any();
+        if (args.Length % 2 != 0 || hasTwoPeers || hasUnknown)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
@@ -44,7 +48,8 @@ internal static class ApiComparison
         var targets = new List<ApiTarget>();
         try
         {
-            targets.Add(await ApiTarget.StartHiveAsync());
+            targets.Add(await ApiTarget.StartHiveAsync("hive", Tool.Hive));
+            if (options.TryGetValue("--against", out var other)) targets.Add(await ApiTarget.StartHiveAsync(other, other));
             if (options.TryGetValue("--apiserver", out var program)) targets.Add(await KubeApiServer.StartAsync(program, cancellation));
             ApiLoad[] loads = [.. targets.Select(target => new ApiLoad(target))];
             foreach (var load in loads) await load.PrepareAsync(cancellation);

@@ -15,11 +15,20 @@ internal sealed class ApiTarget(
     public IReadOnlyList<int> Processes => processes;
 
     /// <summary>Three queens with their default settings.</summary>
-    public static async Task<ApiTarget> StartHiveAsync()
+    public static async Task<ApiTarget> StartHiveAsync(string name, string program)
     {
-        var cluster = await TestCluster.StartAsync();
+        var cluster = await TestCluster.CreateAsync(program, [], queens: 3, drones: 0);
+        try
+        {
+            await cluster.StartAllAsync();
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
         var certificate = X509Certificate2.CreateFromPemFile(cluster.Profile.CertificateFile!, cluster.Profile.KeyFile);
-        return new ApiTarget("hive", [.. cluster.Queens.Select(cluster.Api)], certificate,
+        return new ApiTarget(name, [.. cluster.Queens.Select(cluster.Api)], certificate,
             [.. cluster.Queens.Select(cluster.ProcessId)], cluster);
     }
 
