@@ -217,7 +217,7 @@ public sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>A queen opens its Kubernetes port after its etcd port.</summary>
-    private async Task UntilApiAnswersAsync(int member, CancellationToken cancellation)
+    public async Task UntilApiAnswersAsync(int member, CancellationToken cancellation)
     {
         using MemberClient client = Connect(member);
         long start = Stopwatch.GetTimestamp();

@@ -130,6 +130,7 @@ public sealed class Run(RunOptions options, TextWriter console)
         try
         {
             await cluster.UntilServingAsync(member, cancellation);
+            await cluster.UntilApiAnswersAsync(member, cancellation);
         }
         catch (Exception gone) when (gone is TimeoutException or InvalidOperationException)
         {
