@@ -19,15 +19,24 @@ public static class IdleCollector
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(8), ForBackgroundWork = TimeSpan.FromSeconds(2);
 
+    /// <summary>The native heap is trimmed this often, also in a busy process.</summary>
+    private static readonly TimeSpan TrimPeriod = TimeSpan.FromMinutes(1);
+
     /// <summary>Runs until cancelled.</summary>
     public static async Task RunAsync(CancellationToken cancellation)
     {
         var collections = new IdleCollections();
         var time = Stopwatch.StartNew();
+        TimeSpan trimmed = TimeSpan.Zero;
         try
         {
             while (true)
             {
+                if (time.Elapsed - trimmed >= TrimPeriod)
+                {
+                    NativeHeap.Trim();
+                    trimmed = time.Elapsed;
+                }
                 if (!await IsIdleForAsync(Period, cancellation)) continue;
                 if (!collections.IsDue(GC.GetTotalMemory(forceFullCollection: false), time.Elapsed)) continue;
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
