@@ -18,6 +18,9 @@ internal static class ChurnRun
     /// <summary>A figure has levelled off if its median in the last quarter of the run is at most this much above the one before.</summary>
     private const double Tolerance = 1.1;
 
+    /// <summary>Memory has a lower tolerance, because a slow leak adds only a few percent in a quarter.</summary>
+    private const double MemoryTolerance = 1.03;
+
     /// <summary>This queen is never killed, because a restart would hide its growth.</summary>
     private const string Spared = "queen-1";
 
@@ -77,7 +80,8 @@ internal static class ChurnRun
             double[] quarters =
                 [.. Enumerable.Range(0, 4).Select(
                     at => Distribution.Median(values[(values.Length * at / 4)..(values.Length * (at + 1) / 4)]))];
-            bool grows = quarters[3] > quarters[2] * Tolerance;
+            double tolerance = name.EndsWith(Usages.Memory, StringComparison.Ordinal) ? MemoryTolerance : Tolerance;
+            bool grows = quarters[3] > quarters[2] * tolerance;
             isLevel &= !grows;
             Console.WriteLine($"{name} | {string.Join(" | ", quarters.Select(value => $"{value:#,0.#}"))} | {(grows ? "grows" : "level")}");
         }

@@ -7,13 +7,16 @@ namespace Hive.Benchmarks.Churn;
 /// <summary>Reads what members use of the machine.</summary>
 internal static class Usages
 {
+    /// <summary>The end of the name of a member's memory figure.</summary>
+    public const string Memory = "memory MiB";
+
     public static async Task<OrderedDictionary<string, double>> ReadAsync(TestCluster cluster, params string[] members)
     {
         var sample = new OrderedDictionary<string, double>();
         foreach (string member in members)
         {
             int process = cluster.ProcessId(member);
-            sample[$"{member} MiB"] = ProcessTable.Mebibytes([process]);
+            sample[$"{member} {Memory}"] = ProcessTable.Mebibytes([process]);
             sample[$"{member} descriptors"] = Directory.GetFileSystemEntries($"/proc/{process}/fd").Length;
             sample[$"{member} threads"] = Directory.GetFileSystemEntries($"/proc/{process}/task").Length;
             // A file may vanish while du runs, which it reports with an exit code.
