@@ -13,6 +13,7 @@ internal static class Needs
     /// <summary>Call this before a program is started.</summary>
     public static void Program(string name)
     {
+        if (Poll.IsAsking) throw new InvalidOperationException($"a wait must not start {name} again and again; ask in this process");
         if (ProgramsOfRoot.Contains(name)) Root();
         Installed(name);
     }
