@@ -1,8 +1,8 @@
 namespace Hive.Testing;
 
 /// <summary>
-/// States what a test needs of the machine. If it is missing, the test fails for root, because
-/// <c>./test</c> installs everything then. For other users the test is skipped.
+/// States what a test needs beyond the SDK. The quick run leaves such a test out, whatever the
+/// machine has. Other runs skip it if the machine lacks the need.
 /// </summary>
 internal static class Needs
 {
@@ -10,27 +10,54 @@ internal static class Needs
     private static readonly string[] ProgramsOfRoot =
         ["chown", "containerd", "dockerd", "ip", "losetup", "mount", "nft", "nsenter", "setpriv", "umount", "unshare"];
 
+    /// <summary>The SDK, and what the smallest installation of a distribution has.</summary>
+    private static readonly string[] BasePrograms = ["dotnet", "bash", "sh", "chmod", "sleep", "tar"];
+
+    /// <summary>Whether this is root of the machine. The root of the runner's user namespace has only one user id.</summary>
+    public static bool IsRoot { get; } =
+        Environment.IsPrivilegedProcess && !File.ReadAllText("/proc/self/uid_map").TrimEnd().EndsWith(" 1", StringComparison.Ordinal);
+
     /// <summary>Call this before a program is started.</summary>
     public static void Program(string name)
     {
         if (Poll.IsAsking) throw new InvalidOperationException($"a wait must not start {name} again and again; ask in this process");
+        if (BasePrograms.Contains(name)) return;
+        if (name == TestRun.Hive)
+        {
+            if (TestRun.Class is not { IsInQuickRun: true }) FullRun("start clusters or the command line");
+            return;
+        }
         if (ProgramsOfRoot.Contains(name)) Root();
         Installed(name);
     }
 
     public static void Root()
     {
-        if (!Environment.IsPrivilegedProcess) throw new UnmetNeedException("needs root");
+        FullRun("need root");
+        if (!IsRoot) throw new UnmetNeedException("needs root");
+    }
+
+    /// <summary>The right to mount and to change the network. The root of a user namespace has it too.</summary>
+    public static void Namespaces()
+    {
+        if (!Environment.IsPrivilegedProcess) throw new UnmetNeedException("needs root, or user namespaces and the program ip");
     }
 
     /// <summary>Each of these is the name of a program on the PATH, or the absolute path of a file or folder.</summary>
     public static void Installed(params string[] names)
     {
+        FullRun("need other programs, such as kubectl, etcd, restic or a container engine");
         string[] folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
         foreach (string name in names)
         {
             if (!folders.Any(folder => Path.Exists(Path.Combine(folder, name)))) throw new UnmetNeedException($"needs {name}");
         }
+    }
+
+    /// <param name="because">Continues the words "these tests".</param>
+    public static void FullRun(string because)
+    {
+        if (TestRun.IsQuick) throw new UnmetNeedException(TestRun.OnlyInFull + because);
     }
 }
 

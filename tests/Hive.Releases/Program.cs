@@ -10,6 +10,10 @@ switch (args)
     case ["sample", var program, var name] when File.Exists(program) && Sample.IsFreeName(name):
         Console.WriteLine(await SampleMaker.MakeAsync(Path.GetFullPath(program), name));
         return 0;
+    // ./test full builds the last release ahead of the tests, which have no network.
+    case ["last"]:
+        Console.WriteLine(await Programs.OfAsync(Programs.Releases[^1]));
+        return 0;
     default:
         await Console.Error.WriteLineAsync($"""
             usage: ./test upgrade [SCENE...]     SCENE: {string.Join(", ", UpgradeCommand.Scenes.Keys)}

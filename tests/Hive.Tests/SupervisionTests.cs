@@ -63,7 +63,7 @@ public sealed class SupervisionTests
     private static string CopyOfHive(string folder, string name)
     {
         Directory.CreateDirectory(folder);
-        foreach (string entry in Directory.EnumerateFileSystemEntries(AppContext.BaseDirectory).Where(entry => entry != Tool.Hive))
+        foreach (string entry in Directory.EnumerateFileSystemEntries(Path.GetDirectoryName(Tool.Hive)!).Where(entry => entry != Tool.Hive))
         {
             File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(entry)), entry);
         }

@@ -70,7 +70,7 @@ public sealed class ServiceMachines : IAsyncDisposable
     {
         lock (_built) _built.Add(machine);
         string name = string.Create(CultureInfo.InvariantCulture, $"m{machine}");
-        (await Tool.RunAsync(Script, ["on", Folder(machine), name, Address(machine), _id, AppContext.BaseDirectory])).Must();
+        (await Tool.RunAsync(Script, ["on", Folder(machine), name, Address(machine), _id, Path.GetDirectoryName(Tool.Hive)!])).Must();
     }
 
     /// <summary>Cuts the power.</summary>

@@ -30,8 +30,8 @@ public static class Tool
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
 
-    /// <summary>The program under test. It is built next to the tests.</summary>
-    public static string Hive { get; } = Path.Combine(AppContext.BaseDirectory, "hive");
+    /// <summary>The program under test.</summary>
+    public static string Hive => TestRun.Hive;
 
     /// <summary>The folder in which <c>./test</c> installs programs for the tests.</summary>
     public static string Installed => Environment.GetEnvironmentVariable("HIVE_TEST_TOOLS")

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
+using SharpCompress.Compressors.Xz;
 
 namespace Hive.Releases.Samples;
 
@@ -48,8 +49,13 @@ internal static class Sample
     {
         // A release that did not encrypt Secrets has left no such file.
         File.Delete(Path.Combine(cluster.Pki, "secrets.keys"));
-        Needs.Installed("xz");
-        (await Tool.RunAsync("tar", ["-xJf", Path.Combine(Folder, name + Extension), "-C", cluster.Folder])).Must();
+        string tar = Path.Combine(cluster.Folder, "sample.tar");
+        await using (FileStream packed = File.OpenRead(Path.Combine(Folder, name + Extension)), unpacked = File.Create(tar))
+        {
+            using var xz = new XZStream(packed);
+            xz.CopyTo(unpacked);
+        }
+        (await Tool.RunAsync("tar", ["-xf", tar, "-C", cluster.Folder])).Must();
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(cluster.Folder, AnswersFile)))!;
     }
 }

@@ -6,6 +6,7 @@ using static Hive.Releases.QueenClient;
 namespace Hive.Releases.Samples;
 
 /// <summary>This build opens what earlier programs stored, and answers as they did.</summary>
+[InQuickRun]
 public sealed class SampleTests
 {
     public static TheoryData<string> Samples => [.. Sample.Names];
@@ -17,6 +18,7 @@ public sealed class SampleTests
     [MemberData(nameof(Samples))]
     public async Task Data_folders_of_queen_and_drone_open_whole(string sample)
     {
+        Needs.Namespaces();
         await using TestCluster cluster = await Sample.CreateClusterAsync(Programs.Current);
         JsonNode stored = await Sample.UnpackAsync(sample, cluster);
         using var queen = new QueenClient(cluster, Sample.Queen);

@@ -1,0 +1,71 @@
+namespace Hive.Runner;
+
+/// <summary>The builds of a run, and the checks of the sources.</summary>
+internal sealed class Builds(Request request, Commands commands, Results results)
+{
+    /// <summary>The folder that <c>./hive</c> builds into as well. The native executable is made from the same assemblies.</summary>
+    public const string Managed = "artifacts/managed";
+
+    public static readonly string NativeProgram = Path.GetFullPath(Path.Combine(Managed, "bin", "Hive.Native", "release", "hive"));
+
+    /// <summary>The exit code of <c>tools/checks/check</c> if its program is not installed.</summary>
+    private const int NotInstalled = 3;
+
+    private static readonly string[] Build = ["dotnet", "build", "-c", "Release", "-v", "quiet", "-nologo", "-clp:NoSummary"];
+
+    public Task<bool> BuildManagedAsync() =>
+        BuildAsync("the build", [.. Build, "Hive.sln", "-p:HiveNative=false", "--artifacts-path", Managed]);
+
+    public async Task<bool> BuildNativeAsync()
+    {
+        // The executable names the last commit that changed it. With the newest one, each commit would compile it again.
+        Ended git = await commands.RunAsync(LogOf("commit"), ["git", "log", "-1", "--format=%H", "--", "src", "Directory.*", "cluster.json"]);
+        string[] commit = git.ExitCode == 0 ? [$"-p:SourceRevisionId={git.LastLines(1)}"] : [];
+        return await BuildAsync("the native build",
+            [.. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeForTests=true", .. commit, "--artifacts-path", Managed]);
+    }
+
+    /// <summary>Builds the last release for the test of the upgrade, unless an earlier run did.</summary>
+    public Task<bool> BuildLastReleaseAsync() =>
+        BuildAsync("the build of the last release", [Path.Combine(Managed, "bin", "Hive.Releases", "release", "Hive.Releases"), "last"]);
+
+    /// <summary>
+    /// Builds all projects with the analyzers. No test waits for this, so it takes only the time that
+    /// they leave. It has its own compiler server, which inherits that priority.
+    /// </summary>
+    public Task AnalyzeAsync() => CheckAsync("the C#",
+    [
+        "SharedCompilationId=hive-analyzers", "nice", "-n", "19",
+        .. Build, "Hive.sln", "-p:HiveNative=false", "-p:RunAnalyzers=true", "--artifacts-path", "artifacts/analyzed",
+    ]);
+
+    public async Task CheckSourcesAsync()
+    {
+        await CheckAsync("the format",
+            ["dotnet", "format", "whitespace", "--folder", ".", "--exclude", "artifacts", ".hive", "--verify-no-changes"]);
+        await CheckAsync("the scripts", ["tools/checks/check", "shell"]);
+        await CheckAsync("the JavaScript", ["tools/checks/check", "javascript"]);
+        await CheckAsync("the dashboard's types", ["tools/checks/check", "types"]);
+    }
+
+    private static string Errors(Ended ended) => string.Join('\n', File.ReadLines(ended.Log).Distinct());
+
+    private string LogOf(string name) =>
+        Path.Combine(request.Logs, string.Concat(name.Select(letter => char.IsLetter(letter) ? letter : '-')).Trim('-') + ".log");
+
+    private async Task<bool> BuildAsync(string name, string[] command)
+    {
+        Commands.Say($"{name} begins");
+        Ended ended = await commands.RunAsync(LogOf(name), command);
+        results.Add(new Part(name, ended.Took, ended.Processor, ended.ExitCode == 0 ? [] : [new(name, Outcome.Failed, Errors(ended))]));
+        return ended.ExitCode == 0;
+    }
+
+    /// <summary>A check counts as one test.</summary>
+    private async Task CheckAsync(string name, string[] command)
+    {
+        Ended ended = await commands.RunAsync(LogOf(name), command);
+        Outcome outcome = ended.ExitCode switch { 0 => Outcome.Passed, NotInstalled => Outcome.Skipped, _ => Outcome.Failed };
+        results.Add(new Part($"the check of {name}", ended.Took, ended.Processor, [new($"the check of {name}", outcome, Errors(ended))]));
+    }
+}

@@ -1,0 +1,82 @@
+using System.Xml.Linq;
+
+namespace Hive.Runner;
+
+/// <summary>Runs test projects in hosts side by side, each in namespaces of its own.</summary>
+internal sealed class Hosts(Request request, Commands commands, Results results, Isolation isolation)
+{
+    /// <summary>The folder, among the logs, in which failed classes leave the logs of their clusters.</summary>
+    public const string Classes = "classes";
+
+    private const string Isolated = "tests/isolated";
+
+    /// <summary>Ends a host that hangs.</summary>
+    private const string Limit = "45m";
+
+    /// <summary>Variables for all later hosts, as <c>NAME=VALUE</c>.</summary>
+    public string[] Variables { get; set; } = [];
+
+    public static async Task<Isolation> FindIsolationAsync(Request request, Commands commands)
+    {
+        string log = Path.Combine(request.Logs, "isolation.log");
+        async Task<bool> WorksAsync(params string[] options) =>
+            (await commands.RunAsync(log, [Isolated, .. options, "--tmp", "memory", "true"])).ExitCode == 0;
+
+        bool wantsRoot = Environment.IsPrivilegedProcess && request.Mode != Mode.Quick;
+        if (!wantsRoot && await WorksAsync("--as", "user")) return Isolation.User;
+        if (await WorksAsync()) return Isolation.Root;
+        Commands.Say("the tests share this machine's network, because it allows no user namespaces or lacks the program ip");
+        return Isolation.None;
+    }
+
+    /// <summary>The results that an earlier run left in this folder.</summary>
+    public static string ResultsFile(string logs, TestProject project, int host) => Path.Combine(logs, $"{project.Name}.{host}.trx");
+
+    /// <summary>Runs the projects in their order, in at most this many hosts at once.</summary>
+    public Task RunAsync(IEnumerable<TestProject> projects, int atOnce)
+    {
+        // Without namespaces, the tests of a full run would meet on fixed ports and bridges.
+        bool canShare = isolation != Isolation.None && request.Mode is not (Mode.Quick or Mode.Chosen);
+        IEnumerable<(TestProject Project, int Number)> hosts =
+            projects.SelectMany(project => Enumerable.Range(1, project.StartsHive && canShare ? atOnce : 1).Select(host => (project, host)));
+        var limit = new ParallelOptions { MaxDegreeOfParallelism = isolation == Isolation.None && request.IsNative ? 1 : atOnce };
+        return Parallel.ForEachAsync(hosts, limit, async (host, _) => await RunAsync(host.Project, host.Number));
+    }
+
+    private async Task RunAsync(TestProject project, int number)
+    {
+        string logs = Path.GetFullPath(request.Logs), name = $"{project.Name}.{number}", trx = ResultsFile(logs, project, number);
+        List<string> variables = [.. Variables, $"{TestRun.LogsVariable}={Path.Combine(logs, Classes)}"];
+        if (request.Mode == Mode.Quick) variables.Add($"{TestRun.QuickVariable}=1");
+        if (project.StartsHive)
+        {
+            string claims = Directory.CreateDirectory(Path.Combine(logs, "claims", project.Name)).FullName;
+            if (Path.Exists(Path.Combine(claims, TestRun.AllClaimed + TestRun.Claim))) return;
+            variables.Add($"{TestRun.ClaimsVariable}={claims}");
+        }
+
+        string tmp = Directory.CreateTempSubdirectory("hive-host-").FullName;
+        Ended ended = await commands.RunAsync(Path.Combine(logs, name + ".log"),
+        [
+            .. variables, .. IsolationOf(project, tmp), "timeout", "--foreground", Limit,
+            "dotnet", "test", Path.Combine(project.Folder, project.Name + ".dll"), "--nologo",
+            "--results-directory", logs, "--logger", $"trx;LogFileName={Path.GetFileName(trx)}", .. request.Words,
+        ]);
+        await commands.RunAsync(Path.Combine(logs, "clean-up.log"), ["rm", "-rf", "--one-file-system", tmp]);
+
+        XDocument? written = File.Exists(trx) ? XDocument.Load(trx) : null;
+        List<TestResult> tests = TestResult.OfHost(name, written, ended.ExitCode, () => ended.LastLines(30));
+        if (tests.Count > 0) results.Add(new Part(project.Name, ended.Took, ended.Processor, tests));
+    }
+
+    private string[] IsolationOf(TestProject project, string tmp)
+    {
+        string[] own = ["--tmp", project.KeepsDataInMemory ? "memory" : tmp];
+        return isolation switch
+        {
+            Isolation.User => [Isolated, "--as", project.Mounts ? "root" : "user", .. own],
+            Isolation.Root => [Isolated, .. own],
+            Isolation.None or _ => [$"TMPDIR={tmp}"],
+        };
+    }
+}

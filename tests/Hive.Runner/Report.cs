@@ -1,0 +1,78 @@
+namespace Hive.Runner;
+
+/// <summary>The verdict of a run, and its last lines: where the time went, what failed, and what did not run.</summary>
+internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool isSkippingAllowed)
+{
+    private const int SlowestTests = 20, DetailedFailures = 20, LinesOfFailure = 40, LongestName = 200;
+
+    private readonly ILookup<Outcome, TestResult> _tests = TestsOf(request, parts).ToLookup(test => test.Outcome);
+
+    public bool IsGreen => Count(Outcome.Failed) == 0 && (isSkippingAllowed || Count(Outcome.Skipped) == 0);
+
+    public static string Minutes(TimeSpan time) => $"{(int)time.TotalMinutes}:{time.Seconds:00}";
+
+    public void Write(TextWriter to, TimeSpan took)
+    {
+        WriteTimes(to, took);
+        WriteFailures(to);
+        if (Count(Outcome.Skipped) > 0) to.WriteLine();
+        foreach (TestResult test in _tests[Outcome.Skipped].OrderBy(test => test.Name, StringComparer.Ordinal))
+        {
+            to.WriteLine($"skipped: {test.Name} ({test.Detail})");
+        }
+        if (!isSkippingAllowed && Count(Outcome.Skipped) > 0) to.WriteLine("A skipped test fails this run.");
+        if (request.Mode == Mode.Quick) WriteLeftOut(to);
+        to.WriteLine();
+        to.WriteLine($"{Count(Outcome.Passed)} passed, {Count(Outcome.Failed)} failed, {Count(Outcome.Skipped)} skipped");
+    }
+
+    private static List<TestResult> TestsOf(Request request, IReadOnlyList<Part> parts)
+    {
+        List<TestResult> tests = [.. parts.SelectMany(part => part.Tests)];
+        if (tests.Count == 0) tests.Add(new("the choice of tests", Outcome.Failed, $"no test matches {string.Join(' ', request.Words)}"));
+        return tests;
+    }
+
+    private static TimeSpan Sum(IEnumerable<TimeSpan> times) => times.Aggregate(TimeSpan.Zero, (sum, time) => sum + time);
+
+    private int Count(Outcome outcome) => _tests[outcome].Count();
+
+    private void WriteTimes(TextWriter to, TimeSpan took)
+    {
+        to.WriteLine("\n  time  processor  tests  part (the times of its hosts are added)");
+        foreach (IGrouping<string, Part> row in parts.GroupBy(part => part.Name).OrderByDescending(row => row.Sum(part => part.Took.Ticks)))
+        {
+            int tests = row.SelectMany(part => part.Tests).Count(test => test.Outcome is Outcome.Passed or Outcome.Failed);
+            to.WriteLine(
+                $"{Minutes(Sum(row.Select(part => part.Took))),6} {Minutes(Sum(row.Select(part => part.Processor))),10} {tests,6}  {row.Key}");
+        }
+        to.WriteLine($"{Minutes(took),6} {Minutes(Sum(parts.Select(part => part.Processor))),10}         the whole run");
+
+        TestResult[] slowest = [.. _tests[Outcome.Passed].Concat(_tests[Outcome.Failed])
+            .Where(test => test.Method is not null).OrderByDescending(test => test.Took).Take(SlowestTests)];
+        if (slowest.Length > 0) to.WriteLine("\n  time  slowest tests");
+        foreach (TestResult test in slowest) to.WriteLine($"{Minutes(test.Took),6}  {test.Name[..Math.Min(test.Name.Length, LongestName)]}");
+    }
+
+    private void WriteFailures(TextWriter to)
+    {
+        foreach ((int index, TestResult test) in _tests[Outcome.Failed].Index())
+        {
+            to.WriteLine($"\nFAILED {test.Name}");
+            IEnumerable<string> lines = test.Detail.Split('\n').Where(line => !line.StartsWith("   at System.", StringComparison.Ordinal));
+            foreach (string line in lines.Take(index < DetailedFailures ? LinesOfFailure : 1)) to.WriteLine($"  {line}");
+            if (test.Method is not null) to.WriteLine($"  to repeat it: {request.RepeatCommand(test.Method)}");
+        }
+        if (Count(Outcome.Failed) == 0) return;
+        to.WriteLine($"\nThe whole output is in {request.Logs}/. The logs of clusters are in {request.Logs}/{Hosts.Classes}/, by failed class.");
+    }
+
+    private void WriteLeftOut(TextWriter to)
+    {
+        to.WriteLine("\nOnly `./test full` builds the native executable, checks the sources with analyzers, and runs these tests:");
+        foreach (IGrouping<string, TestResult> need in _tests[Outcome.OnlyInFull].GroupBy(test => test.Detail).OrderBy(need => -need.Count()))
+        {
+            to.WriteLine($"{need.Count(),6} that {need.Key[TestRun.OnlyInFull.Length..]}");
+        }
+    }
+}

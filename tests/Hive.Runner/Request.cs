@@ -1,0 +1,51 @@
+namespace Hive.Runner;
+
+internal enum Mode
+{
+    /// <summary>All that needs nothing but the SDK.</summary>
+    Quick,
+
+    /// <summary>The tests that the arguments select, on the managed build, as far as the machine allows.</summary>
+    Chosen,
+
+    Full,
+
+    /// <summary>A full run that takes over the projects that the last quick run has passed whole.</summary>
+    Rest,
+
+    Lint,
+}
+
+/// <summary>The arguments of <c>./test</c>.</summary>
+/// <param name="Words">Are handed to <c>dotnet test</c>.</param>
+internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
+{
+    public bool IsNative => Mode is Mode.Full or Mode.Rest;
+
+    public bool IsFiltered => Words.Any(word => word.StartsWith("--filter", StringComparison.Ordinal));
+
+    public bool ChecksSources => Mode == Mode.Lint || (IsNative && !IsFiltered);
+
+    /// <summary>The folder for the logs and results of this run.</summary>
+    public string Logs => LogsOf(Mode == Mode.Rest ? Mode.Full : Mode);
+
+    public static string LogsOf(Mode mode) => Path.Combine("artifacts", "test-logs", mode.ToString().ToLowerInvariant());
+
+    /// <summary>Returns null if the first word is neither a command nor an option.</summary>
+    public static Request? Parse(string[] words)
+    {
+        Request? request = words switch
+        {
+            ["fast", .. var rest] => new(Mode.Quick, rest),
+            ["full", .. var rest] => new(Mode.Full, rest),
+            ["rest"] => new(Mode.Rest, []),
+            ["lint", ..] => new(Mode.Lint, []),
+            [] or [['-', ..], ..] => new(Mode.Quick, words),
+            _ => null,
+        };
+        return request is { Mode: Mode.Quick, IsFiltered: true } ? request with { Mode = Mode.Chosen } : request;
+    }
+
+    /// <summary>The command that runs one test method again.</summary>
+    public string RepeatCommand(string method) => $"./test {(IsNative ? "full " : "")}--filter FullyQualifiedName={method}";
+}

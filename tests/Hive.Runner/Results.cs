@@ -1,0 +1,76 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Xml.Linq;
+
+namespace Hive.Runner;
+
+internal enum Outcome
+{
+    Passed,
+    Failed,
+
+    /// <summary>The machine lacks something that the test needs.</summary>
+    Skipped,
+
+    /// <summary>The quick run leaves the test out on every machine.</summary>
+    OnlyInFull,
+}
+
+/// <summary>The result of a test, or of a check that counts as one.</summary>
+/// <param name="Detail">Why it failed or did not run.</param>
+/// <param name="Method">The full name of the test's method. Null for a check.</param>
+internal sealed record TestResult(string Name, Outcome Outcome, string Detail = "", TimeSpan Took = default, string? Method = null)
+{
+    private static readonly XNamespace Trx = "http://microsoft.com/schemas/VisualStudio/TeamTest/2010";
+
+    /// <summary>Reads the results of one host. A host that ended badly without a failed test adds a failure of its own.</summary>
+    /// <param name="trx">The host's results. Null if it wrote none.</param>
+    public static List<TestResult> OfHost(string host, XDocument? trx, int exitCode, Func<string> readLog)
+    {
+        List<TestResult> results = trx is null ? [] : Read(trx);
+        bool isAborted = trx?.Descendants(Trx + "RunInfo").Any(info => info.Value.Contains("run was aborted", StringComparison.Ordinal)) ?? true;
+        bool isExplained = exitCode == 0 || results.Exists(result => result.Outcome == Outcome.Failed);
+        if (isAborted || !isExplained) results.Add(new($"the host {host}", Outcome.Failed, $"exit code {exitCode}\n{readLog()}"));
+        return results;
+    }
+
+    public static List<TestResult> Read(XDocument trx)
+    {
+        ILookup<string?, string> methods = trx.Descendants(Trx + "TestMethod").ToLookup(
+            method => (string?)method.Parent!.Attribute("id"),
+            method => $"{(string?)method.Attribute("className")}.{(string?)method.Attribute("name")}");
+        return [.. trx.Descendants(Trx + "UnitTestResult").Select(test => Read(test, methods[(string?)test.Attribute("testId")].First()))];
+    }
+
+    private static TestResult Read(XElement test, string method)
+    {
+        string detail = string.Join('\n', test.Descendants(Trx + "ErrorInfo").Elements().Select(part => part.Value));
+        Outcome outcome = (string?)test.Attribute("outcome") switch
+        {
+            "Passed" => Outcome.Passed,
+            "NotExecuted" => detail.StartsWith(TestRun.OnlyInFull, StringComparison.Ordinal) ? Outcome.OnlyInFull : Outcome.Skipped,
+            _ => Outcome.Failed,
+        };
+        var took = TimeSpan.Parse((string?)test.Attribute("duration") ?? "0", CultureInfo.InvariantCulture);
+        return new TestResult((string)test.Attribute("testName")!, outcome, detail, took, method);
+    }
+}
+
+/// <summary>A build, a check or one host of a project. The parts of one name share a row of the report.</summary>
+internal sealed record Part(string Name, TimeSpan Took, TimeSpan Processor, IReadOnlyList<TestResult> Tests);
+
+/// <summary>Collects the parts of a run as they end.</summary>
+internal sealed class Results
+{
+    private readonly ConcurrentQueue<Part> _parts = new();
+
+    public IReadOnlyList<Part> Parts => [.. _parts];
+
+    public void Add(Part part)
+    {
+        _parts.Enqueue(part);
+        int Count(Outcome outcome) => part.Tests.Count(test => test.Outcome == outcome);
+        string counts = part.Tests.Count == 0 ? "" : $": {Count(Outcome.Passed)} passed, {Count(Outcome.Failed)} failed";
+        Commands.Say($"{part.Name} ended{counts}");
+    }
+}

@@ -1,0 +1,31 @@
+namespace Hive.Runner;
+
+/// <summary>A project with tests.</summary>
+/// <param name="StartsHive">Whether its tests start the program. They mostly wait, so several hosts share its classes.</param>
+internal sealed record TestProject(string Name, bool StartsHive)
+{
+    /// <summary>These start first, in this order, because they have the longest classes.</summary>
+    private static readonly string[] Slowest =
+        ["Hive.Simulation", "Hive.Drone.Tests", "Hive.EndToEnd", "Hive.Releases", "Hive.Jepsen.Tests", "Hive.Tests"];
+
+    public string Folder => Path.Combine(Builds.Managed, "bin", Name, "release");
+
+    /// <summary>The drones of the stored samples mount volumes. All other tests that need no root run as an ordinary user.</summary>
+    public bool Mounts => Name == "Hive.Releases";
+
+    /// <summary>Clusters are faster in memory. Jepsen keeps the disk, because faults must also fall into its syncs.</summary>
+    public bool KeepsDataInMemory => StartsHive && Name != "Hive.Jepsen.Tests";
+
+    /// <summary>All test projects except Hive.Peers, which has a command of its own.</summary>
+    public static List<TestProject> FindAll() =>
+    [
+        .. from folder in Directory.GetDirectories("tests")
+           let name = Path.GetFileName(folder)
+           let file = Path.Combine(folder, name + ".csproj")
+           where File.Exists(file) && name != "Hive.Peers"
+           let text = File.ReadAllText(file)
+           where text.Contains("<IsTestProject>true", StringComparison.Ordinal)
+           orderby (uint)Array.IndexOf(Slowest, name), name
+           select new TestProject(name, text.Contains("/Hive.csproj", StringComparison.Ordinal)),
+    ];
+}

@@ -1,0 +1,100 @@
+using System.Xml.Linq;
+using Xunit;
+
+namespace Hive.Runner;
+
+/// <summary>A run is green only if tests ran and none of them failed.</summary>
+public sealed class VerdictTests
+{
+    private const string Aborted = "<RunInfo><Text>The active test run was aborted. Reason: Test host process crashed</Text></RunInfo>";
+
+    [Fact]
+    public void Filter_that_matches_no_test_fails()
+    {
+        (bool isGreen, string text) = Judge(["--filter", "Nothing"], Host(exitCode: 0));
+
+        Assert.False(isGreen);
+        Assert.Contains("no test matches --filter Nothing", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Failure_is_shown_with_the_command_that_repeats_it()
+    {
+        (bool isGreen, string text) = Judge(["full"], Host(exitCode: 1, ("Passed", ""), ("Failed", "wrong value")));
+
+        Assert.False(isGreen);
+        Assert.Contains("FAILED A.Tests.Case1(x: 1)\n  wrong value\n", text, StringComparison.Ordinal);
+        Assert.Contains("./test full --filter FullyQualifiedName=A.Tests.Case1\n", text, StringComparison.Ordinal);
+        Assert.EndsWith("\n1 passed, 1 failed, 0 skipped\n", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Host_that_ends_badly_fails_although_its_tests_passed() => Assert.False(Judge([], Host(exitCode: 124, ("Passed", ""))).IsGreen);
+
+    [Fact]
+    public void Host_without_results_fails() => Assert.False(Judge([], TestResult.OfHost("A.1", trx: null, exitCode: 0, () => "")).IsGreen);
+
+    [Fact]
+    public void Crash_of_a_host_is_reported_beside_a_failed_test()
+    {
+        XDocument trx = Trx(Aborted, [("Failed", "wrong value")]);
+
+        Assert.Equal(["A.Tests.Case0(x: 1)", "the host A.1"], TestResult.OfHost("A.1", trx, exitCode: 1, () => "").Select(test => test.Name));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Skipped_test_is_named_and_passes_only_where_skipping_is_allowed(bool isAllowed)
+    {
+        (bool isGreen, string text) = Judge([], Host(exitCode: 0, ("Passed", ""), ("NotExecuted", "needs restic")), isAllowed);
+
+        Assert.Equal(isAllowed, isGreen);
+        Assert.Contains("skipped: A.Tests.Case1(x: 1) (needs restic)", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Tests_of_the_full_run_are_counted_by_need_and_are_not_skipped()
+    {
+        (string, string) left = ("NotExecuted", TestRun.OnlyInFull + "need root");
+
+        (bool isGreen, string text) = Judge([], Host(exitCode: 0, ("Passed", ""), left, left), isSkippingAllowed: false);
+
+        Assert.True(isGreen);
+        Assert.EndsWith("     2 that need root\n\n1 passed, 0 failed, 0 skipped\n", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "Quick")]
+    [InlineData("fast", "Quick")]
+    [InlineData("--filter X", "Chosen")]
+    [InlineData("fast --filter=X", "Chosen")]
+    [InlineData("full --filter X", "Full")]
+    [InlineData("lint", "Lint")]
+    [InlineData("ful", null)]
+    public void Words_choose_the_mode(string words, string? mode) =>
+        Assert.Equal(mode, Request.Parse(words.Split(' ', StringSplitOptions.RemoveEmptyEntries))?.Mode.ToString());
+
+    private static (bool IsGreen, string Text) Judge(string[] words, List<TestResult> tests, bool isSkippingAllowed = true)
+    {
+        var report = new Report(Request.Parse(words)!, [new Part("A", default, default, tests)], isSkippingAllowed);
+        using var text = new StringWriter();
+        report.Write(text, default);
+        return (report.IsGreen, text.ToString());
+    }
+
+    private static List<TestResult> Host(int exitCode, params (string Outcome, string Message)[] tests) =>
+        TestResult.OfHost("A.1", Trx("", tests), exitCode, () => "");
+
+    private static XDocument Trx(string infos, (string Outcome, string Message)[] tests)
+    {
+        IEnumerable<string> results = tests.Select((test, i) => $"""
+            <UnitTestResult testId="{i}" testName="A.Tests.Case{i}(x: 1)" duration="00:00:01.5" outcome="{test.Outcome}">
+              <Output><ErrorInfo><Message>{test.Message}</Message></ErrorInfo></Output>
+            </UnitTestResult>
+            <UnitTest id="{i}"><TestMethod className="A.Tests" name="Case{i}" /></UnitTest>
+            """);
+        return XDocument.Parse(
+            $"""<TestRun xmlns="http://microsoft.com/schemas/VisualStudio/TeamTest/2010">{string.Concat(results)}{infos}</TestRun>""");
+    }
+}
