@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Hive.Jepsen.Histories;
 using Hive.Jepsen.Members;
 using Hive.Jepsen.Reports;
 using Hive.Jepsen.Runs;
@@ -53,10 +52,4 @@ catch (Exception failure) when (failure is TimeoutException or InvalidOperationE
     return Inconclusive;
 }
 
-async Task<RunResult> ExecuteAsync(RunOptions options, TextWriter progress)
-{
-    RunResult result = await new Run(options, progress).ExecuteAsync(stop.Token);
-    await File.WriteAllTextAsync(Path.Combine(result.Folder, "history.edn"), Edn.Write(result.History));
-    await File.WriteAllTextAsync(Path.Combine(result.Folder, "report.html"), HtmlReport.Write(result));
-    return result;
-}
+Task<RunResult> ExecuteAsync(RunOptions options, TextWriter progress) => new Run(options, progress).ExecuteAsync(stop.Token);

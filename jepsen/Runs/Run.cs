@@ -4,21 +4,27 @@ using Hive.Jepsen.Clients;
 using Hive.Jepsen.Histories;
 using Hive.Jepsen.Members;
 using Hive.Jepsen.Nemeses;
+using Hive.Jepsen.Reports;
 using Hive.Jepsen.Workloads;
 
 namespace Hive.Jepsen.Runs;
 
 /// <summary>
 /// One run: starts the members, runs the workload with faults, ends all faults, makes the final
-/// reads, and checks the history.
+/// reads, checks the history, and writes history and report into its folder.
 /// </summary>
 public sealed class Run(RunOptions options, TextWriter console)
 {
     private const int WorkersOfOneMember = 2;
     private const int WorkersOfAnyMember = 2;
     private const int FinalTries = 10;
-    private static readonly TimeSpan ObserverTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ObserverTimeout = TimeSpan.FromSeconds(30), CatchUpTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Gets the run's folder when the time is up. Workload and faults go on until its task completes.
+    /// </summary>
+    public Func<string, Task> Overtime { get; init; } = _ => Task.CompletedTask;
 
     private int Workers => options.Members * WorkersOfOneMember + WorkersOfAnyMember;
 
@@ -45,6 +51,14 @@ public sealed class Run(RunOptions options, TextWriter console)
         string folder = Path.Combine(options.Store,
             $"{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}-{options.Workload}-{options.Nemesis}-{options.Members}-{options.Seed}");
         Directory.CreateDirectory(folder);
+        RunResult result = await JudgeAsync(folder, cancellation);
+        await File.WriteAllTextAsync(Path.Combine(folder, "history.edn"), Edn.Write(result.History), CancellationToken.None);
+        await File.WriteAllTextAsync(Path.Combine(folder, "report.html"), HtmlReport.Write(result), CancellationToken.None);
+        return result;
+    }
+
+    private async Task<RunResult> JudgeAsync(string folder, CancellationToken cancellation)
+    {
         MemberNeeds needs = _workload.Needs | NemesisCatalog.Needs(options.Nemeses.SelectMany(track => track));
         await using Cluster cluster = await Cluster.StartAsync(options.Programs, options.Members, needs, folder, cancellation);
         await console.WriteLineAsync($"{options.Members} members serve; {cluster.Network.Description}");
@@ -61,7 +75,7 @@ public sealed class Run(RunOptions options, TextWriter console)
         Task probed = probes.RunAsync(probing.Token);
         try
         {
-            until = await WorkUntilTimeIsUpAsync(cluster, faults, cancellation);
+            until = await WorkUntilTimeIsUpAsync(cluster, folder, faults, cancellation);
             cancellation.ThrowIfCancellationRequested();
             await Task.WhenAll(Enumerable.Range(0, options.Members).Select(m => FinishAsync(cluster, m, cancellation)));
             watching.CancelAfter(ObserverTimeout);
@@ -82,17 +96,21 @@ public sealed class Run(RunOptions options, TextWriter console)
     }
 
     /// <returns>When the clients were told to stop. Faults end only after that.</returns>
-    private async Task<long> WorkUntilTimeIsUpAsync(Cluster cluster, ConcurrentQueue<FaultSpan> faults, CancellationToken cancellation)
+    private async Task<long> WorkUntilTimeIsUpAsync(
+        Cluster cluster, string folder, ConcurrentQueue<FaultSpan> faults, CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task[] tracks = [.. options.Nemeses.Select(
             (kinds, number) => new FaultTrack(cluster, kinds, number, SeedOfFaults, _recorder, faults).RunAsync(stop.Token))];
         Task[] workers = [.. Enumerable.Range(0, Workers).Select(w => WorkAsync(cluster, w, stop.Token, cancellation))];
         await Task.Delay(options.Time, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task overtime = Overtime(folder);
+        await overtime.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         long until = _recorder.Now;
         await stop.CancelAsync();
         await Task.WhenAll(tracks);
         await Task.WhenAll(workers);
+        await overtime;
         return until;
     }
 
@@ -138,6 +156,7 @@ public sealed class Run(RunOptions options, TextWriter console)
             return;
         }
         using MemberClient client = cluster.Connect(member);
+        await CatchUpAsync(client.Member, cancellation);
         int process = _recorder.NewProcess();
         foreach (Step step in _workload.Final())
         {
@@ -145,6 +164,21 @@ public sealed class Run(RunOptions options, TextWriter console)
             {
                 await Task.Delay(PauseAfterFailure, cancellation);
             }
+        }
+    }
+
+    /// <summary>A watch that does not deliver acknowledged writes on a healthy member fails the run.</summary>
+    private async Task CatchUpAsync(string member, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(CatchUpTimeout);
+        try
+        {
+            await _workload.CatchUpAsync(member, limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            _stuck.Enqueue($"{member} serves, but its watches did not reach the newest write within {CatchUpTimeout.TotalSeconds} s");
         }
     }
 

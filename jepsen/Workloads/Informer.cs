@@ -18,6 +18,14 @@ internal sealed class Informer(string name, ObjectClient client, string member, 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(200);
 
     private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
+    private long _position;
+
+    /// <summary>The revision up to which it knows all changes. Zero while it needs a new list.</summary>
+    public long Position
+    {
+        get => Interlocked.Read(ref _position);
+        private set => Interlocked.Exchange(ref _position, value);
+    }
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -44,6 +52,7 @@ internal sealed class Informer(string name, ObjectClient client, string member, 
         ListReply reply = await ListQuietlyAsync(stop);
         Record(index, invoked, new ObjectActions.List(reply.Objects), reply.Fate, reply.Revision, reply.Error);
         foreach (ObjectState seen in reply.Objects) _seen.Add(seen.Name);
+        Position = reply.Revision;
         if (reply.Revision == 0) await Task.Delay(PauseAfterFailure, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return reply.Revision;
     }
@@ -72,6 +81,7 @@ internal sealed class Informer(string name, ObjectClient client, string member, 
         await foreach (ObjectEvent happened in client.WatchAsync(after, seconds, limit.Token))
         {
             told.Add(happened);
+            Position = happened.Type == ObjectEvent.Error ? 0 : happened.Object.Version;
             if (happened.IsChange) _seen.Add(happened.Object.Name);
             if (SawAll || told.Count >= most || happened.Type == ObjectEvent.Error) break;
         }

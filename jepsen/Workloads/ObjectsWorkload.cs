@@ -21,7 +21,10 @@ public sealed class ObjectsWorkload : IWorkload
     private const int Names = 8;
     private const int InformersOfOneMember = 2;
     private const int KeptRevisions = 10;
+    private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(20);
 
+    private readonly ConcurrentDictionary<Informer, string> _membersOfInformers = new();
+    private readonly Lock _noting = new();
     private readonly ConcurrentDictionary<string, ObjectState> _remembered = new(StringComparer.Ordinal);
     private long _value;
     private long _newest;
@@ -33,8 +36,12 @@ public sealed class ObjectsWorkload : IWorkload
     {
         var ends = Enumerable.Range(0, members).Select(m => EndOf(Cluster.Name(m))).ToHashSet(StringComparer.Ordinal);
         return Enumerable.Range(0, members * InformersOfOneMember).Select(i => new Observer(i % members, (client, recorder, stop) =>
-            new Informer($"informer {i + 1}", client.Objects, client.Member, recorder,
-                new Random(unchecked(seed * 7919 + i)), ends).RunAsync(stop)));
+        {
+            var random = new Random(unchecked(seed * 7919 + i));
+            var informer = new Informer($"informer {i + 1}", client.Objects, client.Member, recorder, random, ends);
+            _membersOfInformers[informer] = client.Member;
+            return informer.RunAsync(stop);
+        }));
     }
 
     public Step Next(Random random)
@@ -48,6 +55,20 @@ public sealed class ObjectsWorkload : IWorkload
             < 12 => new Step(name, (client, cancellation) => GetAsync(client, name, cancellation)),
             _ => new Step(name, (client, cancellation) => WriteAsync(client, name, stale, remembers, cancellation)),
         };
+    }
+
+    /// <summary>
+    /// Waits until the member's informers have reached the newest write, which is never compacted.
+    /// An informer that is still behind the compaction would list again after the final list, and
+    /// could not be compared with it.
+    /// </summary>
+    public async Task CatchUpAsync(string member, CancellationToken cancellation)
+    {
+        long newest = Interlocked.Read(ref _newest);
+        foreach (Informer informer in _membersOfInformers.Where(pair => pair.Value == member).Select(pair => pair.Key))
+        {
+            while (informer.Position < newest) await Task.Delay(PollPause, cancellation);
+        }
     }
 
     /// <summary>
@@ -125,7 +146,7 @@ public sealed class ObjectsWorkload : IWorkload
 
     private Done Noted(Done done)
     {
-        if (done.Revision > Interlocked.Read(ref _newest)) Interlocked.Exchange(ref _newest, done.Revision);
+        lock (_noting) Interlocked.Exchange(ref _newest, Math.Max(_newest, done.Revision));
         return done;
     }
 }

@@ -33,6 +33,9 @@ public interface IWorkload
     /// <summary>Chooses a worker's next operation.</summary>
     Step Next(Random random);
 
+    /// <summary>Completes when the observers of this member are ready for the final operations.</summary>
+    Task CatchUpAsync(string member, CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Operations that every member must execute after all faults have ended.</summary>
     IEnumerable<Step> Final();
 

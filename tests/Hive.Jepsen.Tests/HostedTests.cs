@@ -5,8 +5,6 @@ namespace Hive.Jepsen.Tests;
 
 public sealed class HostedTests : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-
     private readonly string _logs = Directory.CreateTempSubdirectory("hive-jepsen-hosted-").FullName;
 
     public void Dispose() => Directory.Delete(_logs, recursive: true);
@@ -23,7 +21,7 @@ public sealed class HostedTests : IDisposable
         hosted.Start();
         if (script.Contains("echo up", StringComparison.Ordinal))
         {
-            await UntilAsync(() => new FileInfo(hosted.Log) is { Exists: true, Length: > 0 });
+            await Poll.UntilAsync(() => new FileInfo(hosted.Log) is { Exists: true, Length: > 0 }, "a line in the log");
         }
 
         await hosted.HoldDownGentlyAsync();
@@ -41,7 +39,7 @@ public sealed class HostedTests : IDisposable
         Needs.Program("kill");
         var hosted = new Hosted("it", _logs, ("/bin/sh", ["-c", "trap 'exit 0' TERM; echo up >&2; while :; do sleep 0.01; done"]));
         hosted.Start();
-        await UntilAsync(() => new FileInfo(hosted.Log) is { Exists: true, Length: > 0 });
+        await Poll.UntilAsync(() => new FileInfo(hosted.Log) is { Exists: true, Length: > 0 }, "a line in the log");
 
         hosted.Hold();
         hosted.LetEnd();
@@ -66,12 +64,12 @@ public sealed class HostedTests : IDisposable
         var hosted = new Hosted("it", _logs, ("/bin/sh", ["-c", "exit 0"]));
         hosted.Start();
         hosted.LetEnd();
-        await UntilAsync(() => !hosted.IsRunning);
+        await Poll.UntilAsync(() => !hosted.IsRunning, "the end of the process");
 
         Assert.False(hosted.HasEnded);
         await hosted.HoldDownAsync();
         hosted.LetGo();
-        await UntilAsync(() => !hosted.IsRunning);
+        await Poll.UntilAsync(() => !hosted.IsRunning, "the end of the process");
         Assert.True(hosted.HasEnded);
 
         await hosted.EndAsync();
@@ -83,7 +81,7 @@ public sealed class HostedTests : IDisposable
     {
         var hosted = new Hosted("it", _logs, ("/bin/sh", ["-c", "exit 2"]));
         hosted.Start();
-        await UntilAsync(() => !hosted.IsRunning);
+        await Poll.UntilAsync(() => !hosted.IsRunning, "the end of the process");
         Assert.True(hosted.HasEnded);
         await hosted.HoldDownAsync();
         await hosted.EndAsync();
@@ -103,32 +101,26 @@ public sealed class HostedTests : IDisposable
         hosted.Start();
         for (int starts = 1; starts <= 3; starts++)
         {
-            await UntilAsync(() => Starts() >= starts);
+            await Poll.UntilAsync(() => Starts() >= starts, "the next start");
             Assert.Equal(starts, Starts());
             File.Delete(lease);
         }
-        await UntilAsync(() => Starts() == 4);
+        await Poll.UntilAsync(() => Starts() == 4, "the fourth start");
 
         await hosted.HoldDownAsync();
         Assert.False(hosted.IsRunning);
         hosted.LetGo();
-        await UntilAsync(() => Starts() == 5);
+        await Poll.UntilAsync(() => Starts() == 5, "the fifth start");
         hosted.Hold();
         File.Delete(lease);
-        await UntilAsync(() => !hosted.IsRunning);
+        await Poll.UntilAsync(() => !hosted.IsRunning, "the end of the process");
         hosted.LetGo();
-        await UntilAsync(() => Starts() == 6);
+        await Poll.UntilAsync(() => Starts() == 6, "the sixth start");
 
         await hosted.EndAsync();
         Assert.Equal(6, Starts());
         Assert.Empty(hosted.Crashes());
 
         int Starts() => File.Exists(hosted.Log) ? File.ReadAllText(hosted.Log).Count(c => c == '\n') : 0;
-    }
-
-    private static async Task UntilAsync(Func<bool> holds)
-    {
-        using var limit = new CancellationTokenSource(Timeout);
-        while (!holds()) await Task.Delay(TimeSpan.FromMilliseconds(5), limit.Token);
     }
 }

@@ -159,6 +159,19 @@ public sealed class ObjectCheckerTests
     [Fact]
     public void Without_an_informer_nothing_is_proved() => Assert.NotEmpty(ObjectChecker.Check([Create(V("a", 3, 1))]).Inconclusive);
 
+    [Fact]
+    public void Informer_that_lists_again_after_the_final_list_proves_nothing()
+    {
+        Verdict verdict = ObjectChecker.Check(
+        [
+            List("informer 1", 2), Create(V("a", 3, 1)), List(ObjectsWorkload.FinalKey, 3, V("a", 3, 1)), Create(V("end", 4, 2)),
+            Watch("informer 1", 2, new ObjectEvent(ObjectEvent.Error, V("Expired", 0))),
+            List("informer 1", 4, V("a", 3, 1), V("end", 4, 2)),
+        ]);
+
+        Assert.Equal((true, "no informer could be compared with a final list"), (verdict.Valid, verdict.Inconclusive));
+    }
+
     private static void Found(string kind, string words, params Operation[] history)
     {
         Anomaly anomaly = Assert.Single(ObjectChecker.Check(history).Anomalies, a => a.Kind == kind);

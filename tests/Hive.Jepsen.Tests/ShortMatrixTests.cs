@@ -1,4 +1,3 @@
-using Hive.Jepsen.Histories;
 using Hive.Jepsen.Members;
 using Hive.Jepsen.Reports;
 using Hive.Jepsen.Runs;
@@ -7,24 +6,14 @@ using Xunit.Abstractions;
 
 namespace Hive.Jepsen.Tests;
 
-/// <summary>A short run with real members and faults, which must find no errors.</summary>
-public sealed class ShortMatrixTests(ITestOutputHelper output)
+/// <summary>A short run with real members and faults, which must find no errors. A failed run keeps its folder.</summary>
+internal static class ShortRun
 {
-    [Theory]
-    [InlineData("register", "kill", 1)]
-    [InlineData("append", "pause", 2)]
-    [InlineData("objects", "kill,pause", 3)]
-    [InlineData("append", "data-loss", 5)]
-    [InlineData("set", "churn", 7)]
-    [InlineData("deployments", "drone-kill", 6)]
-    [InlineData("set", "lagging-wipe", 10)]
-    [InlineData("register", "partition", 8)]
-    [InlineData("register", "partition", 9, 5)]
-    public async Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed, int members = 3)
+    public static async Task MustBeValidAsync(string workload, string nemesis, int seed, int members, ITestOutputHelper output)
     {
         Needs.Program("kill");
         if (nemesis == "partition") Needs.Program("nft");
-        DirectoryInfo store = Directory.CreateTempSubdirectory("hive-jepsen-store-");
+        var store = new DirectoryInfo(TestLogs.CreateFolder($"jepsen-{seed}"));
         var options = new RunOptions
         {
             Workload = workload,
@@ -36,25 +25,69 @@ public sealed class ShortMatrixTests(ITestOutputHelper output)
             Store = store.FullName,
         };
         using var told = new StringWriter();
+        // On a busy machine, the time may be too short for the writes that cause a snapshot.
+        var run = new Run(options, told)
+        {
+            Overtime = folder => Poll.UntilAsync(() => workload != "append" || HasTakenSnapshot(folder), $"a snapshot in {folder}"),
+        };
 
-        RunResult result = await new Run(options, told).ExecuteAsync(CancellationToken.None);
+        RunResult result = await run.ExecuteAsync(CancellationToken.None);
 
         await ConsoleReport.WriteAsync(result, told);
         output.WriteLine(told.ToString());
         Assert.True(result.ExitCode == 0, told.ToString());
         Assert.NotEmpty(result.Faults);
-        if (workload == "append")
-        {
-            Assert.Contains(Directory.EnumerateFiles(result.Folder, "queen-*.log"),
-                log => File.ReadAllText(log).Contains("took a snapshot", StringComparison.Ordinal));
-        }
-        Assert.Contains(":type :ok", Edn.Write(result.History), StringComparison.Ordinal);
-        string page = System.Net.WebUtility.HtmlDecode(HtmlReport.Write(result));
+        Assert.Contains(":type :ok", await File.ReadAllTextAsync(Path.Combine(result.Folder, "history.edn")), StringComparison.Ordinal);
+        string page = System.Net.WebUtility.HtmlDecode(await File.ReadAllTextAsync(Path.Combine(result.Folder, "report.html")));
         Assert.Contains(result.Options.Command, page, StringComparison.Ordinal);
         Assert.Contains("queen-1.log", page, StringComparison.Ordinal);
         store.Delete(recursive: true);
     }
 
+    private static bool HasTakenSnapshot(string folder) => Directory.EnumerateFiles(folder, "queen-*.log")
+        .Any(log => File.ReadAllText(log).Contains("took a snapshot", StringComparison.Ordinal));
+}
+
+public sealed class ShortMatrixOutageTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData("register", "kill", 1)]
+    [InlineData("append", "pause", 2)]
+    [InlineData("objects", "kill,pause", 3)]
+    public Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed, int members = 3) =>
+        ShortRun.MustBeValidAsync(workload, nemesis, seed, members, output);
+}
+
+public sealed class ShortMatrixDataLossTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData("append", "data-loss", 5)]
+    [InlineData("set", "lagging-wipe", 10)]
+    public Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed, int members = 3) =>
+        ShortRun.MustBeValidAsync(workload, nemesis, seed, members, output);
+}
+
+public sealed class ShortMatrixChurnTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData("set", "churn", 7)]
+    [InlineData("deployments", "drone-kill", 6)]
+    public Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed, int members = 3) =>
+        ShortRun.MustBeValidAsync(workload, nemesis, seed, members, output);
+}
+
+public sealed class ShortMatrixPartitionTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData("register", "partition", 8)]
+    [InlineData("register", "partition", 9, 5)]
+    public Task Real_members_show_no_anomaly_under_faults(string workload, string nemesis, int seed, int members = 3) =>
+        ShortRun.MustBeValidAsync(workload, nemesis, seed, members, output);
+}
+
+/// <summary>The harness itself: it detects lost data, and rejects invalid options.</summary>
+public sealed class ShortMatrixTests
+{
     /// <summary>
     /// Members that lose their data when they are killed simulate a build that acknowledges writes
     /// too early.
@@ -62,7 +95,7 @@ public sealed class ShortMatrixTests(ITestOutputHelper output)
     [Fact]
     public async Task Members_that_lose_acknowledged_data_are_detected()
     {
-        DirectoryInfo store = Directory.CreateTempSubdirectory("hive-jepsen-store-");
+        var store = new DirectoryInfo(TestLogs.CreateFolder("jepsen-forgetful"));
         string forgetful = Path.Combine(store.FullName, "forgetful-hive"), hive = Path.Combine(AppContext.BaseDirectory, "hive");
         await File.WriteAllTextAsync(forgetful,
             $"#!/bin/sh\n[ \"$1\" = queen ] && rm -rf \"${{3%/*}}/$5\" \"${{3%/*}}/pki/$5.founded\"\nexec '{hive}' \"$@\"\n");
@@ -79,7 +112,7 @@ public sealed class ShortMatrixTests(ITestOutputHelper output)
 
         RunResult result = await new Run(options, TextWriter.Null).ExecuteAsync(CancellationToken.None);
 
-        Assert.Equal(1, result.ExitCode);
+        Assert.True(result.ExitCode == 1, $"{result.Word}: {Path.Combine(result.Folder, "report.html")}");
         Assert.Contains(result.Verdict.Anomalies, a => a.Kind == "lost");
         store.Delete(recursive: true);
     }
