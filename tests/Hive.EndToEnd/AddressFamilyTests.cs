@@ -41,7 +41,7 @@ public sealed class AddressFamilyTests
     [InlineData("fd42::/48", "fd43::/112", 1)]
     public async Task Pods_services_names_and_policies_work_in_each_address_family(string podRange, string serviceRange, int families)
     {
-        await using Machines machines = await Machines.StartAsync(3, podRange, serviceRange);
+        await using Machines machines = await Machines.StartAsync(3, podRange, serviceRange, queens: 1);
         await machines.KubectlAsync(Objects, "apply", "-f", "-");
         await machines.KubectlAsync(null, "rollout", "status", "daemonset/web", "--timeout=60s");
         var pods = new List<(string Name, string[] Addresses, string Place)>();
@@ -69,7 +69,7 @@ public sealed class AddressFamilyTests
             // A pod is Ready in the API shortly before every node knows it.
             foreach (string service in services)
             {
-                await Tool.EventuallyAsync(() => Task.FromResult(names.Contains(Inside.Get(place, service, 80))),
+                await Poll.UntilAsync(() => names.Contains(Inside.Get(place, service, 80)),
                     $"the Service answers at {service}");
             }
             for (int i = 0; i < families; i++)
@@ -77,9 +77,9 @@ public sealed class AddressFamilyTests
                 AddressFamily family = services[i].Contains(':') ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
                 string[] expected = [.. pods.Select(pod => pod.Addresses[i]).Order(StringComparer.Ordinal)];
                 Assert.Equal(services[i], Inside.Resolve(place, dns, "web.default.svc.cluster.local", family));
-                await Tool.EventuallyAsync(
-                    () => Task.FromResult(Inside.Resolve(place, dns, "each.default.svc.cluster.local", family).Split(' ')
-                        .Order(StringComparer.Ordinal).SequenceEqual(expected)), "the name leads to all pods");
+                await Poll.UntilAsync(
+                    () => Inside.Resolve(place, dns, "each.default.svc.cluster.local", family).Split(' ')
+                        .Order(StringComparer.Ordinal).SequenceEqual(expected), "the name leads to all pods");
             }
         }
         // From outside, through the node's own addresses.
@@ -92,7 +92,7 @@ public sealed class AddressFamilyTests
         for (int i = 0; i < families; i++)
         {
             string target = pods[2].Addresses[i];
-            await Tool.EventuallyAsync(() => Task.FromResult(!names.Contains(Inside.Get(pods[1].Place, target, 8080))),
+            await Poll.UntilAsync(() => !names.Contains(Inside.Get(pods[1].Place, target, 8080)),
                 $"the policy holds at {target}");
             Assert.Equal(pods[2].Name, Inside.Get(pods[0].Place, target, 8080));
         }

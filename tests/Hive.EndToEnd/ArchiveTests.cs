@@ -10,6 +10,8 @@ namespace Hive.EndToEnd;
 /// <summary>Archives the log of a running cluster, and restores any revision of it.</summary>
 public sealed class ArchiveTests
 {
+    private static ReadOnlySpan<byte> EndMark => "the last write of the test"u8;
+
     [Fact]
     public async Task Any_archived_revision_can_be_restored_even_from_before_a_leader_crash()
     {
@@ -30,7 +32,9 @@ public sealed class ArchiveTests
         for (int i = 0; i < 20; i++) at[await PutAsync(client, $"after {i}")] = $"after {i}";
         EtcdAnswer deleted = await client.DeleteAsync("k"u8.ToArray(), false, CancellationToken.None);
         Assert.Null(deleted.Error);
-        await Tool.EventuallyAsync(async () => await ReachedAsync(cluster, kept) >= deleted.Revision, "the archive has the last write");
+        Assert.Null((await client.PutAsync("end"u8.ToArray(), EndMark.ToArray(), CancellationToken.None)).Error);
+        await Poll.UntilAsync(() => HasEndMark(kept), "the archive has the last write");
+        Assert.True(await ReachedAsync(cluster, kept) >= deleted.Revision);
         await archive.InterruptAsync();
         Assert.True(archive.Process.ExitCode == 0, string.Join('\n', archive.Lines));
         Assert.DoesNotContain(archive.Lines, l => l.Contains("cannot be restored", StringComparison.Ordinal));
@@ -67,7 +71,7 @@ public sealed class ArchiveTests
     [Fact]
     public async Task Archive_continues_after_a_torn_write_and_reports_damage()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
         string file = Path.Combine(cluster.Folder, "cluster.json"), kept = Path.Combine(cluster.Folder, "archive");
         using EtcdClient client = cluster.Etcd();
         await OnceAsync(cluster, kept);
@@ -118,13 +122,16 @@ public sealed class ArchiveTests
         return JsonNode.Parse(told.Output)!["chains"]!.AsArray();
     }
 
+    private static bool HasEndMark(string kept) => Directory.GetFiles(kept, "*.log", SearchOption.AllDirectories)
+        .Any(log => File.ReadAllBytes(log).AsSpan().IndexOf(EndMark) >= 0);
+
     private static async Task<long> ReachedAsync(TestCluster cluster, string kept) =>
         (long)(await ChainsAsync(cluster, kept))[0]!["toRevision"]!;
 
     private static async Task<long> PutAsync(EtcdClient client, string value)
     {
         EtcdAnswer answer = new(0, [], 0, "not asked");
-        await Tool.EventuallyAsync(
+        await Poll.UntilAsync(
             async () => (answer = await client.PutAsync("k"u8.ToArray(), Encoding.UTF8.GetBytes(value),
                 CancellationToken.None)).Error is null, $"\"{value}\" is written");
         return answer.Revision;

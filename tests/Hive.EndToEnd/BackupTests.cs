@@ -14,7 +14,7 @@ public sealed class BackupTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
         string file = Path.Combine(cluster.Folder, "cluster.json"), saved = Path.Combine(cluster.Folder, "saved.snap");
-        await using SteadyWriter writer = SteadyWriter.Start(cluster, "k/");
+        await using SteadyWriter writer = SteadyWriter.Start(cluster, "k/", pause: TimeSpan.FromMilliseconds(5));
         await writer.MoreAsync(100, "before the snapshot");
         (await cluster.HiveAsync("snapshot", "save", saved)).Must();
         await writer.MoreAsync(50, "after the snapshot");

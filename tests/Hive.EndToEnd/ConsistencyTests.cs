@@ -85,11 +85,13 @@ public sealed class ConsistencyTests(ITestOutputHelper output)
         using var stop = new CancellationTokenSource();
         Task killer = KillLeadersAsync(cluster, () => Volatile.Read(ref done), stop.Token);
         int unknown = 0;
+        using EtcdClient first = cluster.Etcd("queen-1"), second = cluster.Etcd("queen-2"), third = cluster.Etcd("queen-3");
+        EtcdClient[] clients = [first, second, third];
         for (int round = 0; round < Rounds; round++)
         {
             string key = $"b3/{round}";
             string writerQueen = cluster.Queens[round % 3], readerQueen = cluster.Queens[(round + 1) % 3];
-            using EtcdClient writer = cluster.Etcd(writerQueen), reader = cluster.Etcd(readerQueen);
+            EtcdClient writer = clients[round % 3], reader = clients[(round + 1) % 3];
             EtcdAnswer put = await writer.PutAsync(Encoding.UTF8.GetBytes(key), "x"u8.ToArray(), CancellationToken.None);
             done = round;
             if (put.Error is not null)
@@ -98,7 +100,7 @@ public sealed class ConsistencyTests(ITestOutputHelper output)
                 continue;
             }
             EtcdAnswer got = new(0, [], 0, "not asked");
-            await Tool.EventuallyAsync(
+            await Poll.UntilAsync(
                 async () => (got = await reader.GetAsync(Encoding.UTF8.GetBytes(key), false, 0, 0, CancellationToken.None)).Error is null,
                 $"{readerQueen} answers");
             Assert.True(got.Pairs.Count == 1, $"{key} was acknowledged by {writerQueen} and is not read through {readerQueen}");
@@ -113,14 +115,8 @@ public sealed class ConsistencyTests(ITestOutputHelper output)
     {
         for (int next = 100; !stop.IsCancellationRequested && next < Rounds; next += 200)
         {
-            try
-            {
-                while (progress() < next) await Task.Delay(TimeSpan.FromMilliseconds(20), stop);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
+            await Poll.UntilAsync(() => stop.IsCancellationRequested || progress() >= next, $"round {next} is reached");
+            if (stop.IsCancellationRequested) return;
             string leader = await cluster.LeaderAsync();
             await cluster.KillAsync(leader);
             cluster.Start(leader);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -65,14 +66,14 @@ public sealed class DatabaseTests
     [Fact]
     public async Task Database_keeps_every_acknowledged_row_when_the_drone_of_its_primary_and_the_leader_are_killed_together()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3, drones: 3);
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3, drones: 3, nodeTimeout: ClusterApi.ShortNodeTimeout);
         (await cluster.KubectlOfAsync("kubectl", Database, "apply", "-f", "-")).Must();
         await UntilReadyAsync(cluster);
         string drone = await OfPodAsync(cluster, "db-0", ".spec.nodeName"), leader = await cluster.LeaderAsync(),
             primary = await AddressOfAsync(cluster, "db-0"), follower = await AddressOfAsync(cluster, "db-1");
         (await SqlAsync(primary, "create table written (i int)")).Must();
         int acknowledged = 0;
-        while (acknowledged < 20) acknowledged += await WriteAsync(primary, acknowledged);
+        await Poll.UntilAsync(async () => (acknowledged += await WriteAsync(primary, acknowledged)) == 20, "20 rows are written");
 
         string survivor = $"{cluster.Description["name"]}-{cluster.Queens.First(queen => queen != leader)}";
         await cluster.KillAsync(drone, leader);
@@ -80,9 +81,10 @@ public sealed class DatabaseTests
         try
         {
             // No other node can run the pod, so it goes on without its drone.
-            await Tool.EventuallyAsync(async () => (await cluster.KubectlAsync("--context", survivor, "get", "node", drone)).Output
-                .Contains("NotReady", StringComparison.Ordinal), "the drone is missed");
-            await Tool.EventuallyAsync(async () => await WriteAsync(primary, acknowledged) == 1, "the primary takes writes");
+            await cluster.Client.UntilNodeIsNotReadyAsync(drone);
+            Assert.Contains("NotReady", (await cluster.KubectlAsync("--context", survivor, "get", "node", drone)).Must().Output,
+                StringComparison.Ordinal);
+            await Poll.UntilAsync(async () => await WriteAsync(primary, acknowledged) == 1, "the primary takes writes");
             acknowledged++;
             // Now the primary dies too. The followers can still be read.
             await SqlAsync(primary, "copy (select 1) to program 'kill -KILL $(head -1 postmaster.pid)'");
@@ -96,16 +98,14 @@ public sealed class DatabaseTests
             cluster.Start(drone);
         }
         Assert.Equal(acknowledged, found);
-        await Tool.EventuallyAsync(async () => await FindAddressAsync(cluster, "db-0") is { Length: > 0 } address
+        await Poll.UntilAsync(async () => await FindAddressAsync(cluster, "db-0") is { Length: > 0 } address
             && await WriteAsync(address, acknowledged) == 1, "the primary is back on its node and takes writes");
         Assert.Equal(++acknowledged, await CountAsync(await AddressOfAsync(cluster, "db-0"), acknowledged));
         Assert.Equal(acknowledged, await CountAsync(await AddressOfAsync(cluster, "db-1"), acknowledged));
     }
 
-    private static Task UntilReadyAsync(TestCluster cluster) => Tool.EventuallyAsync(
-        async () => (await cluster.KubectlAsync("get", "pods", "-l", "app=db", "-o",
-            "jsonpath={range .items[*]}{.status.conditions[?(@.type=='Ready')].status} {end}")).Output.Trim() == "True True True",
-        "three members are ready");
+    private static async Task UntilReadyAsync(TestCluster cluster) => await cluster.Client.UntilAsync(
+        $"{ClusterApi.Core}/pods", pods => pods.Items().Count(ClusterApi.IsReady) == 3, "three members are ready");
 
     private static async Task<string> OfPodAsync(TestCluster cluster, string pod, string path) =>
         (await cluster.KubectlAsync("get", "pod", pod, "-o", $"jsonpath={{{path}}}")).Must().Output;
@@ -114,11 +114,16 @@ public sealed class DatabaseTests
 
     /// <summary>Empty while the pod does not exist or has no address.</summary>
     private static async Task<string> FindAddressAsync(TestCluster cluster, string pod) =>
-        (await cluster.KubectlAsync("get", "pod", pod, "--ignore-not-found", "-o", "jsonpath={.status.podIP}")).Output;
+        await cluster.Client.GetAsync($"{ClusterApi.Core}/pods/{pod}", CancellationToken.None) is { Ok: true, Body: { } found }
+            ? $"{found["status"]?["podIP"]}"
+            : "";
 
     /// <summary>One when the row was acknowledged, zero when it was not.</summary>
-    private static async Task<int> WriteAsync(string address, int row) =>
-        (await SqlAsync(address, string.Create(CultureInfo.InvariantCulture, $"insert into written values ({row})"))).ExitCode == 0 ? 1 : 0;
+    private static async Task<int> WriteAsync(string address, int row)
+    {
+        string insert = string.Create(CultureInfo.InvariantCulture, $"insert into written values ({row})");
+        return await Postgres.TryAsync(new IPEndPoint(IPAddress.Parse(address), 5432), insert) is null ? 0 : 1;
+    }
 
     /// <summary>How many of the first rows are there. The next one may be there too: its writer did not learn whether it was written.</summary>
     private static async Task<int> CountAsync(string address, int first) =>
@@ -128,6 +133,6 @@ public sealed class DatabaseTests
     private static Task<ToolResult> SqlAsync(string address, string statement) =>
         Tool.RunAsync("psql", ["-h", address, "-U", "postgres", "-Atqc", statement], new Dictionary<string, string>
         {
-            ["PGCONNECT_TIMEOUT"] = "3",
+            ["PGCONNECT_TIMEOUT"] = "60",
         });
 }

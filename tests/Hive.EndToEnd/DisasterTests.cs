@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Hive.Client.Connections;
+using Hive.Client.Etcd;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -52,9 +54,9 @@ public sealed class DisasterTests
         // Only the second machine has the folder.
         await File.WriteAllTextAsync(machines.FileOf(2, Password), "open sesame\n");
         (await machines.RunAsync(2, "hive", "backup", "enable", Repository, "--password-file", Password)).Must();
-        await Tool.EventuallyAsync(async () =>
-            JsonNode.Parse((await machines.RunAsync(1, "hive", "status", "-o", "json")).Output)!["backups"]
-            is { } ages && ages["snapshotAgeSeconds"] is not null && ages["backupAgeSeconds"] is not null, "the status has both ages");
+        await UntilBothAgesAreKnownAsync(machines.ProfileOf(3));
+        JsonNode ages = JsonNode.Parse((await machines.RunAsync(1, "hive", "status", "-o", "json")).Output)!["backups"]!;
+        Assert.True(ages["snapshotAgeSeconds"] is not null && ages["backupAgeSeconds"] is not null, ages.ToJsonString());
 
         await Task.WhenAll(Enumerable.Range(4, 3).Select(machines.SwitchOnAsync));
         (await Tool.RunAsync("cp", ["-a", machines.FileOf(2, Repository), machines.FileOf(4, Repository)])).Must();
@@ -63,15 +65,29 @@ public sealed class DisasterTests
 
         Task<ToolResult> restore = machines.RunAsync(4, TimeSpan.FromMinutes(6), ServiceMachines.Hive, "backup", "restore", "cluster",
             "--repository", Repository, "--password-file", Password, "--address", machines.Address(4));
-        await Tool.EventuallyAsync(
-            async () => restore.IsCompleted || (await machines.RunAsync(4, "systemctl", "is-active", "hive-drone@drone-1")).ExitCode == 0,
-            "the first machine runs");
+        await Poll.UntilAsync(() => restore.IsCompleted || machines.HasStarted(4, "hive-drone@drone-1.service"), "the first machine runs");
         if (restore.IsCompleted) Assert.Fail((await restore).All);
+        // The unit is starting already, so this only waits until it is active.
+        (await machines.RunAsync(4, "systemctl", "start", "hive-drone@drone-1")).Must();
         await JoinAsync(machines, first: 4);
         (await restore).Must();
 
         Assert.Equal("honey\nrows\n70:71\n", await InPodAsync(machines, 4, "echo $CODE; cat /data/table; stat -c %u:%g /data/table"));
         Assert.Equal(machines.Address(6), await machines.KubectlAsync(4, "get", "pod", "db-0", "-o", "jsonpath={.status.hostIP}"));
+    }
+
+    private static async Task UntilBothAgesAreKnownAsync(ClientProfile profile)
+    {
+        var missing = new HashSet<string> { "hive_snapshot_age_seconds", "hive_backup_age_seconds" };
+        await Poll.UntilAsync(async () =>
+        {
+            foreach (string queen in profile.Etcd)
+            {
+                using EtcdClient client = EtcdClient.Connect(profile with { Etcd = [queen] });
+                missing.ExceptWith((await client.MetricsAsync(CancellationToken.None)).Keys);
+            }
+            return missing.Count == 0;
+        }, () => $"a queen reports {string.Join(" and ", missing)}");
     }
 
     /// <summary>The two machines after the first join as queens with drones.</summary>

@@ -21,8 +21,8 @@ public sealed class DiskFaultTests
         await writer.MoreAsync(50, "while she is away");
         cluster.Start(damaged);
         await cluster.UntilServingAsync(damaged);
-        await Tool.EventuallyAsync(() => Task.FromResult(cluster.Printed(damaged, "log")
-            .Contains("were repaired with copies from other members", StringComparison.Ordinal)), "the repair");
+        await Poll.UntilAsync(() => cluster.Printed(damaged, "log")
+            .Contains("were repaired with copies from other members", StringComparison.Ordinal), "the repair");
         Assert.Contains("are damaged", cluster.Printed(damaged, "log"), StringComparison.Ordinal);
         await writer.MustAllBeThereAsync(cluster);
         await SameHashEverywhereAsync(cluster);
@@ -46,8 +46,8 @@ public sealed class DiskFaultTests
         foreach (string queen in cluster.Queens)
         {
             await cluster.UntilServingAsync(queen);
-            await Tool.EventuallyAsync(() => Task.FromResult(cluster.Printed(queen, "log")
-                .Contains("were repaired with copies from other members", StringComparison.Ordinal)), $"the repair of {queen}");
+            await Poll.UntilAsync(() => cluster.Printed(queen, "log")
+                .Contains("were repaired with copies from other members", StringComparison.Ordinal), $"the repair of {queen}");
         }
         await writer.MustAllBeThereAsync(cluster);
         await SameHashEverywhereAsync(cluster);
@@ -70,7 +70,7 @@ public sealed class DiskFaultTests
         Assert.All(cluster.Queens, queen => Assert.True(cluster.IsRunning(queen), cluster.Printed(queen, "log")));
 
         foreach (string queen in cluster.Queens) await cluster.ResizeDiskAsync(queen, 256);
-        await Tool.EventuallyAsync(async () => (await client.PutAsync("after"u8.ToArray(), value, CancellationToken.None)).Error is null,
+        await Poll.UntilAsync(async () => (await client.PutAsync("after"u8.ToArray(), value, CancellationToken.None)).Error is null,
             "writes pass again");
         foreach (string queen in cluster.Queens)
         {
@@ -102,13 +102,11 @@ public sealed class DiskFaultTests
         var hashes = new SortedSet<string>(StringComparer.Ordinal);
         foreach (string queen in cluster.Queens)
         {
-            string line = "";
-            await Tool.EventuallyAsync(async () =>
-            {
-                ToolResult result = await cluster.EtcdctlAsync(queen, "endpoint", "hashkv", $"--rev={revision}");
-                line = result.Output;
-                return result.ExitCode == 0;
-            }, $"{queen} tells the hash of revision {revision}");
+            using EtcdClient one = cluster.Etcd(queen);
+            await Poll.UntilAsync(
+                async () => (await one.GetAsync("mark"u8.ToArray(), false, revision, 0, CancellationToken.None)).Error is null,
+                $"{queen} has revision {revision}");
+            string line = (await cluster.EtcdctlAsync(queen, "endpoint", "hashkv", $"--rev={revision}")).Must().Output;
             hashes.Add(line.Split(", ")[1].Trim());
         }
         Assert.Single(hashes);

@@ -22,7 +22,7 @@ public sealed class DnsSettingsTests
             .Must();
         SitePod old = await cluster.RunPodAsync("old", 1);
         Task ResolvesAsync(string name, string address) =>
-            cluster.EventuallyAsync(() => Inside.Resolve(old.Place, SiteCluster.Dns, name) == address, $"{name} is {address}");
+            cluster.UntilAsync(() => Inside.Resolve(old.Place, SiteCluster.Dns, name) == address, $"{name} is {address}");
 
         await SetAsync("dnsRecords", "nas.lan=192.0.2.5");
         await SetAsync("dnsForwarders", $"corp.test={forwarder.Client.LocalEndPoint}");
@@ -31,8 +31,9 @@ public sealed class DnsSettingsTests
         await ResolvesAsync("kubernetes.default.svc.k8s.test", Api);
         SitePod young = await cluster.RunPodAsync("young", 1);
         await cluster.KubectlAsync("set", "image", "pod/old", "web=hive.io/pause:1");
-        const string Restarts = "jsonpath={.status.containerStatuses[?(@.state.running)].restartCount}";
-        await cluster.EventuallyAsync(async () => await cluster.KubectlAsync("get", "pod", "old", "-o", Restarts) == "1", "it runs again");
+        await cluster.Client.UntilAsync($"{ClusterApi.Core}/pods/old",
+            pod => pod.FirstContainer() is { } web && web["state"]?["running"] is not null && (int?)web["restartCount"] == 1,
+            "it runs again");
 
         Assert.Contains("search default.svc.k8s.test svc.k8s.test k8s.test", ResolverOf(cluster, young), StringComparison.Ordinal);
         Assert.Contains("search default.svc.cluster.local ", ResolverOf(cluster, old), StringComparison.Ordinal);

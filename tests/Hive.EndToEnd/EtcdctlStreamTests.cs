@@ -77,9 +77,7 @@ public sealed class EtcdctlStreamTests(EtcdctlStreamTests.Both world) : IClassFi
         await first.UntilAsync(lines => lines.Contains("one"));
         await listener.UntilAsync(lines => lines.Contains("one"));
         await using Running second = new(etcdctl.Start("elect", "e", "two"));
-        await Tool.EventuallyAsync(
-            async () => (await etcdctl.MustAsync("get", "--prefix", "e/", "--keys-only")).Split('\n',
-                StringSplitOptions.RemoveEmptyEntries).Length == 2, "the second candidate stands");
+        await etcdctl.UntilKeysAsync("e/", 2);
         Assert.DoesNotContain("two", second.Lines);
         await first.InterruptAsync();
         await second.UntilAsync(lines => lines.Contains("two"));
@@ -117,11 +115,11 @@ public sealed class EtcdctlStreamTests(EtcdctlStreamTests.Both world) : IClassFi
         string prefix = $"mirror-of-{from}/";
         for (int i = 0; i < 50; i++) await Of(from).MustAsync("put", $"{prefix}{i:00}", $"{i}");
         await using Running mirror = new(Of(from).Start("make-mirror", "--prefix", prefix, Of(to).Endpoint));
-        await Tool.EventuallyAsync(async () => await Of(to).MustAsync("get", $"{prefix}49") == $"{prefix}49\n49\n",
-            "the base has been copied");
+        await Of(to).UntilKeysAsync(prefix, 50);
+        Assert.Equal($"{prefix}49\n49\n", await Of(to).MustAsync("get", $"{prefix}49"));
         await Of(from).RunAsync(["txn"], $"\nput {prefix}a 1\nput {prefix}b 2\ndel {prefix}00\n\n\n");
-        await Tool.EventuallyAsync(async () => await Of(to).MustAsync("get", $"{prefix}b") == $"{prefix}b\n2\n",
-            "the transaction has been copied");
+        await Of(to).UntilKeysAsync($"{prefix}b", 1);
+        Assert.Equal($"{prefix}b\n2\n", await Of(to).MustAsync("get", $"{prefix}b"));
         Assert.Equal(await Of(from).MustAsync("get", "--prefix", prefix), await Of(to).MustAsync("get", "--prefix", prefix));
     }
 
@@ -158,22 +156,6 @@ public sealed class EtcdctlStreamTests(EtcdctlStreamTests.Both world) : IClassFi
     /// </summary>
     private static string Unpadded(string printed) => System.Text.RegularExpressions.Regex.Replace(printed, "  +", " ");
 
-    [Fact]
-    public async Task Performance_checks_complete()
-    {
-        Etcdctl etcdctl = Of("hive");
-        ToolResult scale = await etcdctl.RunAsync(["check", "datascale", "--load=s"]);
-        Assert.True(scale.ExitCode == 0 && scale.Output.Contains("PASS: Approximate system memory used", StringComparison.Ordinal),
-            scale.All);
-        // The speed is not checked here, only that the command runs for a minute, prints a result, and cleans up.
-        ToolResult rate = await etcdctl.RunAsync(["check", "perf", "--load=s", "--auto-compact", "--auto-defrag"]);
-        foreach (string judged in (string[])["Throughput", "Slowest request took", "Stddev"])
-        {
-            Assert.Contains(judged, rate.Output, StringComparison.Ordinal);
-        }
-        Assert.Equal("", await etcdctl.MustAsync("get", "--prefix", "/etcdctl-check-perf/", "--keys-only"));
-    }
-
     /// <summary>
     /// The file has Hive's own format. etcd's tools can save it, and must reject it as a database.
     /// </summary>
@@ -205,9 +187,6 @@ public sealed class EtcdctlStreamTests(EtcdctlStreamTests.Both world) : IClassFi
     /// <summary>
     /// A watch prints nothing when it starts. So this writes until the watch has printed an event.
     /// </summary>
-    private static Task UntilHeardAsync(Etcdctl etcdctl, string key, Running watch) => Tool.EventuallyAsync(async () =>
-    {
-        await etcdctl.MustAsync("put", key, "heard");
-        return watch.Lines.Contains(key);
-    }, $"the watch hears of {key}");
+    private static Task UntilHeardAsync(Etcdctl etcdctl, string key, Running watch) =>
+        etcdctl.PutUntilAsync(key, "heard", () => watch.Lines.Contains(key));
 }

@@ -120,8 +120,8 @@ public sealed class EtcdctlTests(EtcdctlTests.ThreeQueens world) : IClassFixture
         string leader = await world.Cluster.LeaderAsync();
         string[] target = lines.Select(line => line.Split(", ")).First(member => member[2] != leader);
         await Of(leader).MustAsync("move-leader", target[0]);
-        await Tool.EventuallyAsync(async () => (await Of(target[2]).MustAsync("endpoint", "status")).Split(", ")[4] == "true",
-            $"{target[2]} leads");
+        await Poll.UntilAsync(async () => await world.Cluster.LeaderAsync() == target[2], $"{target[2]} leads");
+        Assert.Equal("true", (await Of(target[2]).MustAsync("endpoint", "status")).Split(", ")[4]);
     }
 
     [Fact]
@@ -135,10 +135,7 @@ public sealed class EtcdctlTests(EtcdctlTests.ThreeQueens world) : IClassFixture
             using var timeout = new CancellationTokenSource(Tool.Timeout);
             Assert.Equal("held", await first.StandardOutput.ReadLineAsync(timeout.Token));
             Task<ToolResult> second = Of("queen-2").RunAsync(["lock", "e2e-lock", "echo", "mine"]);
-            await Tool.EventuallyAsync(
-                async () => (await Of("queen-3").MustAsync("get", "--prefix", "e2e-lock/", "--keys-only")).Split('\n',
-                    StringSplitOptions.RemoveEmptyEntries).Length == 2,
-                "the second stands in the queue");
+            await Of("queen-3").UntilKeysAsync("e2e-lock/", 2);
             Assert.False(second.IsCompleted);
             await File.WriteAllTextAsync(gate, "");
             Assert.Contains("mine", (await second).Output, StringComparison.Ordinal);

@@ -51,8 +51,8 @@ public sealed class ForecastTests(ForecastTests.World world) : IClassFixture<For
             Manifest = Path.Combine(Cluster.Folder, "shop.yaml");
             await File.WriteAllTextAsync(Manifest, $"{Shop}\n---\n{Shell}\n---\n{Viewer}");
             Assert.Equal(0, (await Cluster.HiveAsync("apply", "-f", Manifest)).ExitCode);
-            await Tool.EventuallyAsync(async () => (await Cluster.HiveAsync("get", "pods")).Output.Split("Running").Length == 4,
-                "all pods run");
+            await Cluster.Client.UntilAsync($"{ClusterApi.Core}/pods", pods => pods.Items().Count(ClusterApi.IsReady) == 3, "all pods run");
+            Assert.Equal(4, (await Cluster.HiveAsync("get", "pods")).Output.Split("Running").Length);
         }
 
         public async Task DisposeAsync()

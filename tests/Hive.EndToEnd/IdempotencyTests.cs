@@ -77,7 +77,7 @@ public sealed class IdempotencyTests
         HttpClient http, TestCluster cluster, string queen, string path, string body, string? id = null)
     {
         string text = "";
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, new Uri($"https://{cluster.EtcdAddress(queen)}{path}"))
             {

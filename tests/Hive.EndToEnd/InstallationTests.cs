@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -52,10 +53,13 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
     {
         (await _machines.RunAsync(1, "systemctl", "stop", "hive-queen@queen-1")).Must();
 
-        await Tool.EventuallyAsync(async () => (await _machines.RunAsync(1, "hive", "status")).Output.Contains("not answering",
-            StringComparison.Ordinal), "the command reaches the other queens");
-        string session = await SessionAsync();
-        await Tool.EventuallyAsync(async () => await SessionAsync() != session, "the drone renews its lease");
+        await Rerun.ProgramUntilAsync(async () => await _machines.RunAsync(1, "hive", "status") is var status
+            && status.Output.Contains("not answering", StringComparison.Ordinal) ? null : $"no other queen is reached: {status.All}");
+        using KubernetesClient client = KubernetesClient.Connect(_machines.ProfileOf(3));
+        const string Lease = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/drone-1";
+        string session = await SessionAsync(), before = $"{await client.UntilAsync(Lease, _ => true, "it exists")}";
+        await client.UntilAsync(Lease, lease => $"{lease}" != before, "the drone renews its lease");
+        Assert.NotEqual(session, await SessionAsync());
 
         (await _machines.RunAsync(1, "systemctl", "start", "hive-queen@queen-1")).Must();
         await UntilWellAsync(_machines);
@@ -81,8 +85,9 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         await _machines.SwitchOnAsync(4);
         string line = (await _machines.RunAsync(1, "hive", "token", "create")).Must().Output.Trim();
         (await _machines.RunAsync(4, [ServiceMachines.Hive, .. line.Split(' ')[1..], "--name", "drone-4", "--install"])).Must();
-        await Tool.EventuallyAsync(async () => (await _machines.KubectlAsync(1, "get", "node", "drone-4", "--ignore-not-found")).Contains(
-            " Ready", StringComparison.Ordinal), "the drone is Ready");
+        using KubernetesClient client = KubernetesClient.Connect(_machines.ProfileOf(3));
+        await client.UntilAsync("/api/v1/nodes/drone-4", ClusterApi.IsReady, "the drone is Ready");
+        Assert.Contains(" Ready", await _machines.KubectlAsync(1, "get", "node", "drone-4"), StringComparison.Ordinal);
 
         (await _machines.RunAsync(1, "hive", "node", "remove", "drone-4")).Must();
         (await _machines.RunAsync(4, "hive", "uninstall", "--purge")).Must();
@@ -96,14 +101,23 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
             StringComparison.Ordinal);
     }
 
-    private static Task UntilWellAsync(ServiceMachines machines) => Tool.EventuallyAsync(async () =>
+    private static async Task UntilWellAsync(ServiceMachines machines)
     {
-        ToolResult status = await machines.RunAsync(1, "hive", "status", "-o", "json");
-        if (status.ExitCode != 0) return false;
-        JsonNode seen = JsonNode.Parse(status.Output)!;
-        return seen["queens"]!.AsArray().Count(queen => (string?)queen!["state"] is "leader" or "follower") == 3
-            && seen["drones"]!.AsArray().Count(drone => (string?)drone!["ready"] == "True") >= 3;
-    }, "three queens and three drones are well");
+        using KubernetesClient client = KubernetesClient.Connect(machines.ProfileOf(3));
+        await client.UntilAsync("/hive/v1/queens",
+            seen => seen["queens"]!.AsArray().Count(queen => (bool)queen!["answers"]! && $"{queen["role"]}" != "learner") == 3,
+            "three queens answer", rest: TimeSpan.FromMilliseconds(200));
+        await client.UntilAsync("/api/v1/nodes", nodes => nodes.Items().Count(ClusterApi.IsReady) >= 3, "three drones are Ready");
+        // A node may still be Ready by its session from before a power cut, so the verdict of the command can change once more.
+        await Rerun.ProgramUntilAsync(async () =>
+        {
+            ToolResult status = await machines.RunAsync(1, "hive", "status", "-o", "json");
+            if (status.ExitCode != 0) return status.All;
+            JsonNode seen = JsonNode.Parse(status.Output)!;
+            return seen["queens"]!.AsArray().Count(queen => (string?)queen!["state"] is "leader" or "follower") == 3
+                && seen["drones"]!.AsArray().Count(drone => (string?)drone!["ready"] == "True") >= 3 ? null : status.All;
+        });
+    }
 
     private async Task<string> ProcessOfAsync(int machine) =>
         (await _machines.RunAsync(machine, "systemctl", "show", "--property=MainPID", $"hive-queen@queen-{machine}")).Must().Output;

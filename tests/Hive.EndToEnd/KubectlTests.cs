@@ -48,8 +48,8 @@ public sealed class KubectlTests
 
         await Run("scale", "deployment/web", "--replicas=2");
         await Run("wait", "--for=condition=Available", "deployment/web", "--timeout=60s");
-        await Tool.EventuallyAsync(async () => (await Run("get", "deploy", "web", "-o", "jsonpath={.status.replicas}")).Trim() == "2",
-            "two replicas are left");
+        await cluster.Client.UntilAsync($"{ClusterApi.Apps}/deployments/web", web => (int?)web["status"]?["replicas"] == 2, "two are left");
+        Assert.Equal("2", await Run("get", "deploy", "web", "-o", "jsonpath={.status.replicas}"));
 
         await Run("set", "env", "deployment/web", "COLOUR=blue");
         await Run("rollout", "status", "deployment/web", "--timeout=100s");
@@ -66,7 +66,8 @@ public sealed class KubectlTests
         await Run("create", "namespace", "other");
         await Run("delete", "namespace", "other", "--timeout=60s");
         await Run("delete", "-f", example, "--timeout=60s");
-        await Tool.EventuallyAsync(async () => (await Run("get", "pods", "-o", "name")).Trim().Length == 0, "all pods are gone");
+        await cluster.Client.UntilAsync($"{ClusterApi.Core}/pods", pods => !pods.Items().Any(), "all pods are gone");
+        Assert.Equal("", await Run("get", "pods", "-o", "name"));
     }
 
     [Fact]
@@ -83,14 +84,14 @@ public sealed class KubectlTests
                 - {name: main, image: "hive.io/sample-web:1"}
             """;
         Assert.Equal(0, (await cluster.KubectlOfAsync("kubectl", Pod, "apply", "-f", "-")).ExitCode);
-        await Tool.EventuallyAsync(async () => (await cluster.KubectlAsync("describe", "pod", "picky")).Output.Contains(
-            "0/1 nodes are available", StringComparison.Ordinal), "describe says why the pod waits");
+        await cluster.Client.UntilSaysAsync($"{ClusterApi.Core}/events", "0/1 nodes are available");
+        Assert.Contains("0/1 nodes are available", (await cluster.KubectlAsync("describe", "pod", "picky")).Output,
+            StringComparison.Ordinal);
 
         Assert.Equal(0, (await cluster.KubectlAsync("label", "node", "drone-1", "disk=fast")).ExitCode);
 
-        await Tool.EventuallyAsync(
-            async () => (await cluster.KubectlAsync("get", "pod", "picky", "-o", "jsonpath={.status.phase}")).Output == "Running",
-            "the pod runs");
+        await cluster.Client.UntilAsync($"{ClusterApi.Core}/pods/picky", pod => $"{pod["status"]?["phase"]}" == "Running", "the pod runs");
+        Assert.Equal("Running", (await cluster.KubectlAsync("get", "pod", "picky", "-o", "jsonpath={.status.phase}")).Output);
     }
 
     [Fact]
@@ -112,8 +113,8 @@ public sealed class KubectlTests
         Assert.Equal(0, (await cluster.EtcdctlAsync(null, "get", "/", "--prefix", "--keys-only")).ExitCode);
 
         (await Curl(new Uri($"https://{cluster.PeerAddress("queen-1")}/"))).MustFail("curl: (");
-        await Tool.EventuallyAsync(
-            () => Task.FromResult(cluster.Printed("queen-1", "log").Contains("peer port: connection from", StringComparison.Ordinal)),
+        await Poll.UntilAsync(
+            () => cluster.Printed("queen-1", "log").Contains("peer port: connection from", StringComparison.Ordinal),
             "the queen says that she refused a link");
         Assert.DoesNotContain("closed:", cluster.Printed("queen-1", "log"), StringComparison.Ordinal);
     }

@@ -187,7 +187,7 @@ public sealed class KubernetesClientTests(KubernetesClientTests.World world) : I
     /// <summary>Waits until exactly so many Sites are there, each with a status and a ConfigMap of its own that say the text.</summary>
     private static async Task SettledAsync(KubernetesClient client, string text, int count)
     {
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             JsonArray sites = await ItemsAsync(client, "/apis/example.com/v1/namespaces/operator/sites");
             JsonArray maps = await ItemsAsync(client, "/api/v1/namespaces/operator/configmaps");

@@ -33,8 +33,7 @@ public sealed class LoginTests : IAsyncLifetime
         (await _cluster.KubectlAsync("create", "namespace", "shop")).Must();
         (await _cluster.KubectlAsync("create", "configmap", "prices", "-n", "shop")).Must();
         // A controller fills this role from others.
-        await Tool.EventuallyAsync(async () => (await _cluster.KubectlAsync("get", "clusterrole", "edit", "-o", "yaml")).Output
-            .Contains("- configmaps", StringComparison.Ordinal), "the role edit has its rules");
+        await _cluster.Client.UntilSaysAsync("/apis/rbac.authorization.k8s.io/v1/clusterroles/edit", "\"configmaps\"");
     }
 
     public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();

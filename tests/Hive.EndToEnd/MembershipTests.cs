@@ -11,7 +11,7 @@ public sealed class MembershipTests
     public async Task Queens_can_be_added_replaced_and_removed_during_writes()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
-        await using SteadyWriter writer = SteadyWriter.Start(cluster, "k/");
+        await using SteadyWriter writer = SteadyWriter.Start(cluster, "k/", pause: TimeSpan.FromMilliseconds(5));
         await writer.MoreAsync(50, "at first");
 
         cluster.Start("queen-4", await AddAsync(cluster, "queen-4"));
@@ -60,7 +60,7 @@ public sealed class MembershipTests
     public async Task Etcdctl_can_change_the_membership_through_any_member_during_writes()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
-        await using SteadyWriter writer = SteadyWriter.Start(cluster, "k/");
+        await using SteadyWriter writer = SteadyWriter.Start(cluster, "k/", pause: TimeSpan.FromMilliseconds(5));
         await writer.MoreAsync(50, "at first");
         foreach (string queen in cluster.Queens)
         {

@@ -19,7 +19,8 @@ public sealed class MemoryQuotaTests : IAsyncLifetime
     private delegate Task<string?> Write(string queen, string name);
 
     public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(
-        drones: 1, environment: new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "10000000" });
+        drones: 1, environment: new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "10000000" },
+        nodeTimeout: ClusterApi.ShortNodeTimeout);
 
     public async Task DisposeAsync()
     {
@@ -111,8 +112,7 @@ public sealed class MemoryQuotaTests : IAsyncLifetime
             StringComparison.Ordinal);
         Assert.Contains("Warning: 1,000,000 pods are requested", (await _cluster.HiveAsync("apply", "-f", file)).Must().Error,
             StringComparison.Ordinal);
-        await Tool.EventuallyAsync(async () => (await _cluster.KubectlAsync("get", "events", "--field-selector", "reason=FailedCreate"))
-            .Output.Contains("1,000 wait for a node", StringComparison.Ordinal), "the bound is reached");
+        await _cluster.Client.UntilSaysAsync($"{ClusterApi.Core}/events?fieldSelector=reason%3DFailedCreate", "1,000 wait for a node");
         Assert.DoesNotContain("Warning", (await _cluster.HiveAsync("status")).Must().Output, StringComparison.Ordinal);
     }
 
@@ -156,8 +156,8 @@ public sealed class MemoryQuotaTests : IAsyncLifetime
     private async Task NewSessionAsync()
     {
         await _cluster.KillAsync("drone-1");
-        await Tool.EventuallyAsync(async () => (await _cluster.KubectlAsync("get", "nodes")).Output
-            .Contains("NotReady", StringComparison.Ordinal), "the session ends");
+        await _cluster.Client.UntilNodeIsNotReadyAsync("drone-1");
+        Assert.Contains("NotReady", (await _cluster.KubectlAsync("get", "nodes")).Output, StringComparison.Ordinal);
         _cluster.Start("drone-1");
         await _cluster.UntilReadyAsync("drone-1");
     }
@@ -165,14 +165,14 @@ public sealed class MemoryQuotaTests : IAsyncLifetime
     private async Task DeleteAsync(string prefix)
     {
         using EtcdClient client = _cluster.Etcd();
-        await Tool.EventuallyAsync(
+        await Poll.UntilAsync(
             async () => (await client.DeleteAsync(Bytes(prefix), prefix: true, default)).Error is null, $"{prefix} is deleted");
     }
 
-    private Task UntilAsync(Func<bool> condition, string what) => Tool.EventuallyAsync(() =>
+    private Task UntilAsync(Func<bool> condition, string what) => Poll.UntilAsync(() =>
     {
         Assert.All(_cluster.Queens, queen => Assert.True(_cluster.IsRunning(queen), _cluster.Printed(queen, "log")));
-        return Task.FromResult(condition());
+        return condition();
     }, what);
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Sockets;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -11,7 +12,7 @@ public sealed class PatroniTests
     [Fact]
     public async Task A_replica_is_promoted_when_the_leader_is_killed()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
         string folder = Directory.CreateTempSubdirectory("hive-test-patroni-").FullName;
         try
         {
@@ -23,13 +24,13 @@ public sealed class PatroniTests
             second.Start();
             await second.UntilAsync("replica");
             (await first.QueryAsync("create table t (a int); insert into t values (42)")).Must();
-            await Tool.EventuallyAsync(async () => (await second.QueryAsync("select a from t")).Output == "42\n",
-                "the replica has the row");
+            await Poll.UntilAsync(async () => await second.TryAsync("select a from t") == 1, "the replica has the row");
+            Assert.Equal("42\n", (await second.QueryAsync("select a from t")).Must().Output);
 
             first.Kill();
 
             await second.UntilAsync("leader");
-            await Tool.EventuallyAsync(async () => (await second.QueryAsync("insert into t values (43)")).ExitCode == 0,
+            await Poll.UntilAsync(async () => await second.TryAsync("insert into t values (43)") is not null,
                 "the new leader takes writes");
             Assert.Equal("42\n43\n", (await second.QueryAsync("select a from t order by a")).Must().Output);
         }
@@ -93,19 +94,12 @@ public sealed class PatroniTests
                 folder: Path.GetDirectoryName(_data)));
 
         /// <summary>Waits until Patroni says that its PostgreSQL has a role.</summary>
-        public async Task UntilAsync(string role)
-        {
-            try
-            {
-                await Tool.EventuallyAsync(
-                    async () => (await Tool.RunAsync("curl",
-                        ["-sf", "--max-time", "5", "-o", "/dev/null", $"http://{_status}/{role}"])).ExitCode == 0, $"{role} at {_status}");
-            }
-            catch (TimeoutException late)
-            {
-                throw new TimeoutException($"{late.Message}\n{string.Join('\n', _patroni?.Lines ?? [])}", late);
-            }
-        }
+        public Task UntilAsync(string role) =>
+            Probe.UntilAsync($"http://{_status}/{role}", log: () => string.Join('\n', _patroni?.Lines ?? []));
+
+        /// <inheritdoc cref="Postgres.TryAsync"/>
+        public Task<int?> TryAsync(string query) =>
+            Postgres.TryAsync(new UnixDomainSocketEndPoint(Path.Combine(Path.GetDirectoryName(_data)!, $".s.PGSQL.{_port}")), query);
 
         public Task<ToolResult> QueryAsync(string query) =>
             Tool.RunAsync("psql", ["-h", "127.0.0.1", "-p", _port, "-U", "postgres", "-Atc", query], new Dictionary<string, string>

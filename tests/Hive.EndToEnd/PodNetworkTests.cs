@@ -61,7 +61,7 @@ public sealed class PodNetworkTests
             await AddressOfAsync(machines, "kube-dns", "kube-system"));
         string[] places = [.. pods.Select(p => p.Place), .. Enumerable.Range(1, machines.Count).Select(machines.Namespace)];
         // A pod is Ready in the API a moment before every node has heard of it.
-        await Tool.EventuallyAsync(() => Task.FromResult(WrongServices(machines, pods, places, names).Length == 0),
+        await Poll.UntilAsync(() => WrongServices(machines, pods, places, names).Length == 0,
             "the Services answer everywhere");
 
         for (int queen = 1; queen <= 3; queen++)
@@ -78,12 +78,12 @@ public sealed class PodNetworkTests
         // Its pods run on, and are no backends any more once the queens miss it.
         Assert.Equal("", WrongAnswers(pods) + WrongServices(machines, pods, others, names, mayLack: "shop-1"));
         await machines.RestartDroneAsync(1);
-        await Tool.EventuallyAsync(() => Task.FromResult(WrongServices(machines, pods, places, names).Length == 0),
+        await Poll.UntilAsync(() => WrongServices(machines, pods, places, names).Length == 0,
             "the Services answer everywhere again");
         Assert.Equal("", WrongAnswers(pods));
 
         await machines.KubectlAsync(Policy, "apply", "-f", "-");
-        await Tool.EventuallyAsync(() => Task.FromResult(WrongAnswers(pods, isBankClosed: true).Length == 0),
+        await Poll.UntilAsync(() => WrongAnswers(pods, isBankClosed: true).Length == 0,
             "the policy holds on every machine");
         await machines.KillQueenAsync(1);
         Assert.Equal("", WrongAnswers(pods, isBankClosed: true));

@@ -21,7 +21,7 @@ public sealed class RecoveryTests
         {
             handedOut = (await client.PutAsync("last"u8.ToArray(), "v"u8.ToArray(), CancellationToken.None)).Revision;
         }
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             using EtcdClient one = cluster.Etcd("queen-1");
             return (await one.GetAsync("last"u8.ToArray(), false, 0, 0, CancellationToken.None)).Pairs.Count == 1;

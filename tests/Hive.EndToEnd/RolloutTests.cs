@@ -32,7 +32,7 @@ public sealed class RolloutTests
         await using TestCluster cluster = await TestCluster.StartAsync(queens: 3, drones: 2);
         (await cluster.KubectlOfAsync("kubectl", Shop(1), "apply", "-f", "-")).Must();
         var patience = TimeSpan.FromMinutes(5);
-        await Tool.EventuallyAsync(async () => await AvailableAsync(cluster) == Replicas, "all pods are available", patience);
+        await Poll.UntilAsync(async () => await AvailableAsync(cluster) == Replicas, "all pods are available", patience);
 
         using var over = new CancellationTokenSource();
         Task<(int Least, int Counts)> watch = CountAvailableAsync(cluster, over.Token);
@@ -40,14 +40,14 @@ public sealed class RolloutTests
         for (int kill = 1; kill <= 3; kill++)
         {
             int some = kill * Replicas / 5;
-            await Tool.EventuallyAsync(async () => await UpdatedAsync(cluster) >= some, $"{some} pods are updated", patience);
+            await Poll.UntilAsync(async () => await UpdatedAsync(cluster) >= some, $"{some} pods are updated", patience);
             string leader = await cluster.LeaderAsync();
             await cluster.KillAsync(leader);
             Assert.NotEqual(leader, await cluster.LeaderAsync());
             cluster.Start(leader);
             await cluster.UntilServingAsync(leader);
         }
-        await Tool.EventuallyAsync(async () => await UpdatedAsync(cluster) == Replicas && await AvailableAsync(cluster) == Replicas,
+        await Poll.UntilAsync(async () => await UpdatedAsync(cluster) == Replicas && await AvailableAsync(cluster) == Replicas,
             "the update is complete", patience);
         await over.CancelAsync();
         var (least, counts) = await watch;
@@ -61,8 +61,7 @@ public sealed class RolloutTests
 
     private static async Task<int> OfStatusAsync(TestCluster cluster, string field)
     {
-        using KubernetesClient client = cluster.Kubernetes();
-        ApiAnswer answer = await client.GetAsync("/apis/apps/v1/namespaces/default/deployments/shop", CancellationToken.None);
+        ApiAnswer answer = await cluster.Client.GetAsync($"{ClusterApi.Apps}/deployments/shop", CancellationToken.None);
         return (int?)answer.Body?["status"]?[field] ?? 0;
     }
 

@@ -24,7 +24,7 @@ public sealed class SilentNodeTests
     [Fact]
     public async Task Only_a_pod_that_asked_for_fencing_is_stopped_without_queens_and_replaced_without_its_drone()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 2);
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 2, nodeTimeout: ClusterApi.ShortNodeTimeout);
         (await cluster.KubectlAsync("cordon", "drone-2")).Must();
         string workloads = Workload("StatefulSet", "db", "") + Workload("StatefulSet", "fenced", "hive.io/unique: 'true'")
             + Workload("Deployment", "web", "");
@@ -37,8 +37,8 @@ public sealed class SilentNodeTests
         string before = await OfAsync(cluster, "db", "{.metadata.uid} {.status.containerStatuses[0].containerID}");
 
         await cluster.KillAsync("queen-1");
-        await Tool.EventuallyAsync(
-            () => Task.FromResult(cluster.Printed("drone-1", "log").Contains("default/fenced-0 must be unique", StringComparison.Ordinal)),
+        await Poll.UntilAsync(
+            () => cluster.Printed("drone-1", "log").Contains("default/fenced-0 must be unique", StringComparison.Ordinal),
             "the fenced pod is stopped");
         await cluster.KillAsync("drone-1");
         try
@@ -62,8 +62,9 @@ public sealed class SilentNodeTests
 
     private const string Place = "{.spec.nodeName} {.status.conditions[?(@.type=='Ready')].status}";
 
-    private static Task UntilReadyAsync(TestCluster cluster, string app, string node) => Tool.EventuallyAsync(
-        async () => (await OfAsync(cluster, app, Place)).Contains($"{node} True", StringComparison.Ordinal), $"{app} is ready on {node}");
+    private static async Task UntilReadyAsync(TestCluster cluster, string app, string node) => await cluster.Client.UntilAsync(
+        $"{ClusterApi.Core}/pods?labelSelector=app%3D{app}",
+        pods => pods.Items().Any(pod => $"{pod["spec"]!["nodeName"]}" == node && pod.IsReady()), $"{app} is ready on {node}");
 
     private static async Task<string> OfAsync(TestCluster cluster, string app, string fields) =>
         (await cluster.KubectlAsync("get", "pods", "-l", $"app={app}", "-o", $"jsonpath={{range .items[*]}}{fields} {{end}}"))

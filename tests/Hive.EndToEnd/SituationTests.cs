@@ -159,19 +159,12 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
     }
 
     /// <summary>Waits until <c>hive why</c> says this; lines are parted by bars.</summary>
-    private async Task TellsAsync(string pod, string told, bool begins = true)
+    private Task TellsAsync(string pod, string told, bool begins = true) => Rerun.ProgramUntilAsync(async () =>
     {
-        string text = "";
-        try
-        {
-            await Tool.EventuallyAsync(async () => (text = await PlacementAsync(pod)) is var said
-                && (begins ? said == told : said.Contains(told, StringComparison.Ordinal)), "hive why tells it", TimeSpan.FromSeconds(30));
-        }
-        catch (TimeoutException)
-        {
-            Assert.Equal(told, text);
-        }
-    }
+        string said = await PlacementAsync(pod);
+        bool isTold = begins ? said == told : said.Contains(told, StringComparison.Ordinal);
+        return isTold ? null : $"hive why says\n{said}\nand not\n{told}";
+    });
 
     /// <summary>The scheduler's part of the answer. After a grace period, a diagnosis and an empty line stand before it.</summary>
     private async Task<string> PlacementAsync(string pod) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -34,17 +33,28 @@ public sealed class StrainTests
     {
         int id = cluster.ProcessId(leader);
         bool Said() => cluster.Printed(leader, "log").Contains("hands over its leadership: its processor", StringComparison.Ordinal);
-        using Process starving = Tool.Start("bash", ["-c", $"while kill -STOP {id}; do sleep 0.12; kill -CONT {id}; sleep 0.03; done"]);
+        using var stop = new CancellationTokenSource();
+        Task starving = Task.Factory.StartNew(
+            () => Starve(id, stop.Token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         try
         {
-            await Tool.EventuallyAsync(async () => Said() || await cluster.LeaderAsync() != leader, $"{leader} leads no more");
+            await Poll.UntilAsync(async () => Said() || await cluster.LeaderAsync() != leader, $"{leader} leads no more");
         }
         finally
         {
-            starving.Kill();
-            await starving.WaitForExitAsync();
-            await Tool.RunAsync("kill", ["-CONT", $"{id}"]);
+            await stop.CancelAsync();
+            await starving;
         }
         return Said();
+    }
+
+    private static void Starve(int process, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested && Signals.Send(process, Signal.Stop))
+        {
+            stop.WaitHandle.WaitOne(TimeSpan.FromMilliseconds(120));
+            Signals.Send(process, Signal.Continue);
+            stop.WaitHandle.WaitOne(TimeSpan.FromMilliseconds(30));
+        }
     }
 }

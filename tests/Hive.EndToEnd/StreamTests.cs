@@ -26,6 +26,8 @@ public sealed class StreamWorld : IAsyncLifetime
             await OkAsync("kubectl", Pods(runtime), "apply", "-f", "-");
             await OkAsync("kubectl", null, "wait", "--for=condition=Ready", $"pod/shell-{runtime}", $"pod/web-{runtime}",
                 $"pod/reader-{runtime}", "--timeout=100s");
+            // The pod has no probe, so it is Ready before it listens.
+            await Cluster.Client.UntilExistsAsync($"{ClusterApi.Core}/pods/web-{runtime}:8080/proxy/");
         }
     }
 
@@ -148,6 +150,7 @@ public sealed class StreamTests(StreamWorld world) : IClassFixture<StreamWorld>
             ["--kubeconfig", world.Cluster.Kubeconfig, "attach", "-i", $"reader-{runtime}"]));
         await attached.WriteAsync(word + "\n");
         await attached.UntilAsync(lines => lines.Any(line => line.Contains($"got {word}", StringComparison.Ordinal)));
+        await world.Cluster.Client.UntilPrintsAsync($"reader-{runtime}", $"got {word}");
         Assert.Contains($"got {word}", await world.OkAsync(kubectl, null, "logs", $"reader-{runtime}"), StringComparison.Ordinal);
     }
 

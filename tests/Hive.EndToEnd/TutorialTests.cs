@@ -20,7 +20,7 @@ public sealed class TutorialTests
         using var plain = new HttpClient();
 
         JsonNode health = new JsonObject();
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             using HttpResponseMessage answer = await plain.GetAsync(new Uri(drone, "/healthz"));
             health = JsonNode.Parse(await answer.Content.ReadAsStringAsync())!;
@@ -38,8 +38,8 @@ public sealed class TutorialTests
         using HttpResponseMessage done = await queen.PostAsync(new Uri(secure, "/do_task"), Body("""{"text":"hello from a queen"}"""));
         Assert.Equal(HttpStatusCode.OK, done.StatusCode);
         Assert.Equal("OK", (string?)JsonNode.Parse(await done.Content.ReadAsStringAsync())!["result"]);
-        await Tool.EventuallyAsync(() => Task.FromResult(cluster.Printed("drone-1")
-            .Contains("hello from a queen", StringComparison.Ordinal)), "the drone prints the text");
+        await Poll.UntilAsync(() => cluster.Printed("drone-1")
+            .Contains("hello from a queen", StringComparison.Ordinal), "the drone prints the text");
 
         foreach (string bad in new[] { "{}", """{"text":""}""", "not json", """{"text":1}""" })
         {
@@ -63,7 +63,7 @@ public sealed class TutorialTests
                 KubernetesClient.Json, KubernetesClient.Json, CancellationToken.None);
             Assert.True(answer.Ok, answer.Message);
             string chosen = (string?)answer.Body?["drone"] ?? "";
-            await Tool.EventuallyAsync(() => Task.FromResult(cluster.Printed(chosen).Contains(text, StringComparison.Ordinal)),
+            await Poll.UntilAsync(() => cluster.Printed(chosen).Contains(text, StringComparison.Ordinal),
                 $"{chosen} prints it");
             Assert.Equal(1, cluster.Drones.Sum(d => Occurrences(cluster.Printed(d), text)));
         }
@@ -76,7 +76,7 @@ public sealed class TutorialTests
     [Fact]
     public async Task Task_survives_the_loss_of_the_leader_and_of_a_drone()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3, drones: 2);
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3, drones: 2, nodeTimeout: "4s");
         string leader = await cluster.LeaderAsync();
         await cluster.KillAsync("drone-1");
         await cluster.KillAsync(leader);
@@ -85,7 +85,7 @@ public sealed class TutorialTests
 
         Assert.True(submitted.ExitCode == 0, submitted.All);
         Assert.Contains("drone-2", submitted.Output, StringComparison.Ordinal);
-        await Tool.EventuallyAsync(() => Task.FromResult(cluster.Printed("drone-2").Contains("still here", StringComparison.Ordinal)),
+        await Poll.UntilAsync(() => cluster.Printed("drone-2").Contains("still here", StringComparison.Ordinal),
             "drone-2 prints it");
     }
 

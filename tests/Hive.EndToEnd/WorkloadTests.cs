@@ -45,7 +45,7 @@ public sealed class WorkloadTests
         await Ok(cluster, null, "apply", "-f", Path.Combine(Tool.Repository, "examples", "example-deployment.yaml"));
         await Ok(cluster, null, "rollout", "status", "deployment/web", "--timeout=100s");
         await Ok(cluster, Unready, "apply", "-f", "-");
-        await EventuallyPrints(cluster, "Running", "get", "pod", "unready", "-o", "jsonpath={.status.phase}");
+        await cluster.Client.UntilAsync($"{ClusterApi.Core}/pods/unready", pod => $"{pod["status"]?["phase"]}" == "Running", "it runs");
         string[] ready = (await Ok(cluster, null, "get", "pods", "-l", "app=web", "-o",
             "jsonpath={range .items[*]}{.metadata.name}{'\\n'}{end}"))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(n => n != "unready").Order(StringComparer.Ordinal).ToArray();
@@ -57,7 +57,7 @@ public sealed class WorkloadTests
         {
             async Task CallAsync() => reached.Add((await http.GetStringAsync(new Uri($"http://{address}/"))).Split('\n')[0].Trim());
             // A pod is Ready in the API shortly before the proxy of the node knows it.
-            await Tool.EventuallyAsync(
+            await Poll.UntilAsync(
                 async () =>
                 {
                     try
@@ -76,15 +76,17 @@ public sealed class WorkloadTests
 
         if (engine is null) return;
         await Ok(cluster, Caller.Replace("ADDRESS-OF-WEB", address, StringComparison.Ordinal), "apply", "-f", "-");
-        await EventuallyPrints(cluster, "ImagePullBackOff", "get", "pod", "caller");
+        await cluster.Client.UntilSaysAsync($"{ClusterApi.Core}/pods/caller", "ImagePullBackOff");
+        await cluster.Client.UntilSaysAsync($"{ClusterApi.Core}/events?fieldSelector=involvedObject.name%3Dcaller", "Failed");
+        // The next attempt to pull may have begun since.
+        Assert.Matches("ImagePullBackOff|ErrImagePull", await Ok(cluster, null, "get", "pod", "caller"));
         string told = await Ok(cluster, null, "describe", "pod", "caller");
         Assert.Contains("Failed", told, StringComparison.Ordinal);
         Assert.Contains("local/box:1", told, StringComparison.Ordinal);
 
         await engine.ImportBusyboxAsync();
-        await Tool.EventuallyAsync(
-            async () => (await cluster.KubectlAsync("logs", "caller")).Output.Contains("done", StringComparison.Ordinal),
-            "the pod runs once its image is there, and has called 300 times", TimeSpan.FromSeconds(150));
+        // The pod runs once its image is there, and calls 300 times.
+        await cluster.Client.UntilPrintsAsync("caller", "done", TimeSpan.FromSeconds(150));
         string[] answers = [.. (await Ok(cluster, null, "logs", "caller")).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Where(l => l.StartsWith("web-", StringComparison.Ordinal)).Select(l => l.Trim())];
         Assert.True(answers.Length == 300, $"{answers.Length} of 300 calls were answered:\n{await Ok(cluster, null, "logs", "caller")}");
@@ -102,7 +104,7 @@ public sealed class WorkloadTests
 
         await cluster.KillAsync("drone-1");
         cluster.Start("drone-1");
-        await Tool.EventuallyAsync(() => Task.FromResult(cluster.Printed("drone-1", "log").Split("is registered").Length > 2),
+        await Poll.UntilAsync(() => cluster.Printed("drone-1", "log").Split("is registered").Length > 2,
             "the drone is registered again");
         await cluster.UntilReadyAsync("drone-1");
         await Ok(cluster, null, "wait", "--for=condition=Ready", "pods", "-l", "app=web", "--timeout=60s");
@@ -112,8 +114,7 @@ public sealed class WorkloadTests
 
         string victim = before.Split('/')[0];
         await Ok(cluster, null, "delete", "pod", victim, "--wait=true");
-        await Tool.EventuallyAsync(
-            async () => (await Ok(cluster, null, "get", "deployment", "web", "-o", "jsonpath={.status.availableReplicas}")).Trim() == "3",
+        await cluster.Client.UntilAsync($"{ClusterApi.Apps}/deployments/web", web => (int?)web["status"]?["availableReplicas"] == 3,
             "a third pod is available again");
         Assert.DoesNotContain(victim, await Ok(cluster, null, "get", "pods"), StringComparison.Ordinal);
     }
@@ -124,8 +125,4 @@ public sealed class WorkloadTests
         Assert.True(result.ExitCode == 0, $"kubectl {string.Join(' ', arguments)}: {result.All}");
         return result.Output;
     }
-
-    private static Task EventuallyPrints(TestCluster cluster, string expected, params string[] arguments) =>
-        Tool.EventuallyAsync(async () => (await cluster.KubectlAsync(arguments)).Output.Contains(expected, StringComparison.Ordinal),
-            $"kubectl {string.Join(' ', arguments)} shows {expected}");
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -123,11 +122,21 @@ public sealed partial class ControllerTests(Servers servers) : IClassFixture<Ser
     /// <summary>Waits until both sides are equal. Returns the differences at the deadline.</summary>
     private async Task<string[]> SettleAsync(string stage, bool runsPods)
     {
-        for (var watch = Stopwatch.StartNew(); ; await Task.Delay(500))
+        string[] found = [];
+        try
         {
-            if (runsPods) await Task.WhenAll(RunPodsAsync(servers.Kube), RunPodsAsync(servers.Hive));
-            string[] found = [.. Differences.Between(await StateAsync(servers.Kube), await StateAsync(servers.Hive), $"{stage} ")];
-            if (found.Length == 0 || watch.Elapsed > Patience) return found;
+            await Poll.UntilAsync(async () =>
+            {
+                if (found.Length > 0) await Task.Delay(500);
+                if (runsPods) await Task.WhenAll(RunPodsAsync(servers.Kube), RunPodsAsync(servers.Hive));
+                found = [.. Differences.Between(await StateAsync(servers.Kube), await StateAsync(servers.Hive), $"{stage} ")];
+                return found.Length == 0;
+            }, "both sides are equal", Patience);
         }
+        catch (TimeoutException) when (found.Length > 0)
+        {
+            // The caller reports the differences of all stages together.
+        }
+        return found;
     }
 }

@@ -91,12 +91,12 @@ public sealed class ImportTests(Servers servers) : IClassFixture<Servers>
         servers.StartControllers();
         await KubectlAsync(servers.KubeConfig, "create", "-f", Path.Combine(Charts, "storage.yaml"));
         await UpgradeAsync(servers.KubeConfig, servers.Kube, tag: 1, "--install", "--create-namespace");
-        await Tool.EventuallyAsync(async () => (await RevisionsAsync(servers.Kube)).Split('\n').Length == 3,
+        await Poll.UntilAsync(async () => (await RevisionsAsync(servers.Kube)).Split('\n').Length == 3,
             "each workload has a revision");
         await UpgradeAsync(servers.KubeConfig, servers.Kube, tag: 2);
         await servers.Kube.PatchAsync($"{Queue}/status", JsonNode.Parse("""{"status":{"length":5}}""")!,
             KubernetesClient.MergePatch, default);
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             foreach (JsonNode pod in await ItemsAsync(servers.Kube, "/api/v1/namespaces/batch/pods"))
             {
@@ -128,7 +128,7 @@ public sealed class ImportTests(Servers servers) : IClassFixture<Servers>
         await CompareAsync(Queue, queue => queue["status"]);
         await CompareAsync(Job, job => job["status"]!["conditions"]);
         await CompareAsync(Service, service => service["spec"]!["ports"]);
-        await Tool.EventuallyAsync(async () => (await servers.Hive.GetAsync("/api/v1/namespaces/database/pods/db-0", default)).Ok,
+        await Poll.UntilAsync(async () => (await servers.Hive.GetAsync("/api/v1/namespaces/database/pods/db-0", default)).Ok,
             "db-0 exists");
         Assert.Equal(await RevisionsAsync(servers.Kube), await RevisionsAsync(servers.Hive));
         Assert.NotNull((await GetAsync(servers.Hive, Claim))["metadata"]!["annotations"]!["hive.io/awaiting-data"]);

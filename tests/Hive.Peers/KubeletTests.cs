@@ -28,7 +28,7 @@ public sealed class KubeletTests(Servers servers) : IClassFixture<Servers>
         using Process node = servers.StartNode(folder);
         try
         {
-            await Tool.EventuallyAsync(async () => (await servers.Kube.GetAsync("/api/v1/nodes/peer", default)).Ok,
+            await Poll.UntilAsync(async () => (await servers.Kube.GetAsync("/api/v1/nodes/peer", default)).Ok,
                 $"the kubelet registers; see {folder}.log", Patience);
             await CreateAsync("/api/v1/namespaces/default/serviceaccounts", JsonNode.Parse("""{"metadata":{"name":"default"}}""")!);
             await CreateAsync("/apis/node.k8s.io/v1/runtimeclasses", JsonNode.Parse("""{"metadata":{"name":"usual"},"handler":"runc"}""")!);
@@ -39,7 +39,7 @@ public sealed class KubeletTests(Servers servers) : IClassFixture<Servers>
             foreach (PodSample sample in samples)
             {
                 string? seen = null;
-                await Tool.EventuallyAsync(async () => (seen = await SeenAsync(sample)) is not null, $"{sample.Name} ends", Patience);
+                await Poll.UntilAsync(async () => (seen = await SeenAsync(sample)) is not null, $"{sample.Name} ends", Patience);
                 if (seen != sample.Sees) wrong.Add($"{sample.Name} sees \"{seen}\", not \"{sample.Sees}\"");
             }
             Assert.True(wrong.Count == 0, string.Join('\n', wrong));

@@ -27,7 +27,7 @@ public sealed class MoveTests
             $"--tls-private-key-file={queen}.key", $"--service-account-key-file={queen}.crt",
             $"--service-account-signing-key-file={queen}.key", "--service-account-issuer=https://kubernetes.default.svc",
         ]));
-        Task UntilReadyAsync() => Tool.EventuallyAsync(async () => (await client.GetAsync("/readyz", default)).Ok
+        Task UntilReadyAsync() => Poll.UntilAsync(async () => (await client.GetAsync("/readyz", default)).Ok
             && (await client.GetAsync("/api/v1/namespaces/default", default)).Ok, "kube-apiserver is ready");
         JsonObject created;
         await using (new Running(Tool.Start(Servers.Program("etcd"), ofStore)))

@@ -59,7 +59,7 @@ public sealed class Servers : IAsyncLifetime
         await CreateAsync("/api/v1/namespaces", Named(name));
         // A controller would make it.
         await Kube.CreateAsync($"/api/v1/namespaces/{name}/serviceaccounts", Named("default"), default);
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
             (await Hive.GetAsync($"/api/v1/namespaces/{name}/serviceaccounts/default", default)).Ok, "an account");
         return name;
     }
@@ -85,9 +85,9 @@ public sealed class Servers : IAsyncLifetime
         await File.WriteAllTextAsync(KubeConfig,
             (await File.ReadAllTextAsync(Cluster.Kubeconfig)).Replace(hive, _kubeAddress, StringComparison.Ordinal));
         Kube = KubernetesClient.Connect(Cluster.Profile with { Queens = [_kubeAddress] });
-        await Tool.EventuallyAsync(async () => (await Kube.GetAsync("/readyz", default)).Ok, "kube-apiserver is ready");
+        await Poll.UntilAsync(async () => (await Kube.GetAsync("/readyz", default)).Ok, "kube-apiserver is ready");
         await CreateAsync("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", Seeds.Definition);
-        await Tool.EventuallyAsync(async () => (await Kube.GetAsync("/openapi/v3/apis/peers.test/v1", default)).Ok
+        await Poll.UntilAsync(async () => (await Kube.GetAsync("/openapi/v3/apis/peers.test/v1", default)).Ok
             && (await Hive.GetAsync("/apis/peers.test/v1/widgets", default)).Ok, "the custom resource is served");
         _catalog = (await ResourceCatalog.LearnAsync(Hive, default)).Catalog!;
     }

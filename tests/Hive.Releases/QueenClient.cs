@@ -38,7 +38,7 @@ internal sealed class QueenClient(TestCluster cluster, string queen) : IDisposab
         JsonNode last = "no answer";
         try
         {
-            await Tool.EventuallyAsync(async () =>
+            await Poll.UntilAsync(async () =>
             {
                 try
                 {

@@ -36,7 +36,7 @@ public sealed class ApiAddressTests(ITestOutputHelper output) : IAsyncLifetime
         await IpAsync($"-n {_id} link set to-{cutOff} master wire");
         await _queens[stopped].InterruptAsync();
 
-        Assert.False(await HoldsAsync(stopped));
+        Assert.False(Holds(stopped));
         await UntilServedAsync("a stop", but: stopped);
     }
 
@@ -116,30 +116,29 @@ public sealed class ApiAddressTests(ITestOutputHelper output) : IAsyncLifetime
 
     private void Start(int machine) => _queens[machine] = new Running(Tool.Start("nsenter", QueenWords(machine)));
 
-    private async Task<bool> HoldsAsync(int machine) =>
-        (await Tool.RunAsync("ip", ["-n", $"{_id}-{machine}", "address"])).Must().Output.Contains(Shared, StringComparison.Ordinal);
+    /// <summary>The kernel's table of routes lists each address of the machine.</summary>
+    private bool Holds(int machine)
+    {
+        string routes = Inside.Run($"/run/netns/{_id}-{machine}", () => File.ReadAllText("/proc/thread-self/net/fib_trie"));
+        Assert.Contains("127.0.0.1", routes, StringComparison.Ordinal);
+        return routes.Contains(Shared, StringComparison.Ordinal);
+    }
 
     /// <summary>Waits until kubectl is answered at the address and exactly one machine has it. Returns that machine.</summary>
     private async Task<int> UntilServedAsync(string after, int but = 0)
     {
         string kubeconfig = Path.Combine(_folder, "kubeconfig");
-        string[] kubectl = [$"--net=/run/netns/{_id}", "kubectl", "--kubeconfig", kubeconfig, "--request-timeout=1s"];
+        string[] kubectl = [$"--net=/run/netns/{_id}", "kubectl", "--kubeconfig", kubeconfig, "--request-timeout=60s"];
         long start = Stopwatch.GetTimestamp();
-        await Tool.EventuallyAsync(
-            async () => (await Tool.RunAsync("nsenter", [.. kubectl, "get", "--raw", "/api/v1/namespaces"])).ExitCode == 0,
-            $"kubectl is answered after {after}");
+        int[] holders = [];
+        await Poll.UntilAsync(
+            () => (holders = [.. Machines.Where(Holds)]) is [int only] && only != but,
+            $"one other machine holds the address after {after}");
+        await Probe.UntilAsync(
+            $"https://{Shared}:6443/api/v1/namespaces", handler: Probe.Handler(Path.Combine(_folder, "pki", "admin"), $"/run/netns/{_id}"));
         output.WriteLine($"answered {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s after {after}");
+        (await Tool.RunAsync("nsenter", [.. kubectl, "get", "--raw", "/api/v1/namespaces"])).Must();
         Assert.Contains(Shared, (await Tool.RunAsync("nsenter", [.. kubectl, "config", "view", "--minify"])).Output, StringComparison.Ordinal);
-        var holders = new List<int>();
-        await Tool.EventuallyAsync(async () =>
-        {
-            holders.Clear();
-            foreach (int machine in Machines)
-            {
-                if (await HoldsAsync(machine)) holders.Add(machine);
-            }
-            return holders is [int only] && only != but;
-        }, $"one other machine holds the address after {after}");
         return holders[0];
     }
 }

@@ -110,7 +110,7 @@ public sealed class ApplyTests(SmallCluster small) : IClassFixture<SmallCluster>
             (await GetAsync("/api/v1/namespaces/atomic/services/a"))!;
         Assert.Equal(("Yg==", $"{service["metadata"]!["resourceVersion"]}"),
             ($"{secret["data"]!["a"]}", $"{secret["metadata"]!["resourceVersion"]}"));
-        await Tool.EventuallyAsync(async () => await GetAsync("/apis/atomic.test/v1/namespaces/atomic/things/a") is not null, "the thing");
+        await Poll.UntilAsync(async () => await GetAsync("/apis/atomic.test/v1/namespaces/atomic/things/a") is not null, "the thing");
     }
 
     [Fact]

@@ -41,8 +41,8 @@ public sealed class CertificateNameTests
         File.Move(key, key + ".away");
 
         (await cluster.HiveAsync("config", "set", "certificateNames", "k8s.example")).Must();
-        await Tool.EventuallyAsync(() => Task.FromResult(
-            cluster.Printed("queen-1", "log").Contains("does not name k8s.example: copy ca.key", StringComparison.Ordinal)), "it warns");
+        await Poll.UntilAsync(() =>
+            cluster.Printed("queen-1", "log").Contains("does not name k8s.example: copy ca.key", StringComparison.Ordinal), "it warns");
         File.Move(key + ".away", key);
 
         await AllAsync(cluster, "k8s.example", isValid: true);
@@ -50,7 +50,7 @@ public sealed class CertificateNameTests
 
     private static Task AllAsync(TestCluster cluster, string name, bool isValid) => Task.WhenAll(cluster.Queens
         .SelectMany(queen => new[] { cluster.Api(queen), new Uri("https://" + cluster.EtcdAddress(queen)) })
-        .Select(port => Tool.EventuallyAsync(
+        .Select(port => Poll.UntilAsync(
             async () => await IsValidAsync(cluster, port, name) == isValid, $"{port} is {(isValid ? "" : "not ")}valid for {name}")));
 
     private static async Task<bool> IsValidAsync(TestCluster cluster, Uri port, string name)

@@ -78,7 +78,7 @@ public sealed class ConfigTests(SmallCluster small) : IClassFixture<SmallCluster
         await HiveAsync("config", "set", "reservedMemory", "300Mi");
         await HiveAsync("config", "set", "maxPods", "40");
 
-        await Tool.EventuallyAsync(async () => await OfNodeAsync("allocatable.pods") == "40", "the node takes 40 pods");
+        await Cluster.Client.UntilAsync("/api/v1/nodes/drone-1", node => $"{node["status"]?["allocatable"]?["pods"]}" == "40", "40 pods");
         Quantity reserved = Quantity.Parse(await OfNodeAsync("capacity.memory")) - Quantity.Parse(await OfNodeAsync("allocatable.memory"));
         Assert.True(reserved >= Quantity.Parse("300Mi"), reserved.ToString());
     }

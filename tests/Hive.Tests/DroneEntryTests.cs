@@ -22,8 +22,6 @@ public sealed class DroneEntryTests
 
         Assert.Equal("db", await KubectlAsync("get", "node", "drone-1", "-o", "jsonpath={.spec.taints[?(@.key=='dedicated')].value}"));
         // The process runtime gets the pod, and then says that it has no kernel parameters.
-        await Tool.EventuallyAsync(
-            async () => (await KubectlAsync("get", "events")).Contains("asks for kernel parameters", StringComparison.Ordinal),
-            "the pod is admitted");
+        await cluster.Client.UntilSaysAsync($"{ClusterApi.Core}/events", "asks for kernel parameters");
     }
 }

@@ -31,6 +31,13 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
         return [.. (entries as JsonArray ?? []).OfType<JsonNode>()];
     }
 
+    private static async Task UntilEntriesAsync(TestCluster cluster, string queen, string what, Func<IEnumerable<JsonNode>, bool> holds)
+    {
+        using var client = cluster.Kubernetes(queen);
+        await client.UntilAsync(
+            "/hive/v1/timeline?limit=1000", timeline => holds(timeline["entries"]!.AsArray().OfType<JsonNode>()), $"{what} on {queen}");
+    }
+
     private static async Task CompactAsync(TestCluster cluster)
     {
         (await cluster.HiveAsync("kv", "put", "other", "1")).Must();
@@ -75,9 +82,12 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
     {
         (await Cluster.KubectlAsync("run", "crash", "--restart=Never", "--image=hive.io/host:1", "--command", "--",
             "sh", "-c", "echo starting; echo no database; exit 3")).Must();
-        string history = "";
-        await Tool.EventuallyAsync(
-            async () => (history = await HiveAsync("history pod/crash")).Contains("| no database", StringComparison.Ordinal), "the lines");
+        await Cluster.Client.UntilAsync("/hive/v1/timeline?namespace=default&resource=pods&name=crash",
+            timeline => timeline["entries"]!.AsArray().Any(
+                entry => $"{entry!["type"]}" == "crashed" && $"{entry}".Contains("no database", StringComparison.Ordinal)),
+            "the last lines");
+        string history = await HiveAsync("history pod/crash");
+        Assert.Contains("| no database", history, StringComparison.Ordinal);
         Assert.Contains("crashed: container crash ended with exit code 3", history, StringComparison.Ordinal);
     }
 
@@ -120,8 +130,10 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
         await cluster.StartAllAsync();
 
         (await cluster.HiveAsync("get", "-n", "shop", "configmap/settings")).MustFail("not found");
-        await Tool.EventuallyAsync(async () => Regex.IsMatch((await cluster.HiveAsync("history", "-n", "shop")).Output,
-            "no record of[^$]*configmap/settings +created"), "the gap and the discarded change");
+        await cluster.Client.UntilAsync("/hive/v1/timeline?namespace=shop", timeline => timeline["entries"]!.AsArray() is var entries
+            && entries.Any(entry => $"{entry!["type"]}" == "gap") && entries.Any(entry => $"{entry!["object"]?["name"]}" == "settings"),
+            "the gap and the discarded change");
+        Assert.Matches("no record of[^$]*configmap/settings +created", (await cluster.HiveAsync("history", "-n", "shop")).Output);
         (await cluster.HiveAsync("rollback", "-n", "shop", "configmap/settings", "--to", then, "--yes")).Must();
         (await cluster.HiveAsync("get", "-n", "shop", "configmap/settings")).Must();
     }
@@ -132,9 +144,10 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
         Needs.Root();
         var settings = new JsonObject { ["snapshotEntries"] = 100 };
         await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, settings, queens: 3, drones: 1);
+        cluster.NodeTimeout = ClusterApi.ShortNodeTimeout;
         await cluster.StartAllAsync();
-        async Task UntilAsync(string queen, string what, Func<JsonNode, bool> isIt) =>
-            await Tool.EventuallyAsync(async () => (await EntriesAsync(cluster, queen)).Any(isIt), $"{what} on {queen}");
+        Task UntilAsync(string queen, string what, Func<JsonNode, bool> isIt) =>
+            UntilEntriesAsync(cluster, queen, what, entries => entries.Any(isIt));
         static Func<JsonNode, bool> Is(string type) => entry => $"{entry["type"]}" == type;
 
         await cluster.ApplyAsync("default", Settings);
@@ -151,17 +164,9 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
         (await cluster.KubectlAsync("delete", "configmap", "settings")).Must();
 
         // Snapshots replace the log. So queen-3, which was away, and queen-2, which loses its timeline, need the others.
-        using (var etcd = cluster.Etcd("queen-1"))
-        {
-            string[] segments = [.. cluster.Queens.Take(2)
-                .Select(queen => Directory.GetFiles(Path.Combine(cluster.Folder, queen, "journal"), "*.seg").Order().First())];
-            byte[] value = new byte[64 * 1024];
-            await Tool.EventuallyAsync(async () =>
-            {
-                for (int put = 0; put < 50; put++) await etcd.PutAsync([1], value, default);
-                return !segments.Any(File.Exists);
-            }, "both queens have dropped the start of their logs");
-        }
+        string[] segments = [.. cluster.Queens.Take(2)
+            .Select(queen => Directory.GetFiles(Path.Combine(cluster.Folder, queen, "journal"), "*.seg").Order().First())];
+        await cluster.WriteUntilAsync(() => !segments.Any(File.Exists), "both queens have dropped the start of their logs", 64 * 1024);
         // The leader may still have the dropped entries in its queue of messages for queen-3. A restart empties that.
         await Task.WhenAll(cluster.StopAsync("queen-1"), cluster.StopAsync("queen-2"));
         foreach (string queen in cluster.Queens) cluster.Start(queen);
@@ -174,7 +179,7 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
             await UntilAsync(queen, "the deletion", entry => Is("deleted")(entry) && $"{entry["user"]}" == "hive-admin");
             await UntilAsync(queen, "the ended outage", entry => $"{entry["summary"]}".Contains("queens had no", StringComparison.Ordinal));
             await UntilAsync(queen, "the lost node", Is("nodeLost"));
-            await Tool.EventuallyAsync(async () => !(await EntriesAsync(cluster, queen)).Any(Is("gap")), $"no gap on {queen}");
+            await UntilEntriesAsync(cluster, queen, "no gap", entries => !entries.Any(Is("gap")));
             Assert.Single(await EntriesAsync(cluster, queen), entry => Is("created")(entry) && $"{entry["object"]!["name"]}" == "settings");
         }
         string log = cluster.Printed("queen-3", "log");

@@ -42,6 +42,8 @@ public sealed class JoinTests
         (await Tool.RunAsync(Tool.Hive, Join("joined-2", [.. line[1..^1], other]))).MustFail("has another certificate authority");
 
         await using var second = new Running(Tool.Start(Tool.Hive, Join("joined-1", withoutToken)));
+        // The node is still Ready by the session of the first process.
+        await second.UntilAsync(lines => lines.Any(said => said.Contains("is registered", StringComparison.Ordinal)));
         await UntilReadyAsync(client, "joined-1", true, second);
         (await HiveAsync(cluster, "node", "remove", "joined-1")).Must();
         await second.UntilAsync(
@@ -73,11 +75,13 @@ public sealed class JoinTests
     public async Task Certificates_of_a_running_cluster_are_renewed_without_a_restart()
     {
         TimeSpan life = TimeSpan.FromSeconds(30);
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 1, certificateLife: life);
+        // A drone that is locked out when its first certificate ends must lose its session before the check below.
+        await using TestCluster cluster =
+            await TestCluster.StartAsync(queens: 1, drones: 1, certificateLife: life, nodeTimeout: ClusterApi.ShortNodeTimeout);
         string[] names = ["queen-1", "drone-1", "admin"];
         string[] first = [.. names.Select(name => File.ReadAllText(Path.Combine(cluster.Pki, name + ".crt")))];
         DateTimeOffset begun = DateTimeOffset.UtcNow;
-        await Tool.EventuallyAsync(() => Task.FromResult(DateTimeOffset.UtcNow - begun > life + life / 2),
+        await Poll.UntilAsync(() => DateTimeOffset.UtcNow - begun > life + life / 2,
             "the first certificates have ended");
 
         Assert.All(names.Zip(first),
@@ -130,19 +134,26 @@ public sealed class JoinTests
         Directory.Delete(folder, recursive: true);
     }
 
-    private static Task UntilVotingAsync(TestCluster cluster, Running queen) => Tool.EventuallyAsync(async () =>
+    private static async Task UntilVotingAsync(TestCluster cluster, Running queen)
     {
-        if (queen.Process.HasExited) throw new InvalidOperationException(string.Join('\n', queen.Lines));
-        ToolResult list = await HiveAsync(cluster, "member", "list", "-o", "json");
-        JsonNode? member = list.ExitCode != 0 ? null : JsonNode.Parse(list.Output)!["members"]!.AsArray()
-            .FirstOrDefault(one => (string?)one!["name"] == "queen-2");
-        return (bool?)member?["votes"] == true && (string?)member["state"] is "leader" or "follower";
-    }, "queen-2 votes");
+        await Poll.UntilAsync(async () =>
+        {
+            if (queen.Process.HasExited) throw new InvalidOperationException(string.Join('\n', queen.Lines));
+            JsonNode? seen = (await cluster.Client.GetAsync("/hive/v1/queens", CancellationToken.None)).Body?["queens"];
+            return seen is JsonArray all && all.Any(one => $"{one!["role"]}" == "leader")
+                && all.Count(one => (bool)one!["answers"]! && $"{one["role"]}" != "learner") == 2;
+        }, "queen-2 votes");
+        // This read needs both queens, so both have applied the change and know the leader.
+        await cluster.Client.UntilExistsAsync("/api/v1/namespaces/default");
+        JsonNode member = JsonNode.Parse((await HiveAsync(cluster, "member", "list", "-o", "json")).Must().Output)!["members"]!.AsArray()
+            .Single(one => (string?)one!["name"] == "queen-2")!;
+        Assert.True((bool?)member["votes"] == true && (string?)member["state"] is "leader" or "follower", member.ToJsonString());
+    }
 
     private static Task<ToolResult> HiveAsync(TestCluster cluster, params string[] words) =>
         Tool.RunAsync(Tool.Hive, [.. words, "--profile", Path.Combine(cluster.Folder, "client.json")]);
 
-    private static Task UntilReadyAsync(KubernetesClient client, string node, bool ready, Running drone) => Tool.EventuallyAsync(async () =>
+    private static Task UntilReadyAsync(KubernetesClient client, string node, bool ready, Running drone) => Poll.UntilAsync(async () =>
     {
         if (drone.Process.HasExited) throw new InvalidOperationException(string.Join('\n', drone.Lines));
         return await IsReadyAsync(client, node) == ready;

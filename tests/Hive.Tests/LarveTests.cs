@@ -28,7 +28,7 @@ public sealed class LarveTests
         {
             using var http = new HttpClient();
             JsonNode health = new JsonObject();
-            await Tool.EventuallyAsync(async () =>
+            await Poll.UntilAsync(async () =>
             {
                 if (first.Process.HasExited || second.Process.HasExited)
                 {

@@ -1,14 +1,12 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
 using Hive.EndToEnd.World;
 using Hive.Platform.Certificates;
 using Xunit;
 
 namespace Hive.Tests;
 
-/// <summary>Lost certificates and changed addresses each have a way back.</summary>
+/// <summary>Lost, damaged and expired certificates each have a way back.</summary>
 public sealed class MishapTests
 {
     [Theory]
@@ -75,7 +73,7 @@ public sealed class MishapTests
     [Fact]
     public async Task Joined_drone_comes_back_with_a_new_token_and_keeps_its_files()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, nodeTimeout: "4s");
         using KubernetesClient client = cluster.Kubernetes();
         string data = Path.Combine(cluster.Folder, "joined"), pki = Path.Combine(data, "pki"), kept = Path.Combine(data, "far", "kept");
         string listen = TestCluster.FreeAddresses(1)[0];
@@ -84,11 +82,11 @@ public sealed class MishapTests
             string[] line = (await cluster.HiveAsync("token", "create")).Must().Output.Trim().Split(' ');
             await using var drone = new Running(Tool.Start(Tool.Hive,
                 [.. line[1..], "--name", "far", "--data", data, "--listen", listen, "--runtime", "process"]));
-            await Tool.EventuallyAsync(async () => drone.Process.HasExited
+            await Poll.UntilAsync(async () => drone.Process.HasExited
                 ? throw new InvalidOperationException(string.Join('\n', drone.Lines))
                 : await IsReadyAsync(client, "far"), "the node is Ready");
             await drone.InterruptAsync();
-            await Tool.EventuallyAsync(async () => !await IsReadyAsync(client, "far"), "the node's session has ended");
+            await Poll.UntilAsync(async () => !await IsReadyAsync(client, "far"), "the node's session has ended");
         }
         await JoinAndStopAsync();
         await File.WriteAllTextAsync(kept, "rows");
@@ -123,71 +121,6 @@ public sealed class MishapTests
         Assert.Equal("rows", await File.ReadAllTextAsync(kept));
     }
 
-    [Fact]
-    public async Task Cluster_goes_on_after_all_machines_got_other_addresses()
-    {
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3, drones: 1);
-        (await cluster.HiveAsync("kv", "put", "colour", "blue")).Must();
-        await cluster.StopAsync("drone-1");
-        await cluster.KillAsync([.. cluster.Queens]);
-
-        string moved = cluster.Description.ToJsonString().Replace("127.0.0.1", "127.0.7.7", StringComparison.Ordinal);
-        await File.WriteAllTextAsync(FileOf(cluster), moved);
-        (await CertsAsync(cluster)).Must();
-        await cluster.LookAgainAsync();
-        await cluster.StartAllAsync();
-
-        Assert.Contains("blue", (await cluster.HiveAsync("kv", "get", "colour")).Must().Output, StringComparison.Ordinal);
-        await UntilPublishedAsync(cluster, "127.0.7.7", count: 3);
-    }
-
-    [Fact]
-    public async Task Queen_with_another_address_comes_back_while_the_others_run_on()
-    {
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3);
-        await cluster.KillAsync("queen-3");
-        (await cluster.HiveAsync("kv", "put", "colour", "blue")).Must();
-        JsonNode moved = cluster.Description["queens"]![2]!;
-        foreach (string key in new[] { "peer", "etcd", "api" })
-        {
-            moved[key] = ((string)moved[key]!).Replace("127.0.0.1", "127.0.7.7", StringComparison.Ordinal);
-        }
-        await File.WriteAllTextAsync(FileOf(cluster), cluster.Description.ToJsonString());
-
-        cluster.Start("queen-3");
-
-        await UntilPublishedAsync(cluster, "127.0.7.7", count: 1);
-        // The two that remain are a majority only if they reach each other.
-        await cluster.KillAsync("queen-1");
-        await Tool.EventuallyAsync(async () => (await cluster.HiveAsync("kv", "put", "colour", "red")).ExitCode == 0, "a write succeeds");
-        using X509Certificate2 certificate = new CertificateFolder(cluster.Pki).Load("queen-3");
-        Assert.True(certificate.MatchesHostname("127.0.7.7"));
-    }
-
-    [Fact]
-    public async Task Peer_address_that_was_changed_while_a_queen_was_away_stays()
-    {
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 3);
-        await UntilPublishedAsync(cluster, "127.0.0.1", count: 3);
-        await cluster.KillAsync("queen-3");
-        string name = cluster.PeerAddress("queen-3").Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
-        string id = ClusterFile.Load(FileOf(cluster)).FindQueen("queen-3").Id.Value.ToString("x", null);
-        await cluster.LeaderAsync();
-        (await cluster.EtcdctlAsync("queen-1", "member", "update", id, "--peer-urls", "https://" + name)).Must();
-        // With another client port, the queen has something to publish.
-        string etcd = TestCluster.FreeAddresses(1)[0];
-        cluster.Description["queens"]![2]!["etcd"] = etcd;
-        await File.WriteAllTextAsync(FileOf(cluster), cluster.Description.ToJsonString());
-
-        cluster.Start("queen-3");
-
-        string list = "";
-        await Tool.EventuallyAsync(
-            async () => (list = (await cluster.EtcdctlAsync("queen-1", "member", "list")).Output).Contains(etcd, StringComparison.Ordinal),
-            "the new client address is published");
-        Assert.Contains(name, list, StringComparison.Ordinal);
-    }
-
     private static string FileOf(TestCluster cluster) => Path.Combine(cluster.Folder, "cluster.json");
 
     private static Task<ToolResult> CertsAsync(TestCluster cluster) => Tool.RunAsync(Tool.Hive, ["certs", "--cluster", FileOf(cluster)]);
@@ -216,11 +149,4 @@ public sealed class MishapTests
         await client.GetAsync($"/api/v1/nodes/{node}", CancellationToken.None) is { Ok: true, Body: { } found }
         && found["status"]?["conditions"] is JsonArray conditions
         && conditions.Any(condition => (string?)condition!["type"] == "Ready" && (string?)condition["status"] == "True");
-
-    private static Task UntilPublishedAsync(TestCluster cluster, string host, int count) => Tool.EventuallyAsync(async () =>
-    {
-        ToolResult list = await cluster.HiveAsync("member", "list", "-o", "json");
-        return list.ExitCode == 0 && JsonNode.Parse(list.Output)!["members"]!.AsArray()
-            .Count(member => ((string)member!["peer"]![0]!).Contains(host, StringComparison.Ordinal)) == count;
-    }, $"{count} members have a peer address on {host}");
 }

@@ -83,14 +83,19 @@ public sealed class PlanTests(PlanTests.World world) : IClassFixture<PlanTests.W
     {
         (await Cluster.KubectlAsync("create", "namespace", "stuck")).Must();
         await Cluster.ApplyAsync("stuck", Deployment("bad", replicas: 1, image: "hive.io/host:1", container: "command: ['false'],"));
-        string node = "";
-        await Tool.EventuallyAsync(async () => (node = (await Cluster.KubectlAsync("get", "pods", "-n", "stuck", "-o",
-            "jsonpath={.items[?(@.status.containerStatuses[0].state.waiting.reason=='CrashLoopBackOff')].spec.nodeName}")).Output) != "",
-            "the pod has crashed");
+        JsonNode pods = await Cluster.Client.UntilAsync("/api/v1/namespaces/stuck/pods",
+            list => list.Items().Any(pod => $"{pod.FirstContainer()?["state"]?["waiting"]?["reason"]}" == "CrashLoopBackOff"),
+            "it crashes");
+        string node = $"{pods.Items().Single()["spec"]!["nodeName"]}";
 
-        await Tool.EventuallyAsync(async () => JsonNode.Parse((await Cluster.HiveAsync("plan", "--lose-node", node, "-o", "json")).Output)![
-            "pods"]!.AsArray().Where(pod => (string?)pod!["namespace"] == "stuck").Select(pod => (string?)pod!["fate"])
-            .SequenceEqual(["ends", "fails"]), "the plan says that the next pod fails too");
+        // The plan's verdict changes for the moment in which the container runs again.
+        await Rerun.ProgramUntilAsync(async () =>
+        {
+            ToolResult plan = await Cluster.HiveAsync("plan", "--lose-node", node, "-o", "json");
+            IEnumerable<string?> fates = JsonNode.Parse(plan.Output)!["pods"]!.AsArray()
+                .Where(pod => (string?)pod!["namespace"] == "stuck").Select(pod => (string?)pod!["fate"]);
+            return fates.SequenceEqual(["ends", "fails"]) ? null : $"the plan does not say that the next pod fails too: {plan.All}";
+        });
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class SupervisionTests
         {
             await up.UntilAsync(lines => lines.Any(l => l.StartsWith("Running", StringComparison.Ordinal)));
             string queenId = (await Tool.RunAsync("pgrep", ["-P", up.Process.Id.ToString(CultureInfo.InvariantCulture)])).Output.Trim();
-            (await Tool.RunAsync("kill", ["-KILL", queenId])).Must();
+            Assert.True(Signals.Send(int.Parse(queenId, CultureInfo.InvariantCulture), Signal.Kill));
 
             await up.UntilAsync(
                 lines => lines.Any(

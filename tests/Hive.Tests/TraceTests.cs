@@ -31,7 +31,7 @@ public sealed class TraceTests
 
             foreach (string span in new[] { "create pods", "log and apply", "image hive.io/sample-web:1", "container traced", "pod start" })
             {
-                await Tool.EventuallyAsync(() => Task.FromResult(received.Any(batch => batch.Contains(span, StringComparison.Ordinal))),
+                await Poll.UntilAsync(() => received.Any(batch => batch.Contains(span, StringComparison.Ordinal)),
                     $"the collector has a span \"{span}\"");
             }
         }

@@ -62,7 +62,7 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
         Assert.Contains("- persistentvolumeclaim/data  (with its volume and the data in it)",
             (await Cluster.HiveAsync("rollback", "namespace/prune", "--to", then, "--prune-claims", "--yes")).Must().Output,
             StringComparison.Ordinal);
-        await Tool.EventuallyAsync(async () => await FieldAsync("prune", "pvc", "{.items}") == "[]", "the claim is gone");
+        await Cluster.Client.UntilAsync("/api/v1/namespaces/prune/persistentvolumeclaims", claims => !claims.Items().Any(), "it is gone");
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
         (await Cluster.KubectlAsync("rollout", "status", "statefulset/db", "-n", "set", "--timeout=100s")).Must();
         string volume = await FieldAsync("set", "pvc/data-db-0", "{.spec.volumeName}"), then = await Cluster.RevisionAsync();
         (await Cluster.KubectlAsync("delete", "statefulset", "db", "-n", "set")).Must();
-        await Tool.EventuallyAsync(async () => (await Cluster.KubectlAsync("get", "pv", volume)).ExitCode != 0, "the volume is deleted");
+        await Cluster.Client.UntilGoneAsync($"/api/v1/persistentvolumes/{volume}");
         (await Cluster.EtcdctlAsync(null, "compact", await Cluster.RevisionAsync())).Must();
 
         (await Cluster.KubectlAsync("get", "--raw", $"/hive/v1/undo?path=/apis/apps/v1/namespaces/set/statefulsets/db&revision={then}"))
@@ -152,7 +152,7 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
         await Cluster.ApplyAsync("default", $"{{apiVersion: v1, kind: Secret, metadata: {{name: made, {owned}}}, data: {{k: b2xk}}}}");
         string then = await Cluster.RevisionAsync();
         (await Cluster.KubectlAsync("delete", "crd", "gears.example.com")).Must();
-        await Tool.EventuallyAsync(async () => (await Cluster.KubectlAsync("get", "secret/made")).ExitCode != 0, "its Secret is deleted");
+        await Cluster.Client.UntilGoneAsync($"{ClusterApi.Core}/secrets/made");
         Assert.Contains("- gear.example.com/one", (await Cluster.HiveAsync("diff", "--from", then)).Output, StringComparison.Ordinal);
 
         (await Cluster.HiveAsync("undelete", "crd", "gears.example.com")).Must();
@@ -242,12 +242,13 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
     private async Task SpaceAsync(string name)
     {
         (await Cluster.KubectlAsync("create", "namespace", name)).Must();
-        await Tool.EventuallyAsync(async () => (await Cluster.KubectlAsync(
-            "get", "-n", name, "serviceaccount/default", "configmap/kube-root-ca.crt")).ExitCode == 0, "the namespace has its defaults");
+        await Cluster.Client.UntilExistsAsync($"/api/v1/namespaces/{name}/serviceaccounts/default");
+        await Cluster.Client.UntilExistsAsync($"/api/v1/namespaces/{name}/configmaps/kube-root-ca.crt");
     }
 
-    private Task UntilBoundAsync(string space, string volume) => Tool.EventuallyAsync(
-        async () => await FieldAsync(space, "pvc/data", "{.status.phase} {.spec.volumeName}") == $"Bound {volume}", "the claim is bound");
+    private async Task UntilBoundAsync(string space, string volume) => await Cluster.Client.UntilAsync(
+        $"/api/v1/namespaces/{space}/persistentvolumeclaims/data",
+        claim => $"{claim["status"]?["phase"]} {claim["spec"]!["volumeName"]}" == $"Bound {volume}", "the claim is bound");
 
     private async Task<string> FieldAsync(string space, string what, string path) =>
         (await Cluster.KubectlAsync("get", what, "-n", space, "-o", $"jsonpath={path}")).Must().Output;

@@ -43,7 +43,7 @@ internal static class ChurnRun
         while (Stopwatch.GetElapsedTime(began).TotalMinutes < options.Number("--minutes", 120) || samples.Count < LeastSamples)
         {
             await new ChurnCycle(cluster, samples.Count, cancellation).RunAsync();
-            await Tool.EventuallyAsync(() => Task.FromResult(Directory.GetDirectories(pods).Length == 0), "the drone has removed all pods");
+            await Poll.UntilAsync(() => Directory.GetDirectories(pods).Length == 0, "the drone has removed all pods");
             samples.Add(await Usages.ReadAsync(cluster, Spared, cluster.Drones[0]));
             if (samples.Count == 1) Console.WriteLine($"minute | {string.Join(" | ", samples[0].Keys)}");
             double[] row = [Stopwatch.GetElapsedTime(began).TotalMinutes, .. samples[^1].Values];

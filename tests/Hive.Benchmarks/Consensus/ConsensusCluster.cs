@@ -58,7 +58,7 @@ internal sealed class ConsensusCluster(string kind) : IAsyncDisposable
     public async Task<int> LeaderAsync()
     {
         int[] leaders = [];
-        await Tool.EventuallyAsync(
+        await Poll.UntilAsync(
             () =>
             {
                 leaders = [.. Enumerable.Range(0, Size).Where(member => _members[member] is not null && Book(member).IsLeader)];

@@ -84,11 +84,11 @@ internal static class ConsensusComparison
                 await Task.Delay(BetweenKills, cancellation);
                 int leader = await cluster.LeaderAsync();
                 cluster.Book(leader).First = 0;
-                await Tool.EventuallyAsync(() => Task.FromResult(cluster.Book(leader).First != 0), "the leader takes writes");
+                await Poll.UntilAsync(() => cluster.Book(leader).First != 0, "the leader takes writes");
                 int[] others = [.. ConsensusCluster.AllBut(leader)];
                 foreach (int other in others) cluster.Book(other).First = 0;
                 await cluster.KillAsync(leader);
-                await Tool.EventuallyAsync(() => Task.FromResult(others.Any(other => cluster.Book(other).First != 0)), "writes go on");
+                await Poll.UntilAsync(() => others.Any(other => cluster.Book(other).First != 0), "writes go on");
                 gaps.Add(others.Select(other => cluster.Book(other).First).Where(first => first != 0).Min() - cluster.Book(leader).Last);
                 await cluster.StartAsync([leader]);
                 await cluster.AskAsync(leader, "write");

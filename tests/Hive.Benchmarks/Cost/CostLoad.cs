@@ -20,7 +20,7 @@ internal sealed class CostLoad(ApiTarget target, CancellationToken cancellation)
 
     private readonly HttpClient _client = target.Connect(0);
 
-    public Task UntilNodeIsReadyAsync() => Tool.EventuallyAsync(
+    public Task UntilNodeIsReadyAsync() => Poll.UntilAsync(
         async () => (await GetAsync("/api/v1/nodes"))["items"]!.AsArray()
             .SelectMany(node => node!["status"]?["conditions"]?.AsArray() ?? [])
             .Any(condition => $"{condition!["type"]} {condition["status"]}" == "Ready True"),
@@ -50,7 +50,7 @@ internal sealed class CostLoad(ApiTarget target, CancellationToken cancellation)
         for (int at = 0; at < Definitions; at++)
         {
             var things = new Uri($"/apis/g{at}.cost.test/v1/things", UriKind.Relative);
-            await Tool.EventuallyAsync(async () => (await _client.GetAsync(things, cancellation)).IsSuccessStatusCode,
+            await Poll.UntilAsync(async () => (await _client.GetAsync(things, cancellation)).IsSuccessStatusCode,
                 $"{things} is served", Patience);
         }
     }

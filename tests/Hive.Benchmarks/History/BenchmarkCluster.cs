@@ -17,8 +17,7 @@ internal static class BenchmarkCluster
         try
         {
             await cluster.StartAllAsync();
-            await Tool.EventuallyAsync(async () => (await cluster.HiveAsync("get", "serviceaccount/default")).ExitCode == 0,
-                "the namespace");
+            await cluster.Client.UntilExistsAsync($"{ClusterApi.Core}/serviceaccounts/default");
         }
         catch
         {

@@ -48,7 +48,7 @@ internal static class PastReads
         Console.WriteLine($"a store of {mebibytes} MiB, {reads} objects | first read | median | slowest | most memory for one read | goal");
         await MeasureAsync("from the store's history", client, queen.Processes[0], versions, isTimeline: false, cancellation);
         (await cluster.HiveAsync("kv", "retention", "--revisions", "1")).Must();
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             await WriteAsync(client, "read-0", $"{Stopwatch.GetTimestamp()}", isNew: false, cancellation);
             JsonNode reach = await GetAsync(client, "/hive/v1/timeline?limit=1", cancellation);

@@ -26,8 +26,8 @@ internal sealed class NodeLoad(NodeTarget target) : IDisposable
     /// <summary>Waits for the node and the service account. Then runs a first pod, which does not count.</summary>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
-        await Tool.EventuallyAsync(() => HasAnyAsync("/api/v1/nodes", cancellation), $"{target.Api.Name} has a node");
-        await Tool.EventuallyAsync(() => HasAnyAsync("/api/v1/namespaces/default/serviceaccounts", cancellation), "a service account");
+        await Poll.UntilAsync(() => HasAnyAsync("/api/v1/nodes", cancellation), $"{target.Api.Name} has a node");
+        await Poll.UntilAsync(() => HasAnyAsync("/api/v1/namespaces/default/serviceaccounts", cancellation), "a service account");
         await StartAsync(1, cancellation);
         await ClearAsync(cancellation);
     }

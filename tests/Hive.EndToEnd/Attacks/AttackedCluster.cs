@@ -36,7 +36,7 @@ public sealed class AttackedCluster : IAsyncLifetime
             Path.Combine(Cluster.Folder, "cluster.json"), "--name", "queen-1"]);
         await Cluster.UntilServingAsync("queen-1");
         Admin = Client("admin", "system:masters");
-        await Tool.EventuallyAsync(
+        await Poll.UntilAsync(
             async () => (await Admin.GetAsync(new Uri("/api/v1/namespaces/default/serviceaccounts/default",
                 UriKind.Relative))).IsSuccessStatusCode, "the default namespace is complete");
     }

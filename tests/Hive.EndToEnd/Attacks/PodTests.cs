@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -62,30 +63,19 @@ public sealed class PodTests
         string all = string.Join("\n---\n", Link.Replace("MARK", mark[1..], StringComparison.Ordinal), Root, Writer, greedy);
         (await cluster.KubectlOfAsync("kubectl", all, "apply", "-f", "-")).Must();
 
-        await UntilAsync(cluster, "link", "{.status.containerStatuses[0].state.waiting.message}", "failed to prepare subPath");
-        await UntilAsync(cluster, "root", "{.status.containerStatuses[0].state.waiting.message}",
-            "container has runAsNonRoot and image will run as root");
-        await UntilAsync(cluster, "writer", "{.status.phase}", "Succeeded");
+        await UntilWaitsAsync(cluster, "link", "failed to prepare subPath");
+        await UntilWaitsAsync(cluster, "root", "container has runAsNonRoot and image will run as root");
+        await cluster.Client.UntilAsync($"{ClusterApi.Core}/pods/writer", pod => $"{pod["status"]?["phase"]}" == "Succeeded", "it ends");
+        await cluster.Client.UntilPrintsAsync("writer", "original");
         Assert.Contains("original", (await cluster.KubectlAsync("logs", "writer")).Output, StringComparison.Ordinal);
-        await UntilAsync(cluster, "greedy", "{.status.containerStatuses[0].state.waiting.message}", "variables and arguments are longer");
+        await UntilWaitsAsync(cluster, "greedy", "variables and arguments are longer");
         Assert.DoesNotContain("a file of the node", (await cluster.KubectlAsync("logs", "link", "-c", "read")).All,
             StringComparison.Ordinal);
         long grown = AttackedCluster.Memory(cluster.ProcessId("drone-1")) - before;
         Assert.True(grown < AttackedCluster.MaxGrowth, $"the drone grew by {grown >> 20} MiB");
     }
 
-    private static async Task UntilAsync(TestCluster cluster, string pod, string path, string expected)
-    {
-        string said = "";
-        try
-        {
-            await Tool.EventuallyAsync(
-                async () => (said = (await cluster.KubectlAsync("get", "pod", pod, "-o", "jsonpath=" + path)).All).Contains(expected,
-                    StringComparison.Ordinal), $"{pod} says: {expected}", TimeSpan.FromSeconds(60));
-        }
-        catch (TimeoutException late)
-        {
-            throw new TimeoutException($"{late.Message}, but: {said}\n{(await cluster.KubectlAsync("describe", "pod", pod)).Output}", late);
-        }
-    }
+    private static Task<JsonNode> UntilWaitsAsync(TestCluster cluster, string name, string message) => cluster.Client.UntilAsync(
+        $"{ClusterApi.Core}/pods/{name}",
+        pod => $"{pod.FirstContainer()?["state"]?["waiting"]?["message"]}".Contains(message, StringComparison.Ordinal), message);
 }

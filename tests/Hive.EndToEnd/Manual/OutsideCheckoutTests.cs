@@ -31,10 +31,12 @@ public sealed class OutsideCheckoutTests(InstalledProgram program) : IClassFixtu
         Assert.True(printed.Length > 0, string.Join('\n', cluster.Lines));
 
         // On a busy machine, a queen may answer too late for `hive status`.
-        ToolResult terminal = await program.ShellAsync(string.Join('\n', printed));
-        await Tool.EventuallyAsync(
-            async () => terminal.ExitCode == 0 || (terminal = await program.ShellAsync(string.Join('\n', printed))).ExitCode == 0,
-            $"the printed commands succeed; at first: {terminal.All}");
+        ToolResult terminal = null!;
+        await Rerun.ProgramUntilAsync(async () =>
+        {
+            terminal = await program.ShellAsync(string.Join('\n', printed));
+            return terminal.ExitCode == 0 ? null : terminal.All;
+        });
         await cluster.InterruptAsync();
 
         Assert.Contains(lastQueen, terminal.Output, StringComparison.Ordinal);

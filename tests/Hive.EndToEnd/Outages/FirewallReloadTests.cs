@@ -24,6 +24,6 @@ public sealed class FirewallReloadTests(Shop shop)
     {
         await shop.Site.RunAsync(2, $"policies=$(nft list tables | grep -o 'hive-.*-policies'); {change}");
 
-        await shop.Cluster.EventuallyAsync(() => !shop.Front.Connects(shop.Vault.Address, SitePod.Port), "the policy holds");
+        await shop.Cluster.UntilAsync(() => !shop.Front.Connects(shop.Vault.Address, SitePod.Port), "the policy holds");
     }
 }

@@ -18,7 +18,7 @@ public sealed class HostFirewallTests(Shop shop)
             """);
 
         await shop.WorksAsync();
-        await shop.Cluster.EventuallyAsync(() => shop.Front.Connects("10.43.0.1", 443), "the pod reaches the API");
+        await shop.Cluster.UntilAsync(() => shop.Front.Connects("10.43.0.1", 443), "the pod reaches the API");
         Assert.False(shop.Front.Connects(Site.Address(1), 80));
         await shop.Site.RunAsync(1, "iptables -P INPUT ACCEPT");
     }
@@ -31,7 +31,7 @@ public sealed class HostFirewallTests(Shop shop)
               iif lo accept; ct state established,related accept; ip saddr 10.217.0.0/24 accept; }; }'
             """);
 
-        await shop.Cluster.EventuallyAsync(async () => await shop.PathConditionAsync("status") == "True", "drone-1 reports the path");
+        await shop.Cluster.UntilAsync(async () => await shop.PathConditionAsync("status") == "True", "drone-1 reports the path");
         Assert.Contains("drone-2 (10.42.", await shop.PathConditionAsync("message"), StringComparison.Ordinal);
         ToolResult doctor = await Tool.RunAsync("nsenter",
             [$"--net={shop.Site.Place(2)}", Tool.Hive, "doctor", "--profile", Path.Combine(shop.Cluster.Folder, "client.json")]);
@@ -42,6 +42,6 @@ public sealed class HostFirewallTests(Shop shop)
             StringComparison.Ordinal);
 
         await shop.Site.RunAsync(2, "nft delete table inet own");
-        await shop.Cluster.EventuallyAsync(async () => await shop.PathConditionAsync("status") == "False", "the path works again");
+        await shop.Cluster.UntilAsync(async () => await shop.PathConditionAsync("status") == "False", "the path works again");
     }
 }

@@ -1,3 +1,4 @@
+using Hive.EndToEnd.World;
 using Xunit;
 
 namespace Hive.EndToEnd.Outages;
@@ -15,9 +16,8 @@ public sealed class MissingNftablesTests
         await cluster.KillAsync(drone);
         cluster.Start(drone, path: "/usr/bin:/bin");
 
-        await cluster.EventuallyAsync(async () =>
-            await cluster.KubectlAsync("get", "node", drone, "-o", """jsonpath={.status.conditions[?(@.type=="Ready")]}""") is var ready
-            && ready.Contains("install nftables", StringComparison.Ordinal) && ready.Contains("False", StringComparison.Ordinal),
+        await cluster.Client.UntilAsync($"/api/v1/nodes/{drone}", node => node.Condition("Ready") is { } ready
+            && $"{ready["status"]}" == "False" && $"{ready["message"]}".Contains("install nftables", StringComparison.Ordinal),
             "the node says what it lacks");
         await cluster.KillAsync(drone);
         cluster.Start(drone);

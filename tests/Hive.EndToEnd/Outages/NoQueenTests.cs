@@ -14,7 +14,7 @@ public sealed class NoQueenTests(Shop shop)
         {
             string file = Path.Combine(shop.Cluster.Folder, "drone-2", "network", "known", collection);
             string expected = collection == "endpointslices" ? $"[\"{shop.Web.Address}\"],\"conditions\":{{\"ready\":true" : "\"web\"";
-            await shop.Cluster.EventuallyAsync(
+            await shop.Cluster.UntilAsync(
                 () => File.Exists(file) && File.ReadAllText(file).Contains(expected, StringComparison.Ordinal),
                 $"{collection} are stored");
         }

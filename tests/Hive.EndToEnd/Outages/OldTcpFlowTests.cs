@@ -19,17 +19,17 @@ public sealed class OldTcpFlowTests(Shop shop)
         second.Listen();
         await ServeFromAsync(shop.Front);
         Socket? open = null;
-        await shop.Cluster.EventuallyAsync(async () => (open = await ConnectAsync(0)) is not null, "the first backend answers");
+        await shop.Cluster.UntilAsync(async () => (open = await ConnectAsync(0)) is not null, "the first backend answers");
         using Socket client = open!, server = await first.AcceptAsync();
 
         await ServeFromAsync(shop.Vault);
-        await shop.Cluster.EventuallyAsync(async () => !await ConnectsAsync(0), "the backend is silent");
+        await shop.Cluster.UntilAsync(async () => !await ConnectsAsync(0), "the backend is silent");
         Assert.False(await ConnectsAsync(ClientPort));
         await ServeFromAsync(shop.Web);
 
-        await shop.Cluster.EventuallyAsync(() => ConnectsAsync(ClientPort), "the same source port reaches the next backend");
+        await shop.Cluster.UntilAsync(() => ConnectsAsync(ClientPort), "the same source port reaches the next backend");
         client.Send([7]);
-        await shop.Cluster.EventuallyAsync(() => server.Available == 1, "the open connection carries data");
+        await shop.Cluster.UntilAsync(() => server.Available == 1, "the open connection carries data");
     }
 
     private Task ServeFromAsync(SitePod pod) => shop.Cluster.ApplyAsync($$"""

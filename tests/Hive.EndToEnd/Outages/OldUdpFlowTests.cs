@@ -30,7 +30,7 @@ public sealed class OldUdpFlowTests(Shop shop)
             """);
 
         var arrived = new HashSet<byte>();
-        await shop.Cluster.EventuallyAsync(() =>
+        await shop.Cluster.UntilAsync(() =>
         {
             first.Send([1], nodePort);
             second.Send([2], hostPort);

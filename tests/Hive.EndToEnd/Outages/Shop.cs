@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -70,25 +71,26 @@ public sealed class Shop : IAsyncLifetime
             ("the host port answers", () => FromClient(2, HostPort)),
             ("the Ingress answers", () => FromClient(2, 80)),
         ];
-        foreach ((string what, Func<bool> works) in parts) await Cluster.EventuallyAsync(works, what);
-        await Cluster.EventuallyAsync(() => !Front.Connects(Vault.Address, SitePod.Port), "the policy holds");
+        foreach ((string what, Func<bool> works) in parts) await Cluster.UntilAsync(works, what);
+        await Cluster.UntilAsync(() => !Front.Connects(Vault.Address, SitePod.Port), "the policy holds");
         if (!hasQueen) return;
         Assert.Equal("0 0 0", await Cluster.KubectlAsync("get", "pods", "front", "web", "vault", "-o",
             "jsonpath={.items[*].status.containerStatuses[0].restartCount}"));
     }
 
     /// <summary>Waits until the drone of machine 2 has named each of these in its log and in an event.</summary>
-    public Task ReportsRepairOfAsync(params string[] restored) => Cluster.EventuallyAsync(async () =>
+    public Task ReportsRepairOfAsync(params string[] restored) => Cluster.UntilAsync(async () =>
     {
-        string events = await Cluster.KubectlAsync(
-            "get", "events", "--field-selector", "reason=NetworkRepaired,involvedObject.name=drone-2");
+        const string Repairs = "/api/v1/events?fieldSelector=reason%3DNetworkRepaired,involvedObject.name%3Ddrone-2";
+        JsonNode? list = (await Cluster.Client.GetAsync(Repairs, CancellationToken.None)).Body;
+        string events = string.Join('\n', list?.Items().Select(told => $"{told["message"]}") ?? []);
         return restored.All(
             what => events.Contains(what, StringComparison.Ordinal) && Cluster.Log.Contains(what, StringComparison.Ordinal));
     }, $"the repair of {string.Join(", ", restored)} is reported");
 
     /// <summary>A field of the condition in which drone-1 reports its paths.</summary>
-    public Task<string> PathConditionAsync(string field) => Cluster.KubectlAsync(
-        "get", "node", "drone-1", "-o", $"jsonpath={{.status.conditions[?(@.type==\"PodNetworkDegraded\")].{field}}}");
+    public async Task<string> PathConditionAsync(string field) =>
+        $"{(await Cluster.Client.GetAsync("/api/v1/nodes/drone-1", CancellationToken.None)).Body?.Condition("PodNetworkDegraded")?[field]}";
 
     public async Task DisposeAsync()
     {

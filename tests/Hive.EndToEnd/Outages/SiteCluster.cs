@@ -1,8 +1,9 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Client.Connections;
+using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
 using Hive.Platform;
 
@@ -31,10 +32,14 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
     private readonly Dictionary<string, Process> _running = [];
     private readonly StringBuilder _log = new();
     private int _drones;
+    private KubernetesClient? _client;
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("hive-site-").FullName;
 
     public string ClusterFile => Path.Combine(Folder, "cluster.json");
+
+    /// <summary>The Kubernetes API of the first queen, for waits.</summary>
+    public KubernetesClient Client => _client ?? throw new InvalidOperationException("the cluster has not started");
 
     /// <summary>What all members have logged.</summary>
     public string Log
@@ -71,13 +76,14 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
         await File.WriteAllTextAsync(ClusterFile, description.ToJsonString());
         (await Tool.RunAsync(Tool.Hive, ["certs", "--cluster", ClusterFile])).Must();
         for (int i = 1; i <= queens; i++) Start($"queen-{i}");
+        _client = new KubernetesClient(new QueenPool(
+            [new Uri($"https://{addresses[0]}:{firstPort + 2}")], Probe.Handler(Path.Combine(Folder, "pki", "admin"), site.Place(1))));
+        await Client.SetNodeTimeoutAsync(ClusterApi.LongNodeTimeout);
         for (int i = 1; i <= _drones; i++) Start(Drone(i));
         await WaitUntilReadyAsync();
     }
 
-    public Task WaitUntilReadyAsync() => EventuallyAsync(
-        async () => (await TryKubectlAsync(null, "get", "nodes", "--no-headers")).Output.Split(" Ready ").Length == _drones + 1,
-        "all nodes are Ready");
+    public Task WaitUntilReadyAsync() => Client.UntilNodesAreReadyAsync(_drones);
 
     /// <summary>Starts the queen or a drone.</summary>
     /// <param name="path">Where it finds programs. Null: where the test does.</param>
@@ -102,7 +108,7 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
     {
         _running.Remove(name, out Process? process);
         process!.Kill();
-        await Tool.EventuallyAsync(() => Task.FromResult(process.HasExited), $"{name} has ended");
+        await Poll.UntilAsync(() => process.HasExited, $"{name} has ended");
         process.Dispose();
     }
 
@@ -132,42 +138,29 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
                   ports: {{{ports}}}
                   readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 1, failureThreshold: 60}
             """);
-        await EventuallyAsync(
-            async () => (await KubectlAsync("get", "pod", name, "--no-headers")).Contains("1/1", StringComparison.Ordinal),
-            $"the pod {name} is ready");
-        string[] facts = (await KubectlAsync("get", "pod", name, "-o", "jsonpath={.status.podIP} {.metadata.uid}")).Split(' ');
-        return new SitePod(name, facts[0], Path.Combine(Folder, Drone(machine), "process", "pods", facts[1], "network-0"));
+        JsonNode pod = await Client.UntilAsync($"{ClusterApi.Core}/pods/{name}", ClusterApi.IsReady, "the pod is ready");
+        string place = Path.Combine(Folder, Drone(machine), "process", "pods", $"{pod["metadata"]!["uid"]}", "network-0");
+        return new SitePod(name, $"{pod["status"]!["podIP"]}", place);
     }
 
     /// <summary>Waits for a condition. The failure shows the members' log.</summary>
-    public async Task EventuallyAsync(Func<Task<bool>> condition, string what)
-    {
-        try
-        {
-            // Many conditions start kubectl. Without a pause, that would take the processors from the cluster.
-            await Tool.EventuallyAsync(async () => await condition() || await PauseAsync(), what);
-        }
-        catch (TimeoutException late)
-        {
-            throw new TimeoutException($"{late.Message}\n{string.Join('\n', Log.Split('\n').TakeLast(60))}", late);
-        }
-    }
+    public Task UntilAsync(Func<Task<bool>> condition, string what) =>
+        Poll.UntilAsync(condition, () => $"{what}\n{string.Join('\n', Log.Split('\n').TakeLast(60))}");
 
-    private static async Task<bool> PauseAsync()
-    {
-        await Task.Delay(TimeSpan.FromMilliseconds(300));
-        return false;
-    }
-
-    /// <inheritdoc cref="EventuallyAsync(Func{Task{bool}}, string)"/>
-    public Task EventuallyAsync(Func<bool> condition, string what) => EventuallyAsync(() => Task.FromResult(condition()), what);
+    /// <inheritdoc cref="UntilAsync(Func{Task{bool}}, string)"/>
+    public Task UntilAsync(Func<bool> condition, string what) => UntilAsync(() => Task.FromResult(condition()), what);
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_running.Where(member => !IsQueen(member.Key)).Select(member => StopAsync(member.Value)));
-        foreach (string queen in _running.Keys.Where(IsQueen).ToArray()) await KillAsync(queen);
+        _client?.Dispose();
+        var members = _running.Select(member => (Name: member.Key, Process: member.Value)).ToLookup(member => IsQueen(member.Name));
+        string[] killed = [.. await Signals.TerminateAllAsync(members[false]), .. await Signals.TerminateAllAsync(members[true])];
+        foreach (Process process in _running.Values) process.Dispose();
+        string logs = TestLogs.CreateFolder(Path.GetFileName(Folder));
+        await File.WriteAllTextAsync(Path.Combine(logs, "members.log"), Log);
         KillRemainingPods();
         Delete();
+        LateFailures.ReportKilled(killed, logs);
     }
 
     /// <summary>Deletes the folder of all members.</summary>
@@ -200,12 +193,5 @@ public sealed class SiteCluster(Site site, int firstPort) : IAsyncDisposable
             }
             process.Dispose();
         }
-    }
-
-    private static async Task StopAsync(Process process)
-    {
-        await Tool.RunAsync("kill", ["-TERM", process.Id.ToString(CultureInfo.InvariantCulture)]);
-        await Tool.EventuallyAsync(() => Task.FromResult(process.HasExited), "the drone has ended");
-        process.Dispose();
     }
 }

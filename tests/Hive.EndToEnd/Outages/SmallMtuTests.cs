@@ -12,13 +12,13 @@ public sealed class SmallMtuTests(Shop shop)
         await shop.Site.RunAsync(Site.Client, "ip link set to-2 mtu 1400");
         try
         {
-            await shop.Cluster.EventuallyAsync(async () => (await shop.PathConditionAsync("message"))
+            await shop.Cluster.UntilAsync(async () => (await shop.PathConditionAsync("message"))
                 .Contains("large packets to these nodes are lost: drone-2", StringComparison.Ordinal), "drone-1 reports the path");
             Assert.True(shop.Front.Reaches(shop.Web));
 
             await SetInterfacesAsync(1400);
 
-            await shop.Cluster.EventuallyAsync(async () => await shop.PathConditionAsync("status") == "False", "the path works again");
+            await shop.Cluster.UntilAsync(async () => await shop.PathConditionAsync("status") == "False", "the path works again");
         }
         finally
         {

@@ -12,7 +12,7 @@ public sealed class SuiteTests(ITestOutputHelper output)
     [Fact]
     public async Task Machine_serves_again_after_a_power_cut_without_queens_and_loses_no_row()
     {
-        string logs = Path.Combine(Tool.Repository, "artifacts", "test-logs", "outages");
+        string logs = TestLogs.CreateFolder("outages");
         // On a busy test machine, a drone may be silent for longer than the default.
         var options = new RackOptions(Runtime.Process, Tool.Hive, logs, ("nodeTimeout", "1m"));
         await using var rounds = new Rounds(options, output.WriteLine) { ExcusesRequests = true };

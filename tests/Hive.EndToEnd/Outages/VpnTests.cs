@@ -16,7 +16,7 @@ public sealed class VpnTests
         SiteCluster cluster = await site.StartClusterAsync(Vpn.Address(1), Vpn.Address(2));
         SitePod[] pods = await Task.WhenAll(cluster.RunPodAsync("one", 1), cluster.RunPodAsync("two", 2));
 
-        await cluster.EventuallyAsync(() => pods[0].Reaches(pods[1]) && pods[1].Reaches(pods[0]), "the pods reach each other");
+        await cluster.UntilAsync(() => pods[0].Reaches(pods[1]) && pods[1].Reaches(pods[0]), "the pods reach each other");
         Assert.Contains("mtu 1280", (await Tool.RunAsync("nsenter", [$"--net={pods[0].Place}", "ip", "link", "show", "eth0"])).Output,
             StringComparison.Ordinal);
         Assert.Equal("sent", Transfer(pods[0], pods[1], bytes: 50_000));
@@ -29,7 +29,7 @@ public sealed class VpnTests
         await site.RunAsync(1, "ip link del $(ip -brief link show type vxlan | cut -d ' ' -f 1)");
         cluster.Start("drone-2");
 
-        await cluster.EventuallyAsync(() => cluster.Log[before..].Contains("drone-1 through a tunnel", StringComparison.Ordinal)
+        await cluster.UntilAsync(() => cluster.Log[before..].Contains("drone-1 through a tunnel", StringComparison.Ordinal)
             && pods[1].Reaches(pods[0]), "both drones use the tunnel again");
         Assert.DoesNotContain("directly", cluster.Log[before..], StringComparison.Ordinal);
     }

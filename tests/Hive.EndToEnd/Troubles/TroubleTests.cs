@@ -20,7 +20,12 @@ public sealed class TroubleTests(ITestOutputHelper output)
           metadata: {name: backups, labels: {rbac.authorization.k8s.io/aggregate-to-edit: 'true'}}}
         """;
 
+    private const string Why = "/hive/v1/why";
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+
+    /// <summary>The pause between requests whose answers cover the whole cluster.</summary>
+    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
     private TestCluster _cluster = null!;
     private string _token = "";
 
@@ -63,8 +68,8 @@ public sealed class TroubleTests(ITestOutputHelper output)
     {
         await using TestCluster cluster = _cluster = await TestCluster.StartAsync(queens: 3);
         await ApplyAsync("default", [TroubleCatalog.Service("api")]);
-        await Tool.EventuallyAsync(async () => (await HiveAsync(false, "why")).Contains("matches no pod", StringComparison.Ordinal),
-            "a diagnosis");
+        await cluster.Client.UntilSaysAsync(Why, "matches no pod");
+        Assert.Contains("matches no pod", await HiveAsync(false, "why"), StringComparison.Ordinal);
         await cluster.KillAsync("queen-1", "queen-2");
         Assert.Matches("(?s)^The queens have no majority.*default/service/api   has no endpoints", await HiveAsync(false, "why"));
         Assert.Equal("unknown", (string?)JsonNode.Parse(await HiveAsync(false, "why", "-o", "json"))!["verdict"]);
@@ -100,8 +105,12 @@ public sealed class TroubleTests(ITestOutputHelper output)
         await ApplyAsync("shop", [TroubleCatalog.App("calm", $"{TroubleCatalog.Web}, readinessProbe: {{httpGet: {{port: http}}, "
             + "initialDelaySeconds: 2, periodSeconds: 1, timeoutSeconds: 10}", replicas: 3)]);
         Task rollout = KubectlAsync("shop", "rollout", "status", "deployment/calm");
-        do Assert.StartsWith("No trouble found.", await HiveAsync(false, "why"), StringComparison.Ordinal);
-        while (!rollout.IsCompleted);
+        Assert.StartsWith("No trouble found.", await HiveAsync(false, "why"), StringComparison.Ordinal);
+        await _cluster.Client.UntilAsync(Why, report =>
+        {
+            Assert.True(!DiagnosesOf(report).Any() && $"{report["verdict"]}" != "unknown", report.ToJsonString());
+            return rollout.IsCompleted;
+        }, "the rollout ends", Patience);
         await rollout;
         Assert.StartsWith("pod/client to service/db: no trouble found. Nothing stops it: db:80 leads to port 8080 of 1 ready pod",
             await HiveAsync(true, "why", "-n", "guarded", "pod/client", "--to", "service/db"), StringComparison.Ordinal);
@@ -112,13 +121,18 @@ public sealed class TroubleTests(ITestOutputHelper output)
     {
         JsonObject[] all = [];
         string text = "";
-        await UntilNoneAsync(async () =>
+        await _cluster.Client.UntilAsync(Why,
+            report => !troubles.Select(one => one.Subject).Except(DiagnosesOf(report).Select(SubjectOf)).Any(),
+            "each trouble has a diagnosis", Patience, Rest);
+        // The details of a diagnosis change while a container crashes and starts again.
+        await Rerun.ProgramUntilAsync(async () =>
         {
             all = await DiagnosesAsync(asEditor);
             text = await HiveAsync(asEditor, "why");
             string[] expected = [.. troubles.Select(trouble => trouble.Subject), "private/service/hidden"];
-            return [.. troubles.Select(trouble => Complaint(trouble, all, text, asEditor)).OfType<string>(),
+            string[] complaints = [.. troubles.Select(trouble => Complaint(trouble, all, text, asEditor)).OfType<string>(),
                 .. all.Where(one => !expected.Contains(SubjectOf(one))).Select(one => $"not expected: {one.ToJsonString()}")];
+            return complaints.Length == 0 ? null : string.Join("\n\n", complaints);
         });
         output.WriteLine(text);
         Assert.DoesNotContain("hunter2", text, StringComparison.Ordinal);
@@ -219,38 +233,39 @@ public sealed class TroubleTests(ITestOutputHelper output)
         // A container reads a repaired ConfigMap at its next restart, which may be minutes away. A new pod starts at once.
         await KubectlAsync("shop", "delete", "pods", "-l", "app=configured", "--wait=false");
         await UntilRolledOutAsync(name => name != "search");
-        await UntilNoneAsync(async () => [.. (await DiagnosesAsync(false))
-            .Where(one => undone.Any(trouble => trouble.Subject == SubjectOf(one))).Select(one => $"not healed: {one.ToJsonString()}")]);
+        bool IsUndone(JsonObject diagnosis) => undone.Any(trouble => trouble.Subject == SubjectOf(diagnosis));
+        await _cluster.Client.UntilAsync(Why, report => !DiagnosesOf(report).Any(IsUndone), "all undone troubles heal", Patience, Rest);
+        Assert.DoesNotContain(await DiagnosesAsync(false), IsUndone);
         Assert.Contains("Nothing stops it", await HiveAsync(true, "why", "-n", "guarded", "pod/client", "--to", "service/db"),
             StringComparison.Ordinal);
     }
 
     /// <summary>Judges by the Deployments' own status, so that the diagnoses do not vouch for themselves.</summary>
-    private Task UntilRolledOutAsync(Func<string, bool> counts) => UntilNoneAsync(async () =>
-    [
-        .. JsonNode.Parse(await KubectlAsync("", "get", "deployments", "-A", "-o", "json"))!["items"]!.AsArray()
-            .Where(one => counts($"{one!["metadata"]!["name"]}")
-                && ($"{one["status"]!["observedGeneration"]}" != $"{one["metadata"]!["generation"]}"
-                || ((string[])["replicas", "updatedReplicas", "availableReplicas"]).Any(
-                    field => $"{one["status"]![field]}" != $"{one["spec"]!["replicas"]}")))
-            .Select(one => $"{one!["metadata"]!["name"]} is not rolled out: {one["status"]!.ToJsonString()}"),
-    ]);
-
-    private static async Task UntilNoneAsync(Func<Task<string[]>> complaints)
+    private async Task UntilRolledOutAsync(Func<string, bool> counts)
     {
-        using var deadline = new CancellationTokenSource(Patience);
-        while (await complaints() is { Length: > 0 } open)
+        string[] open = [];
+        await Poll.UntilAsync(async () =>
         {
-            Assert.False(deadline.IsCancellationRequested, string.Join("\n\n", open));
-            await Task.Delay(TimeSpan.FromSeconds(2), CancellationToken.None);
-        }
+            if (open.Length > 0) await Task.Delay(Rest);
+            JsonNode all = await _cluster.Client.UntilAsync("/apis/apps/v1/deployments", _ => true, "they are listed");
+            open = [.. all.Items().Where(one => counts($"{one["metadata"]!["name"]}") && !IsRolledOut(one))
+                .Select(one => $"{one["metadata"]!["name"]} is not rolled out: {one["status"]!.ToJsonString()}")];
+            return open.Length == 0;
+        }, () => string.Join('\n', open), Patience);
     }
+
+    private static bool IsRolledOut(JsonNode deployment) =>
+        $"{deployment["status"]!["observedGeneration"]}" == $"{deployment["metadata"]!["generation"]}"
+        && ((string[])["replicas", "updatedReplicas", "availableReplicas"]).All(
+            field => $"{deployment["status"]![field]}" == $"{deployment["spec"]!["replicas"]}");
+
+    private static IEnumerable<JsonObject> DiagnosesOf(JsonNode report) => report["diagnoses"]!.AsArray().OfType<JsonObject>();
 
     private static string SubjectOf(JsonObject diagnosis) =>
         $"{diagnosis["object"]!["namespace"]}/{$"{diagnosis["object"]!["kind"]}".ToLowerInvariant()}/{diagnosis["object"]!["name"]}";
 
     private async Task<JsonObject[]> DiagnosesAsync(bool asEditor) =>
-        [.. JsonNode.Parse(await HiveAsync(asEditor, "why", "-o", "json"))!["diagnoses"]!.AsArray().OfType<JsonObject>()];
+        [.. DiagnosesOf(JsonNode.Parse(await HiveAsync(asEditor, "why", "-o", "json"))!)];
 
     private async Task<string> HiveAsync(bool asEditor, params string[] words) => (await RunAsync(asEditor, words)).Must().Output;
 

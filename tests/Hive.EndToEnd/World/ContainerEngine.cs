@@ -8,7 +8,7 @@ namespace Hive.EndToEnd.World;
 /// </summary>
 public sealed class ContainerEngine : IAsyncDisposable
 {
-    private readonly string _folder;
+    private readonly string _folder, _logs;
     private readonly Process _process;
     private readonly Task _pumps;
 
@@ -16,8 +16,8 @@ public sealed class ContainerEngine : IAsyncDisposable
     {
         _folder = folder;
         _process = process;
-        _pumps = Task.WhenAll(process.StandardOutput.ReadToEndAsync(),
-            LogAsync(process.StandardError, Path.Combine(folder, "dockerd.log")));
+        _logs = TestLogs.CreateFolder(Path.GetFileName(folder));
+        _pumps = Tool.KeepOutputAsync(process, _logs, "dockerd");
     }
 
     public string Socket => Path.Combine(_folder, "docker.sock");
@@ -52,15 +52,11 @@ public sealed class ContainerEngine : IAsyncDisposable
         var engine = new ContainerEngine(folder, process);
         try
         {
-            await Tool.EventuallyAsync(async () =>
+            await Probe.UntilEngineAnswersAsync(engine.Socket, () =>
             {
-                if (process.HasExited)
-                {
-                    throw new InvalidOperationException(
-                        $"dockerd ended:\n{await File.ReadAllTextAsync(Path.Combine(folder, "dockerd.log"))}");
-                }
-                return File.Exists(engine.Socket) && (await Tool.RunAsync("docker", ["version"], engine.Environment)).ExitCode == 0;
-            }, "dockerd answers", TimeSpan.FromSeconds(60));
+                if (!process.HasExited) return;
+                throw new InvalidOperationException($"dockerd ended:\n{File.ReadAllText(Path.Combine(engine._logs, "dockerd.log"))}");
+            });
             return engine;
         }
         catch
@@ -101,22 +97,12 @@ public sealed class ContainerEngine : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (!_process.HasExited)
-        {
-            await Tool.RunAsync("kill", ["-TERM", _process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
-            await _process.WaitForExitAsync();
-        }
+        await Signals.TerminateAsync(_process);
         await _pumps;
         _process.Dispose();
         // The engine does not unmount the namespace of containers in the host network.
         string mounts = Path.Combine(_folder, "exec", "netns");
         foreach (string mount in Directory.Exists(mounts) ? Directory.GetFiles(mounts) : []) await Tool.RunAsync("umount", ["-l", mount]);
         Directory.Delete(_folder, recursive: true);
-    }
-
-    private static async Task LogAsync(StreamReader from, string file)
-    {
-        await using var writer = new StreamWriter(file) { AutoFlush = true };
-        while (await from.ReadLineAsync() is { } line) await writer.WriteLineAsync(line);
     }
 }

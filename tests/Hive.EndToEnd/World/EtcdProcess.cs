@@ -12,7 +12,7 @@ public sealed class EtcdProcess : IAsyncDisposable
     private EtcdProcess(Process process, string folder, Etcdctl client)
     {
         (_process, _folder, Client) = (process, folder, client);
-        _pump = Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        _pump = Tool.KeepOutputAsync(process, TestLogs.CreateFolder(Path.GetFileName(folder)), "etcd");
     }
 
     public Etcdctl Client { get; }
@@ -36,7 +36,7 @@ public sealed class EtcdProcess : IAsyncDisposable
             "--name", "queen-1", .. tls,
         ];
         var etcd = new EtcdProcess(Tool.Start("etcd", arguments), folder, new Etcdctl(client, pki is null ? [] : Etcdctl.Credentials(pki)));
-        await Tool.EventuallyAsync(async () => (await etcd.Client.RunAsync(["get", "x"])).ExitCode == 0, "etcd serves");
+        await etcd.Client.UntilAsync("/health");
         return etcd;
     }
 

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Text;
+using System.Text.Json.Nodes;
 
 namespace Hive.EndToEnd.World;
 
@@ -36,6 +38,25 @@ public sealed class Etcdctl(string endpoint, IReadOnlyList<string> credentials)
             ? result.Output
             : throw new InvalidOperationException($"etcdctl {string.Join(' ', arguments)}: {result.All}");
     }
+
+    /// <summary>Waits, without etcdctl, until the endpoint answers a request over HTTP as awaited.</summary>
+    public Task UntilAsync(string path, JsonObject? post = null, Func<string, bool>? condition = null, Func<string>? log = null)
+    {
+        string? certificate = credentials.SkipWhile(word => word != "--cert").ElementAtOrDefault(1);
+        SocketsHttpHandler handler = Probe.Handler(Path.ChangeExtension(certificate, null));
+        return Probe.UntilAsync(Endpoint + path, condition, post?.ToJsonString(), handler, log);
+    }
+
+    /// <summary>Waits until exactly this number of keys have a prefix.</summary>
+    public Task UntilKeysAsync(string prefix, int count) => UntilAsync(
+        "/v3/kv/range", new JsonObject { ["key"] = Base64(prefix), ["range_end"] = Base64(prefix[..^1] + (char)(prefix[^1] + 1)) },
+        answer => (JsonNode.Parse(answer)!["kvs"]?.AsArray().Count ?? 0) == count);
+
+    /// <summary>Writes a key again and again until a condition holds.</summary>
+    public Task PutUntilAsync(string key, string value, Func<bool> condition) =>
+        UntilAsync("/v3/kv/put", new JsonObject { ["key"] = Base64(key), ["value"] = Base64(value) }, _ => condition());
+
+    private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
     private IEnumerable<string> All(string[] arguments) => [.. credentials, "--endpoints", Endpoint, .. arguments];
 }

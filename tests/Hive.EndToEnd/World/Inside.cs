@@ -50,6 +50,29 @@ public static partial class Inside
                 + (length < question.Count ? " cut" : "");
         });
 
+    /// <summary>Connects to an address, which must not be a name.</summary>
+    public static async Task<Socket> ConnectAsync(string place, DnsEndPoint to, CancellationToken cancellation)
+    {
+        IPAddress address = IPAddress.Parse(to.Host);
+        Socket? socket = null;
+        string problem = Run(place, () =>
+        {
+            socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            return "";
+        });
+        if (socket is null) throw new IOException(problem);
+        try
+        {
+            await socket.ConnectAsync(address, to.Port, cancellation);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>
     /// The result of the call, or the error. Sockets that the call creates stay in the namespace.
     /// </summary>

@@ -1,18 +1,19 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text.Json.Nodes;
+using Hive.Client.Connections;
+using Hive.Client.Kubernetes;
 
 namespace Hive.EndToEnd.World;
 
 /// <summary>
 /// Simulates several machines on this one. Each is a network namespace with its own container
-/// engine in default settings, so that all engines assign the same addresses. Three queens run at the
+/// engine in default settings, so that all engines assign the same addresses. The queens run at the
 /// router. The last machine has a separate network segment, the others share one. With IPv6, pods
 /// are plain processes, because these tests are about the network. Needs root.
 /// </summary>
 public sealed class Machines : IAsyncDisposable
 {
-    private const int Queens = 3, ApiPort = 16_443, EtcdPort = 16_479, PeerPort = 16_580, DronePort = 16_250;
+    private const int ApiPort = 16_443, EtcdPort = 16_479, PeerPort = 16_580, DronePort = 16_250;
     private readonly string _id = Path.GetRandomFileName()[..5];
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-machines-").FullName;
     private readonly SortedDictionary<string, Process> _running = new(StringComparer.Ordinal);
@@ -20,15 +21,21 @@ public sealed class Machines : IAsyncDisposable
 
     private readonly string _pods, _services;
 
-    private Machines(int count, string pods, string services) => (Count, _pods, _services) = (count, pods, services);
+    private Machines(int count, int queens, string pods, string services) =>
+        (Count, Queens, _pods, _services) = (count, queens, pods, services);
 
     public int Count { get; }
 
+    private int Queens { get; }
+
+    private string Logs => TestLogs.CreateFolder(Path.GetFileName(_folder));
+
     /// <param name="pods">The ranges of the pods' addresses. Machines have addresses of the same families.</param>
     /// <param name="services">The ranges of the Services' addresses.</param>
-    public static async Task<Machines> StartAsync(int count, string pods = "10.42.0.0/16", string services = "10.43.0.0/16")
+    public static async Task<Machines> StartAsync(
+        int count, string pods = "10.42.0.0/16", string services = "10.43.0.0/16", int queens = 3)
     {
-        var machines = new Machines(count, pods, services);
+        var machines = new Machines(count, queens, pods, services);
         try
         {
             await machines.BuildNetworkAsync();
@@ -70,8 +77,8 @@ public sealed class Machines : IAsyncDisposable
     public async Task RestartQueenAsync(int number)
     {
         StartQueen(number);
-        await Tool.EventuallyAsync(() => Task.FromResult(!Inside.Get(Namespace(0), "10.217.0.1",
-            ApiPort + number - 1).Contains("refused", StringComparison.Ordinal)), $"queen-{number} answers again");
+        await Poll.UntilAsync(() => !Inside.Get(Namespace(0), "10.217.0.1",
+            ApiPort + number - 1).Contains("refused", StringComparison.Ordinal), $"queen-{number} answers again");
     }
 
     /// <summary>SIGKILL to a drone; its pods run on.</summary>
@@ -81,7 +88,7 @@ public sealed class Machines : IAsyncDisposable
     public async Task RestartDroneAsync(int machine)
     {
         StartDrone(machine);
-        await Tool.EventuallyAsync(() => Task.FromResult(IsListening(machine)), $"drone-{machine} answers again");
+        await Poll.UntilAsync(() => IsListening(machine), $"drone-{machine} answers again");
     }
 
     private bool IsListening(int machine) =>
@@ -95,10 +102,8 @@ public sealed class Machines : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (string kind in new[] { "drone", "queen", "engine" })
-        {
-            await Task.WhenAll(_running.Where(r => r.Key.StartsWith(kind, StringComparison.Ordinal)).Select(r => StopAsync(r.Value)));
-        }
+        string[] killed = [.. await StopAsync("drone"), .. await StopAsync("queen")];
+        await StopAsync("engine");
         await Task.WhenAll(_pumps);
         for (int i = 0; i <= Count; i++)
         {
@@ -108,6 +113,7 @@ public sealed class Machines : IAsyncDisposable
             .Where(at => at.StartsWith(_folder, StringComparison.Ordinal)).OrderDescending(StringComparer.Ordinal)];
         foreach (string mount in mounts) await Tool.RunAsync("umount", ["-l", mount]);
         Directory.Delete(_folder, recursive: true);
+        LateFailures.ReportKilled(killed, Logs);
     }
 
     private string Name(int machine) => $"hive-{_id}-{machine}";
@@ -198,22 +204,15 @@ public sealed class Machines : IAsyncDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder, "cluster.json"), description.ToJsonString());
         (await Tool.RunAsync(Tool.Hive, ["certs", "--cluster", Path.Combine(_folder, "cluster.json")])).Must();
         for (int i = 1; i <= Queens; i++) StartQueen(i);
+        using SocketsHttpHandler handler = Probe.Handler(Path.Combine(_folder, "pki", "admin"), Namespace(0));
+        using var client = new KubernetesClient(new QueenPool([new Uri($"https://{Listen(0, ApiPort)}")], handler));
+        await client.SetNodeTimeoutAsync(ClusterApi.LongNodeTimeout);
         for (int i = 1; i <= Count; i++)
         {
-            int machine = i;
-            if (!HasIPv6)
-            {
-                await Tool.EventuallyAsync(
-                    async () => (await Tool.RunAsync("docker", ["-H", $"unix://{Engine(machine)}", "version"])).ExitCode == 0,
-                    $"the engine of machine {i} answers");
-            }
+            if (!HasIPv6) await Probe.UntilEngineAnswersAsync(Engine(i));
             StartDrone(i);
         }
-        await Tool.EventuallyAsync(
-            async () => (await Tool.RunAsync("nsenter",
-                [$"--net={Namespace(0)}", "kubectl", "--kubeconfig", Path.Combine(_folder, "kubeconfig"), "get", "nodes",
-                    "--no-headers"])).Output.Split(" Ready ").Length == Count + 1,
-            "all nodes are Ready");
+        await client.UntilNodesAreReadyAsync(Count);
     }
 
     private void StartQueen(int number) =>
@@ -228,21 +227,10 @@ public sealed class Machines : IAsyncDisposable
     {
         Process process = Tool.Start("nsenter", [$"--net={Namespace(machine)}", .. command], environment);
         _running[name] = process;
-        _pumps.Add(process.StandardOutput.BaseStream.CopyToAsync(Stream.Null));
-        _pumps.Add(process.StandardError.BaseStream.CopyToAsync(Stream.Null));
+        _pumps.Add(Tool.KeepOutputAsync(process, Logs, name));
     }
 
-    private static async Task StopAsync(Process process)
-    {
-        if (!process.HasExited) await Tool.RunAsync("kill", ["-TERM", process.Id.ToString(CultureInfo.InvariantCulture)]);
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        try
-        {
-            await process.WaitForExitAsync(limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill();
-        }
-    }
+    /// <returns>The names of the processes that had to be killed.</returns>
+    private Task<string[]> StopAsync(string kind) => Signals.TerminateAllAsync(
+        _running.Where(one => one.Key.StartsWith(kind, StringComparison.Ordinal)).Select(one => (one.Key, one.Value)));
 }

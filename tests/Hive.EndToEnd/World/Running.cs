@@ -29,12 +29,12 @@ public sealed class Running : IAsyncDisposable
     }
 
     public Task UntilAsync(Func<IReadOnlyCollection<string>, bool> condition) =>
-        Tool.EventuallyAsync(() => Task.FromResult(condition(_lines)), $"the output is as awaited; so far:\n{string.Join('\n', _lines)}");
+        Poll.UntilAsync(() => condition(_lines), () => $"the output is as awaited; so far:\n{string.Join('\n', _lines)}");
 
     /// <summary>Sends Ctrl-C, and waits until the program ends.</summary>
     public async Task InterruptAsync()
     {
-        await Tool.RunAsync("kill", ["-INT", Process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)]);
+        if (!Process.HasExited) Signals.Send(Process.Id, Signal.Interrupt);
         await EndAsync();
     }
 

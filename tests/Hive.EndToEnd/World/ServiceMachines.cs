@@ -66,6 +66,14 @@ public sealed class ServiceMachines : IAsyncDisposable
     /// <summary>The client profile that the installation of a machine left there.</summary>
     public ClientProfile ProfileOf(int machine) => ClientProfile.Load(FileOf(machine, "/var/lib/hive/client.json"));
 
+    /// <summary>True if the systemd of a machine has started a unit, and the unit has not ended.</summary>
+    public bool HasStarted(int machine, string unit)
+    {
+        string parent = File.ReadAllText(Path.Combine(Folder(machine), "process")).Trim();
+        string first = File.ReadAllText($"/proc/{parent}/task/{parent}/children").Split(' ')[0];
+        return new FileInfo($"/proc/{first}/root/run/systemd/units/invocation:{unit}").LinkTarget is not null;
+    }
+
     public async Task SwitchOnAsync(int machine)
     {
         lock (_built) _built.Add(machine);
@@ -79,15 +87,23 @@ public sealed class ServiceMachines : IAsyncDisposable
     /// <summary>Cuts the power, and removes the machine with all its files.</summary>
     public async Task EraseAsync(int machine)
     {
+        await KeepLogsAsync(machine);
         (await Tool.RunAsync(Script, ["erase", Folder(machine)])).Must();
         lock (_built) _built.Remove(machine);
     }
 
     public async ValueTask DisposeAsync()
     {
+        foreach (int machine in _built) await KeepLogsAsync(machine);
         foreach (int machine in _built) await Tool.RunAsync(Script, ["erase", Folder(machine)]);
         await Tool.RunAsync("ip", ["netns", "del", _id]);
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task KeepLogsAsync(int machine)
+    {
+        string file = Path.Combine(TestLogs.CreateFolder(Path.GetFileName(_folder)), Path.GetFileName(Folder(machine)) + ".log");
+        await File.WriteAllTextAsync(file, (await RunAsync(machine, "journalctl", "--no-pager", "--output=short-precise")).All);
     }
 
     private string Folder(int machine) => Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"m{machine}"));

@@ -59,7 +59,7 @@ public sealed class SteadyWriter : IAsyncDisposable
     public async Task<int> MoreAsync(int writes, string when)
     {
         int before = Count;
-        await Tool.EventuallyAsync(() => Task.FromResult(Count >= before + writes), $"{writes} more writes are acknowledged {when}");
+        await Poll.UntilAsync(() => Count >= before + writes, $"{writes} more writes are acknowledged {when}");
         return before;
     }
 
@@ -81,7 +81,7 @@ public sealed class SteadyWriter : IAsyncDisposable
         {
             using EtcdClient client = cluster.Etcd(queen);
             EtcdAnswer all = new(0, [], 0, "not asked");
-            await Tool.EventuallyAsync(
+            await Poll.UntilAsync(
                 async () => (all = await client.GetAsync(Encoding.UTF8.GetBytes(Prefix), true, 0, 0,
                     CancellationToken.None)).Error is null, $"{queen} answers a read");
             var present = new SortedSet<string>(all.Pairs.Select(p => Encoding.UTF8.GetString(p.Key)), StringComparer.Ordinal);

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
@@ -9,8 +11,8 @@ namespace Hive.EndToEnd.World;
 
 /// <summary>
 /// Real queens and drones as processes on loopback, with their own folder and ports. Each can be
-/// killed, stopped and restarted. Everything is removed at the end. If a start fails, the exception
-/// contains the logs.
+/// killed, stopped and restarted. Everything but the logs is removed at the end. If a start fails, the
+/// exception contains the logs. A member that ignores SIGTERM fails the test.
 /// </summary>
 public sealed class TestCluster : IAsyncDisposable
 {
@@ -20,6 +22,10 @@ public sealed class TestCluster : IAsyncDisposable
     private readonly string _file;
     private readonly IReadOnlyDictionary<string, string>? _environment;
     private readonly SortedDictionary<string, (Process Process, Task Pump)> _running = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, EtcdClient> _ofQueens = new(StringComparer.Ordinal);
+    private KubernetesClient? _client;
+    private EtcdClient? _store;
+    private bool _hasStarted;
 
     private TestCluster(string folder, JsonObject description, IReadOnlyDictionary<string, string>? environment)
     {
@@ -28,6 +34,18 @@ public sealed class TestCluster : IAsyncDisposable
         Description = description;
         _file = Path.Combine(folder, "cluster.json");
     }
+
+    /// <summary>The <see cref="NodeTimeout"/> of new clusters. Benchmarks set it to null.</summary>
+    public static string? DefaultNodeTimeout { get; set; } = ClusterApi.LongNodeTimeout;
+
+    /// <summary>The setting <c>nodeTimeout</c> that the first <see cref="StartAllAsync"/> stores. Null for Hive's default.</summary>
+    public string? NodeTimeout { get; set; } = DefaultNodeTimeout;
+
+    /// <summary>The Kubernetes API with fail-over, for waits. The cluster owns this client.</summary>
+    public KubernetesClient Client => _client ??= Kubernetes();
+
+    /// <summary>The etcd API with fail-over, for waits. The cluster owns this client.</summary>
+    public EtcdClient Store => _store ??= Etcd();
 
     public string Folder { get; }
 
@@ -48,15 +66,17 @@ public sealed class TestCluster : IAsyncDisposable
     /// <param name="plain">Serve etcd clients without TLS as well, on a separate address.</param>
     /// <param name="certificateLife">How long certificates are valid; null for a year.</param>
     /// <param name="diskMebibytes">If not zero, the data of each queen is in a separate file system of this size in memory. Needs root.</param>
+    /// <param name="nodeTimeout">For tests that wait until a silent node is noticed. Null for <see cref="DefaultNodeTimeout"/>.</param>
     public static async Task<TestCluster> StartAsync(
         int queens = 3, int drones = 0, string runtime = "process", IReadOnlyDictionary<string, string>? environment = null,
-        bool plain = false, int diskMebibytes = 0, TimeSpan? certificateLife = null)
+        bool plain = false, int diskMebibytes = 0, TimeSpan? certificateLife = null, string? nodeTimeout = null)
     {
         // Without root, pods get neither mounts nor a network of their own.
         if (drones > 0) Needs.Root();
         var settings = new JsonObject();
         if (certificateLife is { } life) settings["certificateLife"] = life.ToString("c", CultureInfo.InvariantCulture);
         TestCluster cluster = await CreateAsync(Tool.Hive, settings, queens, drones, runtime, environment, plain);
+        cluster.NodeTimeout = nodeTimeout ?? DefaultNodeTimeout;
         try
         {
             foreach (string queen in cluster.Queens.Where(_ => diskMebibytes > 0)) await cluster.MountAsync(queen, diskMebibytes);
@@ -65,7 +85,7 @@ public sealed class TestCluster : IAsyncDisposable
         }
         catch
         {
-            await cluster.DisposeAsync();
+            await cluster.RemoveAsync();
             throw;
         }
     }
@@ -108,7 +128,7 @@ public sealed class TestCluster : IAsyncDisposable
         }
         catch
         {
-            await cluster.DisposeAsync();
+            await cluster.RemoveAsync();
             throw;
         }
     }
@@ -117,8 +137,15 @@ public sealed class TestCluster : IAsyncDisposable
     public async Task StartAllAsync()
     {
         foreach (string queen in Queens) Start(queen);
+        bool setsTimeout = !_hasStarted && NodeTimeout is not null;
+        _hasStarted = true;
+        if (setsTimeout)
+        {
+            foreach (string queen in Queens) await UntilServingAsync(queen);
+            await Client.SetNodeTimeoutAsync(NodeTimeout!);
+        }
         foreach (string drone in Drones) Start(drone);
-        foreach (string queen in Queens) await UntilServingAsync(queen);
+        foreach (string queen in Queens.Where(_ => !setsTimeout)) await UntilServingAsync(queen);
         foreach (string drone in Drones) await UntilReadyAsync(drone);
     }
 
@@ -147,6 +174,7 @@ public sealed class TestCluster : IAsyncDisposable
     {
         Description = JsonNode.Parse(await File.ReadAllTextAsync(_file))!.AsObject();
         Profile = ClientProfile.Load(Path.Combine(Folder, "client.json"));
+        CloseClients();
     }
 
     /// <summary>Free addresses on this machine.</summary>
@@ -216,14 +244,14 @@ public sealed class TestCluster : IAsyncDisposable
     public async Task<string> LeaderAsync()
     {
         string leader = "";
-        await Tool.EventuallyAsync(async () => (leader = await FindLeaderAsync()).Length > 0, "a queen leads");
+        await Poll.UntilAsync(async () => (leader = await FindLeaderAsync()).Length > 0, "a queen leads");
         return leader;
     }
 
     public async Task UntilServingAsync(string queen)
     {
         using var http = new HttpClient(ClientHandlers.Create(Profile.LoadCredentials()));
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             if (_running[queen].Process.HasExited) throw new InvalidOperationException($"{queen} ended:\n{Printed(queen, "log")}");
             try
@@ -234,20 +262,30 @@ public sealed class TestCluster : IAsyncDisposable
             {
                 return false;
             }
-        }, $"{queen} serves; its log:\n{Printed(queen, "log")}");
+        }, () => $"{queen} serves; its log:\n{Printed(queen, "log")}");
     }
 
     public async Task UntilReadyAsync(string drone)
     {
-        using KubernetesClient client = Kubernetes();
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             if (_running[drone].Process.HasExited) throw new InvalidOperationException($"{drone} ended:\n{Printed(drone, "log")}");
-            ApiAnswer node = await client.GetAsync($"/api/v1/nodes/{drone}", CancellationToken.None);
-            return node.Ok && (node.Body?["status"]?["conditions"] as JsonArray)?.Any(
-                c => (string?)c?["type"] == "Ready" && (string?)c["status"] == "True") == true;
-        }, $"{drone} is Ready; its log:\n{Printed(drone, "log")}");
+            ApiAnswer node = await Client.GetAsync($"/api/v1/nodes/{drone}", CancellationToken.None);
+            return node is { Ok: true, Body: { } found } && found.IsReady();
+        }, () => $"{drone} is Ready; its log:\n{Printed(drone, "log")}");
     }
+
+    /// <summary>
+    /// Writes the key <c>filler</c> until a state is reached, such as a snapshot. No fixed number of
+    /// writes is sure to cause that state.
+    /// </summary>
+    public Task WriteUntilAsync(Func<bool> isReached, string what, int valueBytes = 1) => Poll.UntilAsync(async () =>
+    {
+        const int WritesBetweenLooks = 20;
+        byte[] value = Encoding.ASCII.GetBytes(new string('x', valueBytes));
+        for (int i = 0; i < WritesBetweenLooks; i++) await Store.PutAsync("filler"u8.ToArray(), value, CancellationToken.None);
+        return isReached();
+    }, what);
 
     public Task<ToolResult> KubectlAsync(params string[] arguments) => KubectlOfAsync("kubectl", null, arguments);
 
@@ -283,36 +321,50 @@ public sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops the drones first, so that they can remove their pods, and then the queens.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_running.Where(r => !Queens.Contains(r.Key)).Select(r => StopAsync(r.Key)));
-        await Task.WhenAll(_running.Where(r => Queens.Contains(r.Key)).Select(r => StopAsync(r.Key)));
+        (string[] killed, string logs) = await RemoveAsync();
+        LateFailures.ReportKilled(killed, logs);
+    }
+
+    /// <summary>Sends SIGTERM, and waits until the process ends.</summary>
+    /// <exception cref="TimeoutException">It had to be killed.</exception>
+    public async Task StopAsync(string name)
+    {
+        (Process process, Task pump) = _running[name];
+        bool hasEnded = await Signals.TerminateAsync(process);
+        await pump;
+        if (!hasEnded) throw new TimeoutException($"{name} ignored SIGTERM and had to be killed\n{StateOf(name)}");
+    }
+
+    /// <summary>Stops the drones first, so that they can remove their pods, and then the queens.</summary>
+    /// <returns>The members that had to be killed, and the folder with the logs.</returns>
+    private async Task<(string[] Killed, string Logs)> RemoveAsync()
+    {
+        CloseClients();
+        var members = _running.Select(member => (Name: member.Key, member.Value.Process)).ToLookup(member => Queens.Contains(member.Name));
+        string[] killed = [.. await Signals.TerminateAllAsync(members[false]), .. await Signals.TerminateAllAsync(members[true])];
+        await Task.WhenAll(_running.Values.Select(member => member.Pump));
+        string logs = TestLogs.CreateFolder(Path.GetFileName(Folder));
+        foreach (string file in Directory.EnumerateFiles(Folder).Where(file => Path.GetExtension(file) is ".log" or ".out"))
+        {
+            File.Copy(file, Path.Combine(logs, Path.GetFileName(file)), overwrite: true);
+        }
         // A drone that was killed and not started again, because a test failed, leaves mounts. They must not hide the failure.
         string[] left = [.. File.ReadLines("/proc/self/mounts").Select(line => line.Split(' ')[1])
             .Where(mount => mount.StartsWith(Folder + "/", StringComparison.Ordinal))];
         foreach (string mount in left.Reverse()) await MustAsync("umount", mount);
         Directory.Delete(Folder, recursive: true);
+        return (killed, logs);
     }
 
-    /// <summary>Sends SIGTERM, and waits until the process ends.</summary>
-    public async Task StopAsync(string name)
+    private void CloseClients()
     {
-        (Process process, Task pump) = _running[name];
-        if (!process.HasExited)
-        {
-            await Tool.RunAsync("kill", ["-TERM", process.Id.ToString(CultureInfo.InvariantCulture)]);
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            try
-            {
-                await process.WaitForExitAsync(limit.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                process.Kill();
-            }
-        }
-        await pump;
+        _client?.Dispose();
+        _store?.Dispose();
+        (_client, _store) = (null, null);
+        foreach (EtcdClient client in _ofQueens.Values) client.Dispose();
+        _ofQueens.Clear();
     }
 
     /// <summary>Whether the process is running, and the last lines of its log.</summary>
@@ -341,7 +393,7 @@ public sealed class TestCluster : IAsyncDisposable
         foreach (string queen in Queens)
         {
             if (!_running.TryGetValue(queen, out var running) || running.Process.HasExited) continue;
-            using EtcdClient client = Etcd(queen);
+            EtcdClient client = _ofQueens.GetOrAdd(queen, Etcd);
             (JsonObject? status, _) = await client.StatusAsync(CancellationToken.None);
             if (status is not null && $"{status["leader"]}" is { Length: > 1 } leader && leader == $"{status["header"]?["member_id"]}")
             {

@@ -84,20 +84,16 @@ public static class Tool
         return Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
     }
 
-    /// <summary>
-    /// Waits for a condition until <paramref name="timeout"/> (default <see cref="Timeout"/>), and
-    /// fails with the description of what it waited for.
-    /// </summary>
-    public static async Task EventuallyAsync(Func<Task<bool>> condition, string what, TimeSpan? timeout = null)
+    /// <summary>Appends the output of a process to the files NAME.out and NAME.log, until it ends.</summary>
+    public static Task KeepOutputAsync(Process process, string folder, string name)
     {
-        long start = Stopwatch.GetTimestamp();
-        while (!await condition())
+        return Task.WhenAll(CopyAsync(process.StandardOutput, ".out"), CopyAsync(process.StandardError, ".log"));
+
+        async Task CopyAsync(StreamReader from, string ending)
         {
-            if (Stopwatch.GetElapsedTime(start) > (timeout ?? Timeout))
-            {
-                throw new TimeoutException($"not within {timeout ?? Timeout}: {what}");
-            }
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
+            await using var file = new FileStream(
+                Path.Combine(folder, name + ending), FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+            await from.BaseStream.CopyToAsync(file);
         }
     }
 

@@ -62,7 +62,7 @@ internal static class SampleMaker
         string archive = Path.Combine(cluster.Folder, Sample.Archive), snapshot = Path.Combine(cluster.Folder, Sample.Snapshot);
         (await cluster.HiveAsync("kv", "retention", "--age", "36500d")).Must();
         await early.WriteAsync();
-        await UntilSnapshotAsync(cluster, queen);
+        await UntilSnapshotAsync(cluster);
         (await cluster.HiveAsync("archive", "--to", archive, "--once")).Must();
         await late.WriteAsync();
         (await cluster.HiveAsync("snapshot", "save", snapshot)).Must();
@@ -88,15 +88,11 @@ internal static class SampleMaker
     }
 
     /// <summary>Writes until the queen has a snapshot of everything before.</summary>
-    private static async Task UntilSnapshotAsync(TestCluster cluster, QueenClient queen)
+    private static async Task UntilSnapshotAsync(TestCluster cluster)
     {
         string[] Snapshots() => Directory.GetFiles(Path.Combine(cluster.Folder, Sample.Queen, "snapshots"), "*.snap");
         string[] before = Snapshots();
-        await Tool.EventuallyAsync(async () =>
-        {
-            for (int i = 0; i < 10; i++) await queen.PutAsync("filler", $"{i}");
-            return Snapshots().Except(before).Any();
-        }, "the queen takes a snapshot");
+        await cluster.WriteUntilAsync(() => Snapshots().Except(before).Any(), "the queen takes a snapshot");
     }
 
     private static async Task<JsonArray> RecordAsync(QueenClient queen, Question[] questions)

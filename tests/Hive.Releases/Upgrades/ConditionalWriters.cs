@@ -30,8 +30,8 @@ internal sealed class ConditionalWriters : IAsyncDisposable
     public Task MoreAsync()
     {
         int before = _acknowledged.Count;
-        return Tool.EventuallyAsync(
-            () => Task.FromResult(!_cluster.Queens.Except(_acknowledged.Skip(before).Select(write => write.Queen)).Any()),
+        return Poll.UntilAsync(
+            () => !_cluster.Queens.Except(_acknowledged.Skip(before).Select(write => write.Queen)).Any(),
             "each queen acknowledges a conditional write");
     }
 

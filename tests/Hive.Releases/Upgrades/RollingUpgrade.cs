@@ -81,7 +81,7 @@ internal static class RollingUpgrade
     }
 
     /// <summary>Repeats the request only if its outcome is open, as during an election.</summary>
-    private static Task CreateAsync(KubernetesClient client, string collection, string item) => Tool.EventuallyAsync(async () =>
+    private static Task CreateAsync(KubernetesClient client, string collection, string item) => Poll.UntilAsync(async () =>
     {
         ApiAnswer answer = await client.CreateAsync(collection, JsonNode.Parse(item)!.AsObject(), CancellationToken.None);
         if (answer.Code is 0 or 429 or 503 or 504) return false;

@@ -19,7 +19,7 @@ internal static class ServiceScene
         // A new connection for each request, so that each one is routed anew.
         using var http = new HttpClient(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.Zero, UseProxy = false });
         http.BaseAddress = await DeployAsync(cluster);
-        await Tool.EventuallyAsync(async () => await FailureAsync(http) is null, "the Service answers");
+        await Poll.UntilAsync(async () => await FailureAsync(http) is null, "the Service answers");
         await using SteadyWriter writer = SteadyWriter.Start(cluster, "written/", pause: Pause / 4);
         Task steps = UpgradeAndEmptyAsync(cluster, writer);
         var failures = new List<string>();

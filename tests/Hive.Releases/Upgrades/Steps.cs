@@ -26,12 +26,27 @@ internal static class Steps
     {
         using var wanted = new QueenClient(cluster, queen);
         string id = $"{(await wanted.AskAsync("/v3/maintenance/status", new JsonObject()))["header"]!["member_id"]}";
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             string leader = await cluster.LeaderAsync();
-            if (leader != queen) await cluster.EtcdctlAsync(leader, "move-leader", $"{ulong.Parse(id):x}");
+            if (leader != queen) await TryHandOverAsync(cluster, leader, id);
             return leader == queen;
         }, $"{queen} leads");
+    }
+
+    /// <summary>The leader refuses while the other queen is behind or rebuilds itself.</summary>
+    private static async Task TryHandOverAsync(TestCluster cluster, string leader, string id)
+    {
+        using var client = new QueenClient(cluster, leader);
+        try
+        {
+            await client.AskAsync("/v3/maintenance/transfer-leadership", new JsonObject { ["targetID"] = id });
+        }
+        catch (HttpRequestException refused)
+        {
+            Console.WriteLine(refused.Message);
+            await Task.Delay(TimeSpan.FromMilliseconds(500));
+        }
     }
 
     /// <summary>All queens run, and have exactly the same keys at the newest revision of the first.</summary>

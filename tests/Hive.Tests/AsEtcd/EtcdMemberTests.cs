@@ -27,7 +27,7 @@ public sealed class EtcdMemberTests : IAsyncLifetime, IDisposable
                 "--listen-metrics-urls", $"http://127.0.0.1:{_ports[6 + i]}", "--auto-compaction-retention=8");
         }
         Etcdctl As(string user, int i) => new(Client(i, "https"), ["--cacert", authority.Certificate, "--user", user]);
-        for (int i = 0; i < 3; i++) await UntilAsync(As("root:secret", i), "get", "a");
+        for (int i = 0; i < 3; i++) await OnceServingAsync(As("root:secret", i), "get", "a");
 
         Assert.Equal(keys, await KeysAsync(As("root:secret", 1)));
         Assert.Equal("a\n2\n", await As("ann:hers", 0).MustAsync("get", "a", "--rev=3"));
@@ -35,7 +35,7 @@ public sealed class EtcdMemberTests : IAsyncLifetime, IDisposable
         (await As("ann:hers", 0).RunAsync(["get", "a", "--rev=2"])).MustFail("required revision has been compacted");
         (await As("ann:hers", 0).RunAsync(["put", "a", "4"])).MustFail("permission denied");
         (await As("ann:wrong", 0).RunAsync(["get", "a"])).MustFail("authentication failed");
-        await UntilAsync(As("root:secret", 0), "put", "after", "the move");
+        await OnceServingAsync(As("root:secret", 0), "put", "after", "the move");
         Assert.Equal("after\nthe move\n", await As("root:secret", 2).MustAsync("get", "after"));
 
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{_ports[6]}") };
@@ -50,7 +50,7 @@ public sealed class EtcdMemberTests : IAsyncLifetime, IDisposable
     {
         Start(0, "http", "--initial-cluster", $"m0={Peer(0, "http")}");
         Etcdctl first = new(Client(0, "http"), []), second = new(Client(1, "http"), []);
-        await UntilAsync(first, "put", "k", "v");
+        await OnceServingAsync(first, "put", "k", "v");
         string added = await first.MustAsync("member", "add", "m1", "--learner", "--peer-urls", Peer(1, "http"));
         string id = added.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1];
         Dictionary<string, string> variables = added.Split('\n').Where(line => line.StartsWith("ETCD_", StringComparison.Ordinal))
@@ -59,10 +59,13 @@ public sealed class EtcdMemberTests : IAsyncLifetime, IDisposable
         File.CreateSymbolicLink(_scratch["etcd"], Tool.Hive);
 
         _running.Add(new Running(Tool.Start(_scratch["etcd"], Flags(1, "http"), variables)));
-        await UntilAsync(first, "member", "promote", id);
+        await second.UntilAsync("/version", log: Logs);
+        // Only the attempt tells whether the leader takes the learner for in sync.
+        await Rerun.ProgramUntilAsync(async () =>
+            await first.RunAsync(["member", "promote", id]) is { ExitCode: not 0 } refused ? $"{refused.All}\n{Logs()}" : null);
         await _running[1].InterruptAsync();
         _running.Add(new Running(Tool.Start(_scratch["etcd"], Flags(1, "http"), variables)));
-        await UntilAsync(second, "get", "k");
+        await OnceServingAsync(second, "get", "k");
 
         Assert.Equal(0, await _running[1].EndAsync());
         Assert.Equal("k\nv\n", await second.MustAsync("get", "", "--prefix"));
@@ -127,17 +130,12 @@ public sealed class EtcdMemberTests : IAsyncLifetime, IDisposable
     private void Start(int member, string scheme, params string[] more) =>
         _running.Add(new Running(Tool.Start(Tool.Hive, ["etcd", "--name", $"m{member}", .. Flags(member, scheme), .. more])));
 
-    /// <summary>Repeats a command until it succeeds.</summary>
-    private async Task UntilAsync(Etcdctl client, params string[] words)
+    /// <summary>Waits until the member is healthy, and then runs a command, which must succeed.</summary>
+    private async Task OnceServingAsync(Etcdctl client, params string[] words)
     {
-        ToolResult? last = null;
-        try
-        {
-            await Tool.EventuallyAsync(async () => (last = await client.RunAsync(words)).ExitCode == 0, string.Join(' ', words));
-        }
-        catch (TimeoutException late)
-        {
-            throw new TimeoutException($"{last?.All}\n{string.Join('\n', _running.SelectMany(running => running.Lines))}", late);
-        }
+        await client.UntilAsync("/health", log: Logs);
+        await client.MustAsync(["--dial-timeout=60s", "--command-timeout=60s", .. words]);
     }
+
+    private string Logs() => string.Join('\n', _running.SelectMany(running => running.Lines));
 }

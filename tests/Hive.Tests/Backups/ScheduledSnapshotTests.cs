@@ -28,11 +28,11 @@ public sealed class ScheduledSnapshotTests
         await HiveAsync("config", "set", "snapshotsKept", "1000");
         await HiveAsync("config", "set", "snapshotEvery", "1s");
         await HiveAsync("config", "set", "snapshotQueens", "all");
-        await Tool.EventuallyAsync(() => Task.FromResult(!File.Exists(large)), "the large snapshot has expired");
+        await Poll.UntilAsync(() => !File.Exists(large), "the large snapshot has expired");
         Assert.Contains("000007-20990101T000000Z-0.snap", Names());
 
         await HiveAsync("config", "set", "snapshotsKept", "2");
-        await Tool.EventuallyAsync(() => Task.FromResult(Names().All(name => !name.StartsWith("000007", StringComparison.Ordinal))),
+        await Poll.UntilAsync(() => Names().All(name => !name.StartsWith("000007", StringComparison.Ordinal)),
             "the snapshot from the future has expired");
         Assert.NotNull(JsonNode.Parse(await HiveAsync("status", "-o", "json"))!["backups"]!["snapshotAgeSeconds"]);
         await cluster.StopAsync("queen-1");
@@ -43,9 +43,10 @@ public sealed class ScheduledSnapshotTests
         Directory.Delete(folder.Path, recursive: true);
         await File.WriteAllTextAsync(folder.Path, "a file in place of the folder");
         cluster.Start("queen-1");
-        await Tool.EventuallyAsync(
-            async () => (await cluster.HiveAsync("status")).Output.Contains("the last one has failed", StringComparison.Ordinal),
-            "the status shows the failure");
+        await cluster.UntilServingAsync("queen-1");
+        await Poll.UntilAsync(
+            async () => (await cluster.Store.MetricsAsync(default)).GetValueOrDefault(SnapshotKeeper.FailedMetric) > 0, "a snapshot fails");
+        Assert.Contains("the last one has failed", (await cluster.HiveAsync("status")).Output, StringComparison.Ordinal);
 
         string[] Names() => [.. Directory.GetFiles(folder.Path).Select(file => Path.GetFileName(file))];
     }

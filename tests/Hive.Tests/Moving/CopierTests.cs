@@ -80,7 +80,7 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
                 result => Assert.True(result.Outcome is CopyOutcome.Copied or CopyOutcome.Present, $"{allowed}: {result}"));
 
             string core = $"/api/v1/namespaces/{space}", apps = $"/apis/apps/v1/namespaces/{space}";
-            await Tool.EventuallyAsync(async () => (await queen.Client.GetAsync($"{core}/pods/db-0", default)).Ok, "the set has its pod");
+            await Poll.UntilAsync(async () => (await queen.Client.GetAsync($"{core}/pods/db-0", default)).Ok, "the set has its pod");
             SavedObject set = await queen.GetAsync($"{apps}/statefulsets/db"), map = await queen.GetAsync($"{core}/configmaps/owned");
             SavedObject job = await queen.GetAsync($"/apis/batch/v1/namespaces/{space}/jobs/done");
             SavedObject revision = Assert.Single(await queen.ListAsync($"{apps}/controllerrevisions"));
@@ -116,7 +116,7 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
     public async Task Ingress_that_got_the_default_class_is_not_different()
     {
         const string Ingress = "networking.k8s.io/v1 Ingress default/plain | | spec: {rules: [{host: plain.test}]}";
-        await Tool.EventuallyAsync(async () => (await queen.ListAsync("/apis/networking.k8s.io/v1/ingressclasses")).Length > 0, "a class");
+        await Poll.UntilAsync(async () => (await queen.ListAsync("/apis/networking.k8s.io/v1/ingressclasses")).Length > 0, "a class");
 
         Assert.Equal([CopyOutcome.Copied], await CopyAsync(Ingress));
         Assert.Equal([CopyOutcome.Present], await CopyAsync(Ingress));

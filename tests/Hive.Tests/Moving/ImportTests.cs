@@ -51,10 +51,10 @@ public sealed class ImportTests(LoneQueen next) : IClassFixture<LoneQueen>, IAsy
     {
         Assert.All(await ObjectCopier.CopyAsync(_old.Client, Read(Objects), new CopyOptions(), default),
             result => Assert.True(result.Outcome == CopyOutcome.Copied, $"{result}"));
-        await Tool.EventuallyAsync(async () => (await _old.ListAsync($"{Apps}/replicasets")).Length == 1, "the first revision exists");
+        await Poll.UntilAsync(async () => (await _old.ListAsync($"{Apps}/replicasets")).Length == 1, "the first revision exists");
         await _old.Client.PatchAsync($"{Apps}/deployments/web?fieldManager=person",
             JsonNode.Parse("""{"spec":{"template":{"spec":{"hostname":"second"}}}}""")!, KubernetesClient.MergePatch, default);
-        await Tool.EventuallyAsync(async () => (await _old.ListAsync($"{Apps}/replicasets")).Length == 2, "the second revision exists");
+        await Poll.UntilAsync(async () => (await _old.ListAsync($"{Apps}/replicasets")).Length == 2, "the second revision exists");
 
         string report = (await ImportAsync("--dry-run")).Must().Output;
         Assert.Contains("Deployment web\n", report, StringComparison.Ordinal);
@@ -90,7 +90,7 @@ public sealed class ImportTests(LoneQueen next) : IClassFixture<LoneQueen>, IAsy
         Assert.Equal("30080", $"{(await next.GetAsync($"{Core}/services/web")).Spec["ports"]![0]!["nodePort"]}");
         Assert.Equal("true", $"{(await next.GetAsync(Cron)).Spec["suspend"]}");
         Assert.NotNull((await next.GetAsync($"{Core}/persistentvolumeclaims/files")).Annotation("hive.io/awaiting-data"));
-        await Tool.EventuallyAsync(async () =>
+        await Poll.UntilAsync(async () =>
             $"{(await next.GetAsync($"{Core}/persistentvolumeclaims/files")).Json["status"]?["phase"]}" == "Bound",
             "the claim has its volume");
     }

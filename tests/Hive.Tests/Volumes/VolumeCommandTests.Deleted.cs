@@ -18,7 +18,7 @@ public sealed partial class VolumeCommandTests
 
         (await Cluster.HiveAsync([.. command, claim])).Must();
 
-        await Tool.EventuallyAsync(async () => (await ClaimAsync(claim)).Spec.VolumeName.Length > 0, "the claim is bound");
+        await Poll.UntilAsync(async () => (await ClaimAsync(claim)).Spec.VolumeName.Length > 0, "the claim is bound");
         await UntilLogAsync(claim, "drone-1", "first\n");
     }
 
@@ -49,7 +49,7 @@ public sealed partial class VolumeCommandTests
         (await Cluster.HiveAsync("config", "set", "keepDeletedVolumes", "0s")).Must();
         try
         {
-            await Tool.EventuallyAsync(async () => (await new DeletedVolumes(two.Client, CancellationToken.None).ListAsync()).Length == 0,
+            await Poll.UntilAsync(async () => (await new DeletedVolumes(two.Client, CancellationToken.None).ListAsync()).Length == 0,
                 "the records are gone");
         }
         finally
@@ -84,7 +84,7 @@ public sealed partial class VolumeCommandTests
     {
         PersistentVolumeClaim claim = await ClaimAsync(name);
         await _objects.DeleteAsync(claim);
-        await Tool.EventuallyAsync(async () => await _objects.FindAsync<PersistentVolume>("", claim.Spec.VolumeName) is null,
+        await Poll.UntilAsync(async () => await _objects.FindAsync<PersistentVolume>("", claim.Spec.VolumeName) is null,
             "the volume is gone");
     }
 }

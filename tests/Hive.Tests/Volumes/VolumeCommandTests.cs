@@ -17,13 +17,7 @@ public sealed class TwoDrones : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Needs.Root();
-        Cluster = await TestCluster.CreateAsync(Tool.Hive, [], queens: 1, drones: 2);
-        Cluster.Start("queen-1");
-        await Cluster.UntilServingAsync("queen-1");
-        // The commands refuse nodes that are silent, as they can be for some seconds on a busy machine.
-        await Tool.EventuallyAsync(async () => (await Cluster.HiveAsync("config", "set", "nodeTimeout", "2m")).ExitCode == 0, "it is set");
-        foreach (string drone in Cluster.Drones) Cluster.Start(drone);
-        foreach (string drone in Cluster.Drones) await Cluster.UntilReadyAsync(drone);
+        Cluster = await TestCluster.StartAsync(queens: 1, drones: 2);
         Client = Cluster.Kubernetes();
     }
 
@@ -98,7 +92,7 @@ public sealed partial class VolumeCommandTests(TwoDrones two) : IClassFixture<Tw
         await pipe.Writer.WriteAsync(new byte[48 << 10]);
         Task stalled = folder.FillAsync(pipe.Reader.AsStream(), "", null, CancellationToken.None);
         string claims = Path.Combine(Cluster.Folder, "drone-1", "claims");
-        await Tool.EventuallyAsync(() => Task.FromResult(Directory.Exists($"{claims}/.unfinished-stalled")), "the first load has begun");
+        await Poll.UntilAsync(() => Directory.Exists($"{claims}/.unfinished-stalled"), "the first load has begun");
 
         await folder.FillAsync(new MemoryStream(whole), "", null, CancellationToken.None).WaitAsync(Tool.Timeout);
 
@@ -142,11 +136,11 @@ public sealed partial class VolumeCommandTests(TwoDrones two) : IClassFixture<Tw
         _objects.CreateAsync(VolumeObjects.Read<T>(JsonNode.Parse(json)));
 
     private Task UntilPodAsync(string name, Func<Pod, bool> condition) =>
-        Tool.EventuallyAsync(async () => condition(await _objects.GetAsync<Pod>("default", name)), $"the state of the pod {name}");
+        Poll.UntilAsync(async () => condition(await _objects.GetAsync<Pod>("default", name)), $"the state of the pod {name}");
 
     private async Task UntilLogAsync(string claim, string node, string text)
     {
         string file = Path.Combine(await FolderAsync(claim, node), "log");
-        await Tool.EventuallyAsync(async () => await File.ReadAllTextAsync(file) == text, $"{file} has {text}");
+        await Poll.UntilAsync(async () => await File.ReadAllTextAsync(file) == text, $"{file} has {text}");
     }
 }

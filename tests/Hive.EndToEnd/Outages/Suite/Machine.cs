@@ -165,11 +165,14 @@ public sealed class Machine : IAsyncDisposable
         }
         await File.WriteAllTextAsync(mark, "");
         await SignalAsync(service, signal);
-        await Tool.EventuallyAsync(
-            async () => _boot is null || (await RunAsync($"test ! -e /run/service-{service}")).ExitCode == 0, $"the {service} has ended");
+        await Poll.UntilAsync(() => _boot is null || !File.Exists(ServiceFile(service)), $"the {service} has ended");
     }
 
-    /// <summary>Does nothing if the service does not run.</summary>
+    /// <summary>The file with the process id of a running service, as this process sees it.</summary>
+    private string ServiceFile(string service) =>
+        $"/proc/{File.ReadAllText(Path.Combine(_folder, "init")).Trim()}/root/run/service-{service}";
+
+    /// <summary>Does nothing if the service does not run. Its process id is valid only inside the machine.</summary>
     private Task SignalAsync(string service, string signal) =>
         _boot is null ? Task.CompletedTask : RunAsync($"kill -{signal} $(cat /run/service-{service})");
 

@@ -48,7 +48,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         await AllSufferAsync(Trouble.DroneKilled, async () =>
         {
             await Task.WhenAll(_machines.Select(machine => machine.StartAsync()));
-            await Task.WhenAll(_machines.Select(machine => Wait.UntilAsync(() => LoadImageAsync(machine), cancellation)));
+            await Task.WhenAll(_machines.Select(machine => Rerun.ProgramUntilAsync(() => LoadImageAsync(machine), cancellation)));
             await Wait.UntilAsync(View.QueensProblemAsync, cancellation);
             foreach ((string name, string value) in options.Settings) (await HiveAsync("config", "set", name, value)).Must();
         });
