@@ -12,6 +12,7 @@ namespace Hive.Api.Dashboard;
 internal sealed class DifferenceEndpoint : IEndpoint
 {
     private static readonly StatusError Malformed = StatusErrors.BadRequest("the body must be JSON with the objects before and after");
+    private static readonly StatusError TooLarge = new(413, "RequestEntityTooLarge", "the objects have too many values to compare");
 
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
@@ -27,6 +28,7 @@ internal sealed class DifferenceEndpoint : IEndpoint
         if (!(await request.ReadBodyAsync()).TryGet(out byte[]? body, out StatusError? error)) return error;
         try
         {
+            if (ComparisonBudget.HasTooManyTokens(body)) return TooLarge;
             if (JsonNode.Parse(body) is not JsonObject both) return Malformed;
             if ((both["before"], both["after"]) is not (JsonObject before, JsonObject after)) return Malformed;
             return new JsonObject { ["changes"] = new JsonArray([.. FieldChanges.OfObject(before, after).Select(one => one.ToJson())]) };

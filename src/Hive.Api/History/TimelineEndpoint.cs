@@ -110,7 +110,10 @@ internal sealed class TimelineEndpoint(
                 return new JsonObject { ["entries"] = entries, ["next"] = last.ToString() };
             }
             (last, bytes) = (position, bytes + (slot?.Place.Length ?? 0));
-            if ((gap ?? reader.EntryOf(slot!)) is { } entry) entries.Add((JsonNode)ToJson(rights.WithAllowedLines(entry)));
+            if ((gap ?? reader.EntryOf(slot!)) is not { } entry) continue;
+            // The paths can be much longer than the record.
+            bytes += entry.Changes.Sum(change => change.Path.Length);
+            entries.Add((JsonNode)ToJson(rights.WithAllowedLines(entry)));
         }
         return new JsonObject { ["entries"] = entries };
     }

@@ -17,9 +17,26 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
 
     private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <summary>If positive, this is no field. It ends a list that lacks this number of changes.</summary>
+    public int Omitted { get; private init; }
+
+    /// <summary>The work of <see cref="Lines"/> in the worst case.</summary>
+    internal long Steps
+    {
+        get
+        {
+            if (TextOf(Before) is not { } before || TextOf(After) is not { } after) return 0;
+            long lines = before.AsSpan().Count('\n') + after.AsSpan().Count('\n');
+            return lines > MaxComparedLines ? 0 : lines * lines;
+        }
+    }
+
     /// <summary>True if one of the values is a text of several lines, such as a file in a ConfigMap.</summary>
     public bool IsText => (Before is null || TextOf(Before) is not null) && (After is null || TextOf(After) is not null)
         && $"{TextOf(Before)}{TextOf(After)}".Contains('\n', StringComparison.Ordinal);
+
+    /// <summary>Stands for the changes beyond the <see cref="ComparisonBudget"/>.</summary>
+    internal static FieldChange More(int omitted) => new($"and {omitted} more", null, null) { Omitted = omitted };
 
     /// <summary>A value as JSON on one line, or <c>(none)</c>.</summary>
     public static string Show(JsonNode? value) => value?.ToJsonString(Plain) ?? "(none)";
@@ -41,11 +58,16 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
     }
 
     /// <summary>The form in the answers of the API server.</summary>
-    public JsonObject ToJson() => IsText
-        ? new JsonObject { ["path"] = Path, ["lines"] = new JsonArray([.. Lines().Select(line => JsonValue.Create(line))]) }
-        : new JsonObject { ["path"] = Path, ["before"] = Before?.DeepClone(), ["after"] = After?.DeepClone() };
+    public JsonObject ToJson()
+    {
+        // With empty lines, a client that does not know "omitted" prints only the path.
+        if (Omitted > 0) return new JsonObject { ["path"] = Path, ["lines"] = new JsonArray(), ["omitted"] = Omitted };
+        return IsText
+            ? new JsonObject { ["path"] = Path, ["lines"] = new JsonArray([.. Lines().Select(line => JsonValue.Create(line))]) }
+            : new JsonObject { ["path"] = Path, ["before"] = Before?.DeepClone(), ["after"] = After?.DeepClone() };
+    }
 
-    public override string ToString() => $"{Path}: {Show(Before)} -> {Show(After)}";
+    public override string ToString() => Omitted > 0 ? Path : $"{Path}: {Show(Before)} -> {Show(After)}";
 
     private static string? TextOf(JsonNode? value) => value?.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : null;
 }

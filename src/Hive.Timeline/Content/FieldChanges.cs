@@ -3,10 +3,22 @@ using System.Text.Json.Nodes;
 namespace Hive.Timeline;
 
 /// <summary>Finds the fields in which two JSON values differ.</summary>
-public static class FieldChanges
+public sealed class FieldChanges
 {
     /// <summary>Fields that identify an item of a list, in the order in which they are tried.</summary>
     private static readonly string[] Keys = ["name", "mountPath", "containerPort", "port", "host", "path", "key", "type"];
+
+    private readonly ComparisonBudget _budget = new();
+    private readonly List<FieldChange> _listed = [];
+
+    /// <summary>The parts of the present path. They are joined only for a change that is listed.</summary>
+    private readonly List<string> _path = [];
+
+    private int _found;
+
+    private FieldChanges()
+    {
+    }
 
     /// <summary>
     /// The changes of what users set in an object. The values of a Secret are hidden, and the copy
@@ -24,31 +36,54 @@ public static class FieldChanges
         return Between(left, right);
     }
 
-    /// <summary>The items of a list are matched by their names if they have any, and by their positions otherwise.</summary>
+    /// <summary>
+    /// The items of a list are matched by their names if they have any, and by their positions
+    /// otherwise. Changes beyond the <see cref="ComparisonBudget"/> are counted in one last item.
+    /// </summary>
     public static IReadOnlyList<FieldChange> Between(JsonNode? before, JsonNode? after)
     {
-        var changes = new List<FieldChange>();
-        Compare("", before, after, changes);
-        return changes;
+        var run = new FieldChanges();
+        run.Compare("", before, after);
+        int omitted = run._found - run._listed.Count;
+        if (omitted > 0) run._listed.Add(FieldChange.More(omitted));
+        return run._listed;
     }
 
-    private static void Compare(string path, JsonNode? before, JsonNode? after, List<FieldChange> changes)
+    private void Compare(string part, JsonNode? before, JsonNode? after)
     {
-        if (JsonNode.DeepEquals(before, after)) return;
-        int found = changes.Count;
-        if (before is JsonObject left && after is JsonObject right)
+        _path.Add(part);
+        int found = _found;
+        bool isAlike = (before, after) switch
         {
-            foreach (string name in left.Select(field => field.Key).Union(right.Select(field => field.Key)).Order(StringComparer.Ordinal))
-            {
-                Compare($"{path}.{name}", left[name], right[name], changes);
-            }
-        }
-        else if (before is JsonArray from && after is JsonArray to) CompareLists(path, from, to, changes);
+            (JsonObject left, JsonObject right) => CompareFields(left, right),
+            (JsonArray from, JsonArray to) => CompareLists(from, to),
+            _ => JsonNode.DeepEquals(before, after),
+        };
         // Lists that differ only in their order, and all other values, are one change.
-        if (changes.Count == found) changes.Add(new FieldChange(path.Length == 0 ? "." : path, before?.DeepClone(), after?.DeepClone()));
+        if (!isAlike && _found == found) Add(before, after);
+        _path.RemoveAt(_path.Count - 1);
     }
 
-    private static void CompareLists(string path, JsonArray from, JsonArray to, List<FieldChange> changes)
+    private void Add(JsonNode? before, JsonNode? after)
+    {
+        _found++;
+        if (_budget.IsSpent) return;
+        string path = string.Concat(_path);
+        var change = new FieldChange(path.Length == 0 ? "." : path, before?.DeepClone(), after?.DeepClone());
+        _budget.Charge(change);
+        _listed.Add(change);
+    }
+
+    /// <summary>Returns whether both have the same keys.</summary>
+    private bool CompareFields(JsonObject left, JsonObject right)
+    {
+        string[] names = [.. left.Select(field => field.Key).Union(right.Select(field => field.Key)).Order(StringComparer.Ordinal)];
+        foreach (string name in names) Compare($".{name}", left[name], right[name]);
+        return names.Length == left.Count && names.Length == right.Count;
+    }
+
+    /// <summary>Returns whether each item has its counterpart at the same position.</summary>
+    private bool CompareLists(JsonArray from, JsonArray to)
     {
         foreach (string key in Keys)
         {
@@ -57,12 +92,13 @@ public static class FieldChanges
             if (key != "name" && from.Count == to.Count) break;
             foreach (string name in left.Keys.Union(right.Keys))
             {
-                Compare($"{path}[{name}]", left.GetValueOrDefault(name), right.GetValueOrDefault(name), changes);
+                Compare($"[{name}]", left.GetValueOrDefault(name), right.GetValueOrDefault(name));
             }
-            return;
+            return left.Keys.SequenceEqual(right.Keys);
         }
-        if (from.Count != to.Count) return;
-        for (int at = 0; at < from.Count; at++) Compare($"{path}[{at}]", from[at], to[at], changes);
+        if (from.Count != to.Count) return false;
+        for (int at = 0; at < from.Count; at++) Compare($"[{at}]", from[at], to[at]);
+        return true;
     }
 
     /// <summary>Null unless each item has its own value of the key.</summary>

@@ -27,9 +27,11 @@ public static class ObjectContent
         JsonObject content = Body(value);
         content["metadata"] = new JsonObject(OwnMetadata.Select(name => KeyValuePair.Create(name, value["metadata"]?[name]?.DeepClone()))
             .Where(field => field.Value is not null));
-        foreach (string annotation in Assigned(content["metadata"]!["annotations"] as JsonObject))
+        if (content["metadata"]!["annotations"] is JsonObject all)
         {
-            ((JsonObject)content["metadata"]!["annotations"]!).Remove(annotation);
+            var own = new JsonObject();
+            Copy(all, assigned: false, own);
+            content["metadata"]!["annotations"] = own;
         }
         if (content["metadata"]!["annotations"] is JsonObject { Count: 0 }) ((JsonObject)content["metadata"]!).Remove("annotations");
         foreach (string field in AssignedSpec(value)) (content["spec"] as JsonObject)?.Remove(field);
@@ -132,16 +134,14 @@ public static class ObjectContent
 
     private static void Copy(JsonObject? annotations, bool assigned, JsonObject into)
     {
-        string[] byControllers = Assigned(annotations);
         foreach ((string key, JsonNode? value) in annotations ?? [])
         {
-            if (byControllers.Contains(key) == assigned) into[key] = value?.DeepClone();
+            if (IsAssigned(key) == assigned) into[key] = value?.DeepClone();
         }
     }
 
-    private static string[] Assigned(JsonObject? annotations) =>
-        [.. (annotations ?? []).Select(pair => pair.Key)
-            .Where(key => AssignedAnnotations.Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal)))];
+    private static bool IsAssigned(string annotation) =>
+        AssignedAnnotations.Any(prefix => annotation.StartsWith(prefix, StringComparison.Ordinal));
 
     private static bool IsKind(JsonObject value, string kind) => (string?)value["kind"] == kind;
 }

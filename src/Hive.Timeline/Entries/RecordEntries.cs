@@ -35,7 +35,7 @@ public static class RecordEntries
         FieldChange[] changes = [.. FieldChanges.OfObject(before, after), .. FurtherMetadata
             .Select(field => new FieldChange($".metadata.{field}", before["metadata"]?[field], after["metadata"]?[field]))
             .Where(change => !JsonNode.DeepEquals(change.Before, change.After))];
-        return changes.Length == 0 ? null : entry with { Changes = changes };
+        return changes.Length == 0 ? null : entry with { Changes = [.. changes.OrderBy(change => change.Omitted)] };
     }
 
     private static EntryType? TypeOf(RecordType type) => type switch

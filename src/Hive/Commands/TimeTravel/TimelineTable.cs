@@ -53,9 +53,13 @@ internal sealed class TimelineTable(bool objects, bool namespaces, bool wide)
         if (wide && entry["undo"]?["command"] is { } undo) yield return $"undo: {undo}";
     }
 
-    private IEnumerable<string> Describe(JsonObject change) => change["lines"] is JsonArray lines
-        ? [$"{change["path"]}:", .. lines.Select(line => $"  {Cut($"{line}", LongestLine)}")]
-        : [$"{change["path"]}: {Value(change["before"])} -> {Value(change["after"])}"];
+    private IEnumerable<string> Describe(JsonObject change)
+    {
+        if (change["omitted"] is not null) return [$"{change["path"]}"];
+        return change["lines"] is JsonArray lines
+            ? [$"{change["path"]}:", .. lines.Select(line => $"  {Cut($"{line}", LongestLine)}")]
+            : [$"{change["path"]}: {Value(change["before"])} -> {Value(change["after"])}"];
+    }
 
     private string Value(JsonNode? value) => Cut(FieldChange.Show(value), LongestValue);
 
