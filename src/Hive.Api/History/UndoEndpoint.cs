@@ -36,7 +36,8 @@ internal sealed class UndoEndpoint(
             return StatusErrors.BadRequest("give the path of one object, and a revision");
         }
         // A binding in a namespace also applies to the Namespace object itself.
-        string scope = target is { Group: "", Resource: "namespaces" } ? target.Name : target.Namespace;
+        bool isNamespace = target is { Group: "", Resource: "namespaces" };
+        string scope = isNamespace ? target.Name : target.Namespace;
         var access = new AccessRequest("get", target.Group, target.Resource, "", scope, target.Name);
         if (!authorizer.Decide(request.User, access).Allowed) return access.Forbidden(request.User.Name);
         if (revision < new Permit(request, access, authorizer, queen.Store).OldestRevision())
@@ -48,6 +49,8 @@ internal sealed class UndoEndpoint(
         {
             return StatusErrors.NoSuchResource;
         }
+        // A right in a namespace says nothing about an object of the whole cluster.
+        if (!kind.Namespaced && !isNamespace && scope.Length > 0) return StatusErrors.NoSuchResource;
         var name = new ObjectName(kind.Group, kind.Version, kind.Plural, kind.Kind, kind.Namespaced ? target.Namespace : "", target.Name);
         Outcome<PastState> opened = await PastState.OpenAsync(queen.Store, options.Timeline, new(revision, null), request.Cancellation);
         if (!opened.TryGet(out PastState? past, out error)) return error;
