@@ -73,7 +73,7 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
         {
             if (claim.Metadata.Annotations.Get(Annotation) == "false" || IsScratch(claim)) continue;
             if (LocalStorage.LackOfData(claim) is not null) Missing.Add(claim);
-            else if (LocalVolumeOf(state, claim) is { } volume && LocalStorage.HasData(volume)) chosen.Add((claim, volume));
+            else if (LocalVolumeOf(state, claim) is { } volume) chosen.Add((claim, volume));
         }
         // The volumes of one pod follow each other, so that the time between its hooks is short.
         Pod[] hooked = [.. chosen.Select(one => one.Claim.Namespace).Distinct().SelectMany(state.All<Pod>).Where(BackupHooks.AppliesTo)];
@@ -103,6 +103,15 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
         }
     }
 
+    /// <summary>Asks the drone about a volume without the mark, and marks it if its folder exists. False if there is no folder.</summary>
+    private async Task<bool> TryMarkAsync(PersistentVolume volume, CancellationToken cancellation)
+    {
+        if (LocalStorage.NodeOf(volume) is null) throw new VolumeFailure($"its volume {volume.Name} names no single node");
+        if (!(await NodeFolder.Of(client, volume).DescribeAsync(cancellation)).Exists) return false;
+        await new VolumeObjects(client, cancellation).AnnotateAsync(volume, (LocalStorage.UsedAnnotation, "true"));
+        return true;
+    }
+
     /// <summary>Returns why the copy has failed, or null.</summary>
     private async Task<string?> CopyAsync(
         PersistentVolumeClaim claim, PersistentVolume volume, string[] tags, string step, CancellationToken cancellation)
@@ -110,6 +119,7 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
         DateTime begun = TimeProvider.System.GetUtcNow().UtcDateTime;
         try
         {
+            if (!LocalStorage.HasData(volume) && !await TryMarkAsync(volume, cancellation)) return null;
             (string part, long bytes) = await repository.WriteVolumeAsync(VolumeCopy.FileOf(claim.Namespace, claim.Name), tags, SaveAsync,
                 sent => tell(string.Create(CultureInfo.InvariantCulture, $"{step}: {sent >> 20} MiB")), cancellation);
             Copies.Add(new VolumeCopy(claim.Namespace, claim.Name, LocalStorage.NodeOf(volume) ?? "", part, bytes, begun,

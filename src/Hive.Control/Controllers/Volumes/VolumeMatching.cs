@@ -9,9 +9,7 @@ public static class VolumeMatching
     /// True if the volume's reference means this claim. A reference without a UID was written by a
     /// user, and means any claim with that name.
     /// </summary>
-    public static bool IsFor(PersistentVolume volume, Stored<PersistentVolumeClaim> claim) =>
-        volume.Spec.ClaimRef is { } held && held.Namespace == claim.Key.Namespace && held.Name == claim.Key.Name
-            && (held.Uid.Length == 0 || held.Uid == claim.Uid);
+    public static bool IsFor(PersistentVolume volume, Stored<PersistentVolumeClaim> claim) => ClaimReference.Names(volume, claim.Value);
 
     /// <summary>The volume that a user, a scheduler or a provisioner has reserved for the claim. Its class does not matter.</summary>
     public static Stored<PersistentVolume>? Reserved(IView view, Stored<PersistentVolumeClaim> claim) =>

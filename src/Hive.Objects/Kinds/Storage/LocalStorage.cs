@@ -54,7 +54,10 @@ public static class LocalStorage
 
     public static bool Owns(PersistentVolume volume) => volume.Spec.Csi?.Driver == Provisioner;
 
-    /// <summary>True if a missing folder means lost data, and is not created again.</summary>
+    /// <summary>
+    /// True if a missing folder means lost data, and is not created again. False means unknown,
+    /// because release 3b485d8f marks no volume. Only the volume's drone can tell then.
+    /// </summary>
     public static bool HasData(PersistentVolume volume) => volume.Metadata.Annotations.Get(UsedAnnotation) == "true";
 
     public static bool IsDefault(StorageClass value) => value.Metadata.Annotations.Get(DefaultClassAnnotation) == "true";

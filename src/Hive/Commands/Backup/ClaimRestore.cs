@@ -39,7 +39,7 @@ internal static class ClaimRestore
         PersistentVolume? volume = claim is null ? null : await objects.VolumeOfAsync(claim);
         bool replaces = volume is not null && parsed.GetValue(Replace);
         if (replaces) await CheckUnusedAsync(objects, claim!);
-        else if (volume is not null && LocalStorage.HasData(volume) && LocalStorage.LackOfData(claim!) is null
+        else if (volume is not null && LocalStorage.LackOfData(claim!) is null
             && !await IsEmptyAsync(NodeFolder.Of(context.Client, volume), cancellation))
         {
             throw new UsageException(

@@ -104,7 +104,10 @@ internal static class NamespaceRestore
                 {
                     value = RestoredClaims.Unbound(claim, RestoredClaims.OriginOf(claim, local, backup));
                 }
-                else if (state.Find<PersistentVolume>("", claim.Spec.VolumeName) is { } foreign) yield return HiveJson.ToNode(foreign);
+                else if (state.Find<PersistentVolume>("", claim.Spec.VolumeName) is { } foreign && ClaimReference.Names(foreign, claim))
+                {
+                    yield return HiveJson.ToNode(foreign);
+                }
             }
             yield return HiveJson.ToNode(value);
         }

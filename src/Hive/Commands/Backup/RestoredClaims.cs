@@ -10,10 +10,14 @@ internal static class RestoredClaims
 
     /// <summary>Where the claim's data will come from. Null if it had none.</summary>
     /// <param name="volume">Its volume of the class <c>local</c>, if it had one.</param>
-    public static string? OriginOf(PersistentVolumeClaim claim, PersistentVolume? volume, ChosenBackup backup) =>
-        backup.Manifest.Find(claim.Namespace, claim.Name) is not null ? backup.Origin
-        : volume is not null && LocalStorage.HasData(volume) && !VolumeBackup.IsScratch(claim) ? NoCopy
-        : claim.Metadata.Annotations.Get(LocalStorage.AwaitingData);
+    public static string? OriginOf(PersistentVolumeClaim claim, PersistentVolume? volume, ChosenBackup backup)
+    {
+        if (backup.Manifest.Find(claim.Namespace, claim.Name) is not null) return backup.Origin;
+        string? awaited = claim.Metadata.Annotations.Get(LocalStorage.AwaitingData);
+        if (volume is null || VolumeBackup.IsScratch(claim)) return awaited;
+        // A volume without the mark may have had data too.
+        return LocalStorage.HasData(volume) ? NoCopy : awaited ?? NoCopy;
+    }
 
     /// <summary>The claim before it had a volume, so that any node can take its data.</summary>
     /// <param name="origin">See <see cref="OriginOf"/>.</param>

@@ -97,16 +97,26 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             {
                 return $"its former volume belongs to the claim {held.Name} in {held.Namespace} now";
             }
+            if (volume.Spec.ClaimRef is not null && !ClaimReference.Names(volume, former))
+            {
+                return $"the volume {name} belongs to another claim of that name";
+            }
             if (!dryRun) await _objects.ReplaceAsync(Reserved(volume, former));
             return null;
         }
+        string lack = $"its former volume, {name}, is not kept";
         foreach (DeletedVolume deleted in (await ListAsync()).Where(deleted => !deleted.IsExpired))
         {
             if (deleted.ReadVolume() is not { } kept || kept.Name != name) continue;
+            if (!ClaimReference.Names(kept, former))
+            {
+                lack = $"the deleted volume {name} belongs to another claim; `hive volume list` shows which";
+                continue;
+            }
             if (!dryRun) await BringBackAsync(deleted, kept, former);
             return null;
         }
-        return $"its former volume, {name}, is not kept";
+        return lack;
     }
 
     private async Task<(DeletedVolume?, PersistentVolume)> FindAsync(string name, string space, string? node)
