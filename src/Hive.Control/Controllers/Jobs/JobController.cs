@@ -26,11 +26,14 @@ public sealed class JobController : IController
         if (job.Spec.ManagedBy is { } manager && manager != OwnName) return Plan.Nothing;
         if (JobStatusRules.FinishedAt(job) is { } end) return Expire(plan, stored, end, view, key);
         var pods = OwnedPods.Claim(view, plan, stored, job.Spec.Selector);
+        // A pod that the controller has stopped is no failure, so it must not delay the next pod.
+        pods.Finished.RemoveAll(pod => pod.IsTerminating && !JobPods.IsTracked(pod));
         var progress = JobProgress.Count(job, pods, plan);
         var status = JobStatusRules.Started(job, now, plan);
         var outcome = JobStatusRules.Decided(job)
             ?? progress.Outcome(pods.Living.Count, Restarts(job, pods), JobStatusRules.IsOverdue(stored, status, plan));
-        if (outcome is not null || job.Spec.Suspend == true) Delete(pods, pods.Living.Count);
+        if (outcome is not null) Delete(pods, pods.Living.Count, isCounted: true);
+        else if (job.Spec.Suspend == true) Delete(pods, pods.Living.Count, isCounted: false);
         else Balance(job, pods, progress, plan);
         pods.AdoptOrphans();
         status = JobStatusRules.Of(job, status, pods, progress, outcome, plan.Time);
@@ -79,10 +82,10 @@ public sealed class JobController : IController
 
     private static void Balance(Job job, OwnedPods pods, JobProgress progress, PlanBuilder plan)
     {
-        int active =
-            pods.Living.Count + (job.Spec.PodReplacementPolicy == PodReplacementPolicy.Failed ? pods.Stopping.Count(JobPods.IsTracked) : 0);
+        bool waitsForEnd = job.Spec.PodReplacementPolicy == PodReplacementPolicy.Failed;
+        int active = pods.Living.Count + (waitsForEnd ? pods.Stopping.Count(pod => JobPods.IsTracked(pod) || !JobPods.HasEnded(pod)) : 0);
         int wanted = progress.Wanted(active);
-        if (active > wanted) Delete(pods, active - wanted);
+        if (pods.Living.Count > wanted) Delete(pods, pods.Living.Count - wanted, isCounted: false);
         if (active >= wanted || IsDelayed(pods, plan)) return;
         if (progress.IsIndexed) CreateIndexed(job, pods, progress, wanted - active);
         else
@@ -124,11 +127,12 @@ public sealed class JobController : IController
         return !plan.Timers.HasWaited(last, JobPods.EndedAt(last.Value), delay - 1);
     }
 
-    private static void Delete(OwnedPods pods, int count)
+    /// <param name="isCounted">False: the pods lose their finalizer, so that their end is neither a success nor a failure.</param>
+    private static void Delete(OwnedPods pods, int count, bool isCounted)
     {
         foreach (var pod in DeletionOrder.Sort(pods.Living).Take(count))
         {
-            if (!pods.Delete(pod)) return;
+            if (!pods.Delete(pod, isCounted ? null : JobPods.Untracked(pod.Value))) return;
         }
     }
 

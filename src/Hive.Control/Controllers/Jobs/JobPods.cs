@@ -33,10 +33,15 @@ internal static class JobPods
     /// </summary>
     public static void Untrack(PlanBuilder plan, Stored<Pod> pod)
     {
-        var finalizers = pod.Metadata.Finalizers.Where(finalizer => finalizer != JobLabels.Tracking).ToArray();
-        if (pod.IsTerminating && finalizers.Length == 0 && HasEnded(pod)) plan.Remove(pod);
-        else plan.Replace(pod, pod.Value with { Metadata = pod.Metadata with { Finalizers = finalizers } });
+        Pod untracked = Untracked(pod.Value);
+        if (pod.IsTerminating && untracked.Metadata.Finalizers.Count == 0 && HasEnded(pod)) plan.Remove(pod);
+        else plan.Replace(pod, untracked);
     }
+
+    public static Pod Untracked(Pod pod) => pod with
+    {
+        Metadata = pod.Metadata with { Finalizers = [.. pod.Metadata.Finalizers.Where(finalizer => finalizer != JobLabels.Tracking)] },
+    };
 
     /// <summary>The index of a pod of an indexed job. -1 if it has none.</summary>
     public static int IndexOf(HiveObject pod) =>

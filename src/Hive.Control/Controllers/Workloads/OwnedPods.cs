@@ -96,14 +96,15 @@ public sealed class OwnedPods
     }
 
     /// <summary>Deletes a pod. False if the plan is full; the key is then reconciled again.</summary>
-    public bool Delete(Stored<Pod> pod)
+    /// <param name="changed">If not null, the pod gets this content in the same write.</param>
+    public bool Delete(Stored<Pod> pod, Pod? changed = null)
     {
         if (_plan.IsFull)
         {
             _plan.LookAgainNow();
             return false;
         }
-        var result = _plan.Delete(pod);
+        var result = _plan.Delete(pod, changed ?? pod.Value);
         if (Living.Remove(pod) && result == DeletionResult.Requested && Ownership.ControllerOf(pod.Value) is not null) Stopping.Add(pod);
         Finished.Remove(pod);
         if (result != DeletionResult.AlreadyRequested)
