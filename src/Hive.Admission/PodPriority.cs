@@ -11,7 +11,12 @@ public sealed class PodPriority : IAdmissionRule
     public Status? Admit(AdmissionCall call)
     {
         if (call.New is PriorityClass { GlobalDefault: true } wanted) return SecondDefault(call, wanted);
-        if (!call.IsCreate || call.New is not Pod pod) return null;
+        if (call.New is not Pod pod) return null;
+        if (call.Old is Pod old)
+        {
+            call.New = Kept(pod, old.Spec);
+            return null;
+        }
         var spec = pod.Spec;
         var chosen = spec.PriorityClassName.Length == 0 ? Default(call.Cluster) : Find(call.Cluster, spec.PriorityClassName);
         if (chosen is null && spec.PriorityClassName.Length > 0)
@@ -36,6 +41,16 @@ public sealed class PodPriority : IAdmissionRule
         };
         return null;
     }
+
+    /// <summary>An update may leave out the fields that the creation has filled in.</summary>
+    private static Pod Kept(Pod pod, PodSpec old) => pod.Spec is { Priority: not null, PreemptionPolicy: not null } ? pod : pod with
+    {
+        Spec = pod.Spec with
+        {
+            Priority = pod.Spec.Priority ?? old.Priority,
+            PreemptionPolicy = pod.Spec.PreemptionPolicy ?? old.PreemptionPolicy,
+        },
+    };
 
     private static Status? SecondDefault(AdmissionCall call, PriorityClass wanted)
     {

@@ -10,10 +10,10 @@ public sealed class PodTolerations : IAdmissionRule
 {
     public Status? Admit(AdmissionCall call)
     {
-        if (call.IsCreate && call.New is Pod pod)
-        {
-            call.New = NodeFailureTolerations.Add(pod, call.Cluster.Settings.Get(SettingTable.EvictAfter));
-        }
+        if (call.New is not Pod pod || call.Subresource.Length > 0) return null;
+        // An update that leaves them out gets them back. The setting applies only to new pods.
+        long seconds = call.Old is Pod old ? NodeFailureTolerations.DefaultOf(old) : call.Cluster.Settings.Get(SettingTable.EvictAfter);
+        call.New = NodeFailureTolerations.Add(pod, seconds);
         return null;
     }
 }
