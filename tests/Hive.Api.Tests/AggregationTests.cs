@@ -93,13 +93,12 @@ public sealed class AggregationTests : IAsyncLifetime
     private async Task<JsonNode> UntilAvailableIsAsync(string status, string reason)
     {
         JsonNode? condition = null;
-        for (int attempt = 0; attempt < 500; attempt++)
+        await Poll.UntilAsync(async () =>
         {
             condition = (await _api.GetAsync($"{Services}/v1.acme.com"))["status"]?["conditions"]?[0];
-            if ((string?)condition?["status"] == status && (string?)condition?["reason"] == reason) return condition;
-            await Task.Delay(20);
-        }
-        throw new TimeoutException($"{condition}");
+            return (string?)condition?["status"] == status && (string?)condition?["reason"] == reason;
+        }, () => $"{status} because of {reason}, but it is {condition}");
+        return condition!;
     }
 
     [Fact]
@@ -179,13 +178,13 @@ public sealed class AggregationTests : IAsyncLifetime
     public async Task Extension_servers_can_read_which_callers_to_trust()
     {
         JsonNode? data = null;
-        for (int attempt = 0; attempt < 500 && data is null; attempt++)
+        await Poll.UntilAsync(async () =>
         {
             using HttpResponseMessage answer = await _api.Admin.GetAsync(
                 new Uri("/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication", UriKind.Relative));
             if (answer.IsSuccessStatusCode) data = JsonNode.Parse(await answer.Content.ReadAsStringAsync())!["data"];
-            else await Task.Delay(20);
-        }
+            return data is not null;
+        }, "the ConfigMap for extension servers");
         Assert.Equal("""["q1"]""", (string?)data!["requestheader-allowed-names"]);
         Assert.Equal(_api.Authority.AuthorityPem, (string?)data["requestheader-client-ca-file"]);
     }

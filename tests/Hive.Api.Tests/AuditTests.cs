@@ -34,15 +34,17 @@ public sealed class AuditTests : IAsyncLifetime
     /// </summary>
     private async Task<JsonNode?> RecordAsync(string path, bool expected = true)
     {
-        for (int attempt = 0; ; attempt++)
+        JsonNode? found = null;
+        await Poll.UntilAsync(async () =>
         {
             using var reader = new StreamReader(new FileStream(Path.Combine(_folder, "audit.log"), FileMode.Open,
                 FileAccess.Read, FileShare.ReadWrite));
-            JsonNode? found = (await reader.ReadToEndAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            // The last part is empty, or a line that is still being written.
+            found = (await reader.ReadToEndAsync()).Split('\n').SkipLast(1)
                 .Select(line => JsonNode.Parse(line)).FirstOrDefault(record => (string?)record!["requestURI"] == path);
-            if (found is not null || !expected || attempt == 200) return found;
-            await Task.Delay(10);
-        }
+            return found is not null || !expected;
+        }, $"the record of {path}");
+        return found;
     }
 
     [Theory]

@@ -118,11 +118,11 @@ public sealed class BranchLimitTests : IAsyncLifetime
         await StartAsync(new ApiLimits { Branches = 1, BranchInUse = TimeSpan.Zero, PlanTimeout = TimeSpan.FromHours(1) });
         using var leaving = new CancellationTokenSource();
         Task<HttpResponseMessage> request = _api.Admin.PostAsync(await BranchAsync(), null, leaving.Token);
-        await _plan.Began.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await _plan.Began.Task.WaitAsync(Poll.Limit);
         await _api.PostAsync("/branches", "", HttpStatusCode.InsufficientStorage);
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => request);
-        await _plan.Ended.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await _plan.Ended.Task.WaitAsync(Poll.Limit);
     }
 
     private Task StartAsync(ApiLimits limits) => (_api = new ApiFixture { Rehearsals = _plan, Limits = limits }).InitializeAsync();

@@ -119,8 +119,7 @@ public sealed class CustomResourceTests(ApiFixture api) : IClassFixture<ApiFixtu
         {
             await DefineAsync(group);
             await api.GetAsync($"/apis/{group}/v1/widgets");
-            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            while (!(await api.Admin.GetStringAsync("/metrics", deadline.Token)).Contains(group)) await Task.Delay(20, deadline.Token);
+            await Poll.UntilAsync(async () => (await api.Admin.GetStringAsync("/metrics")).Contains(group), $"metrics of {group}");
         }
         await UseAsync("stays.metrics.test");
         await UseAsync("goes.metrics.test");

@@ -11,8 +11,6 @@ namespace Hive.Api.Tests;
 
 public sealed class HandshakeGateTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
-
     [Fact]
     public async Task Handshakes_start_in_order_of_arrival_when_others_have_finished()
     {
@@ -23,10 +21,10 @@ public sealed class HandshakeGateTests
         clients[0].Finish();
         clients[0].Finish();
 
-        await clients[2].Started.WaitAsync(Timeout);
+        await clients[2].Started.WaitAsync(Poll.Limit);
         Assert.False(clients[3].Started.IsCompleted);
         await clients[1].CloseAsync();
-        await clients[3].Started.WaitAsync(Timeout);
+        await clients[3].Started.WaitAsync(Poll.Limit);
         Assert.False(new Client(gate).Start().IsCompleted);
     }
 
@@ -43,7 +41,7 @@ public sealed class HandshakeGateTests
         await closed.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gone.Started);
         first.Finish();
-        await next.Started.WaitAsync(Timeout);
+        await next.Started.WaitAsync(Poll.Limit);
     }
 
     [Fact]
@@ -55,15 +53,15 @@ public sealed class HandshakeGateTests
         _ = second.Start();
         _ = third.Start();
         Task read = distant.ReadAsync();
-        await second.Started.WaitAsync(Timeout);
+        await second.Started.WaitAsync(Poll.Limit);
 
         await distant.AnswerAsync();
-        await read.WaitAsync(Timeout);
+        await read.WaitAsync(Poll.Limit);
 
         second.Finish();
         Assert.False(third.Started.IsCompleted);
         distant.Finish();
-        await third.Started.WaitAsync(Timeout);
+        await third.Started.WaitAsync(Poll.Limit);
         Assert.False(new Client(gate).Start().IsCompleted);
     }
 
@@ -77,9 +75,9 @@ public sealed class HandshakeGateTests
         _ = other.Start();
 
         greedy[0].Finish();
-        await greedy[1].Started.WaitAsync(Timeout);
+        await greedy[1].Started.WaitAsync(Poll.Limit);
         greedy[1].Finish();
-        await other.Started.WaitAsync(Timeout);
+        await other.Started.WaitAsync(Poll.Limit);
         Assert.False(greedy[2].Started.IsCompleted);
     }
 
@@ -99,10 +97,10 @@ public sealed class HandshakeGateTests
                 silent.Add(client);
                 await client.ConnectAsync(IPAddress.Loopback, api.Address.Port);
                 await client.GetStream().WriteAsync(hello);
-                await client.GetStream().ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(Timeout);
+                await client.GetStream().ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(Poll.Limit);
             }
             await ApiFixture.SendAsync(api.Client(api.Authority.Issue("late", "system:masters")), HttpMethod.Get,
-                "/api/v1/namespaces/default").WaitAsync(Timeout);
+                "/api/v1/namespaces/default").WaitAsync(Poll.Limit);
         }
         finally
         {
@@ -114,14 +112,13 @@ public sealed class HandshakeGateTests
     /// <summary>The first message of a TLS client.</summary>
     private static async Task<byte[]> ClientHelloAsync()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
+        await using var listener = MockServer.Tcp();
         using var client = new TcpClient();
-        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        await client.ConnectAsync(listener.Address);
         await using var tls = new SslStream(client.GetStream());
         Task handshake = tls.AuthenticateAsClientAsync("localhost");
         byte[] hello = new byte[4096];
-        using (Socket server = await listener.AcceptSocketAsync()) hello = hello[..await server.ReceiveAsync(hello)];
+        using (Socket server = await listener.NextAsync()) hello = hello[..await server.ReceiveAsync(hello)];
         await Assert.ThrowsAnyAsync<IOException>(() => handshake);
         return hello;
     }

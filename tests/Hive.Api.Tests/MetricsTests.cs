@@ -94,13 +94,9 @@ public sealed class MetricsTests(ApiFixture api) : IClassFixture<ApiFixture>
 
     private static async Task<string> MetricsAsync(ApiFixture of, Func<string, bool> reached)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (true)
-        {
-            string text = await of.Admin.GetStringAsync("/metrics", deadline.Token);
-            if (reached(text)) return text;
-            await Task.Delay(20, deadline.Token);
-        }
+        string text = "";
+        await Poll.UntilAsync(async () => reached(text = await of.Admin.GetStringAsync("/metrics")), () => $"other metrics than\n{text}");
+        return text;
     }
 
     /// <summary>A body that begins and does not end.</summary>

@@ -12,8 +12,6 @@ namespace Hive.Api.Tests;
 /// <summary>One client, or many without credentials, cannot block the others.</summary>
 public sealed class OverloadTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
-
     private readonly ApiFixture _api = new()
     {
         Limits = new ApiLimits
@@ -58,7 +56,7 @@ public sealed class OverloadTests : IAsyncLifetime
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, _api.Address.Port);
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(Poll.Limit);
         Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1], timeout.Token));
     }
 
@@ -92,14 +90,12 @@ public sealed class OverloadTests : IAsyncLifetime
     {
         // Writes without an answer take all places of the drones' level: two for each of four drones.
         _api.Queen.WithholdAnswers = true;
-        using var stop = new CancellationTokenSource(Timeout);
+        using var stop = new CancellationTokenSource(Poll.Limit);
         Task[] writes = [.. Enumerable.Range(0, 8).Select(i => Drone($"writer-{i / 2}").PostAsync("/api/v1/namespaces/default/events",
             Json($$$"""{"metadata":{"name":"e-{{{i}}}"},"involvedObject":{"namespace":"default"}}"""), stop.Token))];
         const string AllTaken = """{request_kind="mutating"} 8""";
-        while (!(await _api.Admin.GetStringAsync("/metrics", stop.Token)).Contains(AllTaken, StringComparison.Ordinal))
-        {
-            await Task.Delay(10, stop.Token);
-        }
+        await Poll.UntilAsync(async () => (await _api.Admin.GetStringAsync("/metrics")).Contains(AllTaken, StringComparison.Ordinal),
+            "eight writes in progress");
 
         using HttpResponseMessage answer = await Drone("late").PostAsync(
             "/hive/v1/drones/late/renew", Json("""{"lease":"1","sequence":1}"""), stop.Token);
@@ -143,7 +139,7 @@ public sealed class OverloadTests : IAsyncLifetime
         await tls.AuthenticateAsClientAsync("localhost");
         await tls.WriteAsync(Encoding.ASCII.GetBytes(
             $"POST /submit_task HTTP/1.1\r\nHost: hive\r\nContent-Type: application/json\r\n{rest}"));
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(Poll.Limit);
         using var reader = new StreamReader(tls);
         return await reader.ReadLineAsync(timeout.Token) ?? "";
     }

@@ -32,17 +32,11 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
         new MutateCommand(new TxnOperation([], [.. pairs.Select(pair => new PutOperation(pair.Key, pair.Value))], [])),
         CancellationToken.None);
 
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (!condition()) await Task.Delay(5, limit.Token);
-    }
-
     /// <summary>The names of the changed pods, in order, until the watcher has reached the store.</summary>
     private static async Task<List<string>> ReadAllAsync(IWatcher watcher, LocalQueen queen, string node)
     {
         var names = new List<string>();
-        await UntilAsync(() =>
+        await Poll.UntilAsync(() =>
         {
             while (watcher.TryTake(1, out WatchBatch? batch))
             {
@@ -51,7 +45,7 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
                     .Select(change => Encoding.UTF8.GetString(change.Kv.Key.Span).Split('/')[^1]));
             }
             return watcher.Progress >= queen.Store.Revision;
-        });
+        }, "the watcher has reached the store");
         return names;
     }
 
@@ -68,11 +62,11 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
         int before = Volatile.Read(ref woken);
 
         for (int i = 0; i < 50; i++) await PutAsync(queen, $"other-{i}", "there");
-        await UntilAsync(() => watcher.Progress >= queen.Store.Revision);
+        await Poll.UntilAsync(() => watcher.Progress >= queen.Store.Revision, "the watcher has reached the store");
         Assert.Equal(before, Volatile.Read(ref woken));
 
         await PutAsync(queen, "mine", "here");
-        await UntilAsync(() => Volatile.Read(ref woken) > before);
+        await Poll.UntilAsync(() => Volatile.Read(ref woken) > before, "the watcher is woken");
         Assert.True(watcher.TryTake(1, out WatchBatch? batch));
         Assert.Equal(Key("mine"), Assert.Single(Assert.Single(batch.Changes).Events).Kv.Key.ToArray());
         await stop.CancelAsync();
@@ -123,11 +117,11 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
 
         using IWatcher watcher = index.Watch("here", start, () => { });
         var batches = new List<WatchBatch>();
-        await UntilAsync(() =>
+        await Poll.UntilAsync(() =>
         {
             while (watcher.TryTake(1, out WatchBatch? batch)) batches.Add(batch);
             return watcher.Progress >= queen.Store.Revision;
-        });
+        }, "the expected state of the watcher");
 
         Assert.InRange(batches.Count, 1, 2);
         Assert.Equal(start + 2, Assert.Single(batches.SelectMany(batch => batch.Changes)).Revision.Value);

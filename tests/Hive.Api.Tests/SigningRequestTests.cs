@@ -46,13 +46,10 @@ public sealed class SigningRequestTests(ApiFixture api) : IClassFixture<ApiFixtu
 
     private async Task<JsonNode> UntilAsync(Func<JsonNode, bool> condition)
     {
-        for (int attempt = 0; ; attempt++)
-        {
-            JsonNode request = await api.GetAsync($"{Requests}/{_name}");
-            if (condition(request["status"]!)) return request;
-            Assert.True(attempt < 500, request.ToJsonString());
-            await Task.Delay(20);
-        }
+        JsonNode request = new JsonObject();
+        await Poll.UntilAsync(async () => condition((request = await api.GetAsync($"{Requests}/{_name}"))["status"]!),
+            () => $"another status than in {request.ToJsonString()}");
+        return request;
     }
 
     [Fact]
@@ -143,11 +140,11 @@ public sealed class SigningRequestTests(ApiFixture api) : IClassFixture<ApiFixtu
         await alone.PatchAsync($"{Requests}/{_name}/approval",
             """{"status":{"conditions":[{"type":"Approved","status":"True","lastUpdateTime":"2026-01-01T00:00:00Z"}]}}""");
         JsonArray conditions = [];
-        for (int attempt = 0; attempt < 500 && conditions.Count < 2; attempt++)
+        await Poll.UntilAsync(async () =>
         {
-            await Task.Delay(20);
             conditions = (await alone.GetAsync($"{Requests}/{_name}"))["status"]!["conditions"]!.AsArray();
-        }
+            return conditions.Count >= 2;
+        }, "a second condition");
         Assert.Equal("AuthorityKeyMissing", (string?)conditions[1]!["reason"]);
         await alone.DisposeAsync();
     }

@@ -102,7 +102,8 @@ public sealed class TimelineDiskTests
         Task filling =
             new GapFiller(queen.Api.Timeline!, queen.Api.Queen, queen.Api.Storage, queen.Api.Admin, () => [], TimeProvider.System)
             .RunAsync(stop.Token);
-        await UntilAsync(async () => await queen.ToldAsync() is ["created one", "created unseen"]);
+        await Poll.UntilAsync(async () => await queen.ToldAsync() is ["created one", "created unseen"],
+            "both objects in the timeline");
         await stop.CancelAsync();
         await filling;
     }
@@ -207,7 +208,7 @@ public sealed class TimelineDiskTests
         await queen.Api.DeleteAsync($"{Maps}/one");
         DateTime written = DateTime.UtcNow;
         await queen.RestartAsync();
-        await UntilAsync(() => Task.FromResult(DateTime.UtcNow > written.AddSeconds(1.1)));
+        await Poll.UntilAsync(() => DateTime.UtcNow > written.AddSeconds(1.1), "the next second");
         await queen.CompactAsync();
         await queen.ConfigureAsync(SettingTable.KeepTimeline, "1s");
         Assert.Empty(await queen.ToldAsync());

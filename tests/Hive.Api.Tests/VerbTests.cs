@@ -241,17 +241,19 @@ public sealed class VerbTests(ApiFixture api) : IClassFixture<ApiFixture>
     [Fact]
     public async Task Without_a_leader_only_local_reads_succeed()
     {
-        await api.PostAsync(ConfigMaps, """{"metadata":{"name":"leaderless"}}""");
-        api.Queen.Fault = QueenCode.NoLeader;
+        var impatient = new ApiFixture { Limits = new ApiLimits { WriteTimeout = TimeSpan.FromSeconds(1) } };
+        await impatient.InitializeAsync();
         try
         {
-            JsonNode status = await api.GetAsync(ConfigMaps + "/leaderless", HttpStatusCode.ServiceUnavailable);
+            await impatient.PostAsync(ConfigMaps, """{"metadata":{"name":"leaderless"}}""");
+            impatient.Queen.Fault = QueenCode.NoLeader;
+            JsonNode status = await impatient.GetAsync(ConfigMaps + "/leaderless", HttpStatusCode.ServiceUnavailable);
             Assert.Equal("ServiceUnavailable", (string?)status["reason"]);
-            await api.GetAsync(ConfigMaps + "/leaderless?resourceVersion=0");
+            await impatient.GetAsync(ConfigMaps + "/leaderless?resourceVersion=0");
         }
         finally
         {
-            api.Queen.Fault = null;
+            await impatient.DisposeAsync();
         }
     }
 

@@ -30,7 +30,7 @@ public sealed class WatchSocketTests(ApiFixture api) : IClassFixture<ApiFixture>
             (WebSocketMessageType kind, byte[] message) = await ReceiveAsync(socket);
             Assert.Equal((WebSocketMessageType.Text, type, (byte)'\n'), (kind, (string?)JsonNode.Parse(message)!["type"], message[^1]));
         }
-        await socket.CloseAsync(WebSocketCloseStatus.NormalClosure, "", default).WaitAsync(TimeSpan.FromSeconds(10));
+        await socket.CloseAsync(WebSocketCloseStatus.NormalClosure, "", default).WaitAsync(Poll.Limit);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class WatchSocketTests(ApiFixture api) : IClassFixture<ApiFixture>
 
     private static async Task<(WebSocketMessageType Kind, byte[] Message)> ReceiveAsync(WebSocket socket)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var limit = new CancellationTokenSource(Poll.Limit);
         byte[] buffer = new byte[8192];
         for (int length = 0; ;)
         {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Api.Tests.Hosting;
@@ -22,9 +21,10 @@ public sealed class WatchTests(ApiFixture api) : IClassFixture<ApiFixture>
     public async Task Watch_sends_its_headers_before_the_first_event()
     {
         string path = await SpaceAsync("quiet");
-        var running = Stopwatch.StartNew();
         await using WatchReader watch = await WatchReader.OpenAsync(api.Admin, path + "?watch=true");
-        Assert.True(running.Elapsed < TimeSpan.FromSeconds(5));
+        // The first event is caused only after the headers have arrived.
+        await api.PostAsync(path, """{"metadata":{"name":"first"}}""");
+        Assert.StartsWith("ADDED first ", Describe(await watch.NextAsync()), StringComparison.Ordinal);
     }
 
     [Fact]

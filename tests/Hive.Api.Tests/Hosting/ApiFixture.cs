@@ -26,7 +26,7 @@ public sealed class ApiFixture : IAsyncLifetime
     public TestAuthority Authority { get; } = new();
 
     /// <summary>The limits of the server. Set them before it starts.</summary>
-    public ApiLimits Limits { get; init; } = new() { TaskTimeout = TimeSpan.FromSeconds(5), WriteTimeout = TimeSpan.FromSeconds(1) };
+    public ApiLimits Limits { get; init; } = new() { TaskTimeout = Poll.Limit, WriteTimeout = Poll.Limit };
 
     /// <summary>If null, there are no branches.</summary>
     public Hive.Api.Branches.IRehearsals? Rehearsals { get; init; }
@@ -116,7 +116,7 @@ public sealed class ApiFixture : IAsyncLifetime
         var client = new HttpClient(handler)
         {
             BaseAddress = new Uri($"{scheme}://127.0.0.1:{_server.Endpoint.Port}"),
-            Timeout = TimeSpan.FromSeconds(30),
+            Timeout = Poll.Limit,
         };
         if (token is not null) client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
         _clients.Add(client);

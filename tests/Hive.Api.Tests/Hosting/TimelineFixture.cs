@@ -45,12 +45,6 @@ public sealed class TimelineFixture : IAsyncDisposable, ILogger
         return fixture;
     }
 
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var deadline = new CancellationTokenSource(Patience);
-        while (!await condition()) await Task.Delay(20, deadline.Token);
-    }
-
     /// <summary>Stops the server and the timeline, and starts them on the same store.</summary>
     public async Task RestartAsync(Action? meanwhile = null)
     {

@@ -27,7 +27,7 @@ public sealed class WatchReader : IAsyncDisposable
     /// <summary>The next event, or null at the end of the stream.</summary>
     public async Task<JsonNode?> NextAsync()
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var timeout = new CancellationTokenSource(Poll.Limit);
         string? line = await _lines.ReadLineAsync(timeout.Token);
         return line is null ? null : JsonNode.Parse(line);
     }
