@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Hive.Store.State;
 using static Hive.Store.Tests.StoreDriver;
 
 namespace Hive.Store.Tests;
@@ -67,8 +67,8 @@ public sealed class LongHistoryTests
     }
 
     /// <summary>
-    /// If each read followed the chain from the newest version, it would need 50,000 steps, and the
-    /// test half a minute.
+    /// Each read gets a state whose chain of versions is cut, except for a few links at the newest
+    /// version and at the wanted one. So a read that takes more steps finds nothing.
     /// </summary>
     [Fact]
     public void Read_at_an_old_revision_skips_most_newer_versions()
@@ -77,12 +77,28 @@ public sealed class LongHistoryTests
         var store = new StoreDriver();
         for (var i = 0; i < Versions; i++) store.Put("key", "value");
         var snapshot = store.Store.Snapshot();
-        var began = Stopwatch.GetTimestamp();
         for (var i = 1; i <= Reads; i++)
         {
             var at = 1 + i * (long)(Versions / Reads);
-            Assert.Equal(at, Range(snapshot, new RangeQuery(B("key")) { At = new Revision(at) }).Kvs[0].ModRevision.Value);
+            var cut = WithLinksOnlyAfter(snapshot, at, snapshot.Revision.Value - Links);
+            Assert.Equal(at, Assert.Single(Range(cut, new RangeQuery(B("key")) { At = new Revision(at) }).Kvs).ModRevision.Value);
         }
-        Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(5), $"{Reads} reads took {Stopwatch.GetElapsedTime(began)}");
+        var unlinked = WithLinksOnlyAfter(snapshot, snapshot.Revision.Value - Links);
+        Assert.Empty(Range(unlinked, new RangeQuery(B("key")) { At = new Revision(Versions / 2) }).Kvs);
+    }
+
+    private const int Links = 16;
+
+    /// <summary>A change links a version to the one before. Keeps only the first changes after each of the revisions.</summary>
+    private static StoreSnapshot WithLinksOnlyAfter(StoreSnapshot snapshot, params long[] revisions)
+    {
+        var roots = snapshot.Roots with { Changes = default };
+        foreach (var revision in revisions.SelectMany(first => Enumerable.Range(1, Links).Select(step => first + step)))
+        {
+            var position = new ChangePosition(revision, 0);
+            if (!snapshot.Roots.Changes.TryFind(new ChangeOrder(), position, out var change)) continue;
+            roots.Changes.Upsert(edit: 1, new ChangeOrder(), position, change, out _);
+        }
+        return new StoreSnapshot(roots, default);
     }
 }

@@ -326,7 +326,7 @@ public sealed class WatchTests
         using var ready = new SemaphoreSlim(0);
         var watchers = Enumerable.Range(0, 4).Select(
             i => (Watcher: Open("k", "l", i == 0 ? 2 : 0, () => ready.Release(4)), Seen: new List<long>())).ToList();
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var deadline = new CancellationTokenSource(Poll.Limit);
         var takers = watchers.ConvertAll(w => Task.Run(async () =>
         {
             while (w.Seen.Count < Writes)
