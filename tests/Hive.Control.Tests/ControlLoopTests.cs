@@ -95,12 +95,6 @@ public sealed class ControlLoopTests
                 System.Text.Encoding.UTF8.GetBytes(RegistryKeys.Prefix(resource) + "~")).Count();
     }
 
-    private static async Task Until(Func<bool> condition)
-    {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (!condition()) await Task.Delay(10, deadline.Token);
-    }
-
     private static ReplicaSet Set(string name, int replicas) =>
         Samples.ReplicaSet(name, replicas) is var set ? set
             with
@@ -112,11 +106,14 @@ public sealed class ControlLoopTests
     {
         var host = new Host();
         ControlLoop? loop = null;
+        bool hadEnded = false;
         // Called before the loop's own handler.
-        host.Store.Changed += _ => loop!.DisposeAsync().AsTask().Wait(TimeSpan.FromSeconds(30));
+        host.Store.Changed += _ => hadEnded = Task.Run(() => loop!.DisposeAsync().AsTask()).Wait(Poll.Limit);
         loop = new ControlLoop(host, StandardControllers.Create(ControlLimits.Default), ControlLimits.Default, null);
         loop.Start();
         host.Put(Samples.Namespace("late"), Resources.Namespaces);
+        Assert.True(hadEnded, "the loop had not ended when its handler got the change");
+        Assert.False(loop.Completion.IsFaulted, $"{loop.Completion.Exception}");
     }
 
     [Fact]
@@ -138,7 +135,7 @@ public sealed class ControlLoopTests
             ControlLimits.Default, observer: null);
         loop.Start();
         host.Lead();
-        await Until(() => loop.Completion.IsCompleted || host.Count(Resources.Events) > 0);
+        await Poll.UntilAsync(() => loop.Completion.IsCompleted || host.Count(Resources.Events) > 0, "an event");
         Assert.False(loop.Completion.IsCompleted);
         Assert.Equal(0, host.Count(Resources.Pods));
     }
@@ -153,9 +150,9 @@ public sealed class ControlLoopTests
         loop.Start();
         Assert.Equal(0, host.Count(Resources.Pods));
         host.Lead();
-        await Until(() => host.Count(Resources.Pods) == 2);
+        await Poll.UntilAsync(() => host.Count(Resources.Pods) == 2, "two pods");
         host.Put(Set("later", 3), Resources.ReplicaSets);
-        await Until(() => host.Count(Resources.Pods) == 5);
+        await Poll.UntilAsync(() => host.Count(Resources.Pods) == 5, "five pods");
         Assert.False(loop.Completion.IsCompleted);
     }
 
@@ -168,7 +165,7 @@ public sealed class ControlLoopTests
             ControlLimits.Default, observer: null);
         loop.Start();
         host.Lead();
-        await Until(() => host.Count(Resources.Pods) == 2);
+        await Poll.UntilAsync(() => host.Count(Resources.Pods) == 2, "two pods");
         Assert.Equal(["hive-control"], host.Threads.Keys);
     }
 
@@ -181,7 +178,7 @@ public sealed class ControlLoopTests
         host.IsAsked = false;
         var loop = new ControlLoop(host, StandardControllers.Create(ControlLimits.Default), ControlLimits.Default, observer: null);
         loop.Start();
-        await Until(() => loop.Completion.IsCompleted || host.IsAsked);
+        await Poll.UntilAsync(() => loop.Completion.IsCompleted || host.IsAsked, "a turn of the loop");
         Assert.False(loop.Completion.IsCompleted);
         await loop.DisposeAsync();
         Assert.True(loop.Completion.IsCanceled);
@@ -211,12 +208,12 @@ public sealed class ControlLoopTests
         var loop = new ControlLoop(host, StandardControllers.Create(ControlLimits.Default), ControlLimits.Default, observer: null);
         loop.Start();
         host.Lead();
-        await Until(() => Volatile.Read(ref work) is not null);
+        await Poll.UntilAsync(() => Volatile.Read(ref work) is not null, "the start of the work");
         await loop.DisposeAsync();
 
         farewell.SetResult();
 
-        await work!.WaitAsync(TimeSpan.FromSeconds(20));
+        await work!.WaitAsync(Poll.Limit);
     }
 
     [Fact]
@@ -229,7 +226,7 @@ public sealed class ControlLoopTests
         loop.Start();
         host.Lead();
         for (int i = 0; i < 200; i++) host.Put(Set($"set{i:000}", 1), Resources.ReplicaSets);
-        await Until(() => host.Count(Resources.Pods) == 200);
+        await Poll.UntilAsync(() => host.Count(Resources.Pods) == 200, "200 pods");
     }
 
     [Fact]
@@ -241,7 +238,7 @@ public sealed class ControlLoopTests
         loop.Start();
         host.Lead();
         host.Put(Set("a", 1), Resources.ReplicaSets);
-        await Until(() => host.Count(Resources.Pods) == 1);
+        await Poll.UntilAsync(() => host.Count(Resources.Pods) == 1, "one pod");
         var observed = new TaskCompletionSource();
         await host.Lost.CancelAsync();
         host.Put(Set("b", 1), Resources.ReplicaSets);
