@@ -16,44 +16,42 @@ public sealed class DialingTests
     public async Task Queen_that_dies_during_a_connect_gives_a_result_and_no_exception()
     {
         const int Calls = 2_000;
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        var thread = new Thread(() => ResetAll(listener)) { IsBackground = true };
-        thread.Start();
+        await using var listener = MockServer.Tcp(ResetAsync);
         using QueenPool pool = PoolFor(listener);
         for (int call = 0; call < Calls; call++) Assert.Equal(Fate.NotDone, (await GetAsync(pool)).Fate);
-        listener.Stop();
-        thread.Join();
     }
 
-    /// <summary>The kernel accepts the connections, and nothing answers the TLS handshakes.</summary>
+    /// <summary>The server accepts the connections, and nothing answers the TLS handshakes.</summary>
     [Fact]
     public async Task Requests_that_wait_for_the_same_connection_fail_together()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
+        await using var listener = MockServer.Tcp();
         using QueenPool pool = PoolFor(listener);
 
         PoolResult[] results = await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => GetAsync(pool)));
 
         Assert.All(results, result => Assert.Equal(Fate.NotDone, result.Fate));
-        listener.AcceptSocket().Dispose();
-        Assert.False(listener.Pending(), "a request waited for a connection of its own");
+        // Connections are accepted in order, so all earlier ones are counted when this one arrives.
+        using var last = new TcpClient(AddressFamily.InterNetwork);
+        await last.ConnectAsync(listener.Address);
+        Socket accepted;
+        do accepted = await listener.NextAsync();
+        while (!accepted.RemoteEndPoint!.Equals(last.Client.LocalEndPoint));
+        Assert.True(listener.Accepted == 2, "a request waited for a connection of its own");
     }
 
     [Fact]
     public async Task Queen_that_returns_is_connected_by_the_next_request()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
+        await using var listener = MockServer.Tcp();
         using QueenPool pool = PoolFor(listener);
         Task<PoolResult> failing = GetAsync(pool);
-        listener.AcceptSocket().Dispose();
+        (await listener.NextAsync()).Dispose();
         Assert.Equal(Fate.NotDone, (await failing).Fate);
 
         Task<PoolResult> next = GetAsync(pool);
 
-        using (Socket connected = await listener.AcceptSocketAsync().WaitAsync(Timeout)) Assert.True(connected.Connected);
+        using (Socket connected = await listener.NextAsync()) Assert.True(connected.Connected);
         await next;
     }
 
@@ -73,12 +71,11 @@ public sealed class DialingTests
             {
                 (await Tool.RunAsync("ip", command.Split(' '))).Must();
             }
-            TcpListener? listener = null;
+            MockServer? listener = null;
             Socket? socket = null;
             Assert.Equal("", Inside.Run($"/run/netns/{there}", () =>
             {
-                listener = new TcpListener(IPAddress.Any, 0);
-                listener.Start();
+                listener = MockServer.Tcp(new IPEndPoint(IPAddress.Any, 0));
                 return "";
             }));
             Assert.Equal("", Inside.Run($"/run/netns/{here}", () =>
@@ -86,11 +83,11 @@ public sealed class DialingTests
                 socket = Dialing.CreateSocket();
                 return "";
             }));
-            using (listener)
+            await using (listener)
             {
-                var to = new IPEndPoint(IPAddress.Parse("10.217.6.2"), ((IPEndPoint)listener!.LocalEndpoint).Port);
+                var to = new IPEndPoint(IPAddress.Parse("10.217.6.2"), listener!.Port);
                 await using Stream connection = await Dialing.ConnectAsync(socket!, to, CancellationToken.None);
-                using Socket accepted = await listener.AcceptSocketAsync();
+                using Socket accepted = await listener.NextAsync();
                 ValueTask<int> reading = connection.ReadAsync(new byte[1]);
 
                 (await Tool.RunAsync("ip", ["-n", there, "link", "set", "wire", "down"])).Must();
@@ -105,8 +102,8 @@ public sealed class DialingTests
     }
 
     /// <summary>A pool that tries each request once.</summary>
-    private static QueenPool PoolFor(TcpListener listener) =>
-        new([new Uri($"https://{listener.LocalEndpoint}")], new ClientCredentials(null, null), timeout: TimeSpan.Zero);
+    private static QueenPool PoolFor(MockServer listener) =>
+        new([new Uri($"https://{listener.Address}")], new ClientCredentials(null, null), timeout: TimeSpan.Zero);
 
     private static Task<PoolResult> GetAsync(QueenPool pool) =>
         pool.SendAsync(queen => new HttpRequestMessage(HttpMethod.Get, queen), repeatable: true, CancellationToken.None);
@@ -115,19 +112,9 @@ public sealed class DialingTests
     /// Resets each connection as soon as it is established, like the kernel does for a killed
     /// process.
     /// </summary>
-    private static void ResetAll(TcpListener listener)
+    private static Task ResetAsync(Socket accepted, CancellationToken closing)
     {
-        try
-        {
-            while (true)
-            {
-                using Socket accepted = listener.AcceptSocket();
-                accepted.LingerState = new LingerOption(true, 0);
-            }
-        }
-        catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
-        {
-            return; // The listener was stopped: the test is over.
-        }
+        accepted.LingerState = new LingerOption(true, 0);
+        return Task.CompletedTask;
     }
 }

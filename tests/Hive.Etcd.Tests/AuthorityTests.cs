@@ -34,7 +34,7 @@ public sealed class AuthorityTests : ServerFixture
         ];
         for (var at = 0; at < sent.Length; at += piece) await stream.WriteAsync(sent.AsMemory(at, Math.Min(piece, sent.Length - at)));
 
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var timeout = new CancellationTokenSource(Poll.Limit);
         var data = new HashSet<int>();
         while (data.Count < 2)
         {

@@ -24,7 +24,7 @@ public sealed class BudgetTests : ServerFixture
     {
         Queen.Hold = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var held = Enumerable.Range(0, Requests).Select(i => PutAsync($"k{i}", "v")).ToList();
-        await UntilAsync(async () => (await MetricAsync("hive_client_requests_in_flight")) == Requests);
+        await Poll.UntilAsync(async () => (await MetricAsync("hive_client_requests_in_flight")) == Requests, "all requests in flight");
         var refused = await RangeAsync(new RangeRequest { Key = Bytes("a") });
         Assert.Equal((RpcCode.ResourceExhausted, "etcdserver: too many requests"), (refused.Code, refused.Message));
         Assert.Equal(1, await MetricAsync("hive_client_requests_refused_total"));
@@ -43,7 +43,8 @@ public sealed class BudgetTests : ServerFixture
     {
         Queen.Hold = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var held = PutAsync("k", new string('x', RequestBytes * 3 / 4));
-        await UntilAsync(async () => (await MetricAsync("hive_client_request_bytes_in_flight")) > RequestBytes / 2);
+        await Poll.UntilAsync(async () => (await MetricAsync("hive_client_request_bytes_in_flight")) > RequestBytes / 2,
+            "half of the bytes in flight");
         var refused = await PutAsync("l", new string('x', RequestBytes / 2));
         Assert.Equal((RpcCode.ResourceExhausted, "etcdserver: too many requests"), (refused.Code, refused.Message));
         Queen.Hold.SetResult();
@@ -59,10 +60,11 @@ public sealed class BudgetTests : ServerFixture
             await slow.ConnectAsync(Http.BaseAddress!.Host, Http.BaseAddress.Port);
             await slow.GetStream().WriteAsync("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 9000\r\n\r\n{"u8.ToArray());
             await PutAsync("k", "v");
-            await UntilAsync(async () => (await MetricAsync("hive_client_request_bytes_in_flight")) == 9000);
+            await Poll.UntilAsync(async () => (await MetricAsync("hive_client_request_bytes_in_flight")) == 9000,
+                "9000 bytes in flight");
             Assert.Equal(RpcCode.ResourceExhausted, (await PutAsync("l", new string('x', RequestBytes / 2))).Code);
         }
-        await UntilAsync(async () => (await MetricAsync("hive_client_request_bytes_in_flight")) == 0);
+        await Poll.UntilAsync(async () => (await MetricAsync("hive_client_request_bytes_in_flight")) == 0, "no bytes in flight");
     }
 
     [Fact]
@@ -83,11 +85,5 @@ public sealed class BudgetTests : ServerFixture
         var text = await Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         var line = text.Split('\n').Single(line => line.StartsWith(name + "{client=\"127.0.0.1\",", StringComparison.Ordinal));
         return long.Parse(line[(line.LastIndexOf(' ') + 1)..]);
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        while (!await condition()) await Task.Delay(TimeSpan.FromMilliseconds(5), timeout.Token);
     }
 }

@@ -27,7 +27,7 @@ public sealed class ContentionTests : ServerFixture
         await RangeAsync(new RangeRequest { Key = Bytes("m/20") });
         Assert.False(second.IsCompleted);
         await Client.CallAsync("/v3lockpb.Lock/Unlock", new UnlockRequest { Key = first.Response.Key }, UnlockResponse.Parser);
-        Assert.Equal("m/20", Text((await second.WaitAsync(TimeSpan.FromSeconds(5))).Response!.Key));
+        Assert.Equal("m/20", Text((await second.WaitAsync(Poll.Limit)).Response!.Key));
     }
 
     [Fact]
@@ -54,10 +54,10 @@ public sealed class ContentionTests : ServerFixture
     {
         var first = await LockAsync("m", await LeaseAsync(0x10));
         var second = LockAsync("m", await LeaseAsync(0x20));
-        while (Queen.Store.Snapshot().Get("m/20"u8.ToArray()) is null) await Task.Yield();
+        await Poll.UntilAsync(() => Queen.Store.Snapshot().Get("m/20"u8.ToArray()) is not null, "the key of the second request");
         await Client.CallAsync("/etcdserverpb.Lease/LeaseRevoke", new LeaseRevokeRequest { ID = 0x20 }, LeaseRevokeResponse.Parser);
         await Client.CallAsync("/v3lockpb.Lock/Unlock", new UnlockRequest { Key = first.Response!.Key }, UnlockResponse.Parser);
-        Assert.NotEqual(RpcCode.Ok, (await second.WaitAsync(TimeSpan.FromSeconds(5))).Code);
+        Assert.NotEqual(RpcCode.Ok, (await second.WaitAsync(Poll.Limit)).Code);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ContentionTests : ServerFixture
         var second = CampaignAsync("e", await LeaseAsync(2), "two");
         Assert.False(second.IsCompleted);
         await Client.CallAsync(Election + "Resign", new ResignRequest { Leader = first.Leader }, ResignResponse.Parser);
-        Assert.Equal("e/2", Text((await second.WaitAsync(TimeSpan.FromSeconds(5))).Response!.Leader.Key));
+        Assert.Equal("e/2", Text((await second.WaitAsync(Poll.Limit)).Response!.Leader.Key));
         var leader = await Client.CallAsync(Election + "Leader", new LeaderRequest { Name = Bytes("e") }, LeaderResponse.Parser);
         Assert.Equal("two", Text(leader.Response!.Kv.Value));
     }

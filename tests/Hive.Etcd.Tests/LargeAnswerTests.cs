@@ -13,8 +13,6 @@ public sealed class LargeAnswerTests : ServerFixture
 {
     private const int Keys = 400, ValueBytes = 10_000, SlowClients = 3, SmallCalls = 100;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-
     protected override EtcdLimits Limits => new() { LargeAnswersAtOnce = 1 };
 
     private static RangeRequest All => new() { Key = Bytes("k"), RangeEnd = Bytes("l") };
@@ -27,7 +25,7 @@ public sealed class LargeAnswerTests : ServerFixture
         // Each client has its own connection, and reads only the beginning of the response.
         var slow = Enumerable.Range(0, SlowClients).Select(_ => new WireClient(Address)).ToList();
         foreach (var client in slow) await BeginAsync(client, what);
-        var answer = await RangeAsync(All).WaitAsync(Timeout);
+        var answer = await RangeAsync(All).WaitAsync(Poll.Limit);
         Assert.Equal((RpcCode.Ok, Keys), (answer.Code, answer.Response!.Kvs.Count));
         slow.ForEach(client => client.Dispose());
     }
@@ -41,12 +39,12 @@ public sealed class LargeAnswerTests : ServerFixture
         var large = Client.SendAsync(what, WireClient.Frame(All.ToByteArray()), RangeResponse.Parser);
         for (var i = 0; i < SmallCalls; i++)
         {
-            Assert.Single((await RangeAsync(new RangeRequest { Key = Bytes("k000") }).WaitAsync(Timeout)).Response!.Kvs);
+            Assert.Single((await RangeAsync(new RangeRequest { Key = Bytes("k000") }).WaitAsync(Poll.Limit)).Response!.Kvs);
         }
         Assert.False(large.IsCompleted);
         await turn.DisposeAsync();
         // A stream consists of many messages.
-        await Task.WhenAny(large).WaitAsync(Timeout);
+        await Task.WhenAny(large).WaitAsync(Poll.Limit);
     }
 
     private Uri Address => new($"http://{Server.Endpoints[0].Address}");

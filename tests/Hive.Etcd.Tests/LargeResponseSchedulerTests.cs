@@ -35,8 +35,8 @@ public sealed class LargeResponseSchedulerTests
         Task<LargeResponseScheduler.Turn> third = TakeAsync(), fourth = TakeAsync();
         Assert.False(third.IsCompleted || fourth.IsCompleted);
         await second.DisposeAsync();
-        await (await third.WaitAsync(Timeout)).DisposeAsync();
-        await (await fourth.WaitAsync(Timeout)).DisposeAsync();
+        await (await third.WaitAsync(Poll.Limit)).DisposeAsync();
+        await (await fourth.WaitAsync(Poll.Limit)).DisposeAsync();
         await first.DisposeAsync();
     }
 
@@ -51,8 +51,8 @@ public sealed class LargeResponseSchedulerTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         await first.DisposeAsync();
         await second.DisposeAsync();
-        first = await TakeAsync().WaitAsync(Timeout);
-        second = await TakeAsync().WaitAsync(Timeout);
+        first = await TakeAsync().WaitAsync(Poll.Limit);
+        second = await TakeAsync().WaitAsync(Poll.Limit);
         await first.DisposeAsync();
         await second.DisposeAsync();
     }
@@ -70,7 +70,7 @@ public sealed class LargeResponseSchedulerTests
         _time.Advance(Work * 3 - TimeSpan.FromTicks(1));
         Assert.False(ending.IsCompleted);
         _time.Advance(TimeSpan.FromTicks(1));
-        await ending.WaitAsync(Timeout);
+        await ending.WaitAsync(Poll.Limit);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class LargeResponseSchedulerTests
         var ending = turn.DisposeAsync().AsTask();
         Assert.False(ending.IsCompleted);
         _time.Advance(Work * 7);
-        await ending.WaitAsync(Timeout);
+        await ending.WaitAsync(Poll.Limit);
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class LargeResponseSchedulerTests
         var ending = turn.DisposeAsync().AsTask();
         Assert.False(ending.IsCompleted);
         _time.Advance(Work * 3);
-        await ending.WaitAsync(Timeout);
+        await ending.WaitAsync(Poll.Limit);
     }
 
     [Fact]
@@ -124,13 +124,11 @@ public sealed class LargeResponseSchedulerTests
         var next = _scheduler.MoveNextAsync(parts, CancellationToken.None).AsTask();
         Assert.False(next.IsCompleted);
         await first.DisposeAsync();
-        Assert.True(await next.WaitAsync(Timeout));
+        Assert.True(await next.WaitAsync(Poll.Limit));
         Assert.Equal(7, parts.Current);
         Assert.False(await _scheduler.MoveNextAsync(parts, CancellationToken.None));
         await second.DisposeAsync();
     }
-
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private Task<LargeResponseScheduler.Turn> TakeAsync() => _scheduler.TakeAsync(CancellationToken.None).AsTask();
 
@@ -143,7 +141,7 @@ public sealed class LargeResponseSchedulerTests
         _time.Advance(Work);
         var ending = turn.DisposeAsync().AsTask();
         _time.Advance(Presence);
-        await ending.WaitAsync(Timeout);
+        await ending.WaitAsync(Poll.Limit);
     }
 
     /// <summary>A clock that the test moves.</summary>

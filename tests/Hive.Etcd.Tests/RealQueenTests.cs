@@ -32,7 +32,7 @@ public sealed class RealQueenTests : IAsyncLifetime
         var options = new EtcdServerOptions { Listen = [new EtcdEndpoint(new IPEndPoint(IPAddress.Loopback, 0), Tls: false)] };
         _server = await EtcdServer.StartAsync(_queen, options, CancellationToken.None);
         _client = new WireClient(new Uri($"http://{_server.Endpoints[0].Address}"));
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var timeout = new CancellationTokenSource(Poll.Limit);
         await _queen.WaitForLeadershipAsync(timeout.Token);
     }
 

@@ -22,9 +22,9 @@ public abstract class SharedBarrierTests : ServerFixture
             Queen.HoldReads = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var before = Queen.Reads;
             var first = GetAsync();
-            await UntilAsync(() => Queen.Reads == before + 1);
+            await Poll.UntilAsync(() => Queen.Reads == before + 1, "one read of the queen");
             var others = Enumerable.Range(0, 10).Select(_ => GetAsync()).ToList();
-            await UntilAsync(async () => await CallsInProgressAsync() == 11);
+            await Poll.UntilAsync(async () => await CallsInProgressAsync() == 11, "11 calls in progress");
             Queen.HoldReads.SetResult();
             foreach (var get in others.Append(first)) Assert.Equal("1", Text((await get.WaitAsync(Timeout)).Response!.Kvs.Single().Value));
             Assert.Equal(before + 2, Queen.Reads);
@@ -39,7 +39,7 @@ public abstract class SharedBarrierTests : ServerFixture
             var gets = Enumerable.Range(0, 5)
                 .Select(_ => Client.Open<RangeRequest, RangeResponse>("/etcdserverpb.KV/Range", RangeResponse.Parser)).ToList();
             foreach (var get in gets) await get.SendAsync(new RangeRequest { Key = Bytes("a") });
-            await UntilAsync(async () => await CallsInProgressAsync() == gets.Count);
+            await Poll.UntilAsync(async () => await CallsInProgressAsync() == gets.Count, "all calls in progress");
             Queen.HoldReads.SetResult();
             foreach (var get in gets) Assert.Equal("1", Text((await get.NextAsync())!.Kvs.Single().Value));
             Assert.InRange(Queen.Reads, before + 1, before + 2);
@@ -68,7 +68,7 @@ public abstract class SharedBarrierTests : ServerFixture
             var before = Queen.Reads;
             var started = await StartedGetsAsync();
             var gets = Enumerable.Range(0, 10).Select(_ => GetAsync()).ToList();
-            await UntilAsync(async () => await StartedGetsAsync() == started + 10);
+            await Poll.UntilAsync(async () => await StartedGetsAsync() == started + 10, "ten more gets");
             Queen.HoldReads.SetResult();
             foreach (var get in gets) Assert.Equal("1", Text((await get.WaitAsync(Timeout)).Response!.Kvs.Single().Value));
             Assert.InRange(Queen.Reads, before + 1, before + 10);
@@ -119,13 +119,5 @@ public abstract class SharedBarrierTests : ServerFixture
         var text = await Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         var line = text.Split('\n').Single(line => line.StartsWith(start, StringComparison.Ordinal));
         return long.Parse(line[(line.LastIndexOf(' ') + 1)..]);
-    }
-
-    private static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(Timeout);
-        while (!await condition()) await Task.Delay(TimeSpan.FromMilliseconds(5), timeout.Token);
     }
 }

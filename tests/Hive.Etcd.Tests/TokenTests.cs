@@ -76,7 +76,9 @@ public sealed class TokenTests : ServerFixture
         string unused = await TokenAsync(Client), used = await TokenAsync(Client);
         Queen.Ahead = TimeSpan.FromSeconds(200);
         Assert.Equal(RpcCode.Ok, (await GetAsync(Client, used)).Code);
-        await UntilAsync(() => Queen.Store.Snapshot().Records(Encoding.ASCII.GetBytes("etcd/token/")).Max(record => record.Version) == 2);
+        await Poll.UntilAsync(
+            () => Queen.Store.Snapshot().Records(Encoding.ASCII.GetBytes("etcd/token/")).Max(record => record.Version) == 2,
+            "the renewal of the token");
         Queen.Ahead = TimeSpan.FromSeconds(400);
         Assert.Equal((RpcCode.Unauthenticated, "etcdserver: invalid auth token"), await GetAsync(Client, unused));
         Assert.Equal(RpcCode.Ok, (await GetAsync(Client, used)).Code);
@@ -127,11 +129,5 @@ public sealed class TokenTests : ServerFixture
         var answer = await Client.CallAsync(Auth + "UserAdd", new AuthUserAddRequest { Name = "u", HashedPassword = hash },
             AuthUserAddResponse.Parser);
         Assert.Equal(RpcCode.InvalidArgument, answer.Code);
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        while (!condition()) await Task.Delay(TimeSpan.FromMilliseconds(5), timeout.Token);
     }
 }

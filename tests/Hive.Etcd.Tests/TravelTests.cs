@@ -38,7 +38,7 @@ public sealed class TravelTests : ServerFixture
     {
         await PutAsync("a", "1");
         var between = Now;
-        while (Now / 1_000_000 == between / 1_000_000) await Task.Yield();
+        await Poll.UntilAsync(() => Now / 1_000_000 != between / 1_000_000, "the next millisecond");
         await PutAsync("a", "2");
         var then = (await RevisionAsync(between)).Response!;
         Assert.Equal((2L, 1L), (then.Revision, then.OldestRevision));

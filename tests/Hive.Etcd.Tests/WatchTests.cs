@@ -275,8 +275,8 @@ public sealed class WatchTests : ServerFixture
             for (var id = 1; id <= watchesOfEach; id++) await stream.SendAsync(Create("k", id: id));
             open.Add(stream);
         }
-        await UntilAsync(async () => (await Http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Contains(
-            $"\netcd_debugging_mvcc_watcher_total {streams * watchesOfEach}\n", StringComparison.Ordinal));
+        await Poll.UntilAsync(async () => (await Http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Contains(
+            $"\netcd_debugging_mvcc_watcher_total {streams * watchesOfEach}\n", StringComparison.Ordinal), "the expected metric");
         await using var reads = Open();
         await reads.SendAsync(Create("k"));
         await reads.NextAsync();
@@ -308,11 +308,5 @@ public sealed class WatchTests : ServerFixture
             }
         }
         return heard;
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!await condition()) await Task.Delay(TimeSpan.FromMilliseconds(20), timeout.Token);
     }
 }

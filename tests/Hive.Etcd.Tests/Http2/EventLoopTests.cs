@@ -5,15 +5,13 @@ namespace Hive.Etcd.Tests.Http2;
 
 public class EventLoopTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-
     [Fact]
     public async Task Posted_work_runs_on_the_loops_thread()
     {
         using var loop = new EventLoop(1, new DirectQueen(), new EtcdLimits(), NullLogger.Instance, TimeProvider.System);
         var work = new Work(loop);
         loop.Post(work);
-        Assert.True(await work.RanOnLoop.WaitAsync(Timeout));
+        Assert.True(await work.RanOnLoop.WaitAsync(Poll.Limit));
     }
 
     [Fact]
@@ -23,7 +21,7 @@ public class EventLoopTests
         loop.Dispose();
         var work = new Work(loop);
         loop.Post(work);
-        Assert.False(await work.RanOnLoop.WaitAsync(Timeout));
+        Assert.False(await work.RanOnLoop.WaitAsync(Poll.Limit));
     }
 
     private sealed class Work(EventLoop loop) : IThreadPoolWorkItem

@@ -116,7 +116,6 @@ internal sealed class WireStream<TRequest, TResponse>(
     where TRequest : IMessage
     where TResponse : class, IMessage<TResponse>
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private Stream? _input;
 
     public async Task SendAsync(TRequest request) => await output.WriteAsync(WireClient.Frame(request.ToByteArray()));
@@ -128,7 +127,7 @@ internal sealed class WireStream<TRequest, TResponse>(
     /// <summary>Waits for the first byte of the first response.</summary>
     public async Task BeginsAsync()
     {
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(Poll.Limit);
         _input ??= await (await sending.WaitAsync(timeout.Token)).Content.ReadAsStreamAsync(timeout.Token);
         await _input.ReadExactlyAsync(new byte[1], timeout.Token);
     }
@@ -136,7 +135,7 @@ internal sealed class WireStream<TRequest, TResponse>(
     /// <summary>The next response; null if the server ended the stream.</summary>
     public async Task<TResponse?> NextAsync()
     {
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(Poll.Limit);
         _input ??= await (await sending.WaitAsync(timeout.Token)).Content.ReadAsStreamAsync(timeout.Token);
         var header = new byte[5];
         var read = await _input.ReadAtLeastAsync(header, 5, throwOnEndOfStream: false, timeout.Token);
