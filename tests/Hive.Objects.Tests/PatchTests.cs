@@ -38,7 +38,6 @@ public class PatchTests
     [InlineData("{}", "{}", PatchFailure.Malformed)]
     [InlineData("{}", "[{\"op\":\"jump\",\"path\":\"/a\"}]", PatchFailure.Malformed)]
     [InlineData("{}", "[{\"op\":\"add\",\"path\":\"a\",\"value\":1}]", PatchFailure.Malformed)]
-    [InlineData("{}", "[{\"op\":\"add\",\"path\":\"/a\"}]", PatchFailure.Malformed)]
     [InlineData("{\"a\":1}", "[{\"op\":\"test\",\"path\":\"/a\",\"value\":2}]", PatchFailure.DoesNotApply)]
     [InlineData("{\"a\":1}", "[{\"op\":\"remove\",\"path\":\"/b\"}]", PatchFailure.DoesNotApply)]
     [InlineData("{\"a\":1}", "[{\"op\":\"add\",\"path\":\"/b/c\",\"value\":1}]", PatchFailure.DoesNotApply)]

@@ -3,7 +3,10 @@ using System.Text.Json.Nodes;
 
 namespace Hive.Objects;
 
-/// <summary>JSON Patch (RFC 6902): a list of operations. Either all of them are applied or none.</summary>
+/// <summary>
+/// JSON Patch (RFC 6902): a list of operations. Either all of them are applied or none. As in
+/// Kubernetes, a missing value or last key counts as null, and a negative index counts from the end.
+/// </summary>
 public sealed class JsonPatch
 {
     private JsonNode? _root;
@@ -53,10 +56,10 @@ public sealed class JsonPatch
                 Add(path, Remove(from));
                 break;
             case "copy":
-                Add(path, Copy(Get(Pointer(operation, "from"))));
+                Add(path, Copy(GetOrNull(Pointer(operation, "from"))));
                 break;
             case "test":
-                if (JsonNode.DeepEquals(Get(path), Value(operation))) break;
+                if (JsonNode.DeepEquals(GetOrNull(path), Value(operation))) break;
                 throw Fails($"testing path {Text(operation, "path")} failed");
             case var other:
                 throw Bad($"unexpected kind: {other}");
@@ -114,6 +117,8 @@ public sealed class JsonPatch
         }
         return removed;
     }
+
+    private JsonNode? GetOrNull(string[] path) => path.Length > 0 && Get(path[..^1]) is JsonObject parent ? parent[path[^1]] : Get(path);
 
     private JsonNode? Get(string[] path)
     {
@@ -183,15 +188,12 @@ public sealed class JsonPatch
         }
     }
 
-    // RFC 6901: an index has no leading zeros, and must be within the list.
+    /// <param name="most">The last valid position, which -1 stands for.</param>
     private static int Index(string part, int most)
     {
-        var wellFormed = part.Length > 0 && part.All(char.IsAsciiDigit) && (part.Length == 1 || part[0] != '0');
-        if (!wellFormed || !int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var index) || index > most)
-        {
-            throw Fails($"Unable to access invalid index: {part}");
-        }
-        return index;
+        var isNumber = int.TryParse(part, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var index);
+        if (index < 0) index += most + 1;
+        return isNumber && index >= 0 && index <= most ? index : throw Fails($"Unable to access invalid index: {part}");
     }
 
     private static string[] Pointer(JsonObject operation, string name)
@@ -206,8 +208,7 @@ public sealed class JsonPatch
     private static string Text(JsonObject operation, string name) =>
         operation[name] is JsonValue value && value.TryGetValue<string>(out var text) ? text : throw Bad($"an operation has no \"{name}\"");
 
-    private static JsonNode? Value(JsonObject operation) =>
-        operation.TryGetPropertyValue("value", out var value) ? value?.DeepClone() : throw Bad("an operation has no \"value\"");
+    private static JsonNode? Value(JsonObject operation) => operation["value"]?.DeepClone();
 
     private static PatchException Bad(string message) => new(PatchFailure.Malformed, $"error decoding patch: {message}");
 
