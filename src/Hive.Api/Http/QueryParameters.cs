@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Objects;
 using Microsoft.AspNetCore.Http;
 
 namespace Hive.Api.Http;
@@ -16,11 +17,7 @@ public sealed class QueryParameters(IQueryCollection query)
     public IEnumerable<string> All(string name) =>
         query.TryGetValue(name, out var values) ? values.Where(value => value is not null).Select(value => value!) : [];
 
-    /// <summary>
-    /// True for "true", "1" and a name without a value. As in Kubernetes, all other values are
-    /// true, too, except the known words for false.
-    /// </summary>
-    public bool Flag(string name) => Has(name) && Text(name).ToLowerInvariant() is not ("false" or "0");
+    public bool Flag(string name) => QueryFlag.IsSet(query[name]);
 
     /// <summary>Null if absent or empty.</summary>
     public Outcome<long?> Number(string name)

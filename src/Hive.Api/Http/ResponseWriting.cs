@@ -72,8 +72,7 @@ public static class ResponseWriting
     /// <summary>True if requested, or by default for tools that people use directly.</summary>
     public static bool WantsPretty(HttpContext context)
     {
-        string asked = context.Request.Query["pretty"].ToString();
-        if (asked.Length > 0) return asked is "true" or "1";
+        if (context.Request.Query["pretty"] is [{ Length: > 0 }, ..] asked) return QueryFlag.IsSet(asked);
         string agent = context.Request.Headers.UserAgent.ToString();
         return agent.StartsWith("curl", StringComparison.Ordinal) || agent.StartsWith("Wget", StringComparison.Ordinal)
             || agent.StartsWith("Mozilla/5.0", StringComparison.Ordinal);

@@ -51,7 +51,7 @@ public sealed record LogQuery(bool Follow, int? TailLines, DateTimeOffset? Since
 
         string? Text(string name) => query.TryGetValue(name, out Microsoft.Extensions.Primitives.StringValues values)
             && values.ToString() is { Length: > 0 } value ? value : null;
-        bool Flag(string name) => Text(name) is "true" or "1" or "True" or "t" or "T";
+        bool Flag(string name) => QueryFlag.IsSet(query[name]);
     }
 
     private static LogQuery? Fail(out string problem, string words)

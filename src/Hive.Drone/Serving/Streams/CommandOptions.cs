@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Objects;
 using Microsoft.AspNetCore.Http;
 
 namespace Hive.Drone.Serving.Streams;
@@ -16,6 +17,6 @@ internal sealed record CommandOptions(ImmutableArray<string> Command, bool Input
         problem = options is { Input: false, Output: false, Errors: false } ? "you must specify at least 1 of stdin, stdout, stderr" : "";
         return problem.Length == 0 ? options : null;
 
-        bool Flag(string name) => query[name].ToString() is "true" or "1";
+        bool Flag(string name) => QueryFlag.IsSet(query[name]);
     }
 }
