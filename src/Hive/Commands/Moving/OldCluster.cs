@@ -70,7 +70,7 @@ internal sealed class OldCluster : IDisposable
 
     private static HttpClient Connect(ClientProfile profile, JsonObject cluster)
     {
-        WebProxy? proxy = $"{cluster["proxy-url"]}" is { Length: > 0 } address ? new WebProxy(new Uri(address)) : null;
+        WebProxy? proxy = $"{cluster["proxy-url"]}" is { Length: > 0 } address ? ProxyAt(new Uri(address)) : null;
         var handler = new SocketsHttpHandler
         {
             SslOptions = TlsOf(profile, $"{cluster["insecure-skip-tls-verify"]}" == "true"),
@@ -88,6 +88,16 @@ internal sealed class OldCluster : IDisposable
         // The handshake takes the server's name from this header.
         if ($"{cluster["tls-server-name"]}" is { Length: > 0 } name) http.DefaultRequestHeaders.Host = name;
         return http;
+    }
+
+    /// <summary>.NET takes no login from the address, and would print its password in errors.</summary>
+    private static WebProxy ProxyAt(Uri address)
+    {
+        var proxy = new WebProxy(address.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped));
+        if (address.UserInfo.Length == 0) return proxy;
+        string[] login = [.. address.UserInfo.Split(':', 2).Select(Uri.UnescapeDataString)];
+        proxy.Credentials = new NetworkCredential(login[0], login.ElementAtOrDefault(1));
+        return proxy;
     }
 
     private static SslClientAuthenticationOptions TlsOf(ClientProfile profile, bool trustsAll)
