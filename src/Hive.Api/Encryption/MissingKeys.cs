@@ -19,6 +19,22 @@ public static class MissingKeys
         return needed.Any(name => keys.Find(name) is not null) ? [] : [.. needed];
     }
 
+    /// <summary>
+    /// Like <see cref="Find"/>, but a key counts only if it decrypts an object. The first key of
+    /// every cluster has the same name, so the name says nothing about a state of another cluster.
+    /// </summary>
+    public static IReadOnlyList<string> FindByDecrypting(StoreSnapshot state, EncryptionKeys keys)
+    {
+        var needed = new SortedSet<string>(StringComparer.Ordinal);
+        foreach ((_, KeyValue pair) in Confidential(state))
+        {
+            if (EncryptionKeys.KeyNameOf(pair.Value.Span) is not { } name) continue;
+            if (keys.Decrypt(pair.Key.Span, pair.Value, out _) is not null) return [];
+            needed.Add(name);
+        }
+        return [.. needed];
+    }
+
     internal static IEnumerable<(KindDefinition Kind, KeyValue Kv)> Confidential(StoreSnapshot at) =>
         from kind in KindCatalog.BuiltIn.Stored
         where kind.IsConfidential

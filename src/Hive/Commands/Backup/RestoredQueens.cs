@@ -21,7 +21,7 @@ internal static class RestoredQueens
     public static void CheckKeys(ClusterFile cluster, KeyValueStore state)
     {
         EncryptionKeyFile file = ClusterCertificates.KeyFileOf(ClusterCertificates.FolderOf(cluster));
-        if (MissingKeys.Find(state.Snapshot(), file.Load()) is not { Count: > 0 } missing) return;
+        if (MissingKeys.FindByDecrypting(state.Snapshot(), file.Load()) is not { Count: > 0 } missing) return;
         throw new UsageException(
             $"the Secrets in this backup are encrypted with {string.Join(", ", missing)}, and {file.Path} does not contain that key. Copy the file from the old cluster; if it is lost, --without-secrets restores everything else. Nothing was changed");
     }
