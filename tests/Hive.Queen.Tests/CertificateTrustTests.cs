@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
@@ -60,11 +59,8 @@ public sealed class CertificateTrustTests
     /// <summary>The reason why the client rejects the server; null if both accept each other.</summary>
     private async Task<string?> CallAsync(X509Certificate2 server, X509Certificate2 client)
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        Task serving = Task.Run(async () =>
+        await using var listener = MockServer.Tcp(async (accepted, _) =>
         {
-            using Socket accepted = await listener.AcceptSocketAsync();
             try
             {
                 await using Stream secure = SecureStreams.Accept(new NetworkStream(accepted), server, Trust(), CertificatePurpose.Client);
@@ -76,7 +72,7 @@ public sealed class CertificateTrustTests
             }
         });
         using var connection = new TcpClient();
-        await connection.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        await connection.ConnectAsync(listener.Address);
         try
         {
             await using Stream secure = await SecureStreams.CallAsync(connection.GetStream(), "127.0.0.1", client, Trust(),
@@ -87,11 +83,6 @@ public sealed class CertificateTrustTests
         catch (AuthenticationException refused)
         {
             return refused.Message;
-        }
-        finally
-        {
-            connection.Close();
-            await serving;
         }
     }
 

@@ -23,10 +23,10 @@ public class ClusterTests
     public async Task Stopped_leader_hands_over_and_its_leadership_scope_ends()
     {
         // On a busy machine, an election can take longer than a member normally waits for it.
-        await using LocalCluster cluster = await LocalCluster.StartAsync(3, new QueenLimits { HandOver = LocalCluster.Timeout });
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, new QueenLimits { HandOver = Poll.Limit });
         int leader = await cluster.LeaderAsync();
         LeadershipScope scope = await cluster[leader].WaitForLeadershipAsync(CancellationToken.None).AsTask()
-            .WaitAsync(LocalCluster.Timeout);
+            .WaitAsync(Poll.Limit);
         await cluster.StopAsync(leader);
         Assert.True(scope.Lost.IsCancellationRequested);
         Assert.DoesNotContain(cluster.Lines, l => l.Contains("no other member took over"));

@@ -15,9 +15,17 @@ public class CrashTests
         for (int i = 0; i < 30; i++) await cluster.MustPutAsync(i % 3, $"k{i}", $"v{i}");
         await cluster.KillAsync(leader);
         int other = (leader + 1) % 3;
-        for (int i = 30; i < 60; i++) await cluster.MustPutAsync(other, $"k{i}", $"v{i}");
+        for (int i = 30; i < 60; i++) Assert.Equal(StoreError.None, (await cluster.MustPutAsync(other, $"k{i}", $"v{i}")).Error);
         await cluster.StartMemberAsync(leader);
-        for (int i = 0; i < 60; i++) Assert.Equal($"v{i}", await cluster.ReadAsync(leader, $"k{i}"));
+        for (int i = 0; i < 60; i++)
+        {
+            string key = $"k{i}";
+            string? read = await cluster.ReadAsync(leader, key);
+            if (read == $"v{i}") continue;
+            // The other members' values tell a stale read from a lost write.
+            var held = cluster.Running.Select(m => $"{LocalCluster.Value(m.Store.Snapshot(), key)} at {m.Store.AppliedIndex}");
+            Assert.Fail($"member {leader + 1} read {key} as '{read}'; held: {string.Join(", ", held)}\n{string.Join('\n', cluster.Lines)}");
+        }
         await ClusterTests.SameStateEverywhere(cluster);
     }
 
@@ -58,7 +66,9 @@ public class CrashTests
         int leader = await cluster.LeaderAsync();
         int absent = (leader + 1) % 3;
         await cluster.KillAsync(absent);
+        ApplyResult missed = await cluster.MustPutAsync(leader, "missed", "v");
         for (int i = 0; i < 400; i++) await cluster.MustPutAsync(leader, $"k{i}", $"v{i}");
+        await cluster.UntilCompactedAsync(missed);
         await cluster.StartMemberAsync(absent);
         Assert.Equal("v0", await cluster.ReadAsync(absent, "k0"));
         await cluster.Eventually(() => cluster.Lines.Any(l => l.Contains("installed the leader's snapshot")), "an installed snapshot");

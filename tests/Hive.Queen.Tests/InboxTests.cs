@@ -51,12 +51,12 @@ public class InboxTests
                 inbox.Release();
             }
         }))];
-        await Task.WhenAll(producers).WaitAsync(TimeSpan.FromSeconds(30));
+        await Task.WhenAll(producers).WaitAsync(Poll.Limit);
         // The last item may have been added while another thread was active. That thread sees it when it finishes.
         inbox.Wake();
-        await all.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await all.Task.WaitAsync(Poll.Limit);
         inbox.Close();
-        await owner.WaitAsync(TimeSpan.FromSeconds(30));
+        await owner.WaitAsync(Poll.Limit);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public class InboxTests
         Assert.True(inbox.Add(1));
         Assert.True(inbox.TryTake(out _));
         inbox.Break(new InvalidOperationException("broken"));
-        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => owner.WaitAsync(TimeSpan.FromSeconds(30)));
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => owner.WaitAsync(Poll.Limit));
         Assert.Equal("broken", error.Message);
         Assert.False(inbox.Add(2));
         Assert.False(inbox.TryTake(out _));
@@ -92,7 +92,7 @@ public class InboxTests
             TaskCreationOptions.LongRunning);
         inbox.Add(9);
         Assert.False(inbox.TryTakeIfAll(item => item < 5, out _));
-        Assert.Equal([9], await owner.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal([9], await owner.WaitAsync(Poll.Limit));
         inbox.Release();
         inbox.Add(1);
         inbox.Add(9);

@@ -50,7 +50,7 @@ public sealed class LeadershipTests
         leadership.Change(new ScopeChange(new Term(5), new Revision(9)));
         Assert.Equal(new Term(5), (await next).Term);
         var lost = new TaskCompletionSource();
-        await using (first.Lost.Register(lost.SetResult)) await lost.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await using (first.Lost.Register(lost.SetResult)) await lost.Task.WaitAsync(Poll.Limit);
     }
 
     [Fact]

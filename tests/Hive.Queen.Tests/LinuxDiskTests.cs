@@ -158,9 +158,5 @@ public sealed class LinuxDiskTests : IDisposable
         Assert.InRange(all, TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(10));
     }
 
-    private static async Task GivenBackAsync(LinuxDisk disk)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (disk.Released.PendingBytes > 0) await Task.Delay(TimeSpan.FromMilliseconds(5), timeout.Token);
-    }
+    private static Task GivenBackAsync(LinuxDisk disk) => Poll.UntilAsync(() => disk.Released.PendingBytes <= 0, "all space is given back");
 }

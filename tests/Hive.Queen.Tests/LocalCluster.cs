@@ -6,6 +6,7 @@ using Hive.EndToEnd.World;
 using Hive.Journal;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Queen.Archive;
 using Hive.Raft;
 using Hive.Store;
 using Xunit;
@@ -18,7 +19,9 @@ namespace Hive.Queen.Tests;
 /// </summary>
 internal sealed class LocalCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    /// <summary>Does not end on a busy machine. A test of the time-out asks for a short one.</summary>
+    private static readonly TimeSpan LongRequestTimeout = Poll.Limit / 3;
+
     private readonly string _directory = Directory.CreateTempSubdirectory("hive-queen-").FullName;
     private readonly IPEndPoint[] _endPoints;
     private readonly QueenServer?[] _members;
@@ -63,7 +66,9 @@ internal sealed class LocalCluster : IAsyncDisposable
         int size, QueenLimits? limits = null, TlsIdentity? tls = null, long cacheBytes = 1 << 20, int later = 0, bool readsByLease = false,
         bool start = true)
     {
-        var cluster = new LocalCluster(size + later, limits ?? new QueenLimits(), tls, cacheBytes, readsByLease) { _founders = size };
+        limits ??= new QueenLimits();
+        if (limits.RequestTimeout == new QueenLimits().RequestTimeout) limits = limits with { RequestTimeout = LongRequestTimeout };
+        var cluster = new LocalCluster(size + later, limits, tls, cacheBytes, readsByLease) { _founders = size };
         for (int i = 0; i < size && start; i++) await cluster.StartMemberAsync(i);
         // A founder that is still asking when a test stops another one would wait for that one.
         await cluster.Eventually(() => !cluster.Running.Any(member => member.IsRebuilding), "a founded cluster");
@@ -123,15 +128,17 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     public Task Eventually(Func<bool> condition, string what) => Eventually(() => Task.FromResult(condition()), what);
 
-    public async Task Eventually(Func<Task<bool>> condition, string what)
-    {
-        DateTime deadline = DateTime.UtcNow + Timeout;
-        while (!await condition())
-        {
-            if (DateTime.UtcNow > deadline) Assert.Fail($"never came: {what}\n{string.Join('\n', Lines)}");
-            await Task.Delay(5);
-        }
-    }
+    /// <summary>A failure quotes the logs of all members.</summary>
+    public Task Eventually(Func<Task<bool>> condition, string what) =>
+        Poll.UntilAsync(condition, () => $"{what}\n{string.Join('\n', Lines)}");
+
+    /// <summary>
+    /// Waits until no running member has the entries after this one in its log. A number of writes
+    /// only causes a snapshot, and the log is shortened later.
+    /// </summary>
+    public Task UntilCompactedAsync(ApplyResult entry) => Eventually(
+        () => Running.All(member => member.ReadLog(new LogPosition(entry.Index, entry.Term), 1).Code == LogReadCode.Gone),
+        $"logs that begin after entry {entry.Index}");
 
     public static MutateCommand Put(string key, string value, LeaseId lease = default) =>
         new(new PutOperation(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), lease));
@@ -142,16 +149,14 @@ internal sealed class LocalCluster : IAsyncDisposable
     /// </summary>
     public async Task<ApplyResult> MustPutAsync(int at, string key, string value)
     {
-        DateTime deadline = DateTime.UtcNow + Timeout;
-        while (true)
+        ProposalResult result = default;
+        await Poll.UntilAsync(async () =>
         {
-            ProposalResult result = await this[at].ProposeAsync(Put(key, value), CancellationToken.None);
-            if (result.Code == QueenCode.Ok) return result.Applied!;
-            if (result.Code == QueenCode.TooLarge || DateTime.UtcNow > deadline)
-            {
-                Assert.Fail($"put {key}: {result.Code}\n{string.Join('\n', Lines)}");
-            }
-        }
+            result = await this[at].ProposeAsync(Put(key, value), CancellationToken.None);
+            Assert.NotEqual(QueenCode.TooLarge, result.Code);
+            return result.Code == QueenCode.Ok;
+        }, () => $"put {key}: {result.Code}\n{string.Join('\n', Lines)}");
+        return result.Applied!;
     }
 
     public async Task<string?> ReadAsync(int at, string key)

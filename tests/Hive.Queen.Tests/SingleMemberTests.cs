@@ -22,7 +22,7 @@ public class SingleMemberTests
     public async Task Leadership_scope_starts_after_the_first_entry_of_the_term_is_applied()
     {
         await using LocalCluster cluster = await LocalCluster.StartAsync(1);
-        LeadershipScope scope = await cluster[0].WaitForLeadershipAsync(CancellationToken.None).AsTask().WaitAsync(LocalCluster.Timeout);
+        LeadershipScope scope = await cluster[0].WaitForLeadershipAsync(CancellationToken.None).AsTask().WaitAsync(Poll.Limit);
         Assert.Equal(scope.Term, cluster[0].Store.AppliedTerm);
         Assert.False(scope.Lost.IsCancellationRequested);
         await cluster.KillAsync(0);

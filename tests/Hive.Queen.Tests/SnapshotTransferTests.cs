@@ -1,5 +1,6 @@
 using Hive.Journal;
 using Hive.Platform;
+using Hive.Store;
 using Xunit;
 
 namespace Hive.Queen.Tests;
@@ -21,7 +22,9 @@ public class SnapshotTransferTests
         int absent = (leader + 1) % 3;
         await cluster.KillAsync(absent);
         string value = new('v', ValueBytes);
+        ApplyResult missed = await cluster.MustPutAsync(leader, "missed", "v");
         for (int i = 0; i < 150; i++) await cluster.MustPutAsync(leader, $"k{i}", $"{value}{i}");
+        await cluster.UntilCompactedAsync(missed);
         var chunks = new ChunkCount { RefusedAt = 3 };
         cluster.DiskOf = at => new CountingDisk(new LinuxDisk(cluster.DirectoryOf(at)), chunks);
         await cluster.StartMemberAsync(absent);

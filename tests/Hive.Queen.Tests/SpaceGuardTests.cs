@@ -27,7 +27,7 @@ public sealed class SpaceGuardTests
 
         for (int next = 0; next < 10; next++)
         {
-            var (key, answer) = await sent.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+            var (key, answer) = await sent.Reader.ReadAsync().AsTask().WaitAsync(Poll.Limit);
             Assert.Equal($"{next}", key);
             answer.SetResult(new ProposalResult(QueenCode.Ok, null));
             await proposals[next];

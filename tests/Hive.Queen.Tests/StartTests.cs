@@ -35,8 +35,7 @@ public sealed class StartTests : IDisposable
     private async Task RunOnceAsync()
     {
         await using QueenServer queen = await QueenServer.StartAsync(Options);
-        DateTime deadline = DateTime.UtcNow + LocalCluster.Timeout;
-        while (queen.Status.Level != FormatTable.Newest && DateTime.UtcNow < deadline) await Task.Delay(5);
+        await Poll.UntilAsync(() => queen.Status.Level == FormatTable.Newest, "the newest level");
         Assert.Equal(QueenCode.Ok, (await queen.ProposeAsync(LocalCluster.Put("k", "v"), default)).Code);
     }
 
@@ -135,7 +134,7 @@ public sealed class StartTests : IDisposable
         }
         var failed = new TaskCompletionSource<Exception>();
         await using QueenServer queen = await QueenServer.StartAsync(Options with { Failed = failed.SetResult });
-        Assert.IsType<UnknownFormatException>(await failed.Task.WaitAsync(LocalCluster.Timeout));
+        Assert.IsType<UnknownFormatException>(await failed.Task.WaitAsync(Poll.Limit));
         Assert.Equal(later.Previous, queen.Store.AppliedIndex);
     }
 
