@@ -52,7 +52,7 @@ public class QuantityTests
         {
             var quantity = format % 2 == 0 ? Quantity.FromMilli(milli) : Quantity.FromBytes(milli);
             return Quantity.Parse(quantity.ToString()) == quantity;
-        }).QuickCheckThrowOnFailure();
+        }).Check(Config.QuickThrowOnFailure.WithReplay(1, 1));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public class QuantityTests
         {
             var sum = Quantity.FromMilli(a) + Quantity.FromMilli(b);
             return sum.MilliValue == (long)a + b && sum - Quantity.FromMilli(b) == Quantity.FromMilli(a);
-        }).QuickCheckThrowOnFailure();
+        }).Check(Config.QuickThrowOnFailure.WithReplay(1, 1));
     }
 
     [Fact]

@@ -265,5 +265,5 @@ public class OracleTests
         new(new Term(term), new LogIndex(index), EntryKind.Normal, default, new byte[bytes]);
 
     private static void Check<T>(Gen<T> gen, Func<T, bool> property) =>
-        FsCheck.Check.One(Config.QuickThrowOnFailure.WithMaxTest(500), Prop.ForAll(gen.ToArbitrary(), property));
+        FsCheck.Check.One(Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(500), Prop.ForAll(gen.ToArbitrary(), property));
 }

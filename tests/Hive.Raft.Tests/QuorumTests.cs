@@ -49,7 +49,7 @@ public class QuorumTests
     });
 
     private static void Check<T>(Gen<T> gen, Func<T, bool> property) =>
-        FsCheck.Check.One(Config.QuickThrowOnFailure.WithMaxTest(Cases), Prop.ForAll(gen.ToArbitrary(), property));
+        FsCheck.Check.One(Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(Cases), Prop.ForAll(gen.ToArbitrary(), property));
 
     private static bool Agrees(int voters, int yes) => voters == 0 || Majorities(voters).Any(set => (set & ~yes) == 0);
 

@@ -285,5 +285,5 @@ public class RepairTests
             return sample.probes.All(
                 p => lineage.At(new LogIndex((ulong)Math.Max(0, p)))?.Term.Value == (naive.TryGetValue((ulong)Math.Max(0, p),
                     out ulong known) ? known : null));
-        }).QuickCheckThrowOnFailure();
+        }).Check(Config.QuickThrowOnFailure.WithReplay(1, 1));
 }

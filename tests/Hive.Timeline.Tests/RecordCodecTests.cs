@@ -29,7 +29,7 @@ public sealed class RecordCodecTests
         TimelineRecord read = RecordCodec.Read(Frame(before, after))!;
         return read.Before!.Value.Span.SequenceEqual(before) && read.After!.Value.Span.SequenceEqual(after)
             && read is { User: "jürgen", Lines: ["a", ""], Head.Position.Revision: 6, After.ModRevision.Value: 5 };
-    }).QuickCheckThrowOnFailure();
+    }).Check(Config.QuickThrowOnFailure.WithReplay(1, 1));
 
     [Fact]
     public void A_small_change_of_a_large_object_is_stored_once()

@@ -122,7 +122,7 @@ public sealed class AnnotationTests
             .Select(parts => "/" + string.Concat(parts.Take(8)));
         Prop.ForAll(paths.ToArbitrary(), path => Choices(table, path)[0].Split(' ') is not ["rest", var sent]
             || new[] { sent, Uri.UnescapeDataString(sent) }.All(read => new Uri("http://pod" + read).AbsolutePath.Split('/')[1] != "admin"))
-            .Check(Config.QuickThrowOnFailure.WithMaxTest(5000));
+            .Check(Config.QuickThrowOnFailure.WithReplay(1, 1).WithMaxTest(5000));
     }
 
     [Theory]
