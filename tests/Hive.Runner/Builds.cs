@@ -11,6 +11,9 @@ internal sealed class Builds(Request request, Commands commands, Results results
     /// <summary>The exit code of <c>tools/checks/check</c> if its program is not installed.</summary>
     private const int NotInstalled = 3;
 
+    /// <summary>256 MiB, so that a compiler spends less time on collecting its garbage.</summary>
+    private const string LargeYoungGeneration = "DOTNET_GCgen0size=10000000";
+
     private static readonly string[] Build = ["dotnet", "build", "-c", "Release", "-v", "quiet", "-nologo", "-clp:NoSummary"];
 
     public Task<bool> BuildManagedAsync() =>
@@ -22,7 +25,11 @@ internal sealed class Builds(Request request, Commands commands, Results results
         Ended git = await commands.RunAsync(LogOf("commit"), ["git", "log", "-1", "--format=%H", "--", "src", "Directory.*", "cluster.json"]);
         string[] commit = git.ExitCode == 0 ? [$"-p:SourceRevisionId={git.LastLines(1)}"] : [];
         return await BuildAsync("the native build",
-            [.. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeForTests=true", .. commit, "--artifacts-path", Managed]);
+        [
+            LargeYoungGeneration, .. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeForTests=true", .. commit,
+            // The code is that of a release. Only the separate file for debuggers is left out.
+            "-p:NativeDebugSymbols=false", "--artifacts-path", Managed,
+        ]);
     }
 
     /// <summary>Builds the last release for the test of the upgrade, unless an earlier run did.</summary>
@@ -57,7 +64,7 @@ internal sealed class Builds(Request request, Commands commands, Results results
     {
         Commands.Say($"{name} begins");
         Ended ended = await commands.RunAsync(LogOf(name), command);
-        results.Add(new Part(name, ended.Took, ended.Processor, ended.ExitCode == 0 ? [] : [new(name, Outcome.Failed, Errors(ended))]));
+        results.Add(new Part(name, ended.Took, null, ended.ExitCode == 0 ? [] : [new(name, Outcome.Failed, Errors(ended))]));
         return ended.ExitCode == 0;
     }
 
@@ -66,6 +73,6 @@ internal sealed class Builds(Request request, Commands commands, Results results
     {
         Ended ended = await commands.RunAsync(LogOf(name), command);
         Outcome outcome = ended.ExitCode switch { 0 => Outcome.Passed, NotInstalled => Outcome.Skipped, _ => Outcome.Failed };
-        results.Add(new Part($"the check of {name}", ended.Took, ended.Processor, [new($"the check of {name}", outcome, Errors(ended))]));
+        results.Add(new Part($"the check of {name}", ended.Took, null, [new($"the check of {name}", outcome, Errors(ended))]));
     }
 }

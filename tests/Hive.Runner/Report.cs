@@ -43,10 +43,10 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
         foreach (IGrouping<string, Part> row in parts.GroupBy(part => part.Name).OrderByDescending(row => row.Sum(part => part.Took.Ticks)))
         {
             int tests = row.SelectMany(part => part.Tests).Count(test => test.Outcome is Outcome.Passed or Outcome.Failed);
-            to.WriteLine(
-                $"{Minutes(Sum(row.Select(part => part.Took))),6} {Minutes(Sum(row.Select(part => part.Processor))),10} {tests,6}  {row.Key}");
+            string processor = row.First().Processor is null ? "" : Minutes(Sum(row.Select(part => part.Processor ?? default)));
+            to.WriteLine($"{Minutes(Sum(row.Select(part => part.Took))),6} {processor,10} {(tests > 0 ? $"{tests}" : ""),6}  {row.Key}");
         }
-        to.WriteLine($"{Minutes(took),6} {Minutes(Sum(parts.Select(part => part.Processor))),10}         the whole run");
+        to.WriteLine($"{Minutes(took),6} {"",17}  the whole run");
 
         TestResult[] slowest = [.. _tests[Outcome.Passed].Concat(_tests[Outcome.Failed])
             .Where(test => test.Method is not null).OrderByDescending(test => test.Took).Take(SlowestTests)];

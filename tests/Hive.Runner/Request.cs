@@ -20,6 +20,8 @@ internal enum Mode
 /// <param name="Words">Are handed to <c>dotnet test</c>.</param>
 internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
 {
+    private const string ByName = "FullyQualifiedName=";
+
     public bool IsNative => Mode is Mode.Full or Mode.Rest;
 
     public bool IsFiltered => Words.Any(word => word.StartsWith("--filter", StringComparison.Ordinal));
@@ -46,6 +48,14 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
         return request is { Mode: Mode.Quick, IsFiltered: true } ? request with { Mode = Mode.Chosen } : request;
     }
 
+    /// <summary>If the filter names one test, returns only its project, because each host costs seconds.</summary>
+    public List<TestProject> Choose(List<TestProject> projects)
+    {
+        if (Words is not ["--filter", var filter] || filter.Contains('|', StringComparison.Ordinal)) return projects;
+        List<TestProject> named = projects.FindAll(project => filter.StartsWith($"{ByName}{project.Name}.", StringComparison.Ordinal));
+        return named.Count > 0 ? named : projects;
+    }
+
     /// <summary>The command that runs one test method again.</summary>
-    public string RepeatCommand(string method) => $"./test {(IsNative ? "full " : "")}--filter FullyQualifiedName={method}";
+    public string RepeatCommand(string method) => $"./test {(IsNative ? "full " : "")}--filter {ByName}{method}";
 }

@@ -57,7 +57,8 @@ internal sealed record TestResult(string Name, Outcome Outcome, string Detail = 
 }
 
 /// <summary>A build, a check or one host of a project. The parts of one name share a row of the report.</summary>
-internal sealed record Part(string Name, TimeSpan Took, TimeSpan Processor, IReadOnlyList<TestResult> Tests);
+/// <param name="Processor">Known only for hosts, because a build's compiler is a server that outlives it.</param>
+internal sealed record Part(string Name, TimeSpan Took, TimeSpan? Processor, IReadOnlyList<TestResult> Tests);
 
 /// <summary>Collects the parts of a run as they end.</summary>
 internal sealed class Results

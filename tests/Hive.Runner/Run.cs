@@ -29,15 +29,15 @@ internal sealed class Run(Request request, Commands commands, Results results)
         if (await _builds.BuildManagedAsync())
         {
             var hosts = new Hosts(request, commands, results, await Hosts.FindIsolationAsync(request, commands));
-            await (request.IsNative ? RunFullAsync(hosts, installed) : hosts.RunAsync(TestProject.FindAll(), Processors + 1));
+            List<TestProject> projects = request.Choose(TestProject.FindAll());
+            await (request.IsNative ? RunFullAsync(hosts, projects, installed) : hosts.RunAsync(projects, Processors + 1));
         }
         await installed;
     }
 
     /// <summary>The projects that do not start Hive run while the native compiler works.</summary>
-    private async Task RunFullAsync(Hosts hosts, Task installed)
+    private async Task RunFullAsync(Hosts hosts, List<TestProject> projects, Task installed)
     {
-        List<TestProject> projects = TestProject.FindAll();
         if (request.Mode == Mode.Rest) projects.RemoveAll(TakeOverQuickResults);
         if (!Commands.IsOnPath("gcc")) await installed;
         Task<bool> native = BuildProgramAsync(hosts);
