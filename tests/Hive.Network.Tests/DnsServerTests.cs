@@ -38,7 +38,7 @@ public sealed class DnsServerTests : IAsyncLifetime, IDisposable
         Assert.Equal("192.0.2.2", Addresses(await AskAsync("two.test")));
 
         int name = 0;
-        await Tool.EventuallyAsync(async () => Addresses(await AskAsync($"n{name++}.test")) == "192.0.2.1",
+        await Poll.UntilAsync(async () => Addresses(await AskAsync($"n{name++}.test")) == "192.0.2.1",
             "the first server is used again");
     }
 

@@ -11,13 +11,12 @@ public sealed class FreePortsTests
     public void Reserved_port_is_not_given_out_again() => Assert.False(FreePorts.TryReserve(FreePorts.Take(1)[0]));
 
     [Fact]
-    public void Server_can_listen_on_a_reserved_port()
+    public async Task Server_can_listen_on_a_reserved_port()
     {
         var address = new IPEndPoint(IPAddress.Loopback, FreePorts.Take(1)[0]);
-        using var server = new TcpListener(address);
-        server.Start();
+        await using var server = MockServer.Tcp(address);
         using var client = new TcpClient();
-        client.Connect(address);
+        await client.ConnectAsync(address);
         Assert.True(client.Connected);
     }
 }

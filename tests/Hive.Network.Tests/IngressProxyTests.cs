@@ -150,8 +150,7 @@ public sealed class IngressProxyTests : IAsyncLifetime
     [Fact]
     public async Task Ports_are_open_only_while_an_ingress_exists_and_a_used_port_is_reported()
     {
-        using var other = new System.Net.Sockets.TcpListener(IPAddress.Loopback, Https);
-        other.Start();
+        await using var other = MockServer.Tcp(new IPEndPoint(IPAddress.Loopback, Https));
 
         Assert.StartsWith($"port {Https}: ", await _proxy.ApplyAsync(Table(), CancellationToken.None), StringComparison.Ordinal);
         Assert.Equal([Http], _proxy.Open.ToArray());

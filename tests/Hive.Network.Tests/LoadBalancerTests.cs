@@ -115,7 +115,7 @@ public sealed class LoadBalancerTests
                 await IpAsync($"-n {machines[i]} addr add 10.217.6.{i + 1}/24 dev eth0");
                 await IpAsync($"-n {machines[i]} link set eth0 up");
             }
-            using TcpListener first = Listen(machines[1], "a"), second = Listen(machines[2], "b");
+            await using MockServer first = Listen(machines[1], "a"), second = Listen(machines[2], "b");
 
             Assert.Equal("", Announce(machines[1], 2));
             Assert.Equal("a", Ask(machines[0]));
@@ -149,7 +149,7 @@ public sealed class LoadBalancerTests
             foreach (string own in (string[])["10.217.6.2", $"{Address}"]) await IpAsync($"-n {machine} addr add {own}/32 dev lo");
             (await Tool.RunAsync("ip", ["netns", "exec", machine, "sh", "-c", "printf %s \"$0\" | nft -f -",
                 ServiceRuleset.Skeleton(names, NftFamily.IPv4) + NftContents.Difference(names.Table("services"), new(), rules)])).Must();
-            using TcpListener pod = Listen(machine, "pod");
+            await using MockServer pod = Listen(machine, "pod");
 
             Assert.Equal("pod", Ask(machine));
         }
@@ -191,34 +191,15 @@ public sealed class LoadBalancerTests
         return new StreamReader(client.GetStream()).ReadToEnd();
     });
 
-    private static TcpListener Listen(string machine, string name)
+    private static MockServer Listen(string machine, string name)
     {
-        TcpListener? listener = null;
+        MockServer? listener = null;
         string problem = Inside.Run($"/run/netns/{machine}", () =>
         {
-            listener = new TcpListener(IPAddress.Any, 80);
-            listener.Start();
+            listener = MockServer.Tcp(new IPEndPoint(IPAddress.Any, 80), (client, _) => client.SendAsync(Encoding.ASCII.GetBytes(name)));
             return "";
         });
-        if (listener is null) throw new InvalidOperationException(problem);
-        _ = AnswerAsync(listener, name);
-        return listener;
-    }
-
-    private static async Task AnswerAsync(TcpListener listener, string name)
-    {
-        try
-        {
-            while (true)
-            {
-                using TcpClient client = await listener.AcceptTcpClientAsync();
-                await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(name));
-            }
-        }
-        catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
-        {
-            // The test has ended.
-        }
+        return listener ?? throw new InvalidOperationException(problem);
     }
 
     private static Node Node(string name, bool isReady) => new()

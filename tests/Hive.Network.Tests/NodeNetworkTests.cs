@@ -35,7 +35,7 @@ public sealed class NodeNetworkTests
         }, CancellationToken.None))
         {
             // The list of Ingresses is the next change.
-            await applied.Task.WaitAsync(TimeSpan.FromSeconds(30));
+            await applied.Task.WaitAsync(Poll.Limit);
             await network.RemoveAsync();
         }
         Directory.Delete(directory, recursive: true);

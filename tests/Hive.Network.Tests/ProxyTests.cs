@@ -13,20 +13,19 @@ namespace Hive.Network.Tests;
 public sealed class ProxyTests
 {
     private static readonly IPAddress ClusterAddress = IPAddress.Parse("10.43.255.77");
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
     [Fact]
     public async Task Nftables_distributes_connections_over_all_backends_and_rejects_without_any()
     {
         Needs.Root();
-        await using var first = Server.Start("127.77.0.1", "first");
-        await using var second = Server.Start("127.77.0.2", "second");
+        await using var first = Serve("127.77.0.1", "first");
+        await using var second = Serve("127.77.0.2", "second");
         (NftServiceProxy? proxy, string? problem) =
             await NftServiceProxy.TryCreateAsync(new NodeNames("test", $"{Environment.ProcessId}"), CancellationToken.None);
         Assert.True(proxy is not null, $"nftables is needed (root, package nftables): {problem}");
         await using var _ = new Removal(proxy);
 
-        Assert.Null(await proxy.ApplyAsync(Table(0, first.At, second.At), CancellationToken.None));
+        Assert.Null(await proxy.ApplyAsync(Table(0, first.Address, second.Address), CancellationToken.None));
         var answers = new SortedSet<string>(StringComparer.Ordinal);
         for (int i = 0; i < 300 && answers.Count < 2; i++) answers.Add(await AskAsync(new IPEndPoint(ClusterAddress, 80)));
         Assert.Equal(["first", "second"], answers);
@@ -62,7 +61,7 @@ public sealed class ProxyTests
 
     private static async Task<string> AskAsync(UdpClient client)
     {
-        using var limit = new CancellationTokenSource(Deadline);
+        using var limit = new CancellationTokenSource(Poll.Limit);
         await client.SendAsync(new byte[] { 1 }, limit.Token);
         return Encoding.UTF8.GetString((await client.ReceiveAsync(limit.Token)).Buffer);
     }
@@ -90,14 +89,14 @@ public sealed class ProxyTests
     public async Task Rejected_ruleset_reports_the_reason_and_keeps_the_old_one()
     {
         Needs.Root();
-        await using var only = Server.Start("127.77.0.3", "only");
+        await using var only = Serve("127.77.0.3", "only");
         (NftServiceProxy? proxy, string? problem) =
             await NftServiceProxy.TryCreateAsync(new NodeNames("bad", $"{Environment.ProcessId}"), CancellationToken.None);
         Assert.True(proxy is not null, $"nftables is needed (root, package nftables): {problem}");
         await using var _ = new Removal(proxy);
-        Assert.Null(await proxy.ApplyAsync(Table(0, only.At), CancellationToken.None));
+        Assert.Null(await proxy.ApplyAsync(Table(0, only.Address), CancellationToken.None));
 
-        ServicePortRule bad = Table(0, only.At).Rules[0] with { Port = 70_000 };
+        ServicePortRule bad = Table(0, only.Address).Rules[0] with { Port = 70_000 };
         string? refusal = await proxy.ApplyAsync(new ServiceTable([bad]), CancellationToken.None);
 
         Assert.Contains("nft rejected the ruleset", refusal, StringComparison.Ordinal);
@@ -107,18 +106,18 @@ public sealed class ProxyTests
     [Fact]
     public async Task Userspace_proxy_alternates_between_live_backends()
     {
-        await using var first = Server.Start("127.77.0.4", "first");
-        await using var second = Server.Start("127.77.0.5", "second");
-        var dead = new IPEndPoint(IPAddress.Parse("127.77.0.6"), first.At.Port);
+        await using var first = Serve("127.77.0.4", "first");
+        await using var second = Serve("127.77.0.5", "second");
+        var dead = new IPEndPoint(IPAddress.Parse("127.77.0.6"), first.Address.Port);
         int port = FreePorts.Take(1)[0];
         await using var proxy = new UserspaceServiceProxy(IPAddress.Loopback);
 
-        Assert.Null(await proxy.ApplyAsync(Table(port, first.At, dead, second.At), CancellationToken.None));
+        Assert.Null(await proxy.ApplyAsync(Table(port, first.Address, dead, second.Address), CancellationToken.None));
         var answers = new SortedSet<string>(StringComparer.Ordinal);
         for (int i = 0; i < 6; i++) answers.Add(await AskAsync(new IPEndPoint(IPAddress.Loopback, port)));
         Assert.Equal(["first", "second"], answers);
 
-        Assert.Null(await proxy.ApplyAsync(Table(port, second.At), CancellationToken.None));
+        Assert.Null(await proxy.ApplyAsync(Table(port, second.Address), CancellationToken.None));
         Assert.Equal("second", await AskAsync(new IPEndPoint(IPAddress.Loopback, port)));
 
         Assert.Null(await proxy.ApplyAsync(ServiceTable.Empty, CancellationToken.None));
@@ -134,7 +133,7 @@ public sealed class ProxyTests
 
     private static async Task<string> AskAsync(IPEndPoint address)
     {
-        using var limit = new CancellationTokenSource(Deadline);
+        using var limit = new CancellationTokenSource(Poll.Limit);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(address, limit.Token);
         byte[] buffer = new byte[64];
@@ -148,48 +147,10 @@ public sealed class ProxyTests
     }
 
     /// <summary>A server that sends its name to each client.</summary>
-    private sealed class Server : IAsyncDisposable
-    {
-        private readonly TcpListener _listener;
-        private readonly Task _loop;
-
-        private Server(TcpListener listener, string name)
+    private static MockServer Serve(string address, string name) =>
+        MockServer.Tcp(new IPEndPoint(IPAddress.Parse(address), 8080), async (client, closing) =>
         {
-            _listener = listener;
-            _loop = ServeAsync(name);
-        }
-
-        public IPEndPoint At => (IPEndPoint)_listener.LocalEndpoint;
-
-        public static Server Start(string address, string name)
-        {
-            var listener = new TcpListener(IPAddress.Parse(address), 8080);
-            listener.Start();
-            return new Server(listener, name);
-        }
-
-        public async ValueTask DisposeAsync()
-        {
-            _listener.Stop();
-            await _loop;
-            _listener.Dispose();
-        }
-
-        private async Task ServeAsync(string name)
-        {
-            try
-            {
-                while (true)
-                {
-                    using Socket client = await _listener.AcceptSocketAsync();
-                    await client.SendAsync(Encoding.UTF8.GetBytes(name));
-                    client.Shutdown(SocketShutdown.Send);
-                }
-            }
-            catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
-            {
-                // The test has ended.
-            }
-        }
-    }
+            await client.SendAsync(Encoding.UTF8.GetBytes(name), closing);
+            client.Shutdown(SocketShutdown.Send);
+        });
 }

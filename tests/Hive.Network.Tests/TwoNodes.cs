@@ -20,9 +20,7 @@ internal sealed class TwoNodes : IAsyncDisposable
     private readonly string _id = $"network-{Path.GetRandomFileName()[..5]}";
     private readonly NodeNames[] _names = [new("test", "node-0"), new("test", "node-1")];
     private readonly NftContents?[] _inForce = new NftContents?[2];
-    private readonly List<TcpListener> _listeners = [];
-    private readonly List<Task> _servers = [];
-    private readonly List<TcpClient> _open = [];
+    private readonly List<MockServer> _servers = [];
 
     public static Pod[] Pods { get; } = [Pod("a", 0, 2), Pod("b", 0, 3), Pod("c", 1, 2)];
 
@@ -136,12 +134,7 @@ internal sealed class TwoNodes : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (TcpListener listener in _listeners) listener.Dispose();
-        lock (_open)
-        {
-            foreach (TcpClient client in _open) client.Dispose();
-        }
-        await Task.WhenAll(_servers);
+        foreach (MockServer server in _servers) await server.DisposeAsync();
         foreach (string name in new[] { "a", "b", "c", "node-0", "node-1" }) await Tool.RunAsync("ip", ["netns", "del", Name(name)]);
     }
 
@@ -155,48 +148,19 @@ internal sealed class TwoNodes : IAsyncDisposable
     {
         foreach (int port in new[] { Port, OtherPort })
         {
-            TcpListener? listener = null;
             string problem = Inside.Run(Place(pod.Metadata.Name), () =>
             {
-                listener = new TcpListener(IPAddress.Any, port);
-                listener.Start();
+                _servers.Add(MockServer.Tcp(new IPEndPoint(IPAddress.Any, port), EchoAsync));
                 return "";
             });
-            if (listener is null || problem.Length > 0) throw new InvalidOperationException(problem);
-            _listeners.Add(listener);
-            _servers.Add(AcceptAsync(listener));
+            if (problem.Length > 0) throw new InvalidOperationException(problem);
         }
     }
 
-    private async Task AcceptAsync(TcpListener listener)
+    private static async Task EchoAsync(Socket client, CancellationToken closing)
     {
-        var echoes = new List<Task>();
-        try
-        {
-            while (true)
-            {
-                TcpClient client = await listener.AcceptTcpClientAsync();
-                lock (_open) _open.Add(client);
-                echoes.Add(EchoAsync(client));
-            }
-        }
-        catch (Exception stopped) when (stopped is SocketException or InvalidOperationException)
-        {
-            // The test has ended.
-        }
-        await Task.WhenAll(echoes);
-    }
-
-    private static async Task EchoAsync(TcpClient client)
-    {
-        try
-        {
-            await client.GetStream().CopyToAsync(client.GetStream());
-        }
-        catch (Exception ended) when (ended is IOException or ObjectDisposedException or InvalidOperationException)
-        {
-            // The connection was interrupted, or the test has ended.
-        }
+        byte[] buffer = new byte[1024];
+        for (int read; (read = await client.ReceiveAsync(buffer, closing)) > 0;) await client.SendAsync(buffer.AsMemory(0, read), closing);
     }
 
     private static Pod Pod(string name, int node, int place) => new()

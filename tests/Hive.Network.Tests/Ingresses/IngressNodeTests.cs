@@ -70,13 +70,13 @@ public sealed class IngressNodeTests : IDisposable
             Ingress = new IngressPorts(Proxy.Port, 0),
             Log = NullLogger.Instance,
         };
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var stop = new CancellationTokenSource();
         await using var node = new IngressNode(client, options, new NetworkEvents(client, options));
         var known = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task running = node.RunAsync(() => known.TrySetResult(), stop.Token);
-        await known.Task.WaitAsync(stop.Token);
+        await known.Task.WaitAsync(Poll.Limit);
         Assert.True(await node.ApplyAsync([ServiceOf("shop", Pod)], [SliceOf("shop", Pod)], nodes, stop.Token));
-        while (!await isDone()) await Task.Delay(50, stop.Token);
+        await Poll.UntilAsync(isDone, "the expected state of the node");
         await stop.CancelAsync();
         await running;
     }

@@ -20,7 +20,7 @@ internal static class Wire
 
     public static async Task<string> SendAsync(IPEndPoint server, string request, Func<Stream, Task>? then = null)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var deadline = new CancellationTokenSource(Poll.Limit);
         using var client = new TcpClient(server.AddressFamily);
         await client.ConnectAsync(server, deadline.Token);
         await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(request), deadline.Token);
