@@ -19,7 +19,10 @@ public class SimulationTests
             Assert.True(result.Broken is null, $"{Arguments.CommandFor(result.Options)}\n{result.Broken}: {result.Detail}");
         }
     }
+}
 
+public sealed class PodSimulationTests
+{
     [Fact]
     public void No_seed_breaks_a_promise_about_pods()
     {
@@ -29,7 +32,10 @@ public class SimulationTests
             Assert.True(result.Broken is null, $"{Arguments.CommandFor(result.Options)}\n{result.Broken}: {result.Detail}");
         }
     }
+}
 
+public sealed class SimulationReplayTests
+{
     [Fact]
     public void Same_seed_gives_the_same_run_of_pods()
     {
@@ -69,6 +75,37 @@ public class SimulationTests
         }
     }
 
+    private const ulong ReplayedSeed = 11;
+
+    private static readonly Dictionary<string, string>[] Environments =
+    [
+        [],
+        // Only basic processor instructions, and no tiered compilation, as on another type of processor.
+        new() { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_EnableHWIntrinsic"] = "0", ["DOTNET_GCgen0size"] = "4000000", ["LC_ALL"] =
+            "tr_TR.UTF-8", ["LANG"] = "tr_TR.UTF-8", ["TZ"] = "Asia/Kathmandu" },
+        // One processor, another garbage collector, and no precompiled code.
+        new() { ["DOTNET_PROCESSOR_COUNT"] = "1", ["DOTNET_gcServer"] = "1", ["DOTNET_ReadyToRun"] = "0", ["DOTNET_TieredPGO"] =
+            "0", ["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1", ["TZ"] = "Pacific/Chatham" },
+        // Many processors, concurrent garbage collection, and a language with another number format.
+        new() { ["DOTNET_PROCESSOR_COUNT"] = "64", ["DOTNET_gcConcurrent"] = "1", ["DOTNET_TC_QuickJitForLoops"] =
+            "0", ["DOTNET_TieredPGO"] = "1", ["LC_ALL"] = "ar_EG.UTF-8", ["LANG"] = "ar_EG.UTF-8", ["TZ"] = "America/St_Johns" },
+    ];
+
+    private static Process Replay(Dictionary<string, string> environment)
+    {
+        string host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+        var start = new ProcessStartInfo(host, [typeof(SimulationTests).Assembly.Location, "--seed",
+            ReplayedSeed.ToString(CultureInfo.InvariantCulture)])
+        {
+            RedirectStandardOutput = true,
+        };
+        foreach (var (name, value) in environment) start.Environment[name] = value;
+        return Process.Start(start)!;
+    }
+}
+
+public sealed class SimulationShrinkingTests
+{
     [Fact]
     public void Broken_promise_prints_commands_for_the_same_and_a_smaller_run()
     {
@@ -103,47 +140,43 @@ public class SimulationTests
         Assert.NotNull(arguments);
         return Run.Execute(arguments.Options(arguments.Seed));
     }
+}
 
-    private const ulong ReplayedSeed = 11;
+public sealed class RaftBugSimulationTests
+{
+    [Theory]
+    [InlineData(nameof(Mutant.VoteForShorterLog))]
+    [InlineData(nameof(Mutant.ReadWithoutQuorum))]
+    [InlineData(nameof(Mutant.MatchByIndexOnly))]
+    [InlineData(nameof(Mutant.FollowerCommitsUnchecked))]
+    public void Known_bug_is_found(string mutant) =>
+        Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
+}
 
-    private static readonly Dictionary<string, string>[] Environments =
-    [
-        [],
-        // Only basic processor instructions, and no tiered compilation, as on another type of processor.
-        new() { ["DOTNET_TieredCompilation"] = "0", ["DOTNET_EnableHWIntrinsic"] = "0", ["DOTNET_GCgen0size"] = "4000000", ["LC_ALL"] =
-            "tr_TR.UTF-8", ["LANG"] = "tr_TR.UTF-8", ["TZ"] = "Asia/Kathmandu" },
-        // One processor, another garbage collector, and no precompiled code.
-        new() { ["DOTNET_PROCESSOR_COUNT"] = "1", ["DOTNET_gcServer"] = "1", ["DOTNET_ReadyToRun"] = "0", ["DOTNET_TieredPGO"] =
-            "0", ["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1", ["TZ"] = "Pacific/Chatham" },
-        // Many processors, concurrent garbage collection, and a language with another number format.
-        new() { ["DOTNET_PROCESSOR_COUNT"] = "64", ["DOTNET_gcConcurrent"] = "1", ["DOTNET_TC_QuickJitForLoops"] =
-            "0", ["DOTNET_TieredPGO"] = "1", ["LC_ALL"] = "ar_EG.UTF-8", ["LANG"] = "ar_EG.UTF-8", ["TZ"] = "America/St_Johns" },
-    ];
-
-    private static Process Replay(Dictionary<string, string> environment)
-    {
-        string host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        var start = new ProcessStartInfo(host, [typeof(SimulationTests).Assembly.Location, "--seed",
-            ReplayedSeed.ToString(CultureInfo.InvariantCulture)])
-        {
-            RedirectStandardOutput = true,
-        };
-        foreach (var (name, value) in environment) start.Environment[name] = value;
-        return Process.Start(start)!;
-    }
-
+public sealed class QueenBugSimulationTests
+{
     [Theory]
     [InlineData(nameof(Mutant.SkipOneEntryOnOneMember))]
     [InlineData(nameof(Mutant.ReadWithoutWaitingForApply))]
     [InlineData(nameof(Mutant.ProposalDeliveredTwice))]
     [InlineData(nameof(Mutant.DirectorySyncForgotten))]
-    [InlineData(nameof(Mutant.VoteForShorterLog))]
-    [InlineData(nameof(Mutant.ReadWithoutQuorum))]
-    [InlineData(nameof(Mutant.MatchByIndexOnly))]
-    [InlineData(nameof(Mutant.FollowerCommitsUnchecked))]
     [InlineData(nameof(Mutant.OnlyBatchesHaveLevels))]
+    public void Known_bug_is_found(string mutant) =>
+        Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
+}
+
+public sealed class StoreBugSimulationTests
+{
+    [Theory]
     [InlineData(nameof(Mutant.PutOnDeadLease))]
     [InlineData(nameof(Mutant.WatchLosesOneRevision))]
+    public void Known_bug_is_found(string mutant) =>
+        Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
+}
+
+public sealed class ControlBugSimulationTests
+{
+    [Theory]
     [InlineData(nameof(Mutant.DecidesKeysInFlight))]
     [InlineData(nameof(Mutant.GuardsAreForgotten))]
     [InlineData(nameof(Mutant.SilentNodeLosesPodsAtOnce))]
