@@ -50,7 +50,7 @@ public sealed class DroneLifeTests
     [Fact]
     public async Task Drone_that_cannot_reach_the_queens_warns()
     {
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(hasShortSession: true);
         await drone.UntilAsync("ready", () => drone.Daemon.IsReady);
 
         drone.Queens.Unreachable = true;

@@ -19,7 +19,7 @@ public sealed class EventSenderTests
         foreach (string reason in reasons) sender.Send(new PodEvent(pod, false, reason, reason));
         using var stop = new CancellationTokenSource();
         Task sending = sender.RunAsync(stop.Token);
-        while (queens.Events.Count < reasons.Length) await Task.Yield();
+        await Poll.UntilAsync(() => queens.Events.Count >= reasons.Length, "all events");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
         // The API lists events by name.

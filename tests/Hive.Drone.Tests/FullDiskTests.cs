@@ -14,7 +14,7 @@ public sealed class FullDiskTests
         MountFolder.Run("mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", data);
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: data);
         drone.Queens.Put(TestPods.Shell("old", "exec sleep 600"));
-        await drone.UntilAsync("ready", () => IsReady(drone, "old"), 60);
+        await drone.UntilAsync("ready", () => IsReady(drone, "old"));
         MountFolder.Run("sh", "-c", $"cat /dev/zero > {filler} 2>/dev/null; true");
 
         await drone.StopAsync();
@@ -22,12 +22,12 @@ public sealed class FullDiskTests
         // This pod is larger than the rest of the journal's last block.
         drone.Queens.Put(TestPods.Shell("new", "exec sleep 600 #" + new string('x', 10_000)));
 
-        await drone.UntilAsync("the journal fails", () => Logged(drone, "journal cannot be written"), 60);
+        await drone.UntilAsync("the journal fails", () => Logged(drone, "journal cannot be written"));
         await drone.UntilAsync("pressure",
-            () => drone.Queens.Node!.Status.Conditions.Any(c => c is { Type: "DiskPressure", Status: "True" }), 60);
-        await drone.UntilAsync("a session", () => drone.Daemon.IsReady, 60);
+            () => drone.Queens.Node!.Status.Conditions.Any(c => c is { Type: "DiskPressure", Status: "True" }));
+        await drone.UntilAsync("a session", () => drone.Daemon.IsReady);
         File.Delete(filler);
-        await drone.UntilAsync("the journal is written", () => Logged(drone, "journal is written again"), 60);
+        await drone.UntilAsync("the journal is written", () => Logged(drone, "journal is written again"));
         Assert.Contains("xxxxx", File.ReadAllText(Path.Combine(data, "journal", "drone.journal")), StringComparison.Ordinal);
         Assert.False(drone.Daemon.Failure.IsCompleted);
         Assert.False(Logged(drone, "deadline of the session"));

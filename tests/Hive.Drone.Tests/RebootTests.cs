@@ -35,12 +35,12 @@ public sealed class RebootTests
                 Volumes = [new Volume { Name = "memory", EmptyDir = new EmptyDirVolumeSource { Medium = StorageMedium.Memory } }],
             },
         });
-        await drone.UntilAsync("ready", () => IsReady(drone, "pod"), 60);
+        await drone.UntilAsync("ready", () => IsReady(drone, "pod"));
 
         await PowerOffAsync(drone);
         await drone.StartAgainAsync();
 
-        await drone.UntilAsync("ready again", () => Of(drone, "pod") is { RestartCount: 1, Ready: true }, 60);
+        await drone.UntilAsync("ready again", () => Of(drone, "pod") is { RestartCount: 1, Ready: true });
         Assert.Equal(1, drone.Queens.StatusOf("pod").InitContainerStatuses[0].RestartCount);
     }
 
@@ -68,13 +68,13 @@ public sealed class RebootTests
                 ],
             },
         });
-        await drone.UntilAsync("started", () => File.Exists(said) && IsReady(drone, "pod"), 60);
+        await drone.UntilAsync("started", () => File.Exists(said) && IsReady(drone, "pod"));
 
         await PowerOffAsync(drone);
         drone.Queens.Unreachable = true;
         await drone.StartAgainAsync();
 
-        await drone.UntilAsync("started again", () => File.ReadAllText(said) == "hello hello\nhello hello\n", 60);
+        await drone.UntilAsync("started again", () => File.ReadAllText(said) == "hello hello\nhello hello\n");
     }
 
     private static async Task PowerOffAsync(DroneUnderTest drone)

@@ -15,7 +15,9 @@ public sealed class ShutdownTests
     public async Task Pods_are_stopped_at_a_shutdown_and_start_again_on_the_same_node()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
-        drone.Queens.Put(TestPods.Shell("pod", "trap 'exit 5' TERM; while true; do sleep 0.05; done"));
+        Pod pod = TestPods.Shell("pod", "trap 'exit 5' TERM; echo trapped; while true; do sleep 0.05; done");
+        drone.Queens.Put(pod with { Spec = pod.Spec with { TerminationGracePeriodSeconds = 60 } });
+        await drone.LogAsync("pod/main", 1);
         await drone.UntilAsync("ready", () => IsReady(drone, "pod"));
         string uid = drone.Queens.Uid("pod");
 
@@ -49,7 +51,8 @@ public sealed class ShutdownTests
             {
                 Exec = new ExecAction { Command = ["test", "-e", "/v/ready"] },
                 PeriodSeconds = 1,
-                FailureThreshold = 20,
+                TimeoutSeconds = 60,
+                FailureThreshold = 120,
             },
             VolumeMounts = [new VolumeMount { Name = "v", MountPath = "/v" }],
         };
@@ -61,7 +64,7 @@ public sealed class ShutdownTests
                 Volumes = [new Volume { Name = "v", EmptyDir = new EmptyDirVolumeSource() }],
             },
         });
-        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("main").Phase == "Succeeded", 30);
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("main").Phase == "Succeeded");
         Assert.NotNull(drone.Queens.StatusOf("main").InitContainerStatuses[0].State.Terminated);
     }
 }

@@ -24,7 +24,7 @@ public sealed class DevicePluginTests
         {
             Spec = first.Spec with { InitContainers = [Container(1, """test "$DEVICES" = c""") with { Name = "init" }] },
         });
-        await drone.UntilAsync("first is ready", () => IsReady(drone, "first"), 60);
+        await drone.UntilAsync("first is ready", () => IsReady(drone, "first"));
         Assert.Equal(2, plugin.PreStarts);
 
         await drone.StopAsync();
@@ -35,12 +35,12 @@ public sealed class DevicePluginTests
         await ShowsAsync(drone, capacity: 0, allocatable: 0);
         await using var again = new TestPlugin(drone.VarFolder);
         await again.StartAsync("a", "b", "c");
-        await drone.UntilAsync("second is ready", () => IsReady(drone, "second"), 60);
+        await drone.UntilAsync("second is ready", () => IsReady(drone, "second"));
 
         drone.Queens.Put(Asking("third", 1, "c"));
         await WaitsAsync(drone, "third", "too few free and healthy devices");
         drone.Queens.Delete("first", 0);
-        await drone.UntilAsync("third is ready", () => IsReady(drone, "third"), 60);
+        await drone.UntilAsync("third is ready", () => IsReady(drone, "third"));
 
         again.List("a", "b!", "c");
         await ShowsAsync(drone, capacity: 3, allocatable: 2);
@@ -85,10 +85,10 @@ public sealed class DevicePluginTests
     ]);
 
     private static Task WaitsAsync(DroneUnderTest drone, string pod, string reason) =>
-        drone.UntilAsync(reason, () => Of(drone, pod)?.State.Waiting?.Message.Contains(reason, StringComparison.Ordinal) == true, 60);
+        drone.UntilAsync(reason, () => Of(drone, pod)?.State.Waiting?.Message.Contains(reason, StringComparison.Ordinal) == true);
 
     private static Task ShowsAsync(DroneUnderTest drone, long capacity, long allocatable) =>
         drone.UntilAsync($"{allocatable} of {capacity} devices", () => drone.Queens.Node?.Status is { } status
             && status.Capacity.TryGetValue(TestPlugin.Resource, out Quantity all)
-            && (all.Value, status.Allocatable[TestPlugin.Resource].Value) == (capacity, allocatable), 60);
+            && (all.Value, status.Allocatable[TestPlugin.Resource].Value) == (capacity, allocatable));
 }

@@ -20,7 +20,7 @@ public abstract class PodFieldTests(IPodEngine engine, RuntimeAbilities column)
         using var host = new MountFolder();
         host.Disk("inner");
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
-        await drone.UntilAsync("registered", () => drone.Daemon.IsReady, 60);
+        await drone.UntilAsync("registered", () => drone.Daemon.IsReady);
         drone.Queens.RuntimeClasses["usual"] = new RuntimeClass { Handler = "runc" };
         bool isolates = !column.Missing.HasFlag(PodFeatures.Unprivileged);
         var wrong = new List<string>();
@@ -47,14 +47,14 @@ public abstract class PodFieldTests(IPodEngine engine, RuntimeAbilities column)
         bool Says(string words) => drone.Queens.EventsOf(sample.Name).Any(
             news => news.Type == "Warning" && news.Message.Contains($"{words} {row?.What} ({row?.Fields})", StringComparison.Ordinal));
         drone.Queens.Put(PodOf(sample, engine.Shell, host));
-        await drone.UntilAsync($"{sample.Name} has a result", () => Seen() is not null || Says("asks for"), 120);
+        await drone.UntilAsync($"{sample.Name} has a result", () => Seen() is not null || Says("asks for"));
 
         bool isMissing = row is not null && column.Missing.HasFlag(row.Feature);
         bool mayLack = isMissing || (row is not null && column.Conditional.HasFlag(row.Feature));
         if (!isMissing && Seen() == sample.Sees) return null;
         if (!mayLack) return $"{sample.Name} sees \"{Seen()}\", not \"{sample.Sees}\"";
         bool isWarned = column.Warned.HasFlag(row!.Feature);
-        await drone.UntilAsync($"{sample.Name} sees \"{Seen()}\" and is told why", () => Says(isWarned ? "runs without" : "asks for"), 60);
+        await drone.UntilAsync($"{sample.Name} sees \"{Seen()}\" and is told why", () => Says(isWarned ? "runs without" : "asks for"));
         string phase = drone.Queens.StatusOf(sample.Name).Phase;
         return (phase == PodPhase.Pending) != isWarned ? null : $"{sample.Name} is {phase}";
     }

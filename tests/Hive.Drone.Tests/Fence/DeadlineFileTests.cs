@@ -10,13 +10,13 @@ public sealed class DeadlineFileTests
     [Fact]
     public async Task Deadline_is_rewritten_only_while_there_is_a_unique_pod()
     {
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(hasShortSession: true);
         string file = Path.Combine(drone.Directory, "deadline");
         drone.Queens.Put(TestPods.Shell("many", "exec sleep 600"));
         await drone.UntilAsync("a pod and a deadline", () => IsReady(drone, "many") && File.Exists(file));
         string first = File.ReadAllText(file);
 
-        await PassRenewalsAsync(drone, (int)(QueensInMemory.SessionLife / DroneLimits.RenewEvery) + 1);
+        await PassRenewalsAsync(drone, (int)(QueensInMemory.ShortSession / DroneLimits.RenewEvery) + 1);
         Assert.Equal(first, File.ReadAllText(file));
 
         // The stored deadline has passed by now. It must not end this pod.
@@ -32,6 +32,6 @@ public sealed class DeadlineFileTests
     private static Task PassRenewalsAsync(DroneUnderTest drone, int count)
     {
         long last = drone.Queens.LastRenewal + count;
-        return drone.UntilAsync($"{count} renewals", () => drone.Queens.LastRenewal >= last, 60);
+        return drone.UntilAsync($"{count} renewals", () => drone.Queens.LastRenewal >= last);
     }
 }

@@ -178,7 +178,7 @@ public sealed class PullProtocolTests : IAsyncLifetime, IDisposable
             if (ScriptedRegistry.AsksForBigLayer(http)) await Task.Delay(Timeout.Infinite, http.RequestAborted);
             return false;
         };
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var stop = new CancellationTokenSource(Poll.Limit);
         Pod pod = TestPods.Web("web");
         var desired = new DesiredPod(new PodUid("u"), pod, new Revision(1));
         var order = new Order.EnsureImage(desired.Uid, 1, "", desired, "web", "shop", PullPolicy.Always, true);

@@ -90,7 +90,7 @@ public sealed partial class RealRegistry : IAsyncLifetime, IDisposable
             if (Listening().Match(line.Data ?? "") is { Success: true } match) listening.TrySetResult(match.Groups[1].Value);
         };
         _server.BeginErrorReadLine();
-        Host = await listening.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        Host = await listening.Task.WaitAsync(Poll.Limit);
     }
 
     [GeneratedRegex(@"listening on (127\.0\.0\.1:\d+)")]

@@ -106,7 +106,7 @@ public sealed class RealRegistryTests(RealRegistry registry) : IClassFixture<Rea
 
         drone.Queens.Put(pod with { Spec = pod.Spec with { ImagePullSecrets = [new LocalObjectReference { Name = "login" }] } });
 
-        await drone.UntilAsync("ran", () => drone.Queens.StatusOf("pulled").Phase == PodPhase.Succeeded, 60);
+        await drone.UntilAsync("ran", () => drone.Queens.StatusOf("pulled").Phase == PodPhase.Succeeded);
         Assert.Equal("1234\n", Shown.Of(drone, "pulled")!.State.Terminated!.Message);
     }
 

@@ -17,12 +17,12 @@ public sealed class PausedContainerdTests(ContainerdEngine engine)
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
         var probe = new Probe { Exec = new() { Command = ["sh", "-c", ":"] }, PeriodSeconds = 1, TimeoutSeconds = 5, FailureThreshold = 1 };
         drone.Queens.Put(TestPods.Shell("pod", "exec sleep 600", c => c with { Image = engine.Shell, LivenessProbe = probe }));
-        await drone.UntilAsync("ready", () => IsReady(drone, "pod"), 60);
+        await drone.UntilAsync("ready", () => IsReady(drone, "pod"));
 
         await engine.SignalAsync("STOP");
         try
         {
-            await drone.UntilAsync("the probe has no result", () => drone.Queens.HasEventThatSays("Liveness probe errored"), 60);
+            await drone.UntilAsync("the probe has no result", () => drone.Queens.HasEventThatSays("Liveness probe errored"));
         }
         finally
         {
@@ -30,7 +30,7 @@ public sealed class PausedContainerdTests(ContainerdEngine engine)
         }
 
         drone.Queens.Put(TestPods.Shell("later", "exec sleep 600", c => c with { Image = engine.Shell }));
-        await drone.UntilAsync("the engine works again", () => IsReady(drone, "later"), 60);
+        await drone.UntilAsync("the engine works again", () => IsReady(drone, "later"));
         Assert.True(Of(drone, "pod") is { RestartCount: 0, Ready: true });
     }
 
@@ -45,10 +45,10 @@ public sealed class PausedContainerdTests(ContainerdEngine engine)
 
         await drone.StartAgainAsync();
 
-        await drone.UntilAsync("not ready", () => LateDockerTests.ReadyOf(drone)?.Message == "the container runtime does not answer", 60);
+        await drone.UntilAsync("not ready", () => LateDockerTests.ReadyOf(drone)?.Message == "the container runtime does not answer");
         drone.Queens.Put(TestPods.Shell("pod", "exec sleep 600", c => c with { Image = engine.Shell }));
         File.CreateSymbolicLink(socket, engine.Socket);
-        await drone.UntilAsync("the pod is ready", () => IsReady(drone, "pod"), 60);
+        await drone.UntilAsync("the pod is ready", () => IsReady(drone, "pod"));
     }
 }
 
@@ -68,9 +68,9 @@ public sealed class LateDockerTests(DockerEngine engine) : IDisposable
         await drone.StartAgainAsync();
 
         Assert.Equal("docker", drone.Daemon.RuntimeName);
-        await drone.UntilAsync("not ready", () => ReadyOf(drone)?.Message == "the container runtime does not answer", 60);
+        await drone.UntilAsync("not ready", () => ReadyOf(drone)?.Message == "the container runtime does not answer");
         File.CreateSymbolicLink(_socket, engine.Socket);
-        await drone.UntilAsync("ready", () => ReadyOf(drone)?.Status == "True", 60);
+        await drone.UntilAsync("ready", () => ReadyOf(drone)?.Status == "True");
         Assert.Matches(@"^docker://\d", drone.Queens.Node!.Status.NodeInfo.ContainerRuntimeVersion);
     }
 
@@ -81,7 +81,7 @@ public sealed class LateDockerTests(DockerEngine engine) : IDisposable
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync("auto", _socket);
         if (hasPod) drone.Queens.Put(TestPods.Shell("pod", "exec sleep 600"));
-        await drone.UntilAsync("ready", () => !hasPod || IsReady(drone, "pod"), 60);
+        await drone.UntilAsync("ready", () => !hasPod || IsReady(drone, "pod"));
         await drone.StopAsync();
         File.CreateSymbolicLink(_socket, engine.Socket);
 
@@ -93,9 +93,7 @@ public sealed class LateDockerTests(DockerEngine engine) : IDisposable
     [Fact]
     public async Task Request_is_repeated_in_the_API_version_that_the_engine_demands()
     {
-        using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        listener.Bind(new UnixDomainSocketEndPoint(_socket));
-        listener.Listen();
+        await using var listener = MockServer.Unix(_socket);
         using var connection = new EngineConnection(_socket);
 
         Task<EngineAnswer<string>> asked =
@@ -112,9 +110,9 @@ public sealed class LateDockerTests(DockerEngine engine) : IDisposable
     internal static NodeCondition? ReadyOf(DroneUnderTest drone) => drone.Queens.Node?.Status.Conditions.First(c => c.Type == "Ready");
 
     /// <summary>Returns the request.</summary>
-    internal static async Task<string> AnswerAsync(Socket listener, string status, string body)
+    internal static async Task<string> AnswerAsync(MockServer listener, string status, string body)
     {
-        using Socket client = await listener.AcceptAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        using Socket client = await listener.NextAsync();
         byte[] request = new byte[4096];
         int length = await client.ReceiveAsync(request);
         await client.SendAsync(Encoding.ASCII.GetBytes(

@@ -88,9 +88,7 @@ public sealed class DockerVersionTests
     public async Task Newest_common_API_version_is_used_and_given_up_after_a_downgrade()
     {
         string socket = Path.Combine(Path.GetTempPath(), $"hive-version-{Path.GetRandomFileName()}");
-        using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        listener.Bind(new UnixDomainSocketEndPoint(socket));
-        listener.Listen();
+        await using var listener = MockServer.Unix(socket);
         using var connection = new EngineConnection(socket, patience: TimeSpan.FromSeconds(60));
 
         Task<(string? Version, string Problem)> greeting = connection.TryVersionAsync(CancellationToken.None);

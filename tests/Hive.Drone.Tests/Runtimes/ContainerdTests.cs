@@ -28,7 +28,7 @@ public sealed class ContainerdPrivilegeTests(ContainerdEngine engine)
             "busybox mkdir /m; (busybox mount -t tmpfs none /m && echo allowed || echo refused) >/dev/termination-log; exit 1",
             c => c with { Image = engine.Shell, SecurityContext = new SecurityContext { Privileged = privileged } }, "Never"));
 
-        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("mounter").Phase == PodPhase.Failed, 40);
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("mounter").Phase == PodPhase.Failed);
         Assert.Equal(result, Shown.Of(drone, "mounter")!.State.Terminated!.Message);
     }
 }

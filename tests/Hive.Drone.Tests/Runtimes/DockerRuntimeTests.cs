@@ -24,7 +24,7 @@ public sealed class DockerRuntimeTests(DockerEngine engine) : EngineRuntimeTests
         {
             await using DroneUnderTest drone = await DroneUnderTest.StartAsync("docker", own.Socket);
             drone.Queens.Put(TestPods.Web("web"));
-            await drone.UntilAsync("ready", () => IsReady(drone, "web"), 40);
+            await drone.UntilAsync("ready", () => IsReady(drone, "web"));
             string container = Of(drone, "web")!.ContainerID["docker://".Length..];
             int[] lost = ProcessesOf(container);
             Assert.NotEmpty(lost);
@@ -37,10 +37,10 @@ public sealed class DockerRuntimeTests(DockerEngine engine) : EngineRuntimeTests
             await own.StartAsync();
             if (removed) await drone.StartAgainAsync();
 
-            if (removed) await drone.UntilAsync("removed", () => drone.Queens.Removed.Contains("web"), 60);
-            else await drone.UntilAsync("what was lost is dead", () => !lost.Intersect(ProcessesOf(container)).Any(), 60);
+            if (removed) await drone.UntilAsync("removed", () => drone.Queens.Removed.Contains("web"));
+            else await drone.UntilAsync("what was lost is dead", () => !lost.Intersect(ProcessesOf(container)).Any());
             Assert.Empty(lost.Intersect(ProcessesOf(container)));
-            if (!removed) await drone.UntilAsync("ready again", () => IsReady(drone, "web"), 60);
+            if (!removed) await drone.UntilAsync("ready again", () => IsReady(drone, "web"));
         }
         finally
         {
@@ -53,20 +53,27 @@ public sealed class DockerRuntimeTests(DockerEngine engine) : EngineRuntimeTests
     public async Task Unique_pod_that_started_while_the_engine_crashed_ends_with_its_session()
     {
         await using var way = new EngineWay(engine.Socket);
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync("docker", way.Socket);
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync("docker", way.Socket, hasShortSession: true);
         // The second start is that of the container, after that of the sandbox.
         Task lost = way.LoseAnswerToStartAsync(2);
         Pod only = TestPods.Web("only");
         drone.Queens.Put(only with { Metadata = only.Metadata with { Annotations = StringMap.Of(("hive.io/unique", "true")) } });
-        await lost.WaitAsync(TimeSpan.FromSeconds(40));
-        string container = Assert.Single(await engine.RunningOfAsync("only", "web"));
-        Assert.NotEmpty(ProcessesOf(container));
+        await lost.WaitAsync(Poll.Limit);
+        try
+        {
+            string container = Assert.Single(await engine.RunningOfAsync("only", "web"));
+            Assert.NotEmpty(ProcessesOf(container));
 
-        drone.Queens.Unreachable = true;
-        await drone.UntilAsync("its program is dead", () => ProcessesOf(container).Length == 0, 30);
-        way.Mend();
+            drone.Queens.Unreachable = true;
+            await drone.UntilAsync("its program is dead", () => ProcessesOf(container).Length == 0);
+        }
+        finally
+        {
+            // Without its engine, the drone's disposal would fail too, and hide the first failure.
+            way.Mend();
+        }
         drone.Queens.Unreachable = false;
-        await drone.UntilAsync("it is back under a new session", () => IsReady(drone, "only"), 40);
+        await drone.UntilAsync("it is back under a new session", () => IsReady(drone, "only"));
     }
 
     /// <summary>The running processes of a container, from its control group.</summary>

@@ -15,11 +15,11 @@ public abstract class EngineOutageTests(IContainerEngine engine)
     public async Task Unique_pod_ends_with_its_session_even_if_the_engine_does_not_respond(bool hangs)
     {
         await using var way = new EngineWay(engine.Socket);
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, way.Socket);
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, way.Socket, hasShortSession: true);
         drone.Queens.Put(TestPods.Web("other"));
         Pod only = TestPods.Web("only");
         drone.Queens.Put(only with { Metadata = only.Metadata with { Annotations = StringMap.Of(("hive.io/unique", "true")) } });
-        await drone.UntilAsync("both ready", () => IsReady(drone, "only") && IsReady(drone, "other"), 40);
+        await drone.UntilAsync("both ready", () => IsReady(drone, "only") && IsReady(drone, "other"));
         string at = $"http://{drone.Queens.StatusOf("only").PodIP}:8080/", otherAt = $"http://{drone.Queens.StatusOf("other").PodIP}:8080/";
         using var http = new HttpClient();
         Assert.Equal("only\n", await http.GetStringAsync(at));
@@ -27,14 +27,14 @@ public abstract class EngineOutageTests(IContainerEngine engine)
         if (hangs) way.Block();
         else await way.CutAsync();
         drone.Queens.Unreachable = true;
-        await drone.UntilAsync("its program is dead", async () => !await AnswersAsync(http, at), 30);
+        await drone.UntilAsync("its program is dead", async () => !await AnswersAsync(http, at));
         Assert.True(await AnswersAsync(http, otherAt));
 
         if (hangs) await way.CutAsync();
         way.Mend();
         drone.Queens.Unreachable = false;
         await drone.UntilAsync("it is back under a new session",
-            async () => IsReady(drone, "only") && await AnswersAsync(http, $"http://{drone.Queens.StatusOf("only").PodIP}:8080/"), 40);
+            async () => IsReady(drone, "only") && await AnswersAsync(http, $"http://{drone.Queens.StatusOf("only").PodIP}:8080/"));
     }
 
     [Fact]
@@ -43,12 +43,12 @@ public abstract class EngineOutageTests(IContainerEngine engine)
         await using var way = new EngineWay(engine.Socket);
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, way.Socket);
         drone.Queens.Put(TestPods.Web("web"));
-        await drone.UntilAsync("ready", () => IsReady(drone, "web"), 40);
+        await drone.UntilAsync("ready", () => IsReady(drone, "web"));
         await way.CutAsync();
         drone.Queens.Delete("web", 30);
         await drone.UntilAsync("the stop is ordered", () => drone.Queens.HasEvent("Killing"));
         way.Mend();
-        await drone.UntilAsync("removed", () => drone.Queens.Removed.Contains("web"), 60);
+        await drone.UntilAsync("removed", () => drone.Queens.Removed.Contains("web"));
         ContainerStateTerminated ended = drone.Queens.History.SelectMany(status => status.ContainerStatuses)
             .Select(container => container.State.Terminated).OfType<ContainerStateTerminated>().First();
         Assert.NotEqual(137, ended.ExitCode);

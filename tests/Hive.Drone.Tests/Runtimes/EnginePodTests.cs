@@ -26,8 +26,8 @@ public abstract class EnginePodTests(IContainerEngine engine)
         }
         await drone.UntilAsync("refused",
             () => Of(drone, "named")?.State.Waiting?.Message.Contains("image has non-numeric user (nobody)",
-                StringComparison.Ordinal) == true, 40);
-        await drone.UntilAsync("runs", () => drone.Queens.StatusOf("numbered").Phase == "Running", 40);
+                StringComparison.Ordinal) == true);
+        await drone.UntilAsync("runs", () => drone.Queens.StatusOf("numbered").Phase == "Running");
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
                 Volumes = [new Volume { Name = "settings", ConfigMap = new ConfigMapVolumeSource { Name = "settings" } }],
             },
         });
-        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("pod").Phase == "Failed", 40);
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("pod").Phase == "Failed");
         string words = Of(drone, "pod")!.State.Terminated!.Message;
         Assert.StartsWith("1.2.3.4\tfriend\nhello\n", words, StringComparison.Ordinal);
         Assert.EndsWith("read only\n", words, StringComparison.Ordinal);
@@ -82,11 +82,11 @@ public abstract class EnginePodTests(IContainerEngine engine)
         Pod Puller(string name) => TestPods.Shell(name, "true", c => c with { Image = registry.Image }, "Never");
 
         drone.Queens.Put(Puller("stranger"));
-        await drone.UntilAsync("refused", () => Of(drone, "stranger")?.State.Waiting?.Reason is "ErrImagePull" or "ImagePullBackOff", 40);
+        await drone.UntilAsync("refused", () => Of(drone, "stranger")?.State.Waiting?.Reason is "ErrImagePull" or "ImagePullBackOff");
         Pod pod = Puller("member");
         drone.Queens.Put(pod with { Spec = pod.Spec with { ImagePullSecrets = [new LocalObjectReference { Name = "login" }] } });
 
-        await drone.UntilAsync("pulled and ran", () => drone.Queens.StatusOf("member").Phase == PodPhase.Succeeded, 40);
+        await drone.UntilAsync("pulled and ran", () => drone.Queens.StatusOf("member").Phase == PodPhase.Succeeded);
     }
 
     [Fact]
@@ -104,8 +104,8 @@ public abstract class EnginePodTests(IContainerEngine engine)
             Spec = pod.Spec with { ImagePullSecrets = [new() { Name = "gone" }, new() { Name = "old" }, new() { Name = "new" }] },
         });
 
-        await drone.UntilAsync("pulled and ran", () => drone.Queens.StatusOf("member").Phase == PodPhase.Succeeded, 40);
-        await drone.UntilAsync("warned", () => drone.Queens.HasEventThatSays("image pull secret \"gone\""), 40);
+        await drone.UntilAsync("pulled and ran", () => drone.Queens.StatusOf("member").Phase == PodPhase.Succeeded);
+        await drone.UntilAsync("warned", () => drone.Queens.HasEventThatSays("image pull secret \"gone\""));
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
             $$$"""{"{{{registry.Host}}}":{"username":"{{{PrivateRegistry.User}}}","password":"{{{PrivateRegistry.Password}}}"}}""");
         Pod pod = TestPods.Shell("first", "sleep 600", c => c with { Image = registry.Image });
         drone.Queens.Put(pod with { Spec = pod.Spec with { ImagePullSecrets = [new() { Name = "login" }] } });
-        await drone.UntilAsync("ready", () => IsReady(drone, "first"), 60);
+        await drone.UntilAsync("ready", () => IsReady(drone, "first"));
         ContainerStatus before = Of(drone, "first")!;
         Assert.Equal(registry.PinnedImage, before.ImageID);
 
@@ -126,7 +126,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
 
         // It has no login, so it can only start from the image that the node has kept.
         drone.Queens.Put(TestPods.Shell("second", "true", c => c with { Image = before.ImageID, ImagePullPolicy = "Never" }, "Never"));
-        await drone.UntilAsync("the second has run", () => drone.Queens.StatusOf("second").Phase == PodPhase.Succeeded, 60);
+        await drone.UntilAsync("the second has run", () => drone.Queens.StatusOf("second").Phase == PodPhase.Succeeded);
         ContainerStatus after = Of(drone, "first")!;
         Assert.Equal((before.ContainerID, before.ImageID, 0, true), (after.ContainerID, after.ImageID, after.RestartCount, after.Ready));
         Assert.Equal(registry.PinnedImage, Of(drone, "second")!.ImageID);
@@ -142,7 +142,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
 
         drone.Queens.Put(pod with { Spec = pod.Spec with { RestartPolicy = "Never" } });
 
-        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("member").Phase == PodPhase.Succeeded, 40);
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("member").Phase == PodPhase.Succeeded);
         Assert.Equal("1000 2000\n", Of(drone, "member")!.State.Terminated!.Message);
     }
 
@@ -155,7 +155,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
             c => c with { Image = engine.Shell }, "Never");
         drone.Queens.Put(pod with { Spec = pod.Spec with { HostPID = true, HostIPC = true } });
 
-        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("near").Phase == PodPhase.Failed, 40);
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("near").Phase == PodPhase.Failed);
         string own = string.Concat(new[] { "pid", "ipc" }.Select(space => new FileInfo($"/proc/self/ns/{space}").LinkTarget + "\n"));
         Assert.Equal(own, Of(drone, "near")!.State.Terminated!.Message);
     }
@@ -175,7 +175,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
             },
         }));
 
-        await drone.UntilAsync("timed out", () => drone.Queens.HasEventThatSays("timed out"), 40);
+        await drone.UntilAsync("timed out", () => drone.Queens.HasEventThatSays("timed out"));
     }
 
     [Fact]
@@ -188,7 +188,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
 
         await AddOns.AddOnChecks.RunAsync(drone, "local/pod:1");
 
-        await drone.UntilAsync("evicted", () => drone.Queens.StatusOf("pod") is { Phase: "Failed", Reason: "Evicted" }, 60);
+        await drone.UntilAsync("evicted", () => drone.Queens.StatusOf("pod") is { Phase: "Failed", Reason: "Evicted" });
     }
 
     [Fact]
@@ -203,7 +203,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
             return answer.IsSuccessStatusCode
                 && JsonNode.Parse(await answer.Content.ReadAsStringAsync())?["pods"] is JsonArray { Count: 1 } pods
                 && (long)pods[0]!["containers"]![0]!["memory"]!["workingSetBytes"]! > 0;
-        }, 60);
+        });
     }
 
     [Fact]
@@ -217,9 +217,9 @@ public abstract class EnginePodTests(IContainerEngine engine)
             Pod web = TestPods.Web(name);
             drone.Queens.Put(web with { Spec = web.Spec with { RuntimeClassName = name } });
         }
-        await drone.UntilAsync("runs", () => IsReady(drone, "usual"), 40);
-        await drone.UntilAsync("the runtime is named", () => drone.Queens.HasEventThatSays("no-such-runtime"), 40);
-        await drone.UntilAsync("the class is named", () => drone.Queens.HasEventThatSays("RuntimeClass \"unknown\" not found"), 40);
+        await drone.UntilAsync("runs", () => IsReady(drone, "usual"));
+        await drone.UntilAsync("the runtime is named", () => drone.Queens.HasEventThatSays("no-such-runtime"));
+        await drone.UntilAsync("the class is named", () => drone.Queens.HasEventThatSays("RuntimeClass \"unknown\" not found"));
     }
 
     /// <summary>containerd 2.0 and later can give a pod its own users. Otherwise the pod waits, and an event names the remedy.</summary>
@@ -244,7 +244,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
         {
             isRefused = drone.Queens.HasEventThatSays("a user namespace of its own (hostUsers: false), but");
             return isRefused || drone.Queens.StatusOf("apart").Phase == PodPhase.Running;
-        }, 40);
+        });
         if (isRefused)
         {
             Assert.True(drone.Queens.HasEventThatSays("containerd 2.0 or later"));
@@ -252,7 +252,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
             return;
         }
         string map = Path.Combine(drone.Directory, "pods", pod.Metadata.Uid, "volumes", "data", "map");
-        await drone.UntilAsync("the file is written", () => File.Exists(map) && File.ReadAllText(map).Length > 0, 40);
+        await drone.UntilAsync("the file is written", () => File.Exists(map) && File.ReadAllText(map).Length > 0);
         string[] ids = File.ReadAllText(map).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(("0", "65536"), (ids[0], ids[2].Trim()));
         Assert.InRange(long.Parse(ids[1], CultureInfo.InvariantCulture), 65_536, int.MaxValue);
@@ -281,7 +281,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
         pod = pod with { Spec = pod.Spec with { Volumes = [new Volume { Name = "data", EmptyDir = new EmptyDirVolumeSource() }] } };
         string file = Path.Combine(drone.Directory, "pods", pod.Metadata.Uid, "volumes", "data", "limit");
         drone.Queens.Put(pod);
-        await drone.UntilAsync("it has 64 MiB", () => File.Exists(file) && File.ReadAllText(file).Trim() == $"{64 << 20}", 40);
+        await drone.UntilAsync("it has 64 MiB", () => File.Exists(file) && File.ReadAllText(file).Trim() == $"{64 << 20}");
 
         drone.Queens.Put(pod with
         {
@@ -289,8 +289,8 @@ public abstract class EnginePodTests(IContainerEngine engine)
             Status = drone.Queens.StatusOf("grows"),
         });
 
-        await drone.UntilAsync("it has 96 MiB", () => File.ReadAllText(file).Trim() == $"{96 << 20}", 40);
-        await drone.UntilAsync("the status says so", () => $"{Of(drone, "grows")!.Resources?.Limits["memory"]}" == "96Mi", 40);
+        await drone.UntilAsync("it has 96 MiB", () => File.ReadAllText(file).Trim() == $"{96 << 20}");
+        await drone.UntilAsync("the status says so", () => $"{Of(drone, "grows")!.Resources?.Limits["memory"]}" == "96Mi");
         Assert.Equal(0, Of(drone, "grows")!.RestartCount);
     }
 
@@ -337,7 +337,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
                 }],
                 }
             });
-            await drone.UntilAsync("read", () => drone.Queens.StatusOf("reader").Phase == PodPhase.Failed, 40);
+            await drone.UntilAsync("read", () => drone.Queens.StatusOf("reader").Phase == PodPhase.Failed);
             Assert.Equal("first bytes", Of(drone, "reader")!.State.Terminated!.Message);
         }
         finally

@@ -17,7 +17,7 @@ public abstract class EngineRuntimeTests(IContainerEngine engine)
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
         drone.Queens.Put(TestPods.Web("web-a"));
         drone.Queens.Put(TestPods.Web("web-b"));
-        await drone.UntilAsync("both ready", () => IsReady(drone, "web-a") && IsReady(drone, "web-b"), 40);
+        await drone.UntilAsync("both ready", () => IsReady(drone, "web-a") && IsReady(drone, "web-b"));
         using var http = new HttpClient();
         foreach (string name in new[] { "web-a", "web-b" })
         {
@@ -33,7 +33,7 @@ public abstract class EngineRuntimeTests(IContainerEngine engine)
         Assert.Equal("web-b\n", await http.GetStringAsync($"http://{drone.Queens.StatusOf("web-b").PodIP}:8080/"));
         await drone.StartAgainAsync();
         drone.Queens.Delete("web-b", 2);
-        await drone.UntilAsync("one removed", () => drone.Queens.Removed.Contains("web-b"), 30);
+        await drone.UntilAsync("one removed", () => drone.Queens.Removed.Contains("web-b"));
         Assert.Equal((before.ContainerID, 0, true),
             (Of(drone, "web-a")!.ContainerID, Of(drone, "web-a")!.RestartCount, IsReady(drone, "web-a")));
     }
@@ -44,7 +44,7 @@ public abstract class EngineRuntimeTests(IContainerEngine engine)
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
         Pod web = TestPods.Web("terminal");
         drone.Queens.Put(web with { Spec = web.Spec with { Containers = [web.Spec.Containers[0] with { Tty = true }] } });
-        await drone.UntilAsync("ready", () => IsReady(drone, "terminal"), 40);
+        await drone.UntilAsync("ready", () => IsReady(drone, "terminal"));
         string log = await drone.LogAsync("terminal/web", 1);
         // containerd leaves out the carriage return that a terminal adds.
         Assert.Equal("sample-web listens on port 8080\n", log.Replace("\r", "", StringComparison.Ordinal));
@@ -53,7 +53,7 @@ public abstract class EngineRuntimeTests(IContainerEngine engine)
     [Fact]
     public async Task Unique_pod_with_a_start_delayed_past_its_session_needs_a_new_order()
     {
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket, hasShortSession: true);
         await HeldUpStart.IsVoidAsync(drone, TestPods.Web("only"));
     }
 
@@ -63,7 +63,7 @@ public abstract class EngineRuntimeTests(IContainerEngine engine)
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
         drone.Queens.Put(
             TestPods.Of("broken", [new Container { Name = "main", Image = "hive.io/sample-web:1", Command = ["/no-such-program"] }]));
-        await drone.UntilAsync("crash loop", () => Of(drone, "broken")?.State.Waiting?.Reason == "CrashLoopBackOff", 30);
+        await drone.UntilAsync("crash loop", () => Of(drone, "broken")?.State.Waiting?.Reason == "CrashLoopBackOff");
         ContainerStateTerminated ended = Of(drone, "broken")!.LastState.Terminated!;
         Assert.Equal(("ContainerCannotRun", 127), (ended.Reason, ended.ExitCode));
     }
@@ -75,9 +75,9 @@ public abstract class EngineRuntimeTests(IContainerEngine engine)
         drone.Queens.Put(
             TestPods.Of("never", [new Container { Name = "main", Image = "example.invalid/none:1", ImagePullPolicy = "Never" }]));
         drone.Queens.Put(TestPods.Of("pulls", [new Container { Name = "main", Image = "127.0.0.1:1/none:1" }]));
-        await drone.UntilAsync("never", () => Of(drone, "never")?.State.Waiting?.Reason == "ErrImageNeverPull", 30);
-        await drone.UntilAsync("pull", () => Of(drone, "pulls")?.State.Waiting?.Reason == "ErrImagePull", 30);
-        await drone.UntilAsync("back-off", () => Of(drone, "pulls")?.State.Waiting?.Reason == "ImagePullBackOff", 30);
+        await drone.UntilAsync("never", () => Of(drone, "never")?.State.Waiting?.Reason == "ErrImageNeverPull");
+        await drone.UntilAsync("pull", () => Of(drone, "pulls")?.State.Waiting?.Reason == "ErrImagePull");
+        await drone.UntilAsync("back-off", () => Of(drone, "pulls")?.State.Waiting?.Reason == "ImagePullBackOff");
         Assert.Contains("connection refused", Of(drone, "pulls")!.State.Waiting!.Message, StringComparison.Ordinal);
     }
 }

@@ -21,7 +21,6 @@ public sealed class HostMountTests
             BuiltInImages.Unpack(folder.Folder("programs")), ["shim", folder["spec"]], TimeSpan.FromMinutes(1), CancellationToken.None);
 
         Assert.True(shim.ExitCode == 0, shim.Output);
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!File.Exists(folder["exit"])) await Task.Delay(20, limit.Token);
+        await Poll.UntilAsync(() => File.Exists(folder["exit"]), "the end of the container");
     }
 }

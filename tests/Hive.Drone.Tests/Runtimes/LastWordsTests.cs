@@ -15,7 +15,7 @@ public sealed class LastWordsTests
         IContainerRuntime runtime = DispatchProxy.Create<IContainerRuntime, EndlessLog>();
 
         string words = await LastWords.ReadAsync(runtime, "c", CancellationToken.None, TimeSpan.FromMilliseconds(200))
-            .WaitAsync(TimeSpan.FromSeconds(20));
+            .WaitAsync(Poll.Limit);
 
         Assert.Equal("out of paper\n", words);
     }

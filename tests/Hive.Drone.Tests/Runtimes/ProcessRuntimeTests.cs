@@ -65,7 +65,8 @@ public sealed class ProcessPodTests
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
         drone.Queens.Put(TestPods.Of("noimage", [new Container { Name = "main", Image = "127.0.0.1:1/none:1" }]));
-        await drone.UntilAsync("error", () => Of(drone, "noimage")?.State.Waiting?.Reason == "ErrImagePull");
+        await drone.UntilAsync("error", () => drone.Queens.History.SelectMany(status => status.ContainerStatuses)
+            .Any(container => container.State.Waiting?.Reason == "ErrImagePull"));
         await drone.UntilAsync("back-off", () => Of(drone, "noimage")?.State.Waiting?.Reason == "ImagePullBackOff");
         Assert.Equal("Pending", drone.Queens.StatusOf("noimage").Phase);
         await drone.UntilAsync("event Failed", () => drone.Queens.HasEvent("Failed"));
@@ -81,9 +82,9 @@ public sealed class ProcessPodTests
         {
             drone.Queens.Put(TestPods.Of($"slow-{i}", [new Container { Name = "main", Image = "127.0.0.1:1/slow:1" }]));
         }
-        await drone.UntilAsync("all are pulled", () => drone.Queens.Held == DroneLimits.OrdersAtOnce, 30);
-        drone.Queens.Put(TestPods.Shell("quick", "sleep 60"));
-        await drone.UntilAsync("the other runs", () => drone.Queens.StatusOf("quick").Phase == "Running", 30);
+        await drone.UntilAsync("all are pulled", () => drone.Queens.Held == DroneLimits.OrdersAtOnce);
+        drone.Queens.Put(TestPods.Shell("quick", "sleep 600"));
+        await drone.UntilAsync("the other runs", () => drone.Queens.StatusOf("quick").Phase == "Running");
         pulled.SetResult();
     }
 }
@@ -136,7 +137,8 @@ public sealed class ProcessAdoptionTests
     public async Task Invalid_pod_does_not_affect_other_pods()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
-        Pod pod = TestPods.Shell("nonsense", "sleep 60", c => c with { VolumeMounts = [new VolumeMount { Name = "v", MountPath = "/v" }] });
+        Pod pod = TestPods.Shell("nonsense", "sleep 600",
+            c => c with { VolumeMounts = [new VolumeMount { Name = "v", MountPath = "/v" }] });
         drone.Queens.Put(pod with
         {
             Spec = pod.Spec with
@@ -145,7 +147,7 @@ public sealed class ProcessAdoptionTests
             },
         });
         await drone.UntilAsync("said so", () => drone.Queens.HasEvent("FailedMount"));
-        drone.Queens.Put(TestPods.Shell("sound", "sleep 60"));
+        drone.Queens.Put(TestPods.Shell("sound", "sleep 600"));
         await drone.UntilAsync("the other runs", () => drone.Queens.StatusOf("sound").Phase == "Running");
         Assert.Equal("Pending", drone.Queens.StatusOf("nonsense").Phase);
     }
@@ -155,7 +157,7 @@ public sealed class ProcessAdoptionTests
     {
         DroneUnderTest drone = await DroneUnderTest.StartAsync(bug: new InvalidOperationException("planted"));
         InvalidOperationException failure = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => drone.Daemon.Failure.WaitAsync(TimeSpan.FromSeconds(10)));
+            () => drone.Daemon.Failure.WaitAsync(Poll.Limit));
         Assert.Equal("planted", failure.Message);
         await drone.StopAsync();
         Directory.Delete(drone.Directory, recursive: true);
@@ -165,7 +167,7 @@ public sealed class ProcessAdoptionTests
     public async Task Container_waits_for_a_missing_config_map()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
-        drone.Queens.Put(TestPods.Shell("waits", "echo $GREETING; sleep 60", c => c with
+        drone.Queens.Put(TestPods.Shell("waits", "echo $GREETING; sleep 600", c => c with
         {
             Env = [new EnvVar
             {
@@ -271,14 +273,15 @@ public sealed class ProcessEndTests
     public async Task Deleted_pod_is_killed_after_its_grace_period()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
-        drone.Queens.Put(TestPods.Shell("polite", "trap 'echo bye; exit 0' TERM; while true; do sleep 0.05; done"));
-        drone.Queens.Put(TestPods.Shell("stubborn", "trap '' TERM; while true; do sleep 0.05; done"));
-        await drone.UntilAsync("running", () =>
-            drone.Queens.StatusOf("polite").Phase == "Running" && drone.Queens.StatusOf("stubborn").Phase == "Running");
-        drone.Queens.Delete("polite", 30);
+        drone.Queens.Put(TestPods.Shell("polite", "trap 'echo bye; exit 0' TERM; echo trapped; while true; do sleep 0.05; done"));
+        drone.Queens.Put(TestPods.Shell("stubborn", "trap '' TERM; echo trapped; while true; do sleep 0.05; done"));
+        await drone.LogAsync("polite/main", 1);
+        await drone.LogAsync("stubborn/main", 1);
+        // This grace period is longer than the test waits.
+        drone.Queens.Delete("polite", 600);
+        await drone.UntilAsync("the polite one is gone", () => drone.Queens.Removed.Contains("polite"));
         drone.Queens.Delete("stubborn", 1);
-        await drone.UntilAsync("both gone", () => drone.Queens.Removed.Count == 2, 10);
-        Assert.Equal("polite", drone.Queens.Removed[0]);
+        await drone.UntilAsync("both gone", () => drone.Queens.Removed.Count == 2);
         ContainerState killed = drone.Queens.History.Last().ContainerStatuses[0].State;
         Assert.Equal(137, killed.Terminated!.ExitCode);
         await drone.UntilAsync("nothing is left on the node",
@@ -299,19 +302,28 @@ public sealed class ProcessEndTests
     public async Task Liveness_probe_by_command_restarts_a_container_that_fails_it()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
-        drone.Queens.Put(TestPods.Shell("sick", "touch /tmp-alive; sleep 0.5; rm /tmp-alive; sleep 60", c => c with
+        var sick = new TaskCompletionSource();
+        var failed = new TaskCompletionSource();
+        await using var health = MockServer.Tcp((probe, _) =>
+            probe.SendAsync(sick.Task.IsCompleted && failed.TrySetResult() ? "no\n"u8.ToArray() : "ok\n"u8.ToArray()));
+        drone.Queens.Put(TestPods.Shell("sick", "touch /tmp-alive; sleep 600", c => c with
         {
             LivenessProbe = new Probe
             {
-                Exec = new ExecAction { Command = ["test", "-e", "/tmp-alive"] },
+                Exec = new ExecAction { Command = ["bash", "-c", $"read said </dev/tcp/127.0.0.1/{health.Port}; [ $said = ok ]"] },
                 PeriodSeconds = 1,
+                TimeoutSeconds = 60,
                 FailureThreshold = 1,
-                InitialDelaySeconds = 1,
             },
         }));
-        await drone.UntilAsync("restarted", () => Of(drone, "sick") is { RestartCount: 1, State.Running: not null });
-        await drone.UntilAsync("event Unhealthy", () => drone.Queens.HasEvent("Unhealthy"));
+        await drone.UntilAsync("three probes have run", () => health.Accepted >= 3 || drone.Queens.HasEvent("Unhealthy"));
+        Assert.False(drone.Queens.HasEvent("Unhealthy"));
+        Assert.Equal(0, Of(drone, "sick")!.RestartCount);
         Assert.False(File.Exists("/tmp-alive"));
+
+        sick.SetResult();
+        await drone.UntilAsync("event Unhealthy", () => drone.Queens.HasEvent("Unhealthy"));
+        await drone.UntilAsync("restarted", () => Of(drone, "sick") is { RestartCount: 1, State.Running: not null });
     }
 }
 
@@ -323,7 +335,7 @@ public sealed class ProcessFenceTests
     [Fact]
     public async Task Only_unique_pods_are_killed_when_the_session_cannot_be_renewed()
     {
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(hasShortSession: true);
         Pod unique = TestPods.Shell("only", "sleep 600");
         drone.Queens.Put(unique with { Metadata = unique.Metadata with { Annotations = StringMap.Of(("hive.io/unique", "true")) } });
         drone.Queens.Put(TestPods.Shell("many", "sleep 600"));
@@ -331,7 +343,7 @@ public sealed class ProcessFenceTests
             drone.Queens.StatusOf("only").Phase == "Running" && drone.Queens.StatusOf("many").Phase == "Running");
         drone.Queens.Unreachable = true;
         string Pods(string name) => Path.Combine(drone.Directory, "process", "exits", $"{drone.Queens.Uid(name)}_main_0");
-        await drone.UntilAsync("the unique one is dead", () => File.Exists(Pods("only")), 8);
+        await drone.UntilAsync("the unique one is dead", () => File.Exists(Pods("only")), TimeSpan.FromSeconds(8));
         Assert.False(File.Exists(Pods("many")));
         drone.Queens.Unreachable = false;
         await drone.UntilAsync("it is back", () => Of(drone, "only") is { RestartCount: 1, State.Running: not null });
@@ -340,7 +352,7 @@ public sealed class ProcessFenceTests
     [Fact]
     public async Task Unique_pod_with_a_start_delayed_past_its_session_needs_a_new_order()
     {
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(hasShortSession: true);
         await HeldUpStart.IsVoidAsync(drone, TestPods.Shell("only", "exec sleep 600"));
     }
 
@@ -420,11 +432,8 @@ public sealed class ProcessFenceTests
     /// Like the drone, this tries again if the container cannot be removed yet, because the shim
     /// has not released all its resources.
     /// </summary>
-    private static async Task RemoveAsync(ProcessRuntime runtime, string container)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        while ((await runtime.RemoveAsync(container, limit.Token)).Result == OrderResult.Retry) await Task.Delay(20, limit.Token);
-    }
+    private static Task RemoveAsync(ProcessRuntime runtime, string container) =>
+        Poll.UntilAsync(async () => (await runtime.RemoveAsync(container, default)).Result != OrderResult.Retry, "the removal");
 
     [Fact]
     public async Task Shim_kills_a_unique_pod_at_the_deadline_even_if_the_drone_is_frozen()
@@ -438,11 +447,8 @@ public sealed class ProcessFenceTests
             Assert.Equal(OrderOutcome.Done, await runtime.StartContainerAsync(spec, CancellationToken.None));
             Assert.Equal(ContainerPhase.Running, (await runtime.ListOwnAsync(CancellationToken.None))[0].Containers[0].Phase);
             await File.WriteAllTextAsync(deadline, "1 0 boot");
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-            while ((await runtime.ListOwnAsync(limit.Token))[0].Containers[0].Phase == ContainerPhase.Running)
-            {
-                await Task.Delay(20, limit.Token);
-            }
+            await Poll.UntilAsync(async () => (await runtime.ListOwnAsync(default))[0].Containers[0].Phase != ContainerPhase.Running,
+                "the end of the container");
             ObservedContainer ended = (await runtime.ListOwnAsync(CancellationToken.None))[0].Containers[0];
             Assert.Equal((137, 9), (ended.ExitCode, ended.Signal));
             await RemoveAsync(runtime, "u1_main_0");

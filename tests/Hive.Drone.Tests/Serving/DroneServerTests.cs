@@ -121,7 +121,7 @@ public sealed class DroneServerTests : IAsyncLifetime
         await _drone.UntilAsync("its start is held up", () => _drone.Queens.Held > 0);
         await RecordAsMadeAsync("made");
         // When the drone has seen this pod, it has also seen the other one.
-        _drone.Queens.Put(TestPods.Shell("marker", "sleep 60"));
+        _drone.Queens.Put(TestPods.Shell("marker", "sleep 600"));
         await _drone.UntilAsync("the drone has looked", () => _drone.Queens.StatusOf("marker").Phase == PodPhase.Running);
 
         using HttpClient queen = Queen();
@@ -148,12 +148,16 @@ public sealed class DroneServerTests : IAsyncLifetime
     [Fact]
     public async Task Log_options_for_follow_tail_and_timestamps_are_applied()
     {
-        _drone.Queens.Put(TestPods.Shell("talks", "echo one; echo two >&2; echo three; sleep 0.7; echo four", restart: "Never"));
-        await _drone.UntilAsync("running", () => _drone.Queens.StatusOf("talks").Phase == "Running");
+        await using var gate = MockServer.Tcp();
+        _drone.Queens.Put(TestPods.Shell("talks",
+            $"echo one; echo two >&2; echo three; bash -c 'read </dev/tcp/127.0.0.1/{gate.Port}'; echo four", restart: "Never"));
+        string before = await _drone.LogAsync("talks/main", 3);
         using HttpClient queen = Queen();
         string path = "/containerLogs/default/talks/main";
-        Assert.Equal(4, (await queen.GetStringAsync(Secure(path + "?follow=true"))).Split('\n',
-            StringSplitOptions.RemoveEmptyEntries).Length);
+        using var followed = new StreamReader(await queen.GetStreamAsync(Secure(path + "?follow=true")));
+        foreach (string line in before.TrimEnd().Split('\n')) Assert.Equal(line, await followed.ReadLineAsync().WaitAsync(Poll.Limit));
+        await (await gate.NextAsync()).SendAsync("\n"u8.ToArray());
+        Assert.Equal("four\n", await followed.ReadToEndAsync().WaitAsync(Poll.Limit));
         Assert.EndsWith("four\n", await queen.GetStringAsync(Secure(path + "?tailLines=1")), StringComparison.Ordinal);
         Assert.Equal(4, (await queen.GetStringAsync(Secure(path + "?limitBytes=4"))).Length);
         string stamped = await queen.GetStringAsync(Secure(path + "?timestamps=true&tailLines=1"));

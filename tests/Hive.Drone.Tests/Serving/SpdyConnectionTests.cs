@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text;
@@ -14,23 +13,23 @@ namespace Hive.Drone.Tests.Serving;
 public sealed class SpdyConnectionTests : IAsyncLifetime
 {
     private static readonly byte[] NoHeaders = [0x78, 0xBB, 0xE3, 0xC6, 0xA7, 0xC2, 0, 4, 0, 0xFB, 0xFF, 0, 0, 0, 0];
+    private readonly MockServer _listener = MockServer.Tcp();
     private NetworkStream _client = null!;
     private SpdyConnection _server = null!;
 
     public async Task InitializeAsync()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
         var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await client.ConnectAsync(listener.LocalEndpoint);
+        await client.ConnectAsync(_listener.Address);
         _client = new NetworkStream(client, ownsSocket: true);
-        _server = new SpdyConnection(new NetworkStream(await listener.AcceptSocketAsync(), ownsSocket: true));
+        _server = new SpdyConnection(new NetworkStream(await _listener.NextAsync(), ownsSocket: true));
     }
 
     public async Task DisposeAsync()
     {
         await _client.DisposeAsync();
         await _server.DisposeAsync();
+        await _listener.DisposeAsync();
     }
 
     [Fact]
@@ -89,7 +88,7 @@ public sealed class SpdyConnectionTests : IAsyncLifetime
     {
         SpdyStream stream = await OpenAsync(1);
         byte[] part = new byte[SubStream.BufferBytes];
-        Random.Shared.NextBytes(part);
+        new Random(1).NextBytes(part);
         Task sending = Task.Run(async () =>
         {
             for (int i = 0; i < 8; i++) await SendAsync(new SpdyFrameHeader(null, 1, i == 7, part.Length), part);
@@ -103,14 +102,12 @@ public sealed class SpdyConnectionTests : IAsyncLifetime
     [Fact]
     public async Task SPDY_inside_a_websocket_works_for_any_message_boundaries()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
         using var client = new TcpClient();
-        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
-        using TcpClient accepted = await listener.AcceptTcpClientAsync();
+        await client.ConnectAsync(_listener.Address);
+        await using var accepted = new NetworkStream(await _listener.NextAsync());
         using var near = WebSocket.CreateFromStream(client.GetStream(), new WebSocketCreationOptions());
         await using var server = new SpdyConnection(
-            new WebSocketTunnel(WebSocket.CreateFromStream(accepted.GetStream(), new WebSocketCreationOptions { IsServer = true })));
+            new WebSocketTunnel(WebSocket.CreateFromStream(accepted, new WebSocketCreationOptions { IsServer = true })));
         foreach (byte[] part in new byte[][] { [], [0x80, 3], [0, 6], [], [0, 0, 0, 4, 0, 0], [0, 7] })
         {
             await near.SendAsync(part, WebSocketMessageType.Binary, true, default);

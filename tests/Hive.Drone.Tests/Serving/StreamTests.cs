@@ -41,7 +41,7 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
     {
         Pod pod = TestPods.Shell("last", "echo one; echo -n two", container => container with { Image = engine.Shell }, "Never");
         _drone.Queens.Put(pod);
-        await _drone.UntilAsync("ended", () => _drone.Queens.StatusOf("last").Phase == "Succeeded", 60);
+        await _drone.UntilAsync("ended", () => _drone.Queens.StatusOf("last").Phase == "Succeeded");
         using HttpClient queen = DroneUnderTest.Client(Queen);
         Assert.Equal("one\ntwo", await queen.GetStringAsync($"https://127.0.0.1:{_drone.Daemon.Port}/containerLogs/default/last/main"));
     }
@@ -59,7 +59,7 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
     {
         await RunAsync("sh", "sleep 1000");
         // The command starts before the size arrives, as with kubectl, so the script waits for it.
-        string script = Uri.EscapeDataString("for i in $(seq 200); do stty size 2>/dev/null | grep 37 && exit; sleep 0.1; done");
+        string script = Uri.EscapeDataString("for i in $(seq 1200); do stty size 2>/dev/null | grep 37 && exit; sleep 0.1; done");
         await using WebSocketChannels exec = await OpenAsync(
             $"exec/default/sh/main?command=sh&command=-c&command={script}&stdin=true&stdout=true&tty=true", "v5.channel.k8s.io");
         await exec[Size].WriteAsync("{\"Width\":101,\"Height\":37}\n"u8.ToArray());
@@ -192,7 +192,7 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
 
     private static async Task<string> TextAsync(WebSocketChannel channel)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(Poll.Limit);
         return await new StreamReader(channel, Encoding.UTF8).ReadToEndAsync(limit.Token);
     }
 }

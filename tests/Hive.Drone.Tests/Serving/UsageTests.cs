@@ -20,7 +20,7 @@ public sealed class UsageTests
             using HttpResponseMessage answer = await queen.GetAsync($"https://127.0.0.1:{drone.Daemon.Port}/stats/summary");
             summary = answer.IsSuccessStatusCode ? JsonNode.Parse(await answer.Content.ReadAsStringAsync()) : null;
             return summary?["pods"]?.AsArray().Count > 0;
-        }, 40);
+        });
         JsonNode container = summary!["pods"]![0]!["containers"]![0]!;
         Assert.Equal("main", (string?)container["name"]);
         Assert.InRange((long)container["cpu"]!["usageNanoCores"]!, 10_000_000, 2_000_000_000);

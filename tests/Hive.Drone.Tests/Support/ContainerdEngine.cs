@@ -56,15 +56,8 @@ public sealed class ContainerdEngine : IContainerEngine, IAsyncLifetime
         _engine.ErrorDataReceived += (_, line) => { lock (words) words.Add(line.Data ?? ""); };
         _engine.BeginErrorReadLine();
         _engine.BeginOutputReadLine();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (await CommandAsync("ctr", "-a", Socket, "version") != 0)
-        {
-            if (_engine.HasExited || limit.IsCancellationRequested)
-            {
-                lock (words) throw new InvalidOperationException($"containerd does not answer:\n{string.Join('\n', words.TakeLast(20))}");
-            }
-            await Task.Delay(50);
-        }
+        await EngineSocket.UntilOpenAsync(_engine, Socket, words);
+        Assert.Equal(0, await CommandAsync("ctr", "-a", Socket, "--connect-timeout", "120s", "version"));
     }
 
     public Task SignalAsync(string signal) => CommandAsync("kill", $"-{signal}", $"{_engine!.Id}");
@@ -95,7 +88,7 @@ public sealed class ContainerdEngine : IContainerEngine, IAsyncLifetime
         if (_engine is not null)
         {
             await CommandAsync("kill", "-TERM", _engine.Id.ToString(CultureInfo.InvariantCulture));
-            await _engine.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
+            await _engine.WaitForExitAsync().WaitAsync(Poll.Limit);
             _engine.Dispose();
         }
         await Leftovers.ClearAwayAsync(_directory);

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Xunit;
@@ -47,15 +46,7 @@ public sealed class DockerEngine : IContainerEngine, IAsyncLifetime
         _engine.ErrorDataReceived += (_, line) => { lock (words) words.Add(line.Data ?? ""); };
         _engine.BeginErrorReadLine();
         _engine.BeginOutputReadLine();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (!await AnswersAsync())
-        {
-            if (_engine.HasExited || limit.IsCancellationRequested)
-            {
-                lock (words) throw new InvalidOperationException($"dockerd does not answer:\n{string.Join('\n', words.TakeLast(20))}");
-            }
-            await Task.Delay(50);
-        }
+        await EngineSocket.UntilOpenAsync(_engine, Socket, words);
     }
 
     /// <summary>Kills the engine; its containers continue.</summary>
@@ -88,7 +79,7 @@ public sealed class DockerEngine : IContainerEngine, IAsyncLifetime
         if (_engine is not null)
         {
             await RunAsync("kill", "-TERM", _engine.Id.ToString(System.Globalization.CultureInfo.InvariantCulture));
-            await _engine.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
+            await _engine.WaitForExitAsync().WaitAsync(Poll.Limit);
             _engine.Dispose();
         }
         await RunAsync("ip", "link", "del", _bridge);
@@ -117,21 +108,6 @@ public sealed class DockerEngine : IContainerEngine, IAsyncLifetime
         string printed = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         return printed.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-    }
-
-    private async Task<bool> AnswersAsync()
-    {
-        if (!File.Exists(Socket)) return false;
-        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(Socket));
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
     }
 
     private static async Task RunAsync(string program, params string[] arguments)

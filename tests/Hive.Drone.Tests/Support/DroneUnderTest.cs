@@ -7,6 +7,7 @@ using Hive.Network;
 using Hive.Network.Pods;
 using Hive.Network.Routes;
 using Hive.Objects;
+using Xunit;
 
 namespace Hive.Drone.Tests.Support;
 
@@ -55,9 +56,10 @@ public sealed class DroneUnderTest : IAsyncDisposable
 
     public static async Task<DroneUnderTest> StartAsync(
         string runtime = "process", string socket = "", Exception? bug = null, bool removePodsAtExit = false, string? dataFolder = null,
-        bool hasPodNetwork = false)
+        bool hasPodNetwork = false, bool hasShortSession = false)
     {
         var drone = new DroneUnderTest(runtime, socket, removePodsAtExit, dataFolder);
+        if (hasShortSession) drone.Queens.SessionLife = QueensInMemory.ShortSession;
         if (runtime == "process" && socket.Length > 0)
         {
             await BuiltInEngine.EquipAsync(drone, socket);
@@ -94,32 +96,32 @@ public sealed class DroneUnderTest : IAsyncDisposable
 
     public Task StopAsync() => Daemon.DisposeAsync().AsTask();
 
-    /// <summary>The log of a container, as soon as it has that many lines. It counts as running before its output arrives.</summary>
+    /// <summary>
+    /// The log of a container, as soon as it has that many lines. This is the way to wait until a
+    /// program has reached a point, because a container counts as running before its first command.
+    /// </summary>
     public async Task<string> LogAsync(string path, int lines)
     {
         using HttpClient queen = Client(Signer.Issue("queen-1", "hive:queens"));
         string log = "";
         await UntilAsync($"{lines} lines in the log of {path}", async () =>
-            (log = await queen.GetStringAsync($"https://127.0.0.1:{Daemon.Port}/containerLogs/default/{path}")).Count('\n') >= lines);
+        {
+            using HttpResponseMessage answer = await queen.GetAsync($"https://127.0.0.1:{Daemon.Port}/containerLogs/default/{path}");
+            log = await answer.Content.ReadAsStringAsync();
+            if (answer.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.BadRequest) return false; // It has not started yet.
+            Assert.True(answer.IsSuccessStatusCode, log);
+            return log.Count('\n') >= lines;
+        });
         return log;
     }
 
-    public Task UntilAsync(string what, Func<bool> condition, int seconds = 15) =>
-        UntilAsync(what, () => Task.FromResult(condition()), seconds);
+    public Task UntilAsync(string what, Func<bool> condition, TimeSpan? limit = null) =>
+        Poll.UntilAsync(condition, () => Describe(what), limit);
 
-    public async Task UntilAsync(string what, Func<Task<bool>> condition, int seconds = 15)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
-        while (!await condition())
-        {
-            if (limit.IsCancellationRequested)
-            {
-                throw new TimeoutException(
-                    $"not in time: {what}\n{string.Join('\n', Log.Lines)}\nevents: {string.Join('\n', Queens.Events.Select(e => $"{e.Reason}: {e.Message}"))}");
-            }
-            await Task.Delay(20);
-        }
-    }
+    public Task UntilAsync(string what, Func<Task<bool>> condition) => Poll.UntilAsync(condition, () => Describe(what));
+
+    private string Describe(string what) =>
+        $"{what}\n{string.Join('\n', Log.Lines)}\nevents: {string.Join('\n', Queens.Events.Select(e => $"{e.Reason}: {e.Message}"))}";
 
     /// <summary>A client with this certificate, or without one.</summary>
     public static HttpClient Client(X509Certificate2? certificate)
@@ -127,14 +129,14 @@ public sealed class DroneUnderTest : IAsyncDisposable
         var handler = new SocketsHttpHandler();
         handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, _) => shown is not null;
         if (certificate is not null) handler.SslOptions.ClientCertificates = [certificate];
-        return new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(20) };
+        return new HttpClient(handler) { Timeout = Poll.Limit };
     }
 
     public async ValueTask DisposeAsync()
     {
         Queens.Unreachable = false;
         foreach (string name in AllPods()) Queens.Delete(name, 0);
-        await UntilAsync("all pods gone", () => AllPods().Length == 0, 20);
+        await UntilAsync("all pods gone", () => AllPods().Length == 0);
         await Daemon.DisposeAsync();
         if (_network is not null) await _network.RemoveAsync();
         _network?.Dispose();

@@ -12,9 +12,8 @@ public sealed class EngineWay : IAsyncDisposable
 
     private readonly string _engine;
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-engine-way-").FullName;
-    private readonly List<Socket> _open = [];
-    private Task _accepting = Task.CompletedTask;
     private readonly TaskCompletionSource _answerLost = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile MockServer _server;
     private volatile bool _blocked;
     private int _startsLeft;
 
@@ -24,19 +23,12 @@ public sealed class EngineWay : IAsyncDisposable
     public EngineWay(string engine)
     {
         _engine = engine;
-        Mend();
+        _server = MockServer.Unix(Socket, ForwardAsync);
     }
 
     public string Socket => Path.Combine(_folder, "docker.sock");
 
-    public void Mend()
-    {
-        var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        listener.Bind(new UnixDomainSocketEndPoint(Socket));
-        listener.Listen();
-        lock (_open) _open.Add(listener);
-        _accepting = AcceptAsync(listener);
-    }
+    public void Mend() => _server = MockServer.Unix(Socket, ForwardAsync);
 
     /// <summary>
     /// Connections can still be opened, but no more data is forwarded, like with an engine that
@@ -49,22 +41,17 @@ public sealed class EngineWay : IAsyncDisposable
     /// answer, like an engine that crashes after it has started a container.
     /// </summary>
     /// <returns>Completes when this has happened.</returns>
-    public Task LoseAnswerToStartAsync(int number)
+    public async Task LoseAnswerToStartAsync(int number)
     {
         _startsLeft = number;
-        return _answerLost.Task;
+        await _answerLost.Task;
+        await CutAsync();
     }
 
     /// <summary>Closes all connections, and accepts no new ones.</summary>
     public async Task CutAsync()
     {
-        File.Delete(Socket);
-        lock (_open)
-        {
-            foreach (Socket socket in _open) socket.Dispose();
-            _open.Clear();
-        }
-        await _accepting;
+        await _server.DisposeAsync();
         _blocked = false;
     }
 
@@ -74,48 +61,29 @@ public sealed class EngineWay : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task AcceptAsync(Socket listener)
+    private async Task ForwardAsync(Socket near, CancellationToken closing)
     {
-        try
-        {
-            while (true)
-            {
-                Socket near = await listener.AcceptAsync(), far = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                lock (_open) _open.AddRange([near, far]);
-                await far.ConnectAsync(new UnixDomainSocketEndPoint(_engine));
-                _ = CarryAsync(near, far);
-                _ = CarryAsync(far, near);
-            }
-        }
-        catch (Exception cut) when (cut is SocketException or ObjectDisposedException)
-        {
-            return;
-        }
+        using var far = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await far.ConnectAsync(new UnixDomainSocketEndPoint(_engine), closing);
+        await Task.WhenAll(CarryAsync(near, far, closing), CarryAsync(far, near, closing));
     }
 
-    private async Task CarryAsync(Socket from, Socket to)
+    private async Task CarryAsync(Socket from, Socket to, CancellationToken closing)
     {
-        try
+        await using var source = new NetworkStream(from);
+        await using var target = new NetworkStream(to);
+        byte[] buffer = new byte[BufferBytes];
+        for (int read; (read = await source.ReadAsync(buffer, closing)) > 0;)
         {
-            await using var source = new NetworkStream(from);
-            await using var target = new NetworkStream(to);
-            byte[] buffer = new byte[BufferBytes];
-            for (int read; (read = await source.ReadAsync(buffer)) > 0;)
+            if (buffer.AsSpan(0, read).IndexOf("/start HTTP"u8) >= 0 && Interlocked.Decrement(ref _startsLeft) == 0) _unanswered = from;
+            if (to == _unanswered)
             {
-                if (buffer.AsSpan(0, read).IndexOf("/start HTTP"u8) >= 0 && Interlocked.Decrement(ref _startsLeft) == 0) _unanswered = from;
-                if (to == _unanswered)
-                {
-                    await CutAsync();
-                    _answerLost.SetResult();
-                    return;
-                }
-                if (!_blocked) await target.WriteAsync(buffer.AsMemory(0, read));
+                Block();
+                _answerLost.SetResult();
+                await Task.Delay(Timeout.Infinite, closing);
             }
-            to.Shutdown(SocketShutdown.Send);
+            if (!_blocked) await target.WriteAsync(buffer.AsMemory(0, read), closing);
         }
-        catch (Exception cut) when (cut is IOException or SocketException or ObjectDisposedException)
-        {
-            return;
-        }
+        to.Shutdown(SocketShutdown.Send);
     }
 }

@@ -25,17 +25,17 @@ internal static class HeldUpStart
             Name = "WORD",
             ValueFrom = new EnvVarSource { ConfigMapKeyRef = new ConfigMapKeySelector { Name = "settings", Key = "WORD" } },
         }));
-        await drone.UntilAsync("the start is held up", () => drone.Queens.Held > 0, 30);
+        await drone.UntilAsync("the start is held up", () => drone.Queens.Held > 0);
         HostTime held = Boottime();
         await drone.UntilAsync("the session of then would have ended, had it not been renewed",
-            () => Boottime() > held + QueensInMemory.SessionLife);
+            () => Boottime() > held + drone.Queens.SessionLife);
 
         drone.Queens.Hold = null;
         hold.SetResult();
 
         await drone.UntilAsync("the late start is void",
             () => drone.Queens.HasEventThatSays("the session of this node ended before the container could start"));
-        await drone.UntilAsync("it runs under a new order", () => drone.Queens.StatusOf(name).Phase == PodPhase.Running, 30);
+        await drone.UntilAsync("it runs under a new order", () => drone.Queens.StatusOf(name).Phase == PodPhase.Running);
     }
 
     /// <summary>The time since boot, with a precision of 10 ms.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
@@ -13,7 +14,13 @@ namespace Hive.Drone.Tests.Support;
 /// </summary>
 public sealed partial class QueensInMemory : IQueenLink
 {
-    public static readonly TimeSpan SessionLife = TimeSpan.FromSeconds(4);
+    /// <summary>For tests in which a session ends, or which count renewals.</summary>
+    public static readonly TimeSpan ShortSession = TimeSpan.FromSeconds(4);
+
+    private readonly ConcurrentQueue<PodStatus> _history = new();
+
+    /// <summary>By default so long that no session ends because the machine is busy.</summary>
+    public TimeSpan SessionLife { get; set; } = TimeSpan.FromSeconds(40);
 
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, DesiredPod> _pods = new(StringComparer.Ordinal);
@@ -28,7 +35,7 @@ public sealed partial class QueensInMemory : IQueenLink
     public SortedDictionary<string, PersistentVolume> Volumes { get; } = new(StringComparer.Ordinal);
     public SortedDictionary<string, RuntimeClass> RuntimeClasses { get; } = new(StringComparer.Ordinal);
     public List<Event> Events { get; } = [];
-    public List<PodStatus> History { get; } = [];
+    public IReadOnlyList<PodStatus> History => [.. _history];
     public List<string> Removed { get; } = [];
     public Node? Node { get; private set; }
 
@@ -172,7 +179,7 @@ public sealed partial class QueensInMemory : IQueenLink
                     outcomes.Add(new ReportOutcome(report.Uid, ReportFate.Gone));
                     continue;
                 }
-                History.Add(report.Status);
+                _history.Enqueue(report.Status);
                 if (report.Removed)
                 {
                     _pods.Remove(report.Name);

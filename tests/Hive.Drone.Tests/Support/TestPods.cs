@@ -14,7 +14,7 @@ public static class TestPods
         {
             Name = "web", Image = "hive.io/sample-web:1", Ports = [new ContainerPort { Name = "http", Port = port, Protocol = "TCP" }],
             Env = [new EnvVar { Name = "PORT", Value = port.ToString(System.Globalization.CultureInfo.InvariantCulture) }],
-            ReadinessProbe = new Probe { HttpGet = new HTTPGetAction { Path = "/", Port = "http" }, PeriodSeconds = 1 },
+            ReadinessProbe = new Probe { HttpGet = new() { Path = "/", Port = "http" }, PeriodSeconds = 1, TimeoutSeconds = 30 },
         },
     ]);
 

@@ -33,9 +33,9 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: Data);
         drone.Queens.Put(Running("fill", Publish("shell", 0), "cat /dev/zero >/f; exec sleep 600"));
 
-        await drone.UntilAsync("evicted", () => drone.Queens.StatusOf("fill") is { Phase: "Failed", Reason: "Evicted" }, 90);
+        await drone.UntilAsync("evicted", () => drone.Queens.StatusOf("fill") is { Phase: "Failed", Reason: "Evicted" });
 
-        await drone.UntilAsync("room", () => DiskCalls.SpaceAt(Data)!.Value.AvailableBytes > 90 << 20, 60);
+        await drone.UntilAsync("room", () => DiskCalls.SpaceAt(Data)!.Value.AvailableBytes > 90 << 20);
         Assert.Equal((137, "Error"), Of(drone, "fill")!.State.Terminated is { } end ? (end.ExitCode, end.Reason) : default);
     }
 
@@ -58,12 +58,12 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
                 }],
             },
         });
-        await drone.UntilAsync("running", () => Of(drone, "job")?.State.Running is not null, 60);
+        await drone.UntilAsync("running", () => Of(drone, "job")?.State.Running is not null);
 
         await FillAsync();
         _disks.Write("signs/full");
 
-        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("job").Phase == "Failed", 60);
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("job").Phase == "Failed");
         Assert.Equal(7, Of(drone, "job")!.State.Terminated!.ExitCode);
     }
 
@@ -74,10 +74,10 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
         foreach (string name in (string[])["first", "second"])
         {
             drone.Queens.Put(Running(name, Publish(name, 20), "true"));
-            await drone.UntilAsync($"{name} has run", () => drone.Queens.StatusOf(name).Phase == "Succeeded", 90);
+            await drone.UntilAsync($"{name} has run", () => drone.Queens.StatusOf(name).Phase == "Succeeded");
             drone.Queens.Delete(name, 0);
             await drone.UntilAsync("gone",
-                () => !drone.Queens.Knows(name) && Directory.GetDirectories(_disks["data/pods"]).Length == 0, 60);
+                () => !drone.Queens.Knows(name) && Directory.GetDirectories(_disks["data/pods"]).Length == 0);
         }
     }
 

@@ -53,7 +53,7 @@ public sealed class PressureTests
                 Volumes = [new Volume { Name = "v", EmptyDir = new EmptyDirVolumeSource { SizeLimit = Quantity.Parse("1Mi") } }],
             },
         });
-        await drone.UntilAsync("evicted", () => drone.Queens.StatusOf("full") is { Phase: "Failed", Reason: "Evicted" }, 40);
+        await drone.UntilAsync("evicted", () => drone.Queens.StatusOf("full") is { Phase: "Failed", Reason: "Evicted" });
         Assert.Equal("Usage of EmptyDir volume \"v\" exceeds the limit \"1Mi\". ", drone.Queens.StatusOf("full").Message);
         await drone.UntilAsync("the files are gone", () => Directory.GetDirectories(Path.Combine(drone.Directory, "pods")).Length == 0);
     }

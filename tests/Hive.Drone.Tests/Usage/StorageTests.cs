@@ -71,12 +71,12 @@ public sealed class StorageTests
         MountFolder.Run("mount", "-t", "tmpfs", "-o", "nr_inodes=4000", "tmpfs", data);
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: data);
         drone.Queens.Put(TestPods.Shell("modest", "exec sleep 600"));
-        await drone.UntilAsync("ready", () => Shown.IsReady(drone, "modest"), 60);
+        await drone.UntilAsync("ready", () => Shown.IsReady(drone, "modest"));
         Pod pod = TestPods.Shell("many", $"cd /v; seq {DiskCalls.SpaceAt(data)!.Value.FreeInodes - 150} | xargs touch; exec sleep 600",
             c => c with { VolumeMounts = [new VolumeMount { Name = "v", MountPath = "/v" }] });
         drone.Queens.Put(pod with { Spec = pod.Spec with { Volumes = [new Volume { Name = "v", EmptyDir = new() }] } });
 
-        await drone.UntilAsync("evicted", () => drone.Queens.StatusOf("many") is { Phase: "Failed", Reason: "Evicted" }, 60);
+        await drone.UntilAsync("evicted", () => drone.Queens.StatusOf("many") is { Phase: "Failed", Reason: "Evicted" });
 
         Assert.StartsWith("The node was low on resource: inodes. Threshold quantity: 200,", drone.Queens.StatusOf("many").Message,
             StringComparison.Ordinal);

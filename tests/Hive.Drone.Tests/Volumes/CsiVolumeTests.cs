@@ -170,8 +170,7 @@ public sealed class CsiVolumeTests : IAsyncLifetime
         Assert.Equal((2L << 30, "2Gi"), (_driver.Last<Expansion>().Size.Bytes, $"{Queens.Claims["c"].Status.Capacity["storage"]}"));
         using HttpClient queen = DroneUnderTest.Client(DroneUnderTest.Signer.Issue("queen-1", "hive:queens"));
         await _drone.UntilAsync("measured", async () => (await queen.GetStringAsync($"https://127.0.0.1:{_drone.Daemon.Port}/metrics"))
-            .Contains("kubelet_volume_stats_used_bytes{namespace=\"default\",persistentvolumeclaim=\"c\"} 77", StringComparison.Ordinal),
-                60);
+            .Contains("kubelet_volume_stats_used_bytes{namespace=\"default\",persistentvolumeclaim=\"c\"} 77", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -186,7 +185,7 @@ public sealed class CsiVolumeTests : IAsyncLifetime
     private void Attach() => Queens.Attach(CsiNames.Attachment(TestCsiDriver.Name, "h", _drone.NodeName),
         new() { Attached = true, AttachmentMetadata = StringMap.Of(("device", "/dev/x")) });
 
-    private Task UntilAsync(string what, Func<bool> condition) => _drone.UntilAsync(what, condition, 60);
+    private Task UntilAsync(string what, Func<bool> condition) => _drone.UntilAsync(what, condition);
 }
 
 public sealed class CsiMountTests : IDisposable

@@ -38,13 +38,13 @@ public abstract class SubPathTests(IPodEngine engine) : IDisposable
         ];
 
         drone.Queens.Put(pod with { Spec = pod.Spec with { Volumes = [.. volumes] } });
-        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("reader").Phase == PodPhase.Failed, 40);
+        await drone.UntilAsync("ended", () => drone.Queens.StatusOf("reader").Phase == PodPhase.Failed);
         string read = Of(drone, "reader")!.State.Terminated!.Message;
         drone.Queens.Delete("reader", 0);
 
         Assert.True(File.Exists(file), "the volume's file was deleted");
         Assert.True(File.Exists(onDisk), "the machine's disk was unmounted or emptied");
-        await drone.UntilAsync("nothing of the pod is left", () => Directory.GetDirectories(Path.Combine(data, "pods")).Length == 0, 40);
+        await drone.UntilAsync("nothing of the pod is left", () => Directory.GetDirectories(Path.Combine(data, "pods")).Length == 0);
         Assert.Equal("one two", read);
         Assert.Equal("one two", await File.ReadAllTextAsync(file) + await File.ReadAllTextAsync(onDisk));
     }

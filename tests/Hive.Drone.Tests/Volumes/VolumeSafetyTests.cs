@@ -21,7 +21,7 @@ public sealed class VolumeSafetyTests
     {
         Needs.Root();
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
-        Pod pod = TestPods.Shell("thief", "ls /loot; sleep 60",
+        Pod pod = TestPods.Shell("thief", "ls /loot; sleep 600",
             c => c with { VolumeMounts = [new VolumeMount { Name = "work", MountPath = "/loot", SubPath = "out" }] });
         drone.Queens.Put(pod with { Spec = pod.Spec with { Volumes = [Work], InitContainers = [Step("ln -s / /vol/out")] } });
         await drone.UntilAsync("refused", () => Of(drone, "thief")?.State.Waiting?.Reason == "CreateContainerConfigError");
@@ -50,7 +50,7 @@ public sealed class VolumeSafetyTests
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(folder, "part")).FullName, "kept"), "kept");
         await using (DroneUnderTest drone = await DroneUnderTest.StartAsync())
         {
-            Pod pod = TestPods.Shell("part", "cp /part/kept /part/$HOSTNAME; echo x > /made/x; sleep 60", c => c with
+            Pod pod = TestPods.Shell("part", "cp /part/kept /part/$HOSTNAME; echo x > /made/x; sleep 600", c => c with
             {
                 Env = [new EnvVar { Name = "WHICH", Value = "made" }],
                 VolumeMounts = [new VolumeMount { Name = "host", MountPath = "/part", SubPath = "part" }, new VolumeMount

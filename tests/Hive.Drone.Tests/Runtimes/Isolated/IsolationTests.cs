@@ -95,11 +95,11 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
 
         drone.Queens.Put(pod with { Spec = pod.Spec with { ShareProcessNamespace = sharesProcesses } });
 
-        await drone.UntilAsync("compared", () => Of(drone, "pair")?.State.Terminated is not null, 60);
+        await drone.UntilAsync("compared", () => Of(drone, "pair")?.State.Terminated is not null);
         Assert.Equal(shared, Of(drone, "pair")!.State.Terminated!.Message.Trim());
         drone.Queens.Delete("pair", 0);
         string own = Path.Combine(drone.Directory, "process");
-        await drone.UntilAsync("all is removed", () => Directory.GetFileSystemEntries(Path.Combine(own, "pods")).Length == 0, 60);
+        await drone.UntilAsync("all is removed", () => Directory.GetFileSystemEntries(Path.Combine(own, "pods")).Length == 0);
         Assert.Empty(Mounts.Below(own));
         Assert.DoesNotContain(Directory.GetDirectories(Path.Combine(own, "oci")).SelectMany(Directory.GetDirectories),
             state => state.Contains(pod.Metadata.Uid, StringComparison.Ordinal));
@@ -121,11 +121,11 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
             SecurityContext = new SecurityContext { ReadOnlyRootFilesystem = true },
             ReadinessProbe = new() { Exec = new() { Command = ["cat", "/var/log/own"] }, PeriodSeconds = 1, TimeoutSeconds = 10 },
         }]));
-        await drone.UntilAsync("ready", () => IsReady(drone, "tuned"), 60);
+        await drone.UntilAsync("ready", () => IsReady(drone, "tuned"));
 
         drone.Queens.Delete("tuned", 30);
 
-        await drone.UntilAsync("removed", () => drone.Queens.Removed.Contains("tuned"), 60);
+        await drone.UntilAsync("removed", () => drone.Queens.Removed.Contains("tuned"));
         ContainerStateTerminated ended = drone.Queens.History.SelectMany(status => status.ContainerStatuses)
             .Select(container => container.State.Terminated).OfType<ContainerStateTerminated>().First();
         Assert.Equal((3, "/new/place kept\n"), (ended.ExitCode, ended.Message));
@@ -147,10 +147,10 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
         drone.Queens.Put(Mounter("shared"));
         drone.Queens.Put(Mounter("private"));
 
-        await drone.UntilAsync("the pod's mount is here", () => File.Exists(Path.Combine(drone.Directory, "shared/out/from-pod")), 60);
+        await drone.UntilAsync("the pod's mount is here", () => File.Exists(Path.Combine(drone.Directory, "shared/out/from-pod")));
         await Script.RunAsync(drone.Directory, "mount -t tmpfs none shared/in; touch shared/in/from-machine");
-        await drone.UntilAsync("the pod has seen this one", () => drone.Queens.StatusOf("shared").Phase == PodPhase.Succeeded, 60);
-        await drone.UntilAsync("the other is refused", () => drone.Queens.HasEventThatSays("is not on a shared mount"), 60);
+        await drone.UntilAsync("the pod has seen this one", () => drone.Queens.StatusOf("shared").Phase == PodPhase.Succeeded);
+        await drone.UntilAsync("the other is refused", () => drone.Queens.HasEventThatSays("is not on a shared mount"));
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
         drone.Queens.Put(PodOf("hungry", "exec busybox dd if=/dev/zero of=/dev/null bs=100M count=1",
             """ "resources":{"limits":{"memory":"40Mi"}}"""));
 
-        await drone.UntilAsync("killed", () => Of(drone, "hungry")?.State.Terminated is { Reason: "OOMKilled", ExitCode: 137 }, 60);
+        await drone.UntilAsync("killed", () => Of(drone, "hungry")?.State.Terminated is { Reason: "OOMKilled", ExitCode: 137 });
     }
 
     [Theory]
@@ -172,7 +172,7 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
         await using DroneUnderTest drone = await StartAsync();
         Pod pod = TestPods.Shell("counted", "sleep 600", container => container with { Image = image });
         drone.Queens.Put(pod);
-        await drone.UntilAsync("ready", () => IsReady(drone, "counted"), 60);
+        await drone.UntilAsync("ready", () => IsReady(drone, "counted"));
 
         string record = Path.Combine(drone.Directory, "process", "pods", pod.Metadata.Uid, "main-0", "container.json");
         string disks = Assert.Single(JsonNode.Parse(await File.ReadAllTextAsync(record))!["Cgroups"]!.AsArray().GetValues<string>(),
@@ -191,7 +191,7 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
         drone.Queens.Put(pod with { Metadata = pod.Metadata with { Annotations = StringMap.Of(("hive.io/unique", "true")) } });
         string folder = Path.Combine(drone.Directory, "process", "pods", pod.Metadata.Uid, "main-0");
         await drone.UntilAsync("started", () => File.Exists($"{folder}/upper/started")
-            && drone.Queens.StatusOf("only").Phase == PodPhase.Running, 60);
+            && drone.Queens.StatusOf("only").Phase == PodPhase.Running);
         string members = $"{JsonNode.Parse(await File.ReadAllTextAsync($"{folder}/container.json"))!["Cgroups"]![0]}/cgroup.procs";
         Assert.True((await File.ReadAllLinesAsync(members)).Length > 1);
 
@@ -205,8 +205,20 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
             await File.WriteAllTextAsync(Path.Combine(drone.Directory, "deadline"), "1 0 boot");
         }
 
-        await drone.UntilAsync("no process is left", async () => await Script.RunAsync("/", $"cat {members} || true") == "", 60);
+        await drone.UntilAsync("no process is left", () => IsEmpty(members));
         if (cause != "shim") await drone.StartAgainAsync();
+    }
+
+    private static bool IsEmpty(string members)
+    {
+        try
+        {
+            return File.ReadAllText(members).Length == 0;
+        }
+        catch (IOException)
+        {
+            return true; // The control group was removed.
+        }
     }
 
     private Task<DroneUnderTest> StartAsync() => DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
@@ -227,7 +239,7 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
     private async Task<string> WordsOfAsync(DroneUnderTest drone, string script, string container, string pod = "")
     {
         drone.Queens.Put(PodOf("seen", "exec >/dev/termination-log\n" + script, container, pod));
-        await drone.UntilAsync("ended", () => Of(drone, "seen")?.State.Terminated is not null, 60);
+        await drone.UntilAsync("ended", () => Of(drone, "seen")?.State.Terminated is not null);
         return Of(drone, "seen")!.State.Terminated!.Message.Trim();
     }
 }

@@ -81,8 +81,7 @@ public sealed class PushedImageTests : IAsyncLifetime, IDisposable
 
     private async Task RemoveContainerAsync()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        await _runtime.StopContainerAsync(Main, null, TimeSpan.Zero, limit.Token);
-        while ((await _runtime.RemoveAsync(Main, limit.Token)).Result == OrderResult.Retry) await Task.Delay(20, limit.Token);
+        await _runtime.StopContainerAsync(Main, null, TimeSpan.Zero, CancellationToken.None).WaitAsync(Poll.Limit);
+        await Poll.UntilAsync(async () => (await _runtime.RemoveAsync(Main, default)).Result != OrderResult.Retry, "the removal");
     }
 }
