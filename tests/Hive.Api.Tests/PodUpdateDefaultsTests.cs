@@ -16,8 +16,8 @@ public sealed class PodUpdateDefaultsTests(ApiFixture api) : IClassFixture<ApiFi
     [Fact]
     public async Task Pod_with_tolerations_can_be_applied_twice()
     {
-        Task<JsonNode> ApplyAsync(HttpStatusCode expected) => ApiFixture.SendAsync(
-            api.Admin, HttpMethod.Patch, Pods + "/applied?fieldManager=test", Manifest("applied"), expected, "application/apply-patch+yaml");
+        Task<JsonNode> ApplyAsync(HttpStatusCode expected) => ApiFixture.SendAsync(api.Admin, HttpMethod.Patch,
+            Pods + "/applied?fieldManager=test", Manifest("applied"), expected, "application/apply-patch+yaml");
         JsonNode made = await ApplyAsync(HttpStatusCode.Created);
 
         Assert.Equal(SpecOf(made), SpecOf(await ApplyAsync(HttpStatusCode.OK)));

@@ -33,7 +33,7 @@ public sealed class VolumeOwnerTests : IAsyncLifetime
         await Api.CreateAsync(new Namespace { Metadata = new() { Name = "shop" } });
         PersistentVolumeClaim owner = await FilledClaimAsync("data");
         await DeleteAsync(owner);
-        await Poll.UntilAsync(async () => await Api.FindAsync<PersistentVolume>("", owner.Spec.VolumeName) is null, "the volume is deleted");
+        await Poll.UntilAsync(async () => await Api.FindAsync<PersistentVolume>("", owner.Spec.VolumeName) is null, "the volume is gone");
         await DeleteAsync(await Api.CreateAsync(Claim("default", "mine", owner.Spec.VolumeName)));
 
         ToolResult foreign = await _cluster.HiveAsync("undelete", "pvc/mine", "-n", "default");
