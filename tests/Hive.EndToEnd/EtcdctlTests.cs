@@ -159,7 +159,7 @@ public sealed class EtcdctlTests(EtcdctlTests.ThreeQueens world) : IClassFixture
     public async Task Client_without_a_certificate_of_the_cluster_is_rejected()
     {
         var stranger = new Etcdctl(Of("queen-1").Endpoint,
-            ["--cacert", Path.Combine(world.Cluster.Pki, "ca.crt"), "--command-timeout", "2s"]);
+            ["--cacert", Path.Combine(world.Cluster.Pki, "ca.crt"), "--dial-timeout", "2s", "--command-timeout", "2s"]);
         ToolResult result = await stranger.RunAsync(["get", "a"]);
         Assert.NotEqual(0, result.ExitCode);
     }

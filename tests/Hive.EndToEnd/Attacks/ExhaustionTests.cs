@@ -93,6 +93,7 @@ public sealed class ExhaustionTests(AttackedCluster world) : IClassFixture<Attac
             string answer = await reader.ReadLineAsync() ?? "";
             // Rejected before the body has arrived: because of its size, the caller, or too many requests.
             Assert.StartsWith("HTTP/1.1 4", answer, StringComparison.Ordinal);
+            Assert.DoesNotContain(" 408 ", answer, StringComparison.Ordinal);
         }));
     });
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -92,40 +93,29 @@ public sealed class IntrusionTests(AttackedCluster world) : IClassFixture<Attack
     {
         (string certificate, string key) = world.Certificate("system:node:impostor", "system:nodes", "127.0.0.1");
         using X509Certificate2 shown = X509Certificate2.CreateFromPemFile(certificate, key);
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        Task<string> heard = HearAsync(listener, shown);
+        var heard = new ConcurrentQueue<string>();
+        await using var server = MockServer.Tcp(async (connection, closing) => heard.Enqueue(await HearAsync(connection, shown, closing)));
         string profile = Path.Combine(world.Cluster.Folder, "misled.json");
-        await File.WriteAllTextAsync(profile, (world.Cluster.Profile with { Queens = [$"https://{listener.LocalEndpoint}"] }).ToJson());
+        await File.WriteAllTextAsync(profile, (world.Cluster.Profile with { Queens = [$"https://{server.Address}"] }).ToJson());
         (await Tool.RunAsync(Tool.Hive, ["--profile", profile, "get", "secrets"])).MustFail("does not belong to a queen");
-        listener.Stop();
-        Assert.Equal("", await heard);
+        await Poll.UntilAsync(() => heard.Count == server.Accepted, "the server has read all that the client sent");
+        Assert.NotEmpty(heard);
+        Assert.Equal("", string.Concat(heard));
     }
 
-    /// <summary>Everything that clients send to this server until it stops.</summary>
-    private static async Task<string> HearAsync(TcpListener listener, X509Certificate2 shown)
+    /// <summary>The first data that a client sends after the handshake.</summary>
+    private static async Task<string> HearAsync(Socket caller, X509Certificate2 shown, CancellationToken closing)
     {
-        var heard = new StringBuilder();
+        await using var tls = new SslStream(new NetworkStream(caller));
         try
         {
-            while (true)
-            {
-                using TcpClient caller = await listener.AcceptTcpClientAsync();
-                await using var tls = new SslStream(caller.GetStream());
-                try
-                {
-                    await tls.AuthenticateAsServerAsync(shown);
-                    var buffer = new byte[4096];
-                    heard.Append(Encoding.ASCII.GetString(buffer, 0, await tls.ReadAsync(buffer)));
-                }
-                catch (Exception refused) when (refused is IOException or AuthenticationException)
-                {
-                }
-            }
+            await tls.AuthenticateAsServerAsync(shown);
+            var buffer = new byte[4096];
+            return Encoding.ASCII.GetString(buffer, 0, await tls.ReadAsync(buffer, closing));
         }
-        catch (Exception stopped) when (stopped is SocketException or ObjectDisposedException)
+        catch (Exception refused) when (refused is IOException or AuthenticationException)
         {
-            return heard.ToString();
+            return "";
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Hive.EndToEnd.World;
@@ -35,12 +34,9 @@ public sealed class TroubleTests(ITestOutputHelper output)
     public async Task Command_and_page_name_each_cause_and_each_undo_heals()
     {
         Needs.Program("busybox");
-        string address = TestCluster.FreeAddresses(1)[0];
-        using var registry = new HttpListener { Prefixes = { $"http://{address}/" } };
-        registry.Start();
-        Task refusing = RefuseAllAsync(registry);
+        await using var registry = MockServer.Tcp((connection, closing) => MockHttp.AnswerAsync(connection, "404 Not Found", "", closing));
         await using TestCluster cluster = _cluster = await TestCluster.StartAsync(queens: 1, drones: 2);
-        Trouble[] troubles = TroubleCatalog.All(address);
+        Trouble[] troubles = TroubleCatalog.All($"{registry.Address}");
         Assert.True(troubles.Length >= 30);
 
         await SetUpAsync(troubles);
@@ -59,8 +55,6 @@ public sealed class TroubleTests(ITestOutputHelper output)
         await CheckConnectionsAsync();
         await CheckPageAsync(troubles);
         await UndoAllAsync(troubles, ofAdmin, ofEditor);
-        registry.Stop();
-        await refusing;
     }
 
     [Fact]
@@ -279,20 +273,4 @@ public sealed class TroubleTests(ITestOutputHelper output)
     private async Task<string> ApplyAsync(string space, string[] manifests) => (await _cluster.KubectlOfAsync("kubectl",
         string.Concat(manifests.Select(one => $"---\n{one}\n")), "apply", "-n", space.Length > 0 ? space : "default", "-f", "-"))
             .Must().Output;
-
-    private static async Task RefuseAllAsync(HttpListener registry)
-    {
-        try
-        {
-            while (true)
-            {
-                using HttpListenerResponse response = (await registry.GetContextAsync()).Response;
-                response.StatusCode = 404;
-            }
-        }
-        catch (Exception stopped) when (stopped is HttpListenerException or ObjectDisposedException && !registry.IsListening)
-        {
-            // The test has ended.
-        }
-    }
 }

@@ -58,5 +58,6 @@ public sealed class Etcdctl(string endpoint, IReadOnlyList<string> credentials)
 
     private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
-    private IEnumerable<string> All(string[] arguments) => [.. credentials, "--endpoints", Endpoint, .. arguments];
+    private IEnumerable<string> All(string[] arguments) =>
+        [.. TestCluster.EtcdctlTimeouts, .. credentials, "--endpoints", Endpoint, .. arguments];
 }

@@ -47,6 +47,9 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The etcd API with fail-over, for waits. The cluster owns this client.</summary>
     public EtcdClient Store => _store ??= Etcd();
 
+    /// <summary>The defaults of etcdctl, 2 and 5 s, are too short on a busy machine. A later option replaces these.</summary>
+    public static IReadOnlyList<string> EtcdctlTimeouts { get; } = ["--dial-timeout=60s", "--command-timeout=60s"];
+
     public string Folder { get; }
 
     /// <summary>The program for all later starts and commands.</summary>
@@ -302,7 +305,7 @@ public sealed class TestCluster : IAsyncDisposable
         return Tool.RunAsync(
             "etcdctl",
             ["--endpoints", endpoints, "--cacert", Path.Combine(Pki, "ca.crt"), "--cert", Path.Combine(Pki, "admin.crt"), "--key",
-                Path.Combine(Pki, "admin.key"), .. arguments],
+                Path.Combine(Pki, "admin.key"), .. EtcdctlTimeouts, .. arguments],
             new Dictionary<string, string> { ["ETCDCTL_API"] = "3" });
     }
 

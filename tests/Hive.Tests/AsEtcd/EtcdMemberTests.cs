@@ -134,7 +134,7 @@ public sealed class EtcdMemberTests : IAsyncLifetime, IDisposable
     private async Task OnceServingAsync(Etcdctl client, params string[] words)
     {
         await client.UntilAsync("/health", log: Logs);
-        await client.MustAsync(["--dial-timeout=60s", "--command-timeout=60s", .. words]);
+        await client.MustAsync(words);
     }
 
     private string Logs() => string.Join('\n', _running.SelectMany(running => running.Lines));

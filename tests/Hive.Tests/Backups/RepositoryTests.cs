@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Hive.Backups;
 using Hive.EndToEnd.World;
@@ -115,11 +113,11 @@ public sealed class RepositoryTests
     public async Task Hanging_repository_is_visible_and_ends_when_the_setting_is_changed()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
-        using TcpListener silent = Listen(out string address);
+        await using var silent = MockServer.Tcp();
         (await cluster.KubectlAsync("-n", "kube-system", "create", "secret", "generic", "hive-backup", "--from-literal=password=p",
             "--from-literal=AWS_ACCESS_KEY_ID=a", "--from-literal=AWS_SECRET_ACCESS_KEY=b")).Must();
-        (await cluster.HiveAsync("config", "set", "backupRepository", address)).Must();
-        using TcpClient call = await silent.AcceptTcpClientAsync().WaitAsync(Tool.Timeout);
+        (await cluster.HiveAsync("config", "set", "backupRepository", BucketOf(silent))).Must();
+        await silent.NextAsync();
 
         Assert.Contains("one is running (queen-1: opening", (await cluster.HiveAsync("status")).Must().Output, StringComparison.Ordinal);
 
@@ -132,8 +130,8 @@ public sealed class RepositoryTests
     [Fact]
     public async Task Restic_without_progress_is_ended()
     {
-        using TcpListener silent = Listen(out string text);
-        Assert.True(RepositoryAddress.TryRead(text, out RepositoryAddress? address));
+        await using var silent = MockServer.Tcp();
+        Assert.True(RepositoryAddress.TryRead(BucketOf(silent), out RepositoryAddress? address));
         Dictionary<string, string> credentials = new() { ["password"] = "p", ["AWS_ACCESS_KEY_ID"] = "a", ["AWS_SECRET_ACCESS_KEY"] = "b" };
         using var restic = new Restic(new RepositoryAccess(address, credentials), Directory.CreateTempSubdirectory("hive-test-").FullName);
 
@@ -143,14 +141,7 @@ public sealed class RepositoryTests
         Assert.Contains("made no progress", failure.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>An S3 server that never answers.</summary>
-    private static TcpListener Listen(out string address)
-    {
-        var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
-        address = $"s3:http://{silent.LocalEndpoint}/bucket";
-        return silent;
-    }
+    private static string BucketOf(MockServer server) => $"s3:http://{server.Address}/bucket";
 
     private static async Task<string> PasswordAsync(TestCluster cluster)
     {

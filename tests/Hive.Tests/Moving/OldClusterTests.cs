@@ -1,26 +1,25 @@
-using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Moving;
 using Hive.Composition;
+using Hive.EndToEnd.World;
 using Xunit;
 
 namespace Hive.Tests.Moving;
 
 /// <summary>The kubeconfig of the old cluster, and the reading of its objects.</summary>
-public sealed class OldClusterTests : IDisposable
+public sealed class OldClusterTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-old-").FullName;
-    private readonly TcpListener _server = new(IPAddress.Loopback, 0);
+    private readonly MockServer _server = MockServer.Tcp();
 
-    public OldClusterTests() => _server.Start();
+    public Task InitializeAsync() => Task.CompletedTask;
 
-    public void Dispose()
+    public async Task DisposeAsync()
     {
-        _server.Dispose();
+        await _server.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -30,7 +29,7 @@ public sealed class OldClusterTests : IDisposable
         File.WriteAllText(file, $$$"""
             current-context: c
             contexts: [{name: c, context: {cluster: c, user: u}}]
-            clusters: [{name: c, cluster: {server: 'http://{{{_server.LocalEndpoint}}}/k8s/clusters/one'}}]
+            clusters: [{name: c, cluster: {server: 'http://{{{_server.Address}}}/k8s/clusters/one'}}]
             users: [{name: u, user: { {{{user}}} }}]
             """);
         return OldCluster.OpenAsync(file, null, default);
@@ -39,14 +38,8 @@ public sealed class OldClusterTests : IDisposable
     /// <summary>Answers one request, and returns its head.</summary>
     private async Task<string> AnswerAsync(string status, string body)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        using TcpClient client = await _server.AcceptTcpClientAsync(limit.Token);
-        using var reader = new StreamReader(client.GetStream());
-        string head = "";
-        while (await reader.ReadLineAsync(limit.Token) is { Length: > 0 } line) head += line + "\n";
-        await client.GetStream().WriteAsync(
-            Encoding.UTF8.GetBytes($"HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
-        return head;
+        using Socket connection = await _server.NextAsync();
+        return await MockHttp.AnswerAsync(connection, status, body, default).WaitAsync(Poll.Limit);
     }
 
     [Fact]
