@@ -25,19 +25,65 @@ public static class Documents
 /// <summary>The commands in the documentation must work.</summary>
 public sealed partial class DocumentTests(SmallCluster small) : IClassFixture<SmallCluster>
 {
+    /// <summary>The start of each command that is run, and a pattern for what it prints. The first match counts.</summary>
+    private static readonly (string Command, string Prints)[] Outputs =
+    [
+        (". .hive/", @"\A\z"),
+        ("hive status", @"(?s)leader.*drone-1"),
+        ("hive member list", @"queen-1 .*leader"),
+        ("hive get pods", @"NAME +READY +STATUS|No resources found"),
+        ("hive apply", @"deployment.apps/web created\nservice/web created"),
+        ("hive kv put", @"\AOK\b"),
+        ("hive kv get greeting", @"\Agreeting\nhello\n\z"),
+        ("hive ui", @"https://127\.0\.0\.1:\d+/ui/"),
+        ("hive snapshot save", @"revision \d+, \d+ keys"),
+        ("hive snapshot verify", @"revisions? \d+"),
+        ("hive archive", @"reaches to revision \d+"),
+        ("hive history configmap/shades", @"deleted\n.*\.data\.sky: ""blue"" -> ""grey""\n.*created"),
+        ("hive history configmap/colours", @"deleted\n.*created"),
+        ("hive history -A", @"configmap/shades +deleted"),
+        ("hive undelete", @"configmap/colours"),
+        ("hive encryption status", @"ENCRYPTS WITH +HAS\n\S+ +first +first"),
+        ("hive encryption rotate", @"Secrets are encrypted again"),
+        ("hive plan", @"No pod would start or end"),
+        ("kubectl get nodes", @"drone-1 +Ready"),
+        ("kubectl wait", @"condition met"),
+        ("kubectl create", @"configmap/\w+ created"),
+        ("kubectl patch", @"configmap/\w+ patched"),
+        ("kubectl delete", @"configmap ""\w+"" deleted"),
+        ("etcdctl get greeting", @"\Agreeting\nhello\n\z"),
+    ];
+
     /// <summary>
-    /// Blocks marked <c>sh</c> are executed in order as one script, with a running cluster. Other
-    /// blocks need another machine, or data of the reader. On a new user's first pages, a block has
-    /// kubectl and etcdctl only if its mark names them.
+    /// Every <c>hive</c> command of a page must fit the command line. The lines of blocks marked <c>sh</c>
+    /// are also run in order, with a running cluster, and their output is checked. Other blocks need
+    /// another machine, or data of the reader. On a new user's first pages, a block has kubectl and
+    /// etcdctl only if its mark names them.
     /// </summary>
     [Theory]
     [MemberData(nameof(Documents.All), MemberType = typeof(Documents))]
     public async Task Commands_in_documents_work(string document)
     {
-        bool isFirstPage = document is "README.md" or "docs/getting-started.md";
-        string script = string.Join('\n', Commands().Matches(await Documents.ReadAsync(document)).Select(match =>
-            isFirstPage && match.Groups[1].Length == 0 ? WithoutClients(match.Groups[2].Value) : match.Groups[2].Value));
-        if (script.Length == 0) return;
+        string page = await Documents.ReadAsync(document);
+        string[] complete = DocumentedCommands.InBlocks(page), named = DocumentedCommands.InText(page);
+        Assert.True(complete.Length + named.Length > 0, "the page has no command to check");
+        string[] problems = [.. complete.Select(line => DocumentedCommands.FindProblem(line, isComplete: true))
+            .Concat(named.Select(line => DocumentedCommands.FindProblem(line, isComplete: false))).OfType<string>()];
+        Assert.True(problems.Length == 0, string.Join('\n', problems));
+
+        await RunBlocksAsync(page, isFirstPage: document is "README.md" or "docs/getting-started.md");
+    }
+
+    [Theory]
+    [InlineData("stauts", false, "no command or argument stauts")]
+    [InlineData("backup lsit", false, "no command or argument lsit")]
+    [InlineData("get pods --wide", false, "no option --wide")]
+    [InlineData("config set backupEvery", true, "Required argument missing")]
+    public void Wrong_command_is_noticed(string arguments, bool isComplete, string problem) =>
+        Assert.Contains(problem, DocumentedCommands.FindProblem(arguments, isComplete), StringComparison.Ordinal);
+
+    private async Task RunBlocksAsync(string page, bool isFirstPage)
+    {
         string folder = Directory.CreateTempSubdirectory("hive-docs-").FullName;
         var environment = new Dictionary<string, string>
         {
@@ -59,14 +105,25 @@ public sealed partial class DocumentTests(SmallCluster small) : IClassFixture<Sm
         }
         Directory.CreateSymbolicLink(Path.Combine(folder, "examples"), Path.Combine(Tool.Repository, "examples"));
 
-        ToolResult result = await Tool.RunAsync("bash", ["-ex", "-c", script], environment, folder: folder);
-
-        Assert.True(result.ExitCode == 0, result.All);
+        foreach (Match block in Commands().Matches(page))
+        {
+            bool hasClients = !isFirstPage || block.Groups[1].Length > 0;
+            foreach (string line in block.Groups[2].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            {
+                string? prints = Outputs.FirstOrDefault(output => line.StartsWith(output.Command, StringComparison.Ordinal)).Prints;
+                Assert.True(prints is not null, $"add what `{line}` prints to {nameof(Outputs)}");
+                ToolResult result =
+                    await Tool.RunAsync("bash", ["-e", "-c", hasClients ? line : WithoutClients(line)], environment, folder: folder);
+                Assert.True(result.ExitCode == 0 && Regex.IsMatch(result.Output + result.Error, prints), $"{line}: {result.All}");
+            }
+        }
         Directory.Delete(folder, recursive: true);
+        // The pages share a cluster, and the pods of one page would change the plan of another.
+        await small.Cluster.Client.DeleteAsync($"{ClusterApi.Apps}/deployments/web", null, CancellationToken.None);
+        await small.Cluster.Client.UntilAsync($"{ClusterApi.Core}/pods", pods => !pods.Items().Any(), "the pods of the page are gone");
     }
 
-    private static string WithoutClients(string block) =>
-        $"kubectl() {{ exit 127; }}; etcdctl() {{ exit 127; }}\n{block}unset -f kubectl etcdctl\n";
+    private static string WithoutClients(string line) => $"kubectl() {{ exit 127; }}; etcdctl() {{ exit 127; }}\n{line}";
 
     [GeneratedRegex(@"^```sh( [a-z ]+)?\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Commands();

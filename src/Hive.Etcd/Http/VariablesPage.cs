@@ -1,3 +1,4 @@
+using System.Runtime;
 using System.Text.Json;
 using Hive.Queen;
 using Microsoft.AspNetCore.Http;
@@ -21,6 +22,7 @@ internal sealed class VariablesPage(IQueen queen)
             json.WriteEndArray();
             WriteConsensus(json);
             WriteMemory(json);
+            WriteCollector(json);
             json.WriteEndObject();
         }
         await http.Response.BodyWriter.FlushAsync(http.RequestAborted);
@@ -36,6 +38,20 @@ internal sealed class VariablesPage(IQueen queen)
         json.WriteNumber("applied", status.Applied.Value);
         json.WriteString("lead", status.Leader.ToString());
         json.WriteString("raftState", status.IsLeader ? "StateLeader" : "StateFollower");
+        json.WriteEndObject();
+    }
+
+    /// <summary>The settings that the garbage collector really uses. A native executable reads none from a file.</summary>
+    private static void WriteCollector(Utf8JsonWriter json)
+    {
+        json.WriteStartObject("gc");
+        json.WriteBoolean("IsServerGC", GCSettings.IsServerGC);
+        json.WriteString("LatencyMode", GCSettings.LatencyMode.ToString());
+        foreach ((string name, object value) in GC.GetConfigurationVariables())
+        {
+            if (value is bool isOn) json.WriteBoolean(name, isOn);
+            else if (value is long number) json.WriteNumber(name, number);
+        }
         json.WriteEndObject();
     }
 

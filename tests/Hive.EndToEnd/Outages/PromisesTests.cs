@@ -51,5 +51,18 @@ public sealed class PromisesTests
         Assert.Equal(isAllowed, new Promises(faults, Runtime.Process).Allow(new Harm(HarmKind.OpenPolicy, 2, Seconds(second, second), "")));
     }
 
+    [Theory]
+    [InlineData(Trouble.PowerOff, 90, false)]
+    [InlineData(Trouble.PowerOff, 290, true)]
+    [InlineData(Trouble.PowerOff, 301, false)]
+    [InlineData(Trouble.QueenKilled, 150, false)]
+    public void Order_may_fail_only_between_its_fault_and_the_recovery(Trouble trouble, int second, bool isAllowed)
+    {
+        var promises = new Promises([new Fault(trouble, 2, Seconds(100, 200))], Runtime.Process);
+        var harm = new Harm(HarmKind.FailedOrder, 1, Seconds(second, second), "");
+
+        Assert.Equal(isAllowed, promises.AllowUntil(harm, healthy: TimeSpan.FromSeconds(300)));
+    }
+
     private static Period Seconds(int from, int until) => new(TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(until));
 }

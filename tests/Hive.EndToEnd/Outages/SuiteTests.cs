@@ -15,9 +15,12 @@ public sealed class SuiteTests(ITestOutputHelper output)
         string logs = TestLogs.CreateFolder("outages");
         // On a busy test machine, a drone may be silent for longer than the default.
         var options = new RackOptions(Runtime.Process, Tool.Hive, logs, ("nodeTimeout", "1m"));
-        await using var rounds = new Rounds(options, output.WriteLine) { ExcusesRequests = true };
+        await using var rounds = new Rounds(options, output.WriteLine) { IsIndependentOfSpeed = true };
 
-        string[] broken = await rounds.RunAsync([new Act(new RebootWithoutQueens(), 2, TimeSpan.Zero)], CancellationToken.None);
+        // The delay gives the round requests that no fault explains.
+        var act = new Act(new RebootWithoutQueens(), 2, TimeSpan.Zero, Delay: TimeSpan.FromSeconds(3));
+
+        string[] broken = await rounds.RunAsync([act], CancellationToken.None);
 
         Assert.True(broken.Length == 0, string.Join('\n', broken));
     }

@@ -31,6 +31,14 @@ public sealed class Promises(IReadOnlyList<Fault> faults, Runtime runtime)
         _ => false,
     };
 
+    /// <summary>Like <see cref="Allow"/>, but the faults explain failed requests exactly until the cluster was healthy again.</summary>
+    public bool AllowUntil(Harm harm, TimeSpan healthy)
+    {
+        if (harm.Kind is not (HarmKind.FailedPage or HarmKind.FailedOrder)) return Allow(harm);
+        Fault[] lasting = [.. faults.Select(fault => fault with { During = fault.During with { Until = healthy } })];
+        return harm.During.From <= healthy && new Promises(lasting, runtime).Allow(harm);
+    }
+
     /// <summary>Docker stops all containers when it starts after a crash.</summary>
     private Trouble[] StopPods => runtime == Runtime.Docker ? [PowerOff, EngineKilled] : [PowerOff];
 

@@ -13,8 +13,11 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
     private Application? _application;
     private int _count;
 
-    /// <summary>If true, any request may fail until the cluster is healthy again. The verdict then does not depend on speed.</summary>
-    public bool ExcusesRequests { get; init; }
+    /// <summary>
+    /// If true, the effects of a fault on requests last exactly until the cluster is healthy again, and not
+    /// for a fixed time. The verdict then does not depend on speed.
+    /// </summary>
+    public bool IsIndependentOfSpeed { get; init; }
 
     private Application Application => _application!;
 
@@ -68,7 +71,7 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
             await act.Situation.RunAsync(
                 new Scene(_rack, Application, traffic, hit, leading, act.Length, acts.Count == 1, say, cancellation));
         }));
-        TimeSpan recovery = await RecoverAsync(cancellation);
+        TimeSpan end = Period.Now, recovery = await RecoverAsync(cancellation);
         await traffic.StopAsync();
 
         _rows.UnionWith(traffic.AcknowledgedRows);
@@ -84,8 +87,8 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
 
         say($"healthy {recovery.TotalSeconds:0} s after the end; {traffic.Requests} requests, {traffic.AcknowledgedRows.Count} rows");
         var promises = new Promises(_rack.TakeFaults(), options.Runtime);
-        ILookup<bool, Harm> allowed = harms.ToLookup(
-            harm => promises.Allow(harm) || ExcusesRequests && harm.Kind is HarmKind.FailedPage or HarmKind.FailedOrder);
+        ILookup<bool, Harm> allowed =
+            harms.ToLookup(harm => IsIndependentOfSpeed ? promises.AllowUntil(harm, end + recovery) : promises.Allow(harm));
         foreach (string line in Summarize(allowed[true], start)) say($"allowed: {line}");
         return [.. Summarize(allowed[false], start)];
     }
