@@ -7,9 +7,12 @@ internal static class Programs
 {
     public const string CurrentVariable = "HIVE_PROGRAM";
 
+    /// <summary>The newest release, from which <see cref="Upgrades.UpgradeTests"/> upgrades. It has no stored sample.</summary>
+    public const string Last = "f884134a";
+
     private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(30);
 
-    /// <summary>The commits of all releases, oldest first.</summary>
+    /// <summary>The commits of the releases with a stored sample, oldest first.</summary>
     public static IReadOnlyList<string> Releases { get; } = ["e9952d6", "3b485d8f"];
 
     public static string Project { get; } = Path.Combine(Tool.Repository, "tests", "Hive.Releases");

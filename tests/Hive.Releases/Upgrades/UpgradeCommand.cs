@@ -35,7 +35,7 @@ internal static class UpgradeCommand
     }
 
     /// <returns>The failure, with the end of each log. Null if the scene has passed.</returns>
-    private static async Task<string?> TryAsync(Scene scene)
+    public static async Task<string?> TryAsync(Scene scene)
     {
         TestCluster? cluster = null;
         try
