@@ -21,7 +21,7 @@ internal static class ShortRun
             Members = members,
             Seed = seed,
             Time = TimeSpan.FromSeconds(10),
-            Hive = Path.Combine(AppContext.BaseDirectory, "hive"),
+            Hive = TestRun.Hive,
             Store = store.FullName,
         };
         using var told = new StringWriter();
@@ -96,7 +96,7 @@ public sealed class ShortMatrixTests
     public async Task Members_that_lose_acknowledged_data_are_detected()
     {
         var store = new DirectoryInfo(TestLogs.CreateFolder("jepsen-forgetful"));
-        string forgetful = Path.Combine(store.FullName, "forgetful-hive"), hive = Path.Combine(AppContext.BaseDirectory, "hive");
+        string forgetful = Path.Combine(store.FullName, "forgetful-hive"), hive = TestRun.Hive;
         await File.WriteAllTextAsync(forgetful,
             $"#!/bin/sh\n[ \"$1\" = queen ] && rm -rf \"${{3%/*}}/$5\" \"${{3%/*}}/pki/$5.founded\"\nexec '{hive}' \"$@\"\n");
         Platform.ProgramFile.Write(forgetful, await File.ReadAllBytesAsync(forgetful));
