@@ -12,7 +12,7 @@ switch (args)
         return 0;
     // ./test full builds the last release ahead of the tests, which have no network.
     case ["last"]:
-        Console.WriteLine(await Programs.OfAsync(Programs.Releases[^1]));
+        Console.WriteLine(await Programs.OfAsync(Programs.Last));
         return 0;
     default:
         await Console.Error.WriteLineAsync($"""
