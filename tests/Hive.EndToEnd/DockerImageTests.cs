@@ -3,33 +3,15 @@ using Xunit;
 
 namespace Hive.EndToEnd;
 
-/// <summary>An engine with the container image of Hive.</summary>
-public sealed class BuiltImage : IAsyncLifetime
-{
-    public ContainerEngine Engine { get; private set; } = null!;
-
-    public string Name { get; private set; } = "";
-
-    public async Task InitializeAsync()
-    {
-        Engine = await ContainerEngine.StartAsync();
-        var environment = new Dictionary<string, string>(Engine.Environment) { ["HIVE_BINARY"] = Tool.Hive };
-        Name = (await Tool.RunAsync(Path.Combine(Tool.Repository, "packaging", "make-image"), [], environment)).Must().Output.Trim();
-    }
-
-    public async Task DisposeAsync()
-    {
-        if (Engine is not null) await Engine.DisposeAsync();
-    }
-}
-
 /// <summary>The container image of Hive, which one command builds without a registry.</summary>
-public sealed class DockerImageTests(BuiltImage built) : IClassFixture<BuiltImage>
+public sealed class DockerImageTests
 {
     [Fact]
     public async Task Container_image_of_Hive_is_built_by_one_command()
     {
-        (ContainerEngine engine, string image) = (built.Engine, built.Name);
+        await using ContainerEngine engine = await ContainerEngine.StartAsync(bridge: false);
+
+        string image = await MakeImageAsync(engine);
 
         Assert.Contains(HiveVersion.Text, await engine.RunAsync("run", "--rm", "--network", "none", image, "version"),
             StringComparison.Ordinal);
@@ -38,7 +20,9 @@ public sealed class DockerImageTests(BuiltImage built) : IClassFixture<BuiltImag
     [Fact]
     public async Task Container_without_root_serves_a_published_port_and_keeps_its_state_in_the_volume()
     {
-        (ContainerEngine engine, string image) = (built.Engine, built.Name);
+        await using ContainerEngine engine = await ContainerEngine.StartAsync();
+        const string image = "hive:test";
+        await MakeImageAsync(engine, image);
         string published = TestCluster.FreeAddresses(1)[0];
         async Task StartAsync(string name)
         {
@@ -54,5 +38,11 @@ public sealed class DockerImageTests(BuiltImage built) : IClassFixture<BuiltImag
 
         Assert.Contains("in the volume", await engine.RunAsync("exec", "second", "hive", "kv", "get", "kept"), StringComparison.Ordinal);
         await engine.RunAsync("rm", "-f", "second");
+    }
+
+    private static async Task<string> MakeImageAsync(ContainerEngine engine, params string[] name)
+    {
+        var environment = new Dictionary<string, string>(engine.Environment) { ["HIVE_BINARY"] = Tool.Hive };
+        return (await Tool.RunAsync(Path.Combine(Tool.Repository, "packaging", "make-image"), name, environment)).Must().Output.Trim();
     }
 }

@@ -19,7 +19,7 @@ switch (args)
             usage: ./test upgrade [SCENE...]     SCENE: {string.Join(", ", UpgradeCommand.Scenes.Keys)}
                    ./test sample PROGRAM NAME    PROGRAM must exist. NAME has letters, digits and dashes, and is not taken:
                                                  {string.Join(", ", Sample.Names)}
-            {Programs.CurrentVariable} names a program to test in place of this build.
+            {TestRun.ProgramVariable} names a program to test in place of this build.
             """);
         return Misuse;
 }

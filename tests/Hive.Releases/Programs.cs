@@ -2,11 +2,9 @@ using Hive.EndToEnd.World;
 
 namespace Hive.Releases;
 
-/// <summary>The programs of the earlier releases, and the one under test.</summary>
+/// <summary>The programs of the earlier releases.</summary>
 internal static class Programs
 {
-    public const string CurrentVariable = "HIVE_PROGRAM";
-
     /// <summary>The newest release, from which <see cref="Upgrades.UpgradeTests"/> upgrades. It has no stored sample.</summary>
     public const string Last = "f884134a";
 
@@ -16,9 +14,6 @@ internal static class Programs
     public static IReadOnlyList<string> Releases { get; } = ["e9952d6", "3b485d8f"];
 
     public static string Project { get; } = Path.Combine(Tool.Repository, "tests", "Hive.Releases");
-
-    public static string Current { get; } =
-        Environment.GetEnvironmentVariable(CurrentVariable) is { Length: > 0 } given ? Path.GetFullPath(given) : Tool.Hive;
 
     /// <summary>The program of a release. It is built from the git history if it does not exist yet.</summary>
     public static async Task<string> OfAsync(string release) =>

@@ -6,7 +6,8 @@ internal sealed class Builds(Request request, Commands commands, Results results
     /// <summary>The folder that <c>./hive</c> builds into as well. The native executable is made from the same assemblies.</summary>
     public const string Managed = "artifacts/managed";
 
-    public static readonly string NativeProgram = Path.GetFullPath(Path.Combine(Managed, "bin", "Hive.Native", "release", "hive"));
+    /// <summary>As in a release, no assembly lies beside it.</summary>
+    public static readonly string NativeProgram = Path.GetFullPath(Path.Combine(Managed, "obj", "Hive.Native", "native", "hive"));
 
     /// <summary>The exit code of <c>tools/checks/check</c> if its program is not installed.</summary>
     private const int NotInstalled = 3;
@@ -27,6 +28,8 @@ internal sealed class Builds(Request request, Commands commands, Results results
         return await BuildAsync("the native build",
         [
             LargeYoungGeneration, .. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeForTests=true", .. commit,
+            // In a further node of MSBuild, the compiler would outlive an interrupted run.
+            "-m:1",
             // The code is that of a release. Only the separate file for debuggers is left out.
             "-p:NativeDebugSymbols=false", "--artifacts-path", Managed,
         ]);

@@ -33,7 +33,7 @@ public static class Tool
     /// <summary>The program under test.</summary>
     public static string Hive => TestRun.Hive;
 
-    /// <summary>The folder in which <c>./test</c> installs programs for the tests.</summary>
+    /// <summary>The folder in which <c>./test full</c> installs programs for the tests.</summary>
     public static string Installed => Environment.GetEnvironmentVariable("HIVE_TEST_TOOLS")
         ?? Path.Combine(Repository, "artifacts", "tools");
 

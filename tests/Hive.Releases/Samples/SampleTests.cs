@@ -19,7 +19,7 @@ public sealed class SampleTests
     public async Task Data_folders_of_queen_and_drone_open_whole(string sample)
     {
         Needs.Namespaces();
-        await using TestCluster cluster = await Sample.CreateClusterAsync(Programs.Current);
+        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive);
         JsonNode stored = await Sample.UnpackAsync(sample, cluster);
         using var queen = new QueenClient(cluster, Sample.Queen);
 
@@ -52,7 +52,7 @@ public sealed class SampleTests
     [MemberData(nameof(Samples))]
     public async Task Archive_is_restored_to_a_revision_in_its_log(string sample)
     {
-        await using TestCluster cluster = await Sample.CreateClusterAsync(Programs.Current);
+        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive);
         JsonNode stored = await Sample.UnpackAsync(sample, cluster);
         using var queen = new QueenClient(cluster, Sample.Queen);
 
@@ -63,7 +63,7 @@ public sealed class SampleTests
 
     private static async Task MustRestoreAsync(string sample, string backup)
     {
-        await using TestCluster cluster = await Sample.CreateClusterAsync(Programs.Current);
+        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive);
         JsonNode stored = await Sample.UnpackAsync(sample, cluster);
         using var queen = new QueenClient(cluster, Sample.Queen);
 

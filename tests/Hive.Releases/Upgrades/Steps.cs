@@ -15,7 +15,7 @@ internal static class Steps
         Assert.True(cluster.IsRunning(queen), $"{queen} has ended by itself");
         await cluster.StopAsync(queen);
         meanwhile?.Invoke();
-        cluster.Program = Programs.Current;
+        cluster.Program = Tool.Hive;
         cluster.Start(queen);
         await cluster.UntilServingAsync(queen);
         using var client = new QueenClient(cluster, queen);

@@ -24,7 +24,7 @@ internal static class UpgradeCommand
         int passed = 0;
         foreach (string name in names)
         {
-            Console.WriteLine($"== {name}: from {Scenes[name].Release} (built if it is missing) to {Programs.Current}");
+            Console.WriteLine($"== {name}: from {Scenes[name].Release} (built if it is missing) to {Tool.Hive}");
             long start = Stopwatch.GetTimestamp();
             string? failure = await TryAsync(Scenes[name]);
             if (failure is null) passed++;

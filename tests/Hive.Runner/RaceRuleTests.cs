@@ -1,0 +1,64 @@
+using System.Text.RegularExpressions;
+using Xunit;
+
+namespace Hive.Runner;
+
+/// <summary>Keeps the known causes of races out of the tests. Each rule names what to use, and the files that have a reason not to.</summary>
+public sealed class RaceRuleTests
+{
+    private static readonly string[] Unchecked = ["Harness/", "Hive.Runner/", "Hive.Benchmarks/"];
+
+    [Fact]
+    public void No_test_accepts_connections_by_itself() => MustNotUse(
+        @"HttpListener|\.Accept(Socket|TcpClient)(Async)?\(|\.AcceptAsync\(", "Use MockServer, which owns its loop.",
+        // Each takes one connection, and awaits it before the listener is closed.
+        "Hive.EndToEnd/Outages/OldTcpFlowTests.cs", "Hive.Tests/AsEtcd/ForeignTlsTests.cs");
+
+    [Fact]
+    public void No_test_sleeps() => MustNotUse(
+        @"Task\.Delay\((?!Timeout\.Infinite)|Thread\.Sleep\(", "Wait for the state itself, with Poll.UntilAsync.",
+        // A slow disk, a slow write, or the length of a fault.
+        "Hive.Api.Tests/Hosting/LocalQueen.cs", "Hive.Queen.Tests/SlowDiskTests.cs", "Hive.EndToEnd/Outages/Suite/Rounds.cs",
+        "Hive.EndToEnd/Outages/Suite/Scene.cs",
+        // The pace of a load.
+        "Hive.Api.Tests/BranchLimitTests.cs", "Hive.EndToEnd/MemoryQuotaTests.cs", "Hive.EndToEnd/RolloutTests.cs",
+        "Hive.EndToEnd/World/SteadyWriter.cs", "Hive.Releases/Upgrades/ConditionalWriters.cs", "Hive.Releases/Upgrades/ServiceScene.cs",
+        // A longer pause between the costly questions of a wait.
+        "Hive.EndToEnd/Outages/Suite/Wait.cs", "Hive.EndToEnd/Troubles/TroubleTests.cs", "Hive.EndToEnd/World/ClusterApi.cs",
+        "Hive.EndToEnd/World/Rerun.cs", "Hive.Releases/Upgrades/Steps.cs", "Hive.Peers/ControllerTests.cs");
+
+    [Fact]
+    public void No_test_asserts_a_wall_time() => MustNotUse(
+        @"Assert\..*(Stopwatch|\.Elapsed)", "Count steps, or drive a fake clock.");
+
+    [Fact]
+    public void No_test_expects_an_exact_revision_of_a_running_cluster() => MustNotUse(
+        @"Assert\.Equal\(.*(RevisionAsync\(|\[""header""\]!?\??\[""revision""\])",
+        "Controllers write at any time. Assert on a key's own revision, or start a store alone.",
+        // No controller runs there.
+        "Hive.Tests/AsEtcd/StoreOnlyTests.cs");
+
+    [Fact]
+    public void No_test_finds_the_program_by_itself() => MustNotUse(
+        @"BaseDirectory, ""hive""", "Use TestRun.Hive, so that a full run tests the native executable.");
+
+    private static void MustNotUse(string pattern, string advice, params string[] allowed)
+    {
+        var regex = new Regex(pattern);
+        string tests = FindTests();
+        string[] users = [.. Directory.EnumerateFiles(tests, "*.cs", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(tests, file))
+            .Where(file => !Unchecked.Any(folder => file.StartsWith(folder, StringComparison.Ordinal)))
+            .Where(file => regex.IsMatch(File.ReadAllText(Path.Combine(tests, file))))];
+
+        Assert.True(!users.Except(allowed).Any(), $"{advice} Found in: {string.Join(", ", users.Except(allowed))}");
+        Assert.True(!allowed.Except(users).Any(), $"These files need no exception any more: {string.Join(", ", allowed.Except(users))}");
+    }
+
+    private static string FindTests()
+    {
+        var folder = new DirectoryInfo(AppContext.BaseDirectory);
+        while (!File.Exists(Path.Combine(folder.FullName, "Hive.sln"))) folder = folder.Parent!;
+        return Path.Combine(folder.FullName, "tests");
+    }
+}
