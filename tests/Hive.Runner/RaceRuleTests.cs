@@ -12,7 +12,7 @@ public sealed class RaceRuleTests
     public void No_test_accepts_connections_by_itself() => MustNotUse(
         @"HttpListener|\.Accept(Socket|TcpClient)(Async)?\(|\.AcceptAsync\(", "Use MockServer, which owns its loop.",
         // Each takes one connection, and awaits it before the listener is closed.
-        "Hive.EndToEnd/Outages/OldTcpFlowTests.cs", "Hive.Tests/AsEtcd/ForeignTlsTests.cs");
+        "Hive.EndToEnd/Outages/OldTcpFlowTests.cs", "Hive.EndToEnd/Outages/VpnTests.cs", "Hive.Tests/AsEtcd/ForeignTlsTests.cs");
 
     [Fact]
     public void No_test_sleeps() => MustNotUse(
@@ -36,7 +36,7 @@ public sealed class RaceRuleTests
         @"Assert\.Equal\(.*(RevisionAsync\(|\[""header""\]!?\??\[""revision""\])",
         "Controllers write at any time. Assert on a key's own revision, or start a store alone.",
         // No controller runs there.
-        "Hive.Tests/AsEtcd/StoreOnlyTests.cs");
+        "Hive.Etcd.Tests/TravelTests.cs", "Hive.Tests/AsEtcd/StoreOnlyTests.cs");
 
     [Fact]
     public void No_test_finds_the_program_by_itself() => MustNotUse(
