@@ -40,9 +40,30 @@ public sealed class VolumeOwnerTests : IAsyncLifetime
 
         Assert.Contains("belongs to another claim", foreign.Output, StringComparison.Ordinal);
         Assert.Null(await Api.FindAsync<PersistentVolumeClaim>("default", "mine"));
-        PersistentVolumeClaim namesake = owner with { Metadata = owner.Metadata with { Uid = "of-a-later-claim" } };
+        PersistentVolumeClaim namesake = owner with { Metadata = owner.Metadata with { Uid = "of-a-later-claim" }, Status = new() };
         Assert.NotNull(await new DeletedVolumes(_client, default).ReserveForAsync(namesake, dryRun: true));
         (await _cluster.HiveAsync("undelete", "pvc/data", "-n", "shop")).Must();
+        Assert.Equal("data", await ContentAsync("data"));
+    }
+
+    [Fact]
+    public async Task Rollback_to_before_an_undelete_gives_the_claim_its_volume()
+    {
+        await Api.CreateAsync(new Namespace { Metadata = new() { Name = "shop" } });
+        PersistentVolumeClaim first = await FilledClaimAsync("data");
+        async Task DeleteWithVolumeAsync()
+        {
+            await DeleteAsync(await Api.GetAsync<PersistentVolumeClaim>("shop", "data"));
+            await _client.UntilGoneAsync($"/api/v1/persistentvolumes/{first.Spec.VolumeName}");
+        }
+        string then = await _cluster.RevisionAsync();
+        await DeleteWithVolumeAsync();
+        (await _cluster.HiveAsync("undelete", "pvc/data", "-n", "shop")).Must();
+        Assert.Equal("data", await ContentAsync("data"));
+        await DeleteWithVolumeAsync();
+
+        (await _cluster.HiveAsync("rollback", "namespace/shop", "--to", then, "-y")).Must();
+
         Assert.Equal("data", await ContentAsync("data"));
     }
 

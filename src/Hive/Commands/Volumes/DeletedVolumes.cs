@@ -83,6 +83,16 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         await _objects.DeleteAsync(deleted.Record);
     }
 
+    /// <summary>
+    /// Each undelete gives a claim a new UID. So a volume also belongs to an earlier claim of the same
+    /// name that was bound to it. Only the controller writes that phase.
+    /// </summary>
+    private static bool BelongsTo(PersistentVolume volume, PersistentVolumeClaim former)
+    {
+        bool hasName = volume.Spec.ClaimRef is { } held && held.Namespace == former.Namespace && held.Name == former.Name;
+        return ClaimReference.Names(volume, former) || (hasName && former.Status.Phase == PersistentVolumeClaimPhase.Bound);
+    }
+
     private async Task<string?> TryReserveAsync(PersistentVolumeClaim former, bool dryRun)
     {
         string name = former.Spec.VolumeName;
@@ -97,7 +107,7 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             {
                 return $"its former volume belongs to the claim {held.Name} in {held.Namespace} now";
             }
-            if (volume.Spec.ClaimRef is not null && !ClaimReference.Names(volume, former))
+            if (volume.Spec.ClaimRef is not null && !BelongsTo(volume, former))
             {
                 return $"the volume {name} belongs to another claim of that name";
             }
@@ -108,9 +118,10 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         foreach (DeletedVolume deleted in (await ListAsync()).Where(deleted => !deleted.IsExpired))
         {
             if (deleted.ReadVolume() is not { } kept || kept.Name != name) continue;
-            if (!ClaimReference.Names(kept, former))
+            if (!BelongsTo(kept, former))
             {
-                lack = $"the deleted volume {name} belongs to another claim; `hive volume list` shows which";
+                lack = $"the deleted volume {name} belongs to another claim; "
+                    + "`hive volume list` shows which, and `hive volume restore` brings it back";
                 continue;
             }
             if (!dryRun) await BringBackAsync(deleted, kept, former);
