@@ -45,6 +45,36 @@ public sealed class ComparisonBudgetTests(ApiFixture api) : IClassFixture<ApiFix
     }
 
     [Fact]
+    public async Task Carriage_returns_count_as_line_ends()
+    {
+        static string Text(string line) => string.Concat(Enumerable.Repeat(line + "\r", 3000)) + "\n";
+
+        JsonArray changes = await CompareAsync(Shelf(1, 1, Text("a")), Shelf(1, 1, Text("b")));
+
+        Assert.Equal("- (3000 lines)", (string?)changes[0]!["lines"]![0]);
+    }
+
+    [Fact]
+    public async Task Page_of_the_timeline_ends_when_its_texts_have_used_up_the_budget()
+    {
+        static string Texts(int version) => new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["name"] = "texts" },
+            ["data"] = new JsonObject(Enumerable.Range(0, 9).Select(
+                at => KeyValuePair.Create($"t{at}", (JsonNode?)$"{new string('\n', 1998)}{version}\n"))),
+        }.ToJsonString();
+        await using TimelineFixture queen = await TimelineFixture.StartAsync();
+        await queen.Api.PostAsync("/api/v1/namespaces/default/configmaps", Texts(0));
+        for (int version = 1; version <= 3; version++) await queen.Api.PatchAsync("/api/v1/namespaces/default/configmaps/texts", Texts(version));
+        await queen.SettleAsync();
+
+        JsonNode page = await queen.Api.GetAsync("/hive/v1/timeline?resource=configmaps");
+
+        Assert.Single(page["entries"]!.AsArray());
+        Assert.NotNull(page["next"]);
+    }
+
+    [Fact]
     public async Task Body_with_a_million_values_is_refused()
     {
         string side = $$"""{"spec":[{{string.Join(',', Enumerable.Repeat('0', 500_000))}}]}""";

@@ -102,10 +102,10 @@ internal sealed class TimelineEndpoint(
         JsonArray entries = [];
         if (outage is not null) entries.Add((JsonNode)ToJson(outage));
         Position last = new(queen.Store.Revision.Value, long.MaxValue - 1);
-        long bytes = 0;
+        long bytes = 0, steps = 0;
         foreach ((Position position, Slot? slot, TimelineEntry? gap) in Candidates(asked, rights))
         {
-            if (entries.Count >= asked.Limit || bytes >= _limits.AnswerBytes)
+            if (entries.Count >= asked.Limit || bytes >= _limits.AnswerBytes || steps >= ComparisonBudget.MaxSteps)
             {
                 return new JsonObject { ["entries"] = entries, ["next"] = last.ToString() };
             }
@@ -113,6 +113,7 @@ internal sealed class TimelineEndpoint(
             if ((gap ?? reader.EntryOf(slot!)) is not { } entry) continue;
             // The paths can be much longer than the record.
             bytes += entry.Changes.Sum(change => change.Path.Length);
+            steps += entry.Changes.Sum(change => change.Steps);
             entries.Add((JsonNode)ToJson(rights.WithAllowedLines(entry)));
         }
         return new JsonObject { ["entries"] = entries };

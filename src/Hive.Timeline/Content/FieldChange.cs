@@ -21,12 +21,12 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
     public int Omitted { get; private init; }
 
     /// <summary>The work of <see cref="Lines"/> in the worst case.</summary>
-    internal long Steps
+    public long Steps
     {
         get
         {
             if (TextOf(Before) is not { } before || TextOf(After) is not { } after) return 0;
-            long lines = before.AsSpan().Count('\n') + after.AsSpan().Count('\n');
+            long lines = CountLines(before) + CountLines(after);
             return lines > MaxComparedLines ? 0 : lines * lines;
         }
     }
@@ -49,7 +49,7 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
     {
         if (!IsText) return [];
         string before = TextOf(Before) ?? "", after = TextOf(After) ?? "";
-        int linesBefore = before.AsSpan().Count('\n'), linesAfter = after.AsSpan().Count('\n');
+        int linesBefore = CountLines(before), linesAfter = CountLines(after);
         if (linesBefore + linesAfter > MaxComparedLines) return [$"- ({linesBefore} lines)", $"+ ({linesAfter} lines)"];
         string[] lines = [.. InlineDiffBuilder.Diff(before.TrimEnd('\n'), after.TrimEnd('\n'), ignoreWhiteSpace: false).Lines
             .Where(line => line.Type != ChangeType.Unchanged)
@@ -68,6 +68,9 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
     }
 
     public override string ToString() => Omitted > 0 ? Path : $"{Path}: {Show(Before)} -> {Show(After)}";
+
+    /// <summary>The comparison also ends a line at a carriage return without a line feed.</summary>
+    private static int CountLines(ReadOnlySpan<char> text) => text.Count('\n') + text.Count('\r') - text.Count("\r\n");
 
     private static string? TextOf(JsonNode? value) => value?.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : null;
 }
