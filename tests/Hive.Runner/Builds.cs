@@ -9,6 +9,8 @@ internal sealed class Builds(Request request, Commands commands, Results results
     /// <summary>As in a release, no assembly lies beside it.</summary>
     public static readonly string NativeProgram = Path.GetFullPath(Path.Combine(Managed, "obj", "Hive.Native", "native", "hive"));
 
+    private const string Native = "the native build";
+
     /// <summary>The exit code of <c>tools/checks/check</c> if its program is not installed.</summary>
     private const int NotInstalled = 3;
 
@@ -25,7 +27,7 @@ internal sealed class Builds(Request request, Commands commands, Results results
         // The executable names the last commit that changed it. With the newest one, each commit would compile it again.
         Ended git = await commands.RunAsync(LogOf("commit"), ["git", "log", "-1", "--format=%H", "--", "src", "Directory.*", "cluster.json"]);
         string[] commit = git.ExitCode == 0 ? [$"-p:SourceRevisionId={git.LastLines(1)}"] : [];
-        return await BuildAsync("the native build",
+        return await BuildAsync(Native,
         [
             LargeYoungGeneration, .. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeForTests=true", .. commit,
             // In a further node of MSBuild, the compiler would outlive an interrupted run.
@@ -39,15 +41,11 @@ internal sealed class Builds(Request request, Commands commands, Results results
     public Task<bool> BuildLastReleaseAsync() =>
         BuildAsync("the build of the last release", [Path.Combine(Managed, "bin", "Hive.Releases", "release", "Hive.Releases"), "last"]);
 
-    /// <summary>
-    /// Builds all projects with the analyzers. No test waits for this, so it takes only the time that
-    /// they leave. It has its own compiler server, which inherits that priority.
-    /// </summary>
+    public void SkipNative(string because) => results.Add(new Part(Native, default, null, [new(Native, Outcome.Skipped, because)]));
+
+    /// <summary>Builds all projects with the analyzers, in a folder of their own.</summary>
     public Task AnalyzeAsync() => CheckAsync("the C#",
-    [
-        "SharedCompilationId=hive-analyzers", "nice", "-n", "19",
-        .. Build, "Hive.sln", "-p:HiveNative=false", "-p:RunAnalyzers=true", "--artifacts-path", "artifacts/analyzed",
-    ]);
+        [.. Build, "Hive.sln", "-p:HiveNative=false", "-p:RunAnalyzers=true", "--artifacts-path", "artifacts/analyzed"]);
 
     public async Task CheckSourcesAsync()
     {

@@ -13,10 +13,10 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
     /// <summary>Ends a host that hangs.</summary>
     private const string Limit = "45m";
 
-    /// <summary>Variables for all later hosts, as <c>NAME=VALUE</c>.</summary>
-    public string[] Variables { get; set; } = [];
+    public static async Task<Hosts> CreateAsync(Request request, Commands commands, Results results) =>
+        new(request, commands, results, await FindIsolationAsync(request, commands));
 
-    public static async Task<Isolation> FindIsolationAsync(Request request, Commands commands)
+    private static async Task<Isolation> FindIsolationAsync(Request request, Commands commands)
     {
         string log = Path.Combine(request.Logs, "isolation.log");
         async Task<bool> WorksAsync(params string[] options) =>
@@ -33,20 +33,22 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
     public static string ResultsFile(string logs, TestProject project, int host) => Path.Combine(logs, $"{project.Name}.{host}.trx");
 
     /// <summary>Runs the projects in their order, in at most this many hosts at once.</summary>
-    public Task RunAsync(IEnumerable<TestProject> projects, int atOnce)
+    /// <param name="program">The program under test. Null for the managed one.</param>
+    public Task RunAsync(IEnumerable<TestProject> projects, int atOnce, string? program = null)
     {
         // Without namespaces, the tests of a full run would meet on fixed ports and bridges.
         bool canShare = isolation != Isolation.None && request.Mode is not (Mode.Quick or Mode.Chosen);
-        IEnumerable<(TestProject Project, int Number)> hosts =
-            projects.SelectMany(project => Enumerable.Range(1, project.StartsHive && canShare ? atOnce : 1).Select(host => (project, host)));
+        IEnumerable<(TestProject Project, int Number)> hosts = projects.SelectMany(
+            project => Enumerable.Range(1, project.StartsHive && canShare ? atOnce : 1).Select(host => (project, host)));
         var limit = new ParallelOptions { MaxDegreeOfParallelism = isolation == Isolation.None && request.IsNative ? 1 : atOnce };
-        return Parallel.ForEachAsync(hosts, limit, async (host, _) => await RunAsync(host.Project, host.Number));
+        return Parallel.ForEachAsync(hosts, limit, async (host, _) => await RunAsync(host.Project, host.Number, program));
     }
 
-    private async Task RunAsync(TestProject project, int number)
+    private async Task RunAsync(TestProject project, int number, string? program)
     {
         string logs = Path.GetFullPath(request.Logs), name = $"{project.Name}.{number}", trx = ResultsFile(logs, project, number);
-        List<string> variables = [.. Variables, $"{TestRun.LogsVariable}={Path.Combine(logs, Classes)}"];
+        List<string> variables = [$"{TestRun.LogsVariable}={Path.Combine(logs, Classes)}"];
+        if (program is not null) variables.Add($"{TestRun.ProgramVariable}={program}");
         if (request.Mode == Mode.Quick) variables.Add($"{TestRun.QuickVariable}=1");
         if (project.StartsHive)
         {

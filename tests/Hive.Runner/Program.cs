@@ -10,6 +10,7 @@ internal static class Program
             await Console.Error.WriteLineAsync($"./test does not know \"{words[0]}\". tests/README.md lists its commands.");
             return 2;
         }
+        DateTime began = DateTime.UtcNow;
         using var commands = new Commands();
         var results = new Results();
         var run = new Run(request, commands, results);
@@ -17,6 +18,7 @@ internal static class Program
 
         var report = new Report(request, results.Parts, isSkippingAllowed: run.IsSkippingAllowed);
         report.Write(Console.Out, Commands.Elapsed);
+        if (report.IsGreen) GreenMark.Write(request.Logs, began);
         return report.IsGreen ? 0 : 1;
     }
 }

@@ -9,6 +9,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
     private static readonly int Processors = Math.Clamp(Environment.ProcessorCount, 2, 4);
 
     private readonly Builds _builds = new(request, commands, results);
+    private readonly Lazy<bool> _isQuickRunCurrent = new(() => GreenMark.IsCurrent(Request.LogsOf(Mode.Quick)));
 
     /// <summary>Root can install all that a full run needs, so nothing may be missing then.</summary>
     public bool IsSkippingAllowed =>
@@ -28,21 +29,29 @@ internal sealed class Run(Request request, Commands commands, Results results)
         Task installed = request.IsNative ? InstallAsync() : Task.CompletedTask;
         if (await _builds.BuildManagedAsync())
         {
-            var hosts = new Hosts(request, commands, results, await Hosts.FindIsolationAsync(request, commands));
             List<TestProject> projects = request.Choose(TestProject.FindAll());
-            await (request.IsNative ? RunFullAsync(hosts, projects, installed) : hosts.RunAsync(projects, Processors + 1));
+            if (request.IsNative) await RunFullAsync(projects, installed);
+            else await (await Hosts.CreateAsync(request, commands, results)).RunAsync(projects, Processors + 1);
         }
         await installed;
     }
 
-    /// <summary>The projects that do not start Hive run while the native compiler works.</summary>
-    private async Task RunFullAsync(Hosts hosts, List<TestProject> projects, Task installed)
+    /// <summary>
+    /// The projects that do not start Hive run while the native compiler works. The analyzers follow
+    /// them, beside the tests of the program.
+    /// </summary>
+    private async Task RunFullAsync(List<TestProject> projects, Task installed)
     {
         if (request.Mode == Mode.Rest) projects.RemoveAll(TakeOverQuickResults);
         if (!Commands.IsOnPath("gcc")) await installed;
-        Task<bool> native = BuildProgramAsync(hosts);
-        await installed;
+        bool isNative = Commands.IsOnPath("gcc");
+        Task<bool> built = isNative ? _builds.BuildNativeAsync() : Task.FromResult(true);
+        if (!isNative) _builds.SkipNative("needs gcc; the managed program is tested instead");
+        Task release = request.IsFiltered ? Task.CompletedTask : _builds.BuildLastReleaseAsync();
 
+        // The installation may bring the program ip, without which the hosts have no namespaces.
+        await installed;
+        Hosts hosts = await Hosts.CreateAsync(request, commands, results);
         async Task RunOthersAsync()
         {
             await hosts.RunAsync(projects.Where(project => !project.StartsHive), Processors);
@@ -51,31 +60,20 @@ internal sealed class Run(Request request, Commands commands, Results results)
             await _builds.AnalyzeAsync();
         }
         Task others = RunOthersAsync();
-        if (!request.IsFiltered) await _builds.BuildLastReleaseAsync();
-        if (await native) await hosts.RunAsync(projects.Where(project => project.StartsHive), (2 * Processors) + 1);
+        await release;
+        if (await built)
+        {
+            await hosts.RunAsync(projects.Where(project => project.StartsHive), 2 * Processors, isNative ? Builds.NativeProgram : null);
+        }
         await others;
     }
 
-    /// <returns>Whether there is a program to test.</returns>
-    private async Task<bool> BuildProgramAsync(Hosts hosts)
-    {
-        if (!Commands.IsOnPath("gcc"))
-        {
-            const string Name = "the native build";
-            results.Add(new Part(Name, default, default, [new(Name, Outcome.Skipped, "needs gcc; the managed program is tested instead")]));
-            return true;
-        }
-        hosts.Variables = [$"{TestRun.ProgramVariable}={Builds.NativeProgram}"];
-        return await _builds.BuildNativeAsync();
-    }
-
-    /// <summary>Counts a project as run if the quick run passed all its tests, on the same build.</summary>
+    /// <summary>Counts a project as run if a green quick run of the same sources has passed all its tests.</summary>
     private bool TakeOverQuickResults(TestProject project)
     {
         string trx = Hosts.ResultsFile(Request.LogsOf(Mode.Quick), project, host: 1);
-        if (project.StartsHive || !File.Exists(trx)) return false;
-        if (Directory.GetFiles(project.Folder, "*.dll").Max(File.GetLastWriteTimeUtc) > File.GetLastWriteTimeUtc(trx)) return false;
-        List<TestResult> tests = TestResult.OfHost(project.Name, XDocument.Load(trx), exitCode: 0, () => "");
+        if (project.StartsHive || !_isQuickRunCurrent.Value || !File.Exists(trx)) return false;
+        List<TestResult> tests = TestResult.Read(XDocument.Load(trx));
         if (tests.Count == 0 || !tests.TrueForAll(test => test.Outcome == Outcome.Passed)) return false;
         results.Add(new Part($"{project.Name}, in the quick run", default, default, tests));
         return true;

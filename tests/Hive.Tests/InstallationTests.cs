@@ -82,7 +82,8 @@ public sealed class InstallationTests
     {
         string folder = Directory.CreateTempSubdirectory("hive-deb-").FullName, root = Path.Combine(folder, "root");
         string package = (await Tool.RunAsync(Path.Combine(Tool.Repository, "packaging", "make-deb"), [folder],
-            new Dictionary<string, string> { ["HIVE_BINARY"] = Tool.Hive })).Must().Output.Trim();
+            // The usual level of compression takes a minute of processor time.
+            new Dictionary<string, string> { ["HIVE_BINARY"] = Tool.Hive, ["DPKG_DEB_COMPRESSOR_LEVEL"] = "0" })).Must().Output.Trim();
 
         (await Tool.RunAsync("dpkg-deb", ["-x", package, root])).Must();
 

@@ -22,20 +22,17 @@ internal sealed class ClassDealer(
         IMessageBus messageBus, ITestCollection testCollection, IEnumerable<IXunitTestCase> testCases,
         CancellationTokenSource cancellationTokenSource)
     {
-        bool isInQuickRun = testCases.All(test => test.TestMethod.TestClass.Class.ToRuntimeType().IsDefined(typeof(InQuickRunAttribute), true));
+        IEnumerable<Type> classes = testCases.Select(test => test.TestMethod.TestClass.Class.ToRuntimeType());
+        bool isInQuickRun = classes.All(type => type.IsDefined(typeof(InQuickRunAttribute), inherit: true));
         var running = new RunningClass(NameOf(testCollection), isInQuickRun);
         if (!TryClaim(running.Name)) return new RunSummary();
 
         TestRun.Class = running;
         using var bus = new SkippingBus(messageBus);
-        long t0 = Environment.TickCount64; long c0 = Cpu(); // TEMP
         RunSummary summary = await base.RunTestCollectionAsync(bus, testCollection, testCases, cancellationTokenSource);
-        if (TestRun.Claims is not null) File.WriteAllText(Path.Combine(TestRun.Claims, running.Name), $"{(Environment.TickCount64 - t0) / 1000} {(Cpu() - c0) / 100}\n"); // TEMP
         if (!bus.HasFailure) TestLogs.Delete(running);
         return summary;
     }
-
-    private static long Cpu() => File.ReadAllText("/proc/self/stat").Split(") ")[1].Split(' ')[11..15].Concat(File.ReadAllText("/proc/1/stat").Split(") ")[1].Split(' ')[13..15]).Sum(long.Parse); // TEMP
 
     protected override Task BeforeTestAssemblyFinishedAsync()
     {
@@ -53,7 +50,7 @@ internal sealed class ClassDealer(
         try
         {
             // Unlike a new file, which .NET locks in a second step, a link is made or refused in one.
-            File.CreateSymbolicLink(claim, ".");
+            File.CreateSymbolicLink(claim, "/dev/null");
             return true;
         }
         catch (IOException) when (Path.Exists(claim))

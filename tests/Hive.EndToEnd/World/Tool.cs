@@ -28,7 +28,8 @@ public sealed record ToolResult(int ExitCode, string Output, string Error)
 /// <summary>Runs client programs (kubectl, etcdctl, curl) and Hive itself.</summary>
 public static class Tool
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
+    /// <summary>On a busy machine, a program may get a tenth of a processor.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     /// <summary>The program under test.</summary>
     public static string Hive => TestRun.Hive;
