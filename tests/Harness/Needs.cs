@@ -13,10 +13,6 @@ internal static class Needs
     /// <summary>The SDK, and what the smallest installation of a distribution has.</summary>
     private static readonly string[] BasePrograms = ["dotnet", "bash", "sh", "chmod", "sleep", "tar"];
 
-    /// <summary>Whether this is root of the machine. The root of the runner's user namespace has only one user id.</summary>
-    public static bool IsRoot { get; } =
-        Environment.IsPrivilegedProcess && !File.ReadAllText("/proc/self/uid_map").TrimEnd().EndsWith(" 1", StringComparison.Ordinal);
-
     /// <summary>Call this before a program is started.</summary>
     public static void Program(string name)
     {
@@ -34,13 +30,7 @@ internal static class Needs
     public static void Root()
     {
         FullRun("need root");
-        if (!IsRoot) throw new UnmetNeedException("needs root");
-    }
-
-    /// <summary>The right to mount and to change the network. The root of a user namespace has it too.</summary>
-    public static void Namespaces()
-    {
-        if (!Environment.IsPrivilegedProcess) throw new UnmetNeedException("needs root, or user namespaces and the program ip");
+        if (!Environment.IsPrivilegedProcess) throw new UnmetNeedException("needs root");
     }
 
     /// <summary>Each of these is the name of a program on the PATH, or the absolute path of a file or folder.</summary>
@@ -55,7 +45,7 @@ internal static class Needs
     }
 
     /// <param name="because">Continues the words "these tests".</param>
-    public static void FullRun(string because)
+    private static void FullRun(string because)
     {
         if (TestRun.IsQuick) throw new UnmetNeedException(TestRun.OnlyInFull + because);
     }

@@ -95,6 +95,7 @@ public sealed class ShortMatrixTests
     [Fact]
     public async Task Members_that_lose_acknowledged_data_are_detected()
     {
+        Needs.Program(TestRun.Hive);
         var store = new DirectoryInfo(TestLogs.CreateFolder("jepsen-forgetful"));
         string forgetful = Path.Combine(store.FullName, "forgetful-hive"), hive = TestRun.Hive;
         await File.WriteAllTextAsync(forgetful,

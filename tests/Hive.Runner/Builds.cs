@@ -20,7 +20,7 @@ internal sealed class Builds(Request request, Commands commands, Results results
     private static readonly string[] Build = ["dotnet", "build", "-c", "Release", "-v", "quiet", "-nologo", "-clp:NoSummary"];
 
     public Task<bool> BuildManagedAsync() =>
-        BuildAsync("the build", [.. Build, "Hive.sln", "-p:HiveNative=false", "--artifacts-path", Managed]);
+        BuildAsync("the build", [LargeYoungGeneration, .. Build, "Hive.sln", "-p:HiveNative=false", "--artifacts-path", Managed]);
 
     public async Task<bool> BuildNativeAsync()
     {

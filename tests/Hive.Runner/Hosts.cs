@@ -23,7 +23,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
             (await commands.RunAsync(log, [Isolated, .. options, "--tmp", "memory", "true"])).ExitCode == 0;
 
         bool wantsRoot = Environment.IsPrivilegedProcess && request.Mode != Mode.Quick;
-        if (!wantsRoot && await WorksAsync("--as", "user")) return Isolation.User;
+        if (!wantsRoot && await WorksAsync("--user")) return Isolation.User;
         if (await WorksAsync()) return Isolation.Root;
         Commands.Say("the tests share this machine's network, because it allows no user namespaces or lacks the program ip");
         return Isolation.None;
@@ -76,7 +76,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         string[] own = ["--tmp", project.KeepsDataInMemory ? "memory" : tmp];
         return isolation switch
         {
-            Isolation.User => [Isolated, "--as", project.Mounts ? "root" : "user", .. own],
+            Isolation.User => [Isolated, "--user", .. own],
             Isolation.Root => [Isolated, .. own],
             Isolation.None or _ => [$"TMPDIR={tmp}"],
         };

@@ -6,7 +6,7 @@ internal enum Isolation
     /// <summary>The machine allows none. The hosts share its network and files.</summary>
     None,
 
-    /// <summary>Below a user namespace, which is the same for root and for other users.</summary>
+    /// <summary>As an ordinary user of a user namespace, also in a run of root.</summary>
     User,
 
     Root,

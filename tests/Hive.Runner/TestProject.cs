@@ -10,9 +10,6 @@ internal sealed record TestProject(string Name, bool StartsHive)
 
     public string Folder => Path.Combine(Builds.Managed, "bin", Name, "release");
 
-    /// <summary>The drones of the stored samples mount volumes. All other tests that need no root run as an ordinary user.</summary>
-    public bool Mounts => Name == "Hive.Releases";
-
     /// <summary>Clusters are faster in memory. Jepsen keeps the disk, because faults must also fall into its syncs.</summary>
     public bool KeepsDataInMemory => StartsHive && Name != "Hive.Jepsen.Tests";
 

@@ -53,7 +53,7 @@ public sealed class InstalledProgram : IAsyncLifetime
 
     private string[] AsUser(string[] command)
     {
-        string[] user = Needs.IsRoot ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [];
+        string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [];
         return [.. user, "env", "PATH=/nowhere", $"HOME={_root}", $"DOCKER_HOST={NoEngine}", .. command];
     }
 }

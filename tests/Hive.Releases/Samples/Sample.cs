@@ -55,7 +55,7 @@ internal static class Sample
             using var xz = new XZStream(packed);
             xz.CopyTo(unpacked);
         }
-        (await Tool.RunAsync("tar", ["-xf", tar, "-C", cluster.Folder])).Must();
+        (await Tool.RunAsync("tar", ["-xf", tar, "--no-same-owner", "-C", cluster.Folder])).Must();
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(cluster.Folder, AnswersFile)))!;
     }
 }

@@ -18,7 +18,8 @@ public sealed class SampleTests
     [MemberData(nameof(Samples))]
     public async Task Data_folders_of_queen_and_drone_open_whole(string sample)
     {
-        Needs.Namespaces();
+        // The pods' image is an overlay of the machine's root, which a user namespace may not mount.
+        Needs.Root();
         await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive);
         JsonNode stored = await Sample.UnpackAsync(sample, cluster);
         using var queen = new QueenClient(cluster, Sample.Queen);
@@ -38,6 +39,20 @@ public sealed class SampleTests
         await MustHaveHistoryAsync(queen, stored);
         Assert.Equal(written, Number((await PairsAsync(queen, 0))["new"]?["mod_revision"]));
         await MustAcceptPasswordsAsync(queen, stored);
+    }
+
+    [Theory]
+    [MemberData(nameof(Samples))]
+    public async Task Data_folder_of_the_queen_opens_whole(string sample)
+    {
+        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive);
+        JsonNode stored = await Sample.UnpackAsync(sample, cluster);
+        using var queen = new QueenClient(cluster, Sample.Queen);
+
+        await StartQueenAsync(cluster);
+
+        await MustHaveHistoryAsync(queen, stored);
+        await MustAnswerAsync(queen, stored["store"]!);
     }
 
     [Theory]
