@@ -98,10 +98,13 @@ public sealed class LinuxDiskTests : IDisposable
     [Fact]
     public void Too_large_file_returns_NoSpace_and_is_not_created()
     {
-        var disk = new LinuxDisk(_root);
+        // ext4 takes all free space before it refuses, so the queens of other tests would reject writes. tmpfs refuses at once.
+        DirectoryInfo folder = Directory.CreateDirectory($"/dev/shm/{Path.GetFileName(_root)}");
+        var disk = new LinuxDisk(folder.FullName);
         Assert.Equal(DiskStatus.NoSpace, disk.Create("huge", disk.FreeBytes() + (1L << 40), out IDiskFile? file));
         Assert.Null(file);
         Assert.Empty(disk.List(""));
+        folder.Delete();
     }
 
     [Fact]
