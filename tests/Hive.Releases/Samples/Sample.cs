@@ -56,6 +56,8 @@ internal static class Sample
             xz.CopyTo(unpacked);
         }
         (await Tool.RunAsync("tar", ["-xf", tar, "--no-same-owner", "-C", cluster.Folder])).Must();
+        // The work folders of overlays have no rights at all, so only root could delete them.
+        if (!Environment.IsPrivilegedProcess) (await Tool.RunAsync("chmod", ["-R", "u+rwX", Path.Combine(cluster.Folder, Drone)])).Must();
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(cluster.Folder, AnswersFile)))!;
     }
 }

@@ -130,6 +130,7 @@ public sealed class RepositoryTests
     [Fact]
     public async Task Restic_without_progress_is_ended()
     {
+        Needs.Installed("restic");
         await using var silent = MockServer.Tcp();
         Assert.True(RepositoryAddress.TryRead(BucketOf(silent), out RepositoryAddress? address));
         Dictionary<string, string> credentials = new() { ["password"] = "p", ["AWS_ACCESS_KEY_ID"] = "a", ["AWS_SECRET_ACCESS_KEY"] = "b" };
