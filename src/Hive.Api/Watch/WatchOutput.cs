@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Hive.Api.Http;
 using Microsoft.AspNetCore.Http;
 
@@ -19,8 +20,9 @@ internal abstract class WatchOutput : IAsyncDisposable
         response.ContentType = format == WireFormat.Protobuf ? MediaTypes.ProtobufWatch : MediaTypes.Json;
         response.Headers.CacheControl = "no-cache, private";
         await response.StartAsync(request.Cancellation);
-        await response.BodyWriter.FlushAsync(request.Cancellation);
-        return new BodyOutput(response);
+        var output = new BodyOutput(response);
+        await output.FlushAsync(request.Cancellation);
+        return output;
     }
 
     /// <summary>Adds an event from <see cref="WatchFrames"/>, and returns its size. It is sent at the next flush.</summary>
@@ -32,6 +34,8 @@ internal abstract class WatchOutput : IAsyncDisposable
 
     private sealed class BodyOutput(HttpResponse response) : WatchOutput
     {
+        private static readonly TimeSpan LastFlushTimeout = TimeSpan.FromSeconds(1);
+
         public override int Put(byte[] frame)
         {
             frame.CopyTo(response.BodyWriter.GetSpan(frame.Length));
@@ -39,7 +43,31 @@ internal abstract class WatchOutput : IAsyncDisposable
             return frame.Length;
         }
 
-        public override async ValueTask FlushAsync(CancellationToken cancellation) => await response.BodyWriter.FlushAsync(cancellation);
+        /// <summary>
+        /// The server resets the connection if a flush is cancelled, even if its bytes have left. So the
+        /// last flush of a watch may finish, unless the client does not read.
+        /// </summary>
+        public override async ValueTask FlushAsync(CancellationToken cancellation)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            ValueTask<FlushResult> flush = response.BodyWriter.FlushAsync(CancellationToken.None);
+            if (flush.IsCompleted)
+            {
+                await flush;
+                return;
+            }
+            Task pending = flush.AsTask();
+            try
+            {
+                await pending.WaitAsync(cancellation);
+            }
+            catch (OperationCanceledException)
+            {
+                await pending.WaitAsync(LastFlushTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!pending.IsCompleted) response.HttpContext.Abort();
+                throw;
+            }
+        }
 
         /// <summary>The server sends the rest when the request ends.</summary>
         public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
