@@ -65,7 +65,10 @@ public sealed class ComparisonBudgetTests(ApiFixture api) : IClassFixture<ApiFix
         }.ToJsonString();
         await using TimelineFixture queen = await TimelineFixture.StartAsync();
         await queen.Api.PostAsync("/api/v1/namespaces/default/configmaps", Texts(0));
-        for (int version = 1; version <= 3; version++) await queen.Api.PatchAsync("/api/v1/namespaces/default/configmaps/texts", Texts(version));
+        for (int version = 1; version <= 3; version++)
+        {
+            await queen.Api.PatchAsync("/api/v1/namespaces/default/configmaps/texts", Texts(version));
+        }
         await queen.SettleAsync();
 
         JsonNode page = await queen.Api.GetAsync("/hive/v1/timeline?resource=configmaps");

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
@@ -46,7 +45,7 @@ public sealed class FailoverTests
     private static async Task<HashSet<string>> UntilPodsAnswerAsync(KubernetesClient client, int pods)
     {
         ApiAnswer service = await client.GetAsync("/api/v1/namespaces/default/services/web", CancellationToken.None);
-        var address = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{service.Body!["spec"]!["ports"]![0]!["nodePort"]}/"));
+        Uri address = new UriBuilder("http", "127.0.0.1", (int)service.Body!["spec"]!["ports"]![0]!["nodePort"]!).Uri;
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero });
         var answers = new HashSet<string>(StringComparer.Ordinal);
         string failure = "";

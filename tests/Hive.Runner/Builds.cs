@@ -25,7 +25,8 @@ internal sealed class Builds(Request request, Commands commands, Results results
     public async Task<bool> BuildNativeAsync()
     {
         // The executable names the last commit that changed it. With the newest one, each commit would compile it again.
-        Ended git = await commands.RunAsync(LogOf("commit"), ["git", "log", "-1", "--format=%H", "--", "src", "Directory.*", "cluster.json"]);
+        Ended git = await commands.RunAsync(
+            LogOf("commit"), ["git", "log", "-1", "--format=%H", "--", "src", "Directory.*", "cluster.json"]);
         string[] commit = git.ExitCode == 0 ? [$"-p:SourceRevisionId={git.LastLines(1)}"] : [];
         return await BuildAsync(Native,
         [

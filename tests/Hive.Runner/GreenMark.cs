@@ -25,6 +25,7 @@ internal static class GreenMark
     {
         if (NoSources.Contains(entry.Name)) return false;
         if (entry.LastWriteTimeUtc > since) return true;
-        return entry is DirectoryInfo { LinkTarget: null } folder && folder.EnumerateFileSystemInfos().Any(inner => HasChanged(inner, since));
+        return entry is DirectoryInfo { LinkTarget: null } folder
+            && folder.EnumerateFileSystemInfos().Any(inner => HasChanged(inner, since));
     }
 }

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Hive.Runner;
 
-/// <summary>Keeps the known causes of races out of the tests. Each rule names what to use, and the files that have a reason not to.</summary>
+/// <summary>Keeps the known causes of races out of the tests. Each rule names what to use, and its exceptions.</summary>
 public sealed class RaceRuleTests
 {
     private static readonly string[] Unchecked = ["Harness/", "Hive.Runner/", "Hive.Benchmarks/"];

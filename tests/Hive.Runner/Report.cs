@@ -51,7 +51,10 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
         TestResult[] slowest = [.. _tests[Outcome.Passed].Concat(_tests[Outcome.Failed])
             .Where(test => test.Method is not null).OrderByDescending(test => test.Took).Take(SlowestTests)];
         if (slowest.Length > 0) to.WriteLine("\n  time  slowest tests");
-        foreach (TestResult test in slowest) to.WriteLine($"{Minutes(test.Took),6}  {test.Name[..Math.Min(test.Name.Length, LongestName)]}");
+        foreach (TestResult test in slowest)
+        {
+            to.WriteLine($"{Minutes(test.Took),6}  {test.Name[..Math.Min(test.Name.Length, LongestName)]}");
+        }
     }
 
     private void WriteFailures(TextWriter to)
@@ -64,13 +67,14 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
             if (test.Method is not null) to.WriteLine($"  to repeat it: {request.RepeatCommand(test.Method)}");
         }
         if (Count(Outcome.Failed) == 0) return;
-        to.WriteLine($"\nThe whole output is in {request.Logs}/. The logs of clusters are in {request.Logs}/{Hosts.Classes}/, by failed class.");
+        to.WriteLine($"\nThe whole output is in {request.Logs}/. Its folder {Hosts.Classes}/ has the logs of failed classes.");
     }
 
     private void WriteLeftOut(TextWriter to)
     {
         to.WriteLine("\nOnly `./test full` builds the native executable, checks the sources with analyzers, and runs these tests:");
-        foreach (IGrouping<string, TestResult> need in _tests[Outcome.OnlyInFull].GroupBy(test => test.Detail).OrderBy(need => -need.Count()))
+        IEnumerable<IGrouping<string, TestResult>> needs = _tests[Outcome.OnlyInFull].GroupBy(test => test.Detail);
+        foreach (IGrouping<string, TestResult> need in needs.OrderByDescending(need => need.Count()))
         {
             to.WriteLine($"{need.Count(),6} that {need.Key[TestRun.OnlyInFull.Length..]}");
         }

@@ -28,7 +28,8 @@ internal sealed record TestResult(string Name, Outcome Outcome, string Detail = 
     public static List<TestResult> OfHost(string host, XDocument? trx, int exitCode, Func<string> readLog)
     {
         List<TestResult> results = trx is null ? [] : Read(trx);
-        bool isAborted = trx?.Descendants(Trx + "RunInfo").Any(info => info.Value.Contains("run was aborted", StringComparison.Ordinal)) ?? true;
+        bool isAborted = trx is null
+            || trx.Descendants(Trx + "RunInfo").Any(info => info.Value.Contains("run was aborted", StringComparison.Ordinal));
         bool isExplained = exitCode == 0 || results.Exists(result => result.Outcome == Outcome.Failed);
         if (isAborted || !isExplained) results.Add(new($"the host {host}", Outcome.Failed, $"exit code {exitCode}\n{readLog()}"));
         return results;

@@ -29,7 +29,8 @@ public sealed class VerdictTests
     }
 
     [Fact]
-    public void Host_that_ends_badly_fails_although_its_tests_passed() => Assert.False(Judge([], Host(exitCode: 124, ("Passed", ""))).IsGreen);
+    public void Host_that_ends_badly_fails_although_its_tests_passed() =>
+        Assert.False(Judge([], Host(exitCode: 124, ("Passed", ""))).IsGreen);
 
     [Fact]
     public void Host_without_results_fails() => Assert.False(Judge([], TestResult.OfHost("A.1", trx: null, exitCode: 0, () => "")).IsGreen);
@@ -39,7 +40,8 @@ public sealed class VerdictTests
     {
         XDocument trx = Trx(Aborted, [("Failed", "wrong value")]);
 
-        Assert.Equal(["A.Tests.Case0(x: 1)", "the host A.1"], TestResult.OfHost("A.1", trx, exitCode: 1, () => "").Select(test => test.Name));
+        Assert.Equal(["A.Tests.Case0(x: 1)", "the host A.1"],
+            TestResult.OfHost("A.1", trx, exitCode: 1, () => "").Select(test => test.Name));
     }
 
     [Theory]
