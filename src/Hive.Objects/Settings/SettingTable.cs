@@ -102,7 +102,16 @@ public static class SettingTable
         "The time between two backups to the repository.");
 
     public static readonly Setting<int> BackupsKept = Count("backupsKept", "14",
-        "How many backups of this cluster the repository keeps. The newest complete one stays in any case.");
+        "How many complete backups of this cluster the repository keeps. Incomplete ones do not push them out.");
+
+    public static readonly Setting<long> BackupNamespaceTime = Seconds("backupNamespaceTime", "8h", "1s", "30d",
+        "The time that the hooks and volumes of one namespace may take in one backup. The backup then goes on without the rest of them.");
+
+    public static readonly Setting<long> BackupVerifyEvery = Seconds("backupVerifyEvery", "0s", "0s", "365d",
+        "The time between two runs of `hive backup verify` by a queen, each after a backup. 0s turns them off.");
+
+    public static readonly Setting<string> BackupVerifyFolder = new("backupVerifyFolder", "", "a full path, such as /var/backups/scratch",
+        "The scratch folder for those runs. If it is not set, they use the disk of the queen's data.", TryFolder);
 
     public static readonly Setting<long> KeepTimeline = Seconds("keepTimeline", "14d", "0s", "3650d",
         "How long each queen keeps the timeline: who changed what, the replaced versions, crashes and elections. "
@@ -118,6 +127,7 @@ public static class SettingTable
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies,
         KeepDeletedVolumes,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
+        BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
         KeepTimeline, TimelineSize,
         .. OidcSettings.All,
     ];
@@ -161,6 +171,9 @@ public static class SettingTable
 
     private static bool TryQueens(string text, [MaybeNullWhen(false)] out string queens) =>
         (queens = text) is "installed" or "all" or "none";
+
+    private static bool TryFolder(string text, [MaybeNullWhen(false)] out string folder) =>
+        (folder = text) is "" or ['/', ..] && !text.Any(char.IsControl);
 
     private static bool TryFlag(string text, out bool value)
     {
