@@ -12,6 +12,10 @@ internal static class ContainerStatuses
         ContainerRecord record = context.RecordOf(container.Name);
         ObservedContainer? current = context.Observed.Find(container.Name, record.Attempt);
         ObservedContainer? previous = context.Observed.Find(container.Name, record.Attempt - 1);
+        // After a restore on a new machine, only the API knows how the containers of a finished pod have ended.
+        bool hasEndedElsewhere = current is null && record.LastExit is null
+            && context.Desired!.Pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
+        if (hasEndedElsewhere && Shown(context, container.Name) is { State.Terminated: not null } known) return known;
         // A container that has just ended is shown as running until its end is processed, with exit code and termination
         // message.
         bool running = current is { Phase: ContainerPhase.Running } or { Phase: ContainerPhase.Exited, StartedAt: not null }
