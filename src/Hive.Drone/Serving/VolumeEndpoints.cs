@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Text.Json.Nodes;
 using Hive.Drone.Shell;
 using Hive.Images.Volumes;
@@ -18,7 +19,7 @@ namespace Hive.Drone.Serving;
 internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders, ILogger log)
 {
     /// <summary>A new request to fill a folder ends the former one, whose sender may have lost its power or its network.</summary>
-    private readonly Dictionary<string, HttpContext> _fills = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, PipeReader> _fills = new(StringComparer.Ordinal);
 
     /// <summary>Returns 0 if the request was answered, otherwise the HTTP status of the error with its reason.</summary>
     /// <param name="path">The segments after <c>/volumes</c>.</param>
@@ -91,10 +92,11 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
     private async Task<(int, string)> FillAsync(HttpContext context, string name)
     {
         string digest = context.Request.Query["digest"].ToString();
+        PipeReader body = context.Request.BodyReader;
         lock (_fills)
         {
-            _fills.GetValueOrDefault(name)?.Abort();
-            _fills[name] = context;
+            _fills.GetValueOrDefault(name)?.CancelPendingRead();
+            _fills[name] = body;
         }
         try
         {
@@ -106,11 +108,16 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
                 throw new VolumeException("the copy differs from its original, and was dropped. Check that nothing writes to the original");
             });
         }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            await TryDrainAsync(context);
+            return (409, $"another command has begun to fill {name}, and has taken over from this one");
+        }
         finally
         {
             lock (_fills)
             {
-                if (_fills.GetValueOrDefault(name) == context) _fills.Remove(name);
+                if (_fills.GetValueOrDefault(name) == body) _fills.Remove(name);
             }
         }
         return await AnswerAsync(context, () => Describe(name));

@@ -97,7 +97,7 @@ public sealed partial class VolumeCommandTests(TwoDrones two) : IClassFixture<Tw
         await folder.FillAsync(new MemoryStream(whole), "", null, CancellationToken.None).WaitAsync(Tool.Timeout);
 
         await pipe.Writer.CompleteAsync();
-        await Assert.ThrowsAsync<VolumeFailure>(() => stalled);
+        Assert.Contains("another command has begun", (await Assert.ThrowsAsync<VolumeFailure>(() => stalled)).Message);
         Assert.Equal("first\n", await File.ReadAllTextAsync($"{claims}/stalled/log"));
     }
 
