@@ -62,8 +62,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         var storage = new ObjectStorage(queen, limits, options.Storage, options.Objects);
         var store = new StoreClient(queen, limits, time);
         var timeline = new TimelineReader(options.Timeline, options.Storage);
-        var tokens = new ServiceAccountTokens(options.ServiceAccountKey, "https://kubernetes.default.svc",
-            ["https://kubernetes.default.svc", "kubernetes"]);
+        var tokens = ServiceAccountTokens.OfCluster(options.ServiceAccountKey);
         var bootstrap = new BootstrapTokens(storage, store, time);
         var removed = new RemovedNodes(storage, store, time);
         _people = new IdTokens(time);

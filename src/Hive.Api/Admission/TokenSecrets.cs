@@ -49,6 +49,16 @@ public sealed class TokenSecrets(ServiceAccountTokens tokens, string authorityPe
         return null;
     }
 
+    /// <summary>Gives a stored Secret a token of the present keys. Returns null if it has no token of an existing account.</summary>
+    /// <param name="findAccount">Finds an account of the Secret's namespace by its name.</param>
+    public Secret? Renew(Secret secret, Func<string, ServiceAccount?> findAccount, Time now)
+    {
+        StringMap notes = secret.Metadata.Annotations;
+        if (secret.Type != SecretType.KubernetesIoServiceAccountToken || notes.Get(AccountName) is not { Length: > 0 } name) return null;
+        if (findAccount(name) is not { } account || account.Metadata.Uid != notes.Get(AccountUid)) return null;
+        return secret with { Data = Fresh(secret, account, now).Aggregate(secret.Data, (data, pair) => data.With(pair.Key, pair.Value)) };
+    }
+
     private OrdinalMap<Bytes> Fresh(Secret secret, ServiceAccount account, Time now)
     {
         ObjectMeta of = account.Metadata;

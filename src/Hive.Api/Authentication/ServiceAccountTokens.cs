@@ -53,6 +53,10 @@ public sealed class ServiceAccountTokens(ECDsa key, string issuer, ImmutableArra
     /// <summary>The audiences for which the API server accepts tokens.</summary>
     public ImmutableArray<string> Audiences => audiences;
 
+    /// <summary>With the issuer and the audiences that every cluster has.</summary>
+    public static ServiceAccountTokens OfCluster(ECDsa key) =>
+        new(key, "https://kubernetes.default.svc", ["https://kubernetes.default.svc", "kubernetes"]);
+
     public string Issue(TokenClaims claims)
     {
         string header = Encode(new JsonObject { ["alg"] = "ES256", ["kid"] = _keyId });
