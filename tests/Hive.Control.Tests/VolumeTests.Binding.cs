@@ -177,6 +177,7 @@ public sealed partial class VolumeTests
         _cluster.Put(Claim("data"));
         _cluster.Put(Using("p", "data"));
         _cluster.Settle();
+        Assert.True(LocalStorage.IsNew(VolumeOf("data")));
         var running = new ContainerStatus { Name = "main", State = new() { Running = new() } };
         _cluster.Change<Pod>("default", "p", pod => pod with { Status = pod.Status with { ContainerStatuses = [running] } });
         _cluster.Change<PersistentVolumeClaim>("default", "data",

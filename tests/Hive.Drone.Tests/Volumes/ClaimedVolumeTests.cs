@@ -23,7 +23,7 @@ public sealed class ClaimedVolumeTests
         await drone.UntilAsync("it waits", () => drone.Queens.HasEventThatSays("persistentvolumeclaim \"data\" is not bound yet"));
         drone.Queens.Volumes["pv"] = new PersistentVolume
         {
-            Metadata = new ObjectMeta { Name = "pv" },
+            Metadata = new ObjectMeta { Name = "pv", Annotations = StringMap.Of((LocalStorage.UsedAnnotation, "false")) },
             Spec = new PersistentVolumeSpec
             {
                 Csi = new CSIPersistentVolumeSource { Driver = LocalStorage.Provisioner, VolumeHandle = "pv" },
@@ -91,6 +91,29 @@ public sealed class ClaimedVolumeTests
 
         await drone.UntilAsync("it waits", () => drone.Queens.HasEventThatSays(words));
         Assert.False(Directory.Exists(Path.Combine(drone.Directory, "claims", "pv")));
+    }
+
+    [Theory]
+    [InlineData("pvc-data", 0, true)]
+    [InlineData("pvc-data", 60, false)]
+    [InlineData("pvc-of-a-deleted-claim", 0, false)]
+    public async Task Volume_without_a_mark_gets_a_folder_only_for_the_pod_that_it_was_made_for(string name, int podIsLater, bool isMade)
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        TestClaims.Bind(drone.Queens, "data", new() { Csi = new() { Driver = LocalStorage.Provisioner, VolumeHandle = "pv" } });
+        var made = new Time(1_700_000_000);
+        drone.Queens.Volumes["data"] = drone.Queens.Volumes["data"] with { Metadata = new() { Name = name, CreationTimestamp = made } };
+        Pod pod = Using("user", "true");
+        string folder = Path.Combine(drone.Directory, "claims", "pv");
+
+        drone.Queens.Put(pod with
+        {
+            Metadata = pod.Metadata with { CreationTimestamp = made.AddSeconds(podIsLater) },
+            Status = new() { Phase = PodPhase.Pending },
+        });
+
+        await drone.UntilAsync("it has decided", () => Directory.Exists(folder) || drone.Queens.HasEventThatSays("is missing"));
+        Assert.Equal(isMade, Directory.Exists(folder));
     }
 
     [Fact]

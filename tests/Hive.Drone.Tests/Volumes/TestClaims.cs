@@ -27,7 +27,7 @@ internal static class TestClaims
     {
         queens.Volumes[name] = new PersistentVolume
         {
-            Metadata = new() { Name = name, Annotations = isUsed ? StringMap.Of((LocalStorage.UsedAnnotation, "true")) : StringMap.Empty },
+            Metadata = new() { Name = name, Annotations = StringMap.Of((LocalStorage.UsedAnnotation, isUsed ? "true" : "false")) },
             Spec = spec with { ClaimRef = new ObjectReference { Uid = name } },
         };
         queens.Claims[name] = new PersistentVolumeClaim

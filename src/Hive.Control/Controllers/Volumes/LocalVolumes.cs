@@ -47,9 +47,10 @@ internal static class LocalVolumes
     {
         var spec = claim.Value.Spec;
         string name = $"pvc-{claim.Uid}";
+        StringMap notes = StringMap.Of((VolumeAnnotations.ProvisionedBy, LocalStorage.Provisioner), (LocalStorage.UsedAnnotation, "false"));
         var volume = new PersistentVolume
         {
-            Metadata = new() { Name = name, Annotations = StringMap.Of((VolumeAnnotations.ProvisionedBy, LocalStorage.Provisioner)) },
+            Metadata = new() { Name = name, Annotations = notes },
             Spec = new PersistentVolumeSpec
             {
                 Capacity = spec.Resources.Requests,

@@ -103,7 +103,7 @@ internal sealed class ClaimedVolumes(IQueenLink link, ClaimFolders folders, Clai
             {
                 throw new VolumeException($"persistentvolume \"{persistent.Name}\" is on the node {node}; let the pod run there");
             }
-            if (!LocalStorage.HasData(persistent)) await folders.CreateAsync(spec.Csi!, place, cancellation);
+            if (LocalStorage.MayCreateFolder(persistent, pod.Pod)) await folders.CreateAsync(spec.Csi!, place, cancellation);
         }
         string folder = FolderOf(persistent, PodClaims.NameOf(pod.Name, volume)!, isFirst);
         // As in Kubernetes, the owners of a hostPath and of a read-only claim stay as they are.

@@ -39,7 +39,7 @@ public sealed record DeletedVolume(ConfigMap Record)
     {
         if (LocalStorage.NodeOf(volume) is not { } node || LocalStorage.FolderOf(volume) is not { } folder) return null;
         StringMap notes = StringMap.Of((VolumeAnnotations.ProvisionedBy, LocalStorage.Provisioner));
-        if (LocalStorage.HasData(volume)) notes = notes.With(LocalStorage.UsedAnnotation, "true");
+        if (volume.Metadata.Annotations.Get(LocalStorage.UsedAnnotation) is { } mark) notes = notes.With(LocalStorage.UsedAnnotation, mark);
         var kept = new PersistentVolume
         {
             Metadata = new ObjectMeta { Name = volume.Name, Labels = volume.Metadata.Labels, Annotations = notes },

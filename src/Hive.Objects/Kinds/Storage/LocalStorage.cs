@@ -15,7 +15,7 @@ public static class LocalStorage
     /// <summary>The attribute of a volume that begins as a copy. It has the handle of the original.</summary>
     public const string CopyOf = "hive.io/copy-of";
 
-    /// <summary>On a volume on which a container has run.</summary>
+    /// <summary>On a volume: <c>false</c> from its creation, and <c>true</c> once it has a folder. Missing means unknown.</summary>
     public const string UsedAnnotation = "hive.io/used";
 
     /// <summary>On a claim of any class that has no data yet. The value says where the data will come from.</summary>
@@ -54,11 +54,23 @@ public static class LocalStorage
 
     public static bool Owns(PersistentVolume volume) => volume.Spec.Csi?.Driver == Provisioner;
 
-    /// <summary>
-    /// True if a missing folder means lost data, and is not created again. False means unknown,
-    /// because release 3b485d8f marks no volume. Only the volume's drone can tell then.
-    /// </summary>
+    /// <summary>True if the volume is known to have had a folder. False does not mean <see cref="IsNew"/>.</summary>
     public static bool HasData(PersistentVolume volume) => volume.Metadata.Annotations.Get(UsedAnnotation) == "true";
+
+    /// <summary>True if no use of the volume was seen since its creation. Otherwise a missing folder may be lost data.</summary>
+    public static bool IsNew(PersistentVolume volume) => volume.Metadata.Annotations.Get(UsedAnnotation) == "false";
+
+    /// <summary>
+    /// True if a drone may create the volume's missing folder for this pod. Queens of earlier releases, which lead during an
+    /// upgrade, do not mark a new volume. Such a volume is new only for a pod that has waited for it and has not run yet.
+    /// </summary>
+    public static bool MayCreateFolder(PersistentVolume volume, Pod pod)
+    {
+        if (volume.Metadata.Annotations.ContainsKey(UsedAnnotation)) return IsNew(volume);
+        bool hasFirstClaim = volume.Name == $"pvc-{volume.Spec.ClaimRef?.Uid}";
+        bool hasWaited = pod.Metadata.CreationTimestamp?.ToDateTimeOffset() <= volume.Metadata.CreationTimestamp?.ToDateTimeOffset();
+        return hasFirstClaim && hasWaited && pod.Status.Phase == PodPhase.Pending;
+    }
 
     public static bool IsDefault(StorageClass value) => value.Metadata.Annotations.Get(DefaultClassAnnotation) == "true";
 }
