@@ -1,2 +1,2 @@
-Hive.Commands.PrintableWriter.Install();
-return await Hive.Commands.HiveCommandLine.RunAsync(args);
+Hive.Terminal.PrintableWriter.Install();
+return await Hive.HiveCommandLine.RunAsync(args);

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
-using Hive.Composition;
+using Hive.Context;
 using Hive.EndToEnd.World;
 using Hive.Platform.Certificates;
 using Xunit;
@@ -61,7 +61,7 @@ public sealed class AddressChangeTests
         await UntilPublishedAsync(cluster, "127.0.0.1", count: 3);
         await cluster.KillAsync("queen-3");
         string name = cluster.PeerAddress("queen-3").Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
-        string id = ClusterFile.Load(FileOf(cluster)).FindQueen("queen-3").Id.Value.ToString("x", null);
+        string id = ClusterOption.Load(FileOf(cluster)).FindQueen("queen-3").Id.Value.ToString("x", null);
         await cluster.LeaderAsync();
         (await cluster.EtcdctlAsync("queen-1", "member", "update", id, "--peer-urls", "https://" + name)).Must();
         // With another client port, the queen has something to publish.

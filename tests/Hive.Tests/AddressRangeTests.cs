@@ -1,4 +1,5 @@
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Xunit;
 
 namespace Hive.Tests;
@@ -26,8 +27,8 @@ public sealed class AddressRangeTests : IDisposable
             {"name": "t", "podRange": "{{pods}}", "serviceRange": "{{services}}", "queens": [{"name": "q", "peer": "[::1]:1", "etcd": "[::1]:2", "api": "[::1]:3"}]}
             """);
 
-        if (problem is null) Assert.Equal(pods, ClusterFile.Load(file).PodRanges.ToString());
-        else Assert.Contains(problem, Assert.Throws<UsageException>(() => ClusterFile.Load(file)).Message, StringComparison.Ordinal);
+        if (problem is null) Assert.Equal(pods, ClusterOption.Load(file).PodRanges.ToString());
+        else Assert.Contains(problem, Assert.Throws<UsageException>(() => ClusterOption.Load(file)).Message, StringComparison.Ordinal);
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.EndToEnd.World;
 using Xunit;
 using Xunit.Abstractions;
@@ -59,7 +60,7 @@ public sealed class ApiAddressTests(ITestOutputHelper output) : IAsyncLifetime
     {
         await WriteAsync(address);
 
-        Assert.Contains(reason, Assert.Throws<UsageException>(() => ClusterFile.Load(ClusterPath)).Message, StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.Throws<UsageException>(() => ClusterOption.Load(ClusterPath)).Message, StringComparison.Ordinal);
     }
 
     public Task InitializeAsync() => Task.CompletedTask;

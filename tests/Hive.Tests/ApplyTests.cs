@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Commands.Applying;
-using Hive.Composition;
+using Hive.Configuration;
 using Hive.EndToEnd.World;
 using Xunit;
 

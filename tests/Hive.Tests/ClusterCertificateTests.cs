@@ -2,7 +2,8 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Api.Http;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Hosting;
 using Hive.Platform.Certificates;
 using Xunit;
 

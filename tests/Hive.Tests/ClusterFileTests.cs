@@ -1,5 +1,5 @@
 using System.Net;
-using Hive.Composition;
+using Hive.Configuration;
 using Xunit;
 
 namespace Hive.Tests;
@@ -122,6 +122,6 @@ public sealed class ClusterFileTests : IDisposable
     {
         string file = Path.Combine(_folder.FullName, "cluster.json");
         File.WriteAllText(file, $"{{\n\"name\": \"t\", // a comment\n\"queens\": [{queen}],\n{fourthLine},\n}}");
-        return ClusterFile.Load(file, isFounded: false, LookUp, _warnings.Add);
+        return ClusterFileReader.Load(file, _warnings.Add, isFounded: false, LookUp);
     }
 }

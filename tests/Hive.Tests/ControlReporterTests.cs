@@ -1,5 +1,5 @@
-using Hive.Composition;
 using Hive.Control;
+using Hive.Hosting;
 using Microsoft.Extensions.Logging;
 using Xunit;
 

@@ -1,4 +1,5 @@
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.EndToEnd.World;
 using Hive.Installation;
 using Xunit;
@@ -40,7 +41,7 @@ public sealed class InstallationTests
     {
         string root = Directory.CreateTempSubdirectory("hive-root-").FullName;
         File.WriteAllText(Path.Combine(Directory.CreateDirectory(root + "/usr/lib/aarch64-linux-gnu/systemd").FullName, library), "");
-        var files = new InstalledFiles(root, "/usr/local");
+        var files = new InstalledFiles(root, "/usr/local", HiveCommandLine.Create());
 
         files.DelegateSubgroup(true);
 
@@ -57,7 +58,7 @@ public sealed class InstallationTests
         string file = Path.GetTempFileName();
         File.WriteAllText(file, InstallCommand.OneMachine().ToJson());
 
-        ClusterFile read = ClusterFile.Load(file);
+        ClusterFile read = ClusterOption.Load(file);
 
         Assert.Equal(("queen-1", "drone-1", true), (read.Queens[0].Name, read.Drones[0].Name, read.IsOnLoopback));
         File.Delete(file);
@@ -71,7 +72,7 @@ public sealed class InstallationTests
         string file = Path.GetTempFileName();
         File.WriteAllText(file, InstallCommand.OneMachine(address).ToJson());
 
-        ClusterFile read = ClusterFile.Load(file);
+        ClusterFile read = ClusterOption.Load(file);
 
         Assert.Equal((api, false), (read.Queens[0].Api, read.IsOnLoopback));
         File.Delete(file);
@@ -99,9 +100,9 @@ public sealed class InstallationTests
     [Fact]
     public void Each_command_has_a_manual_page_that_names_its_options()
     {
-        (string Name, string Text)[] pages = [.. ManualPages.All()];
+        (string Name, string Text)[] pages = [.. ManualPages.All(HiveCommandLine.Create())];
 
-        foreach (System.CommandLine.Command command in Commands.HiveCommandLine.Create().Subcommands.Where(command => !command.Hidden))
+        foreach (System.CommandLine.Command command in HiveCommandLine.Create().Subcommands.Where(command => !command.Hidden))
         {
             string page = pages.Single(one => one.Name == $"hive-{command.Name}").Text;
             Assert.All(command.Options.Where(option => !option.Hidden),
@@ -115,7 +116,7 @@ public sealed class InstallationTests
     [InlineData("hive get --outp", "--output")]
     [InlineData("hive completion ", "fish")]
     public void Completion_offers_commands_options_and_values(string line, string expected) =>
-        Assert.Contains(expected, ShellCompletion.Answer(line, null));
+        Assert.Contains(expected, ShellCompletion.Answer(HiveCommandLine.Create(), line, null));
 
     [Fact]
     public async Task Bash_completes_a_command_with_the_script()

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
 using Hive.EndToEnd.World;
 using Hive.Local.Joining;
 using Hive.Platform.Certificates;

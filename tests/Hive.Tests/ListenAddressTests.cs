@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -17,7 +18,7 @@ public sealed class ListenAddressTests
     [Fact]
     public void Default_ports_do_not_conflict_with_node_ports_or_outgoing_connections()
     {
-        ClusterFile cluster = ClusterFile.Load(Path.Combine(Tool.Repository, "cluster.json"));
+        ClusterFile cluster = ClusterOption.Load(Path.Combine(Tool.Repository, "cluster.json"));
 
         IEnumerable<string> addresses = [.. cluster.Queens.SelectMany(q => q.Listens), .. cluster.Drones.Select(d => d.Listen)];
 

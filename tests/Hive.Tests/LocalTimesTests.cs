@@ -1,6 +1,6 @@
 using System.Globalization;
-using Hive.Commands.TimeTravel;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Terminal;
 using Xunit;
 
 namespace Hive.Tests;

@@ -1,5 +1,5 @@
-using Hive.Commands;
 using Hive.EndToEnd.World;
+using Hive.Terminal;
 using Xunit;
 
 namespace Hive.Tests;

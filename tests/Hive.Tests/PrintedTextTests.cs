@@ -1,5 +1,5 @@
+using Hive.Commands.Members;
 using Hive.Commands.TimeTravel;
-using Hive.Local;
 using Xunit;
 
 namespace Hive.Tests;

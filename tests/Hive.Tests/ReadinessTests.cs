@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
-using Hive.Composition;
-using Hive.Local;
+using Hive.Hosting;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
@@ -24,7 +23,7 @@ public sealed class ReadinessTests
         var failure = new TaskCompletionSource<Exception>();
         if (hasFailed) failure.SetResult(new IOException("the disk is full"));
 
-        Task<int> serving = Lifetime.RunAsync(lifetime => HostCommands.UntilStoppedAsync("queen-1", failure.Task, lifetime, loggers),
+        Task<int> serving = Lifetime.RunAsync(lifetime => Serving.UntilStoppedAsync("queen-1", failure.Task, lifetime, loggers),
             stop.Token);
         if (!hasFailed)
         {

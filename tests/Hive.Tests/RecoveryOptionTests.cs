@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Hive.Backups.Archives;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Backup;
-using Hive.Commands.Volumes;
 using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.Terminal;
+using Hive.Transfer.Volumes;
 using Xunit;
 
 namespace Hive.Tests;
@@ -81,7 +82,7 @@ public sealed class RecoveryOptionTests(LoneQueen queen) : IClassFixture<LoneQue
         Assert.Equal("000001 000002", await ChainsAfterAsync("1"));
         Assert.Equal("000002", await ChainsAfterAsync(Instant));
 
-        Assert.Equal(value, ArchiveReplay.Read(archive, null).Snapshot().Get(key)!.Value.ToArray());
+        Assert.Equal(value, ArchiveReplay.Read(archive, null, ConsoleReporter.Instance).Snapshot().Get(key)!.Value.ToArray());
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Commands.Health;
 using Hive.Doctor;
 using Hive.EndToEnd.World;
 using Xunit;

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Hive.Commands.TimeTravel;
 using Hive.EndToEnd.World;
 using Hive.Timeline;
 using Xunit;

@@ -16,7 +16,7 @@ namespace Hive.Api.Settings;
 /// </summary>
 public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits, IPAddress clusterDns) : IEndpoint
 {
-    public const string Path = "/hive/v1/settings";
+    public const string Path = ClusterSettings.Route;
 
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {

@@ -11,6 +11,9 @@ namespace Hive.Objects;
 /// </summary>
 public sealed class ClusterSettings
 {
+    /// <summary>The route that serves the settings.</summary>
+    public const string Route = "/hive/v1/settings";
+
     /// <summary>The settings of a new cluster.</summary>
     public static readonly ClusterSettings Defaults = new(ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal), []);
 

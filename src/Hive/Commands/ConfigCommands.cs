@@ -3,7 +3,8 @@ using System.Text.Json.Nodes;
 using Hive.Api.Authentication.Oidc;
 using Hive.Api.Settings;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
 
 namespace Hive.Commands;

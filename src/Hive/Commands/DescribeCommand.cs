@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Context;
 using Hive.Objects.Yaml;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 

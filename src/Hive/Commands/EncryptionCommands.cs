@@ -4,9 +4,10 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Hive.Api.Encryption;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Members;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 
@@ -48,7 +49,7 @@ internal static class EncryptionCommands
                 ["secrets"] = queens.FirstOrDefault(each => each.Answer.Ok).Answer?.Body?["objects"]?.DeepClone(),
             };
             int code = queens.All(each => each.Answer.Ok) ? 0 : CommandContext.Failed;
-            if (Output.TryWrite(GetCommand.ParseForm(parsed.GetValue(form) ?? "table"), all)) return code;
+            if (Output.TryWrite(Output.ParseForm(parsed.GetValue(form) ?? "table"), all)) return code;
             Output.Columns(Console.Out, ["QUEEN", "ENCRYPTS WITH", "HAS"],
                 [.. all["queens"]!.AsArray()
                     .Select(queen => (IReadOnlyList<string>)[$"{queen!["address"]}", $"{queen["writing"]}",
@@ -181,7 +182,7 @@ internal static class EncryptionCommands
     }
 
     private static EncryptionKeyFile? FileOf(CommandContext context) =>
-        MemberFiles.Find(null, context.ProfileFile) is { } files && Directory.Exists(files.Certificates)
+        MemberFiles.Find(null, context.ProfileFile, ConsoleReporter.Instance.Warn) is { } files && Directory.Exists(files.Certificates)
             ? new EncryptionKeyFile(System.IO.Path.Combine(files.Certificates, EncryptionKeyFile.FileName))
             : null;
 }

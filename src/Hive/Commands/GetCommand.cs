@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Commands.TimeTravel;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects.Yaml;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 
@@ -49,7 +50,7 @@ internal static class GetCommand
 
     private static async Task<int> ExecuteAsync(CommandContext context, ParseResult parsed, CancellationToken cancellation)
     {
-        OutputForm form = ParseForm(parsed.GetValue(Form) ?? "table");
+        OutputForm form = Output.ParseForm(parsed.GetValue(Form) ?? "table");
         if (parsed.GetValue(PastCluster.At) is { } when)
         {
             if (parsed.GetValue(Follow))
@@ -125,16 +126,6 @@ internal static class GetCommand
         if (form == OutputForm.Json) Console.WriteLine(Output.Json(root));
         else Console.Write(YamlWriter.Write(root));
     }
-
-    internal static OutputForm ParseForm(string word) => word switch
-    {
-        "table" or "" => OutputForm.Table,
-        "wide" => OutputForm.Wide,
-        "json" => OutputForm.Json,
-        "yaml" => OutputForm.Yaml,
-        "name" => OutputForm.Name,
-        _ => throw new UsageException($"unknown output format \"{word}\"; use wide, json, yaml or name"),
-    };
 
     /// <summary><c>deployment.apps/web</c>.</summary>
     internal static string Named(JsonNode? item)

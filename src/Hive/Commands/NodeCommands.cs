@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Context;
 
 namespace Hive.Commands;
 

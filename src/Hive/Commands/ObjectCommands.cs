@@ -3,7 +3,8 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Applying;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 
 namespace Hive.Commands;
 

@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Applying;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 
@@ -43,7 +45,7 @@ internal static class PlanCommand
             await CheckNodesAsync(context, nodes, cancellation);
             return await ClusterBranch.WithAsync(context, "", "the plan", async branch =>
             {
-                OutputForm chosen = GetCommand.ParseForm(parsed.GetValue(form) ?? "table");
+                OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
                 var applied = new List<AppliedObject>();
                 var applier = new ManifestApplier(branch, parsed.GetValue(CommandContext.Namespace), TextWriter.Null) { Applied = applied };
                 if (await applier.ApplyAsync(documents, cancellation) is var refused and not 0) return refused;

@@ -6,9 +6,11 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Api.Authentication;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 
@@ -95,7 +97,7 @@ internal static class TokenCommands
             JsonObject[] tokens = [.. (answer.Body?["items"] as JsonArray ?? []).OfType<JsonObject>()
                 .Select(secret => Describe(secret, now))];
             var list = new JsonObject { ["tokens"] = new JsonArray([.. tokens]) };
-            if (Output.TryWrite(GetCommand.ParseForm(parsed.GetValue(form) ?? "table"), list)) return 0;
+            if (Output.TryWrite(Output.ParseForm(parsed.GetValue(form) ?? "table"), list)) return 0;
             Output.Columns(Console.Out, ["ID", "MAKES", "EXPIRES", "STATE", "DESCRIPTION"],
                 [.. tokens.Select(t => (IReadOnlyList<string>)[$"{t["id"]}", $"{t["makes"]}", $"{t["expires"]}", $"{t["state"]}",
                     $"{t["description"]}"])]);

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Profiles;
+using Hive.Context;
 
 namespace Hive.Commands;
 

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Hive.Composition;
+using Hive.Context;
 using Hive.Etcd;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 
@@ -12,7 +13,7 @@ internal static class VersionCommand
     {
         var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
         var command = new Command("version", "Show the versions of Hive and of its APIs") { form };
-        command.SetAction((parsed, cancellation) => Local.UpCommand.GuardAsync(() =>
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() =>
         {
             var told = new JsonObject
             {
@@ -21,7 +22,7 @@ internal static class VersionCommand
                 ["kubernetes"] = HiveVersion.Kubernetes,
                 ["etcd"] = HiveVersion.Etcd,
             };
-            if (!Output.TryWrite(GetCommand.ParseForm(parsed.GetValue(form) ?? "table"), told))
+            if (!Output.TryWrite(Output.ParseForm(parsed.GetValue(form) ?? "table"), told))
                 Console.WriteLine($"hive {HiveRelease.Current}, serves Kubernetes {HiveVersion.Kubernetes} and etcd {HiveVersion.Etcd}");
             return Task.FromResult(0);
         }, cancellation));

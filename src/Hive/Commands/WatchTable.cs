@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Context;
 using Hive.Objects.Yaml;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 

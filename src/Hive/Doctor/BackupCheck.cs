@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
-using Hive.Commands;
-using Hive.Commands.Backup;
+using Hive.Commands.Health;
 
 namespace Hive.Doctor;
 

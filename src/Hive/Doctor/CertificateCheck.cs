@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Hive.Composition;
+using Hive.Commands.Health;
+using Hive.Configuration;
 
 namespace Hive.Doctor;
 

@@ -1,3 +1,5 @@
+using Hive.Commands.Health;
+
 namespace Hive.Doctor;
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Hive.Commands.Health;
 using Hive.Platform;
 
 namespace Hive.Doctor;

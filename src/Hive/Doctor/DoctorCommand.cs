@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
-using Hive.Commands;
-using Hive.Commands.Profiles;
-using Hive.Composition;
-using Hive.Local;
+using Hive.Commands.Health;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
 
 namespace Hive.Doctor;
 
@@ -20,10 +20,10 @@ internal static class DoctorCommand
     public static Command Create()
     {
         var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
-        var command = new Command("doctor", "Check this machine and its cluster, and suggest solutions") { UpCommand.File, form };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(async () =>
+        var command = new Command("doctor", "Check this machine and its cluster, and suggest solutions") { ClusterOption.File, form };
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(async () =>
         {
-            OutputForm chosen = GetCommand.ParseForm(parsed.GetValue(form) ?? "table");
+            OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
             var patient = new Patient(ClusterOf(parsed), ProfileOf(parsed));
             var findings = new List<Finding>();
             foreach (ICheck check in Checks) findings.AddRange(await check.LookAsync(patient, cancellation));
@@ -55,8 +55,8 @@ internal static class DoctorCommand
 
     private static ClusterFile? ClusterOf(ParseResult parsed)
     {
-        string file = parsed.GetValue(UpCommand.File) ?? "cluster.json";
-        return parsed.GetResult(UpCommand.File) is { Implicit: false } || File.Exists(file) ? ClusterFile.Load(file) : null;
+        string file = parsed.GetValue(ClusterOption.File) ?? "cluster.json";
+        return parsed.GetResult(ClusterOption.File) is { Implicit: false } || File.Exists(file) ? ClusterOption.Load(file) : null;
     }
 
     private static ClientProfile? ProfileOf(ParseResult parsed)

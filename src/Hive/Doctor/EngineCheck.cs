@@ -1,5 +1,6 @@
 using System.Net;
-using Hive.Composition;
+using Hive.Commands.Health;
+using Hive.Configuration;
 using Hive.Drone;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Commands.Health;
 
 namespace Hive.Doctor;
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Hive.Commands.Health;
 using Hive.Drone;
 
 namespace Hive.Doctor;

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Hive.Composition;
+using Hive.Commands.Health;
+using Hive.Configuration;
 using Hive.Local;
 
 namespace Hive.Doctor;

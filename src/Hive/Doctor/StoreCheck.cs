@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Hive.Commands;
+using Hive.Commands.Health;
 using Hive.Store;
 
 namespace Hive.Doctor;

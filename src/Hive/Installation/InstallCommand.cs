@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Local;
 using Hive.Platform;
 using Hive.Platform.Certificates;
@@ -13,7 +14,7 @@ namespace Hive.Installation;
 /// </summary>
 internal static class InstallCommand
 {
-    private const string JoinedFile = InstalledFiles.StateFolder + "/cluster.json";
+    private const string JoinedFile = InstalledPaths.StateFolder + "/cluster.json";
 
     private static readonly Option<string?> File = new("--cluster")
     {
@@ -50,14 +51,14 @@ internal static class InstallCommand
             Root,
             Prefix,
         };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(() => RunAsync(parsed, cancellation), cancellation));
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() => RunAsync(parsed, cancellation), cancellation));
         return command;
     }
 
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         string root = Path.GetFullPath(parsed.GetValue(Root) ?? "/");
-        var files = new InstalledFiles(root, parsed.GetValue(Prefix) ?? "/usr/local");
+        var files = new InstalledFiles(root, parsed.GetValue(Prefix) ?? "/usr/local", parsed.RootCommandResult.Command);
         if (root != "/")
         {
             Write(files);
@@ -80,9 +81,9 @@ internal static class InstallCommand
     }
 
     /// <summary>Makes the members of a cluster file services, for a machine that has just joined.</summary>
-    public static Task<int> OfJoinedAsync(string clusterFile, CancellationToken cancellation) =>
-        StartServicesAsync(new InstalledFiles("/", InstalledFiles.PrefixOf(HiveProgram.Executable)), clusterFile, address: null,
-            names: [], cancellation);
+    public static Task<int> OfJoinedAsync(ParseResult parsed, string clusterFile, CancellationToken cancellation) =>
+        StartServicesAsync(new InstalledFiles("/", InstalledFiles.PrefixOf(HiveProgram.Executable), parsed.RootCommandResult.Command),
+            clusterFile, address: null, names: [], cancellation);
 
     private static async Task<int> StartServicesAsync(
         InstalledFiles files, string? clusterFile, string? address, string[] names, CancellationToken cancellation)
@@ -101,11 +102,11 @@ internal static class InstallCommand
         }
         Console.WriteLine($"""
 
-            The cluster file is {InstalledFiles.ClusterFile}; state and certificates are in {InstalledFiles.StateFolder}.
+            The cluster file is {InstalledPaths.ClusterFile}; state and certificates are in {InstalledPaths.StateFolder}.
               journalctl -u {units[0]}
             {(cluster.StoreOnly ? "  hive status"
             : cluster.Queens.Any(queen => units.Contains(SystemdUnits.Instance(SystemdUnits.Queen, queen.Name))) ? $"""
-              export KUBECONFIG={InstalledFiles.StateFolder}/kubeconfig
+              export KUBECONFIG={InstalledPaths.StateFolder}/kubeconfig
               hive status
               hive token create --queen    (prints the line by which another machine joins as a queen; without --queen as a drone)
             """ : "")}
@@ -125,19 +126,19 @@ internal static class InstallCommand
     /// </summary>
     private static async Task<ClusterFile> TakeOverAsync(string? given, string? address, CancellationToken cancellation)
     {
-        bool isNew = given is null && !System.IO.File.Exists(InstalledFiles.ClusterFile) && !System.IO.File.Exists(JoinedFile);
+        bool isNew = given is null && !System.IO.File.Exists(InstalledPaths.ClusterFile) && !System.IO.File.Exists(JoinedFile);
         if (address is not null && !isNew)
         {
             throw new UsageException(
                 "--address is only for a new cluster, but this machine already has one; change the addresses in the cluster file");
         }
-        if (given is null && System.IO.File.Exists(InstalledFiles.ClusterFile)) return ClusterFile.Load(InstalledFiles.ClusterFile);
+        if (given is null && System.IO.File.Exists(InstalledPaths.ClusterFile)) return ClusterOption.Load(InstalledPaths.ClusterFile);
         // The file that `hive join` has written.
         if (given is null && System.IO.File.Exists(JoinedFile)) given = JoinedFile;
         ClusterFile source = given is null
             ? OneMachine(address ?? "127.0.0.1")
-            : ClusterFile.Load(given);
-        ClusterFile installed = source with { Data = InstalledFiles.StateFolder, AuditPolicy = source.AuditPolicyFile };
+            : ClusterOption.Load(given);
+        ClusterFile installed = source with { Data = InstalledPaths.StateFolder, AuditPolicy = source.AuditPolicyFile };
         PrivateFiles.CreateFolder(installed.DataFolder);
         string from = ClusterCertificates.FolderOf(source).Path, to = ClusterCertificates.FolderOf(installed).Path;
         if (from != to && Directory.Exists(from))
@@ -153,8 +154,8 @@ internal static class InstallCommand
             }
         }
         if (isNew) ClusterCertificates.WriteClients(installed, ClusterCertificates.Ensure(installed, TimeProvider.System.GetUtcNow()));
-        Directory.CreateDirectory(InstalledFiles.ClusterFolder);
-        await System.IO.File.WriteAllTextAsync(InstalledFiles.ClusterFile, installed.ToJson() + "\n", cancellation);
+        Directory.CreateDirectory(InstalledPaths.ClusterFolder);
+        await System.IO.File.WriteAllTextAsync(InstalledPaths.ClusterFile, installed.ToJson() + "\n", cancellation);
         return installed;
     }
 
@@ -162,7 +163,7 @@ internal static class InstallCommand
     /// One queen and one drone, for a machine without a cluster file. More can be added later.
     /// </summary>
     internal static ClusterFile OneMachine(string address = "127.0.0.1") => IPAddress.TryParse(address, out IPAddress? parsed)
-        ? ClusterFile.Single("hive", InstalledFiles.StateFolder, apiPort: 6443, etcdPort: 2379, plainPort: 0, dronePort: 10250, "auto",
+        ? ClusterFile.Single("hive", InstalledPaths.StateFolder, apiPort: 6443, etcdPort: 2379, plainPort: 0, dronePort: 10250, "auto",
             peerPort: 2380, address: parsed.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6 ? $"[{parsed}]" : address)
         : throw new UsageException($"\"{address}\" is not an IP address");
 

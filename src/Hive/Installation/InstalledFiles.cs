@@ -7,23 +7,16 @@ namespace Hive.Installation;
 /// <summary>The files of an installation as a service. <c>hive uninstall</c> removes exactly these.</summary>
 /// <param name="root">The target file system: <c>/</c>, or a folder for building a package.</param>
 /// <param name="prefix"><c>/usr/local</c> for a manual installation, <c>/usr</c> for a package.</param>
-internal sealed class InstalledFiles(string root, string prefix)
+/// <param name="commands">The root of the command line, for the manual pages.</param>
+internal sealed class InstalledFiles(string root, string prefix, System.CommandLine.Command commands)
 {
     private const string OfPackage = "/usr", ByHand = "/usr/local";
-
-    public const string ClusterFolder = "/etc/hive", StateFolder = "/var/lib/hive", ClusterFile = ClusterFolder + "/cluster.json";
-
-    /// <summary>The system's folder for backups. The service of a queen may write a repository below it.</summary>
-    public const string BackupFolder = "/var/backups";
 
     /// <summary>
     /// The prefix for a program: that of packages if a package has installed it, otherwise that of
     /// manual installations.
     /// </summary>
     public static string PrefixOf(string executable) => executable == OfPackage + "/lib/hive/hive" ? OfPackage : ByHand;
-
-    /// <summary>Whether the folder of a queen or drone is that of a service.</summary>
-    public static bool Contains(string dataFolder) => Path.GetFullPath(dataFolder).StartsWith(StateFolder + "/", StringComparison.Ordinal);
 
     /// <summary>Whether a package has installed the program. Only the package manager may remove its files.</summary>
     public bool IsPackaged => root == "/" && prefix == OfPackage;
@@ -65,7 +58,7 @@ internal sealed class InstalledFiles(string root, string prefix)
     public void WriteTexts()
     {
         // An installation by hand comes first on the path and in systemd: it would hide the package.
-        if (IsPackaged) new InstalledFiles(root, ByHand).RemoveAll();
+        if (IsPackaged) new InstalledFiles(root, ByHand, commands).RemoveAll();
         foreach ((string path, string text) in Texts())
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Real(path))!);
@@ -127,7 +120,7 @@ internal sealed class InstalledFiles(string root, string prefix)
         (prefix + "/share/bash-completion/completions/hive", ShellCompletion.Script("bash")),
         (prefix + "/share/zsh/site-functions/_hive", ShellCompletion.Script("zsh")),
         (prefix + "/share/fish/vendor_completions.d/hive.fish", ShellCompletion.Script("fish")),
-        .. ManualPages.All().Select(page => ($"{prefix}/share/man/man1/{page.Name}.1", page.Text)),
+        .. ManualPages.All(commands).Select(page => ($"{prefix}/share/man/man1/{page.Name}.1", page.Text)),
     ];
 
     private static void CopyFolder(string from, string to)

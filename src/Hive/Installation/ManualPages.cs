@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
-using Hive.Commands;
 
 namespace Hive.Installation;
 
@@ -12,14 +11,13 @@ namespace Hive.Installation;
 internal static class ManualPages
 {
     /// <summary>All pages by name, without the section number.</summary>
-    public static IReadOnlyList<(string Name, string Text)> All()
+    public static IReadOnlyList<(string Name, string Text)> All(Command root)
     {
-        RootCommand root = HiveCommandLine.Create();
         Command[] commands = [.. root.Subcommands.Where(command => !command.Hidden)];
         return [("hive", Overview(root, commands)), .. commands.Select(command => ($"hive-{command.Name}", Page(root, command)))];
     }
 
-    private static string Overview(RootCommand root, Command[] commands)
+    private static string Overview(Command root, Command[] commands)
     {
         StringBuilder text = Begin("hive", "a cluster of Linux machines with the APIs of Kubernetes and etcd");
         text.Append(".SH SYNOPSIS\n.B hive\n.I COMMAND\n[OPTION]...\n.SH DESCRIPTION\n").Append(Escape(root.Description))
@@ -32,7 +30,7 @@ internal static class ManualPages
         return End(text);
     }
 
-    private static string Page(RootCommand root, Command command)
+    private static string Page(Command root, Command command)
     {
         StringBuilder text = Begin($"hive-{command.Name}", FirstLine(command));
         text.Append(".SH SYNOPSIS\n");

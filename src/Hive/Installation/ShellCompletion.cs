@@ -1,6 +1,5 @@
 using System.CommandLine;
-using Hive.Commands;
-using Hive.Composition;
+using Hive.Configuration;
 
 namespace Hive.Installation;
 
@@ -35,7 +34,8 @@ internal static class ShellCompletion
         command.Hidden = true;
         command.SetAction(parsed =>
         {
-            foreach (string word in Answer(parsed.GetValue(line) ?? "", parsed.GetValue(position))) Console.WriteLine(word);
+            Command root = parsed.RootCommandResult.Command;
+            foreach (string word in Answer(root, parsed.GetValue(line) ?? "", parsed.GetValue(position))) Console.WriteLine(word);
         });
         return command;
     }
@@ -43,13 +43,13 @@ internal static class ShellCompletion
     /// <summary>
     /// The possible words at a position of a line. The line starts with the program's name.
     /// </summary>
-    public static IReadOnlyList<string> Answer(string line, int? position)
+    public static IReadOnlyList<string> Answer(Command root, string line, int? position)
     {
         string typed = line[..Math.Clamp(position ?? line.Length, 0, line.Length)];
         int name = typed.IndexOf(' ', StringComparison.Ordinal);
         if (name < 0) return [];
         string words = typed[(name + 1)..].TrimStart();
-        return [.. HiveCommandLine.Create().Parse(words).GetCompletions(words.Length).Select(completion => completion.Label)
+        return [.. root.Parse(words).GetCompletions(words.Length).Select(completion => completion.Label)
             .Where(label => !label.StartsWith('/'))];
     }
 

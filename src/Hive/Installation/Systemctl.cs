@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Hive.Composition;
+using Hive.Configuration;
 
 namespace Hive.Installation;
 

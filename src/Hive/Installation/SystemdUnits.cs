@@ -1,3 +1,4 @@
+using Hive.Configuration;
 using Hive.Platform;
 
 namespace Hive.Installation;
@@ -25,7 +26,7 @@ internal static class SystemdUnits
 
         [Service]
         Type=notify
-        ExecStart={command} queen --cluster {InstalledFiles.ClusterFile} --name %i
+        ExecStart={command} queen --cluster {InstalledPaths.ClusterFile} --name %i
         Restart=on-failure
         RestartSec=1
         TimeoutStartSec=infinity
@@ -36,7 +37,7 @@ internal static class SystemdUnits
         CapabilityBoundingSet=CAP_NET_BIND_SERVICE
         NoNewPrivileges=yes
         ProtectSystem=strict
-        ReadWritePaths={InstalledFiles.StateFolder} -{InstalledFiles.BackupFolder}
+        ReadWritePaths={InstalledPaths.StateFolder} -{InstalledPaths.BackupFolder}
         ProtectHome=yes
         PrivateTmp=yes
         PrivateDevices=yes
@@ -82,7 +83,7 @@ internal static class SystemdUnits
 
         [Service]
         Type=notify
-        ExecStart={command} drone --cluster {InstalledFiles.ClusterFile} --name %i
+        ExecStart={command} drone --cluster {InstalledPaths.ClusterFile} --name %i
         Restart=on-failure
         RestartSec=1
         TimeoutStartSec=infinity

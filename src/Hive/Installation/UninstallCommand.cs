@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Drone.Shell;
+using Hive.Hosting;
 using Hive.Local;
 
 namespace Hive.Installation;
@@ -29,22 +31,22 @@ internal static class UninstallCommand
     public static Command Create()
     {
         var command = new Command("uninstall", "Stop and remove the services of this machine, and the program") { Purge, Root, Prefix };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(() => RunAsync(parsed, cancellation), cancellation));
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() => RunAsync(parsed, cancellation), cancellation));
         return command;
     }
 
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         string root = Path.GetFullPath(parsed.GetValue(Root) ?? "/");
-        var files = new InstalledFiles(root, parsed.GetValue(Prefix) ?? "/usr/local");
+        var files = new InstalledFiles(root, parsed.GetValue(Prefix) ?? "/usr/local", parsed.RootCommandResult.Command);
         bool purge = parsed.GetValue(Purge);
         if (root == "/" && Systemctl.IsHere) await StopAsync(purge, cancellation);
-        string state = files.Real(InstalledFiles.StateFolder);
-        new PodLogFolders(files.Real("/var/log")).RemoveAll(InstalledFiles.StateFolder);
+        string state = files.Real(InstalledPaths.StateFolder);
+        new PodLogFolders(files.Real("/var/log")).RemoveAll(InstalledPaths.StateFolder);
         if (purge)
         {
             DataFolders.Delete(state);
-            DataFolders.Delete(files.Real(InstalledFiles.ClusterFolder));
+            DataFolders.Delete(files.Real(InstalledPaths.ClusterFolder));
         }
         files.AllowApiAddress(false);
         files.DelegateSubgroup(false);
@@ -54,7 +56,7 @@ internal static class UninstallCommand
         if (files.IsPackaged) Console.WriteLine("the program was installed as a package; remove it with `apt remove hive`");
         Console.WriteLine(purge || !Directory.Exists(state)
             ? $"Hive was removed{(files.IsPackaged ? " except for its package" : " completely")}"
-            : $"The services were removed. The state in {state} and the cluster file {files.Real(InstalledFiles.ClusterFile)} were kept; `hive uninstall --purge` deletes them");
+            : $"The services were removed. The state in {state} and the cluster file {files.Real(InstalledPaths.ClusterFile)} were kept; `hive uninstall --purge` deletes them");
         return 0;
     }
 
@@ -76,7 +78,7 @@ internal static class UninstallCommand
     private static async Task RemovePodsAsync(string unit, CancellationToken cancellation)
     {
         string name = unit[(unit.IndexOf('@', StringComparison.Ordinal) + 1)..^".service".Length];
-        ClusterFile cluster = ClusterFile.Load(InstalledFiles.ClusterFile);
+        ClusterFile cluster = ClusterOption.Load(InstalledPaths.ClusterFile);
         if (cluster.Drones.FirstOrDefault(d => d.Name == name) is not { } drone) return;
         await DroneHost.RemovePodsAsync(cluster, drone, Path.Combine(cluster.DataFolder, name), cancellation);
         Console.WriteLine($"removed the pods of {name}");

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Hive.Composition;
+using Hive.Configuration;
 
 namespace Hive.Local;
 

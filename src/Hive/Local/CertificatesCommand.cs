@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Platform.Certificates;
 
 namespace Hive.Local;
@@ -14,11 +15,11 @@ internal static class CertificatesCommand
     {
         var command = new Command("certs", "Create the certificates, the kubeconfig and the client profile for a cluster file")
         {
-            UpCommand.File,
+            ClusterOption.File,
         };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(() =>
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() =>
         {
-            ClusterFile cluster = ClusterFile.Load(parsed.GetValue(UpCommand.File) ?? "cluster.json");
+            ClusterFile cluster = ClusterOption.Load(parsed.GetValue(ClusterOption.File) ?? "cluster.json");
             CertificateFolder folder = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
             (string? kubeconfig, string profile) = ClusterCertificates.WriteClients(cluster, folder);
             Console.WriteLine($"certificates: {folder.Path}");

@@ -5,10 +5,11 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
-using Hive.Commands;
 using Hive.Commands.Applying;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Platform;
+using Hive.Terminal;
 
 namespace Hive.Local;
 
@@ -36,12 +37,12 @@ internal static class DemoCommand
         var example = new Option<string?>("--example") { Description = "Manifest with a Deployment and a Service named web" };
         var command = new Command("demo", "Show how Hive deploys a service, survives the loss of its leader, and undoes a mistake")
         {
-            UpCommand.File,
+            ClusterOption.File,
             once,
             example,
         };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(
-            () => RunAsync(UpCommand.HasFile(parsed) ? parsed.GetValue(UpCommand.File) : null, parsed.GetValue(example),
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(
+            () => RunAsync(ClusterOption.HasFile(parsed) ? parsed.GetValue(ClusterOption.File) : null, parsed.GetValue(example),
                 parsed.GetValue(once), cancellation), cancellation));
         return command;
     }
@@ -49,7 +50,7 @@ internal static class DemoCommand
     /// <param name="file">Null for the built-in cluster.</param>
     private static async Task<int> RunAsync(string? file, string? example, bool once, CancellationToken cancellation)
     {
-        ClusterFile cluster = file is null ? BuiltInFiles.Cluster : ClusterFile.Load(file);
+        ClusterFile cluster = file is null ? BuiltInFiles.Cluster : ClusterOption.Load(file);
         cluster = cluster with { Data = Path.Combine(Path.GetDirectoryName(cluster.Data) ?? "", "demo") };
         if (cluster.Drones.Count == 0) throw new UsageException($"{file} contains no drone, but the demo needs one to run pods");
         string beside = Path.Combine(cluster.Folder, "examples", "example-deployment.yaml");

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
 
 namespace Hive.Local;
 

@@ -4,8 +4,9 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Commands;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Hosting;
 using Hive.Platform.Certificates;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
@@ -78,9 +79,9 @@ internal static class DevCommand
             Everywhere,
             Fresh,
             Level,
-            Logs.Form,
+            LogOption.Form,
         };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(() => RunAsync(parsed, cancellation), cancellation));
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() => RunAsync(parsed, cancellation), cancellation));
         return command;
     }
 
@@ -103,7 +104,7 @@ internal static class DevCommand
         ParseResult parsed, ClusterFile cluster, string profile, string advice, long start, Lifetime lifetime)
     {
         using IDisposable? traces = Traces.Start("hive-dev", cluster.Name);
-        using ILoggerFactory loggers = Logs.Create(parsed.GetValue(Level), parsed.GetValue(Logs.Form) ?? Logs.Text);
+        using ILoggerFactory loggers = Logs.Create(parsed.GetValue(Level), parsed.GetValue(LogOption.Form) ?? Logs.Text);
         try
         {
             QueenEntry queen = cluster.Queens[0];
@@ -111,14 +112,14 @@ internal static class DevCommand
             await using QueenHost queens = await QueenHost.StartAsync(cluster, queen, Path.Combine(cluster.DataFolder, queen.Name),
                 loggers, lifetime.Stop, parsed.GetValue(Everywhere) ? IPAddress.Any : null);
             await using DroneHost drones = await DroneHost.StartAsync(cluster, drone, Path.Combine(cluster.DataFolder, drone.Name), true,
-                loggers, lifetime.Stop);
+                loggers, Console.WriteLine, lifetime.Stop);
             Task<Exception> failure = await Task.WhenAny(queens.Failure, drones.Failure,
                 WhenReadyAsync(profile, drone.Name, start, advice, lifetime.Stop));
             if (failure == queens.Failure || failure == drones.Failure)
             {
-                return await HostCommands.UntilStoppedAsync("hive dev", failure, lifetime, loggers);
+                return await Serving.UntilStoppedAsync("hive dev", failure, lifetime, loggers);
             }
-            return await HostCommands.UntilStoppedAsync("hive dev", Task.WhenAny(queens.Failure, drones.Failure)
+            return await Serving.UntilStoppedAsync("hive dev", Task.WhenAny(queens.Failure, drones.Failure)
                 .Unwrap(), lifetime, loggers);
         }
         catch (QueenStartException refused)

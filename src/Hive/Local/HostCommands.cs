@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Hive.Commands;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Hosting;
 using Hive.Platform;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
@@ -13,9 +14,6 @@ namespace Hive.Local;
 /// </summary>
 internal static class HostCommands
 {
-    /// <summary>How long a service counts as starting while its cluster has no majority. After an upgrade the next machine waits for this one to be of use again.</summary>
-    internal static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(20);
-
     private static readonly Option<string?> Name = new("--name")
     {
         Description =
@@ -39,20 +37,21 @@ internal static class HostCommands
     {
         var command = new Command("queen", "Run a queen, which stores the state, answers requests and makes decisions")
         {
-            UpCommand.File,
+            ClusterOption.File,
             Name,
             Data,
             Level,
-            Logs.Form,
+            LogOption.Form,
         };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(() => RunQueenAsync(parsed, cancellation), cancellation));
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() => RunQueenAsync(parsed, cancellation), cancellation));
         return command;
     }
 
     public static Command CreateDrone()
     {
-        var command = new Command("drone", "Run a drone, which runs pods") { UpCommand.File, Name, Data, RemovePods, Level, Logs.Form };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(() => RunDroneAsync(parsed, cancellation), cancellation));
+        var command = new Command("drone", "Run a drone, which runs pods")
+            { ClusterOption.File, Name, Data, RemovePods, Level, LogOption.Form };
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() => RunDroneAsync(parsed, cancellation), cancellation));
         return command;
     }
 
@@ -62,14 +61,14 @@ internal static class HostCommands
         var command = new Command("larve", "Run a drone, or with --queen a queen. Needs no options on a single machine")
         {
             queen,
-            UpCommand.File,
+            ClusterOption.File,
             Name,
             Data,
             RemovePods,
             Level,
-            Logs.Form,
+            LogOption.Form,
         };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(
             () => parsed.GetValue(queen) ? RunQueenAsync(parsed, cancellation) : RunDroneAsync(parsed, cancellation), cancellation));
         return command;
     }
@@ -93,8 +92,8 @@ internal static class HostCommands
             string data = parsed.GetValue(Data) ?? Path.Combine(cluster.DataFolder, self.Name);
             using IDisposable? traces = Traces.Start("hive-drone", self.Name);
             await using DroneHost host = await DroneHost.StartAsync(cluster, self, data, parsed.GetValue(RemovePods),
-                loggers, lifetime.Stop);
-            return await UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
+                loggers, Console.WriteLine, lifetime.Stop);
+            return await Serving.UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
         }, cancellation);
 
     /// <summary>Runs the drone of a machine that has joined a cluster.</summary>
@@ -104,8 +103,8 @@ internal static class HostCommands
             using ILoggerFactory loggers = Logs.Create(LogLevel.Information, Logs.Text);
             using IDisposable? traces = Traces.Start("hive-drone", self.Name);
             await using DroneHost host = await DroneHost.StartAsync(cluster, self, Path.Combine(cluster.DataFolder, self.Name),
-                removePodsAtExit: false, loggers, lifetime.Stop);
-            return await UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
+                removePodsAtExit: false, loggers, Console.WriteLine, lifetime.Stop);
+            return await Serving.UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
         }, cancellation);
 
     /// <summary>Runs the queen of a machine that has joined a cluster, and its drone if it has one.</summary>
@@ -125,11 +124,11 @@ internal static class HostCommands
         try
         {
             await using QueenHost host = await QueenHost.StartAsync(cluster, self, data, loggers, lifetime.Stop);
-            if (ServiceManager.Waits) await Task.WhenAny(host.Failure, host.CatchUpAsync(CatchUpTimeout, lifetime.Stop));
-            if (beside is null) return await UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
+            if (ServiceManager.Waits) await Task.WhenAny(host.Failure, host.CatchUpAsync(Serving.CatchUpTimeout, lifetime.Stop));
+            if (beside is null) return await Serving.UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
             await using DroneHost drone = await DroneHost.StartAsync(cluster, beside, Path.Combine(cluster.DataFolder, beside.Name),
-                removePodsAtExit: false, loggers, lifetime.Stop);
-            return await UntilStoppedAsync(self.Name, Task.WhenAny(host.Failure, drone.Failure).Unwrap(), lifetime, loggers);
+                removePodsAtExit: false, loggers, Console.WriteLine, lifetime.Stop);
+            return await Serving.UntilStoppedAsync(self.Name, Task.WhenAny(host.Failure, drone.Failure).Unwrap(), lifetime, loggers);
         }
         catch (QueenStartException refused)
         {
@@ -147,25 +146,8 @@ internal static class HostCommands
         ClusterFile cluster = LocalEntry.Load(parsed);
         return Lifetime.RunAsync(async lifetime =>
         {
-            using ILoggerFactory loggers = Logs.Create(parsed.GetValue(Level), parsed.GetValue(Logs.Form) ?? Logs.Text);
+            using ILoggerFactory loggers = Logs.Create(parsed.GetValue(Level), parsed.GetValue(LogOption.Form) ?? Logs.Text);
             return await serve(cluster, lifetime, loggers);
         }, cancellation);
-    }
-
-    /// <summary>Waits until the daemon must stop, was removed from the cluster, or cannot continue.</summary>
-    internal static async Task<int> UntilStoppedAsync(string name, Task<Exception> failure, Lifetime lifetime, ILoggerFactory loggers)
-    {
-        // A service that has failed during its start must not count as updated: the next machine would be updated, too.
-        if (!failure.IsCompleted) ServiceManager.SayReady();
-        Task stop = lifetime.WaitAsync();
-        if (await Task.WhenAny(stop, failure) == stop) return 0;
-        Exception reason = await failure;
-        if (reason is QueenRemovedException)
-        {
-            loggers.CreateLogger(name).LeftCluster(reason.Message);
-            return 0;
-        }
-        loggers.CreateLogger(name).CannotGoOn(reason, name, reason.Message);
-        return CommandContext.Failed;
     }
 }

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Commands;
-using Hive.Composition;
+using Hive.Commands.Health;
+using Hive.Configuration;
 using Hive.Platform.Certificates;
 
 namespace Hive.Local;

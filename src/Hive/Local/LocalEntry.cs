@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.NetworkInformation;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 
@@ -17,8 +18,8 @@ internal static class LocalEntry
     /// The cluster file. If none exists and none was specified, one queen and one drone on this
     /// machine.
     /// </summary>
-    public static ClusterFile Load(ParseResult parsed) => UpCommand.HasFile(parsed)
-        ? ClusterFile.Load(parsed.GetValue(UpCommand.File) ?? "cluster.json")
+    public static ClusterFile Load(ParseResult parsed) => ClusterOption.HasFile(parsed)
+        ? ClusterOption.Load(parsed.GetValue(ClusterOption.File) ?? "cluster.json")
         : ClusterFile.Single("hive", ".hive/cluster", apiPort: 6443, etcdPort: 2379, plainPort: 0, dronePort: 10250, "auto");
 
     /// <summary>The first entry whose addresses belong to this machine and are free.</summary>

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Hive.Composition;
+using Hive.Configuration;
 
 namespace Hive.Local;
 
@@ -16,29 +16,24 @@ internal static class ShellSetup
     {
         string file = Path.Combine(cluster.DataFolder, FileName);
         File.WriteAllLines(file, [.. Program(), .. Clients(cluster)]);
-        List<string> lines = [$". {Quote(file)}", "hive status", "hive get pods -A", "hive kv put greeting hello", "hive ui"];
+        List<string> lines = [$". {ShellWord.Quote(file)}", "hive status", "hive get pods -A", "hive kv put greeting hello", "hive ui"];
         if (cluster.StoreOnly) lines.RemoveAll(line => line is "hive get pods -A" or "hive ui");
         else if (IsOnPath("kubectl")) lines.Add("kubectl get nodes,pods,services -A -o wide");
         if (IsOnPath("etcdctl")) lines.Add("etcdctl endpoint status -w table");
         return $"\nTry, in another terminal:\n{string.Concat(lines.Select(line => $"  {line}\n"))}";
     }
 
-    /// <summary>A word that a POSIX shell reads as this text.</summary>
-    internal static string Quote(string text) => text.All(c => char.IsAsciiLetterOrDigit(c) || "/._-:,".Contains(c))
-        ? text
-        : $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
-
     private static IEnumerable<string> Program()
     {
         // A managed build finds a runtime outside the usual folders only by this variable.
         if (RuntimeFeature.IsDynamicCodeSupported && Environment.GetEnvironmentVariable("DOTNET_ROOT") is { Length: > 0 } runtime)
         {
-            yield return $"export DOTNET_ROOT={Quote(runtime)}";
+            yield return $"export DOTNET_ROOT={ShellWord.Quote(runtime)}";
         }
         System.Diagnostics.ProcessStartInfo start = HiveProgram.Again([]);
         yield return Path.GetFileName(start.FileName) == "hive"
-            ? $"export PATH={Quote(Path.GetDirectoryName(start.FileName)!)}:\"$PATH\""
-            : $"hive() {{ {string.Join(' ', start.ArgumentList.Prepend(start.FileName).Select(Quote))} \"$@\"; }}";
+            ? $"export PATH={ShellWord.Quote(Path.GetDirectoryName(start.FileName)!)}:\"$PATH\""
+            : $"hive() {{ {string.Join(' ', start.ArgumentList.Prepend(start.FileName).Select(ShellWord.Quote))} \"$@\"; }}";
     }
 
     private static IEnumerable<string> Clients(ClusterFile cluster)
@@ -55,7 +50,7 @@ internal static class ShellSetup
             ("ETCDCTL_KEY", pki.KeyFile(ClusterCertificates.Admin)),
         ];
         return variables.Where(variable => !cluster.StoreOnly || variable.Name != "KUBECONFIG")
-            .Select(variable => $"export {variable.Name}={Quote(variable.Value)}");
+            .Select(variable => $"export {variable.Name}={ShellWord.Quote(variable.Value)}");
     }
 
     private static bool IsOnPath(string program) =>

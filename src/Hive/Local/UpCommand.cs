@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Hive.Commands;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 
 namespace Hive.Local;
 
@@ -11,20 +11,14 @@ namespace Hive.Local;
 /// </summary>
 internal static class UpCommand
 {
-    public static readonly Option<string> File = new("--cluster")
-    {
-        Description = "Cluster file",
-        DefaultValueFactory = _ => "cluster.json",
-    };
-
     public static Command Create()
     {
         var command = new Command("up", "Start the queens and drones of a cluster file that belong to this machine\n"
-            + "Without a cluster.json in the current folder, it first writes one with three queens and a drone") { File };
-        command.SetAction((parsed, cancellation) => GuardAsync(async () =>
+            + "Without a cluster.json in the current folder, it first writes one with three queens and a drone") { ClusterOption.File };
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(async () =>
         {
-            if (!HasFile(parsed)) WriteBuiltInFile();
-            ClusterFile cluster = ClusterFile.Load(parsed.GetValue(File) ?? "cluster.json");
+            if (!ClusterOption.HasFile(parsed)) WriteBuiltInFile();
+            ClusterFile cluster = ClusterOption.Load(parsed.GetValue(ClusterOption.File) ?? "cluster.json");
             Action<string> say = Say(Stopwatch.GetTimestamp());
             await using LocalCluster local = await LocalCluster.StartAsync(cluster, cancellation);
             await local.WaitUntilReadyAsync(say, cancellation);
@@ -38,10 +32,6 @@ internal static class UpCommand
     public static Action<string> Say(long start) =>
         text => Console.WriteLine($"[{Stopwatch.GetElapsedTime(start).TotalSeconds,6:0.00} s] {text}");
 
-    /// <summary>Whether the user named a cluster file, or the current folder has one.</summary>
-    public static bool HasFile(ParseResult parsed) =>
-        parsed.GetResult(File) is { Implicit: false } || System.IO.File.Exists("cluster.json");
-
     /// <summary>Later commands, such as <c>hive doctor</c> and <c>hive recover</c>, need the file too.</summary>
     private static void WriteBuiltInFile()
     {
@@ -50,7 +40,7 @@ internal static class UpCommand
         if (Directory.Exists(Path.Combine(data, "pki")))
         {
             string copy = Path.Combine(data, "cluster.json");
-            string resume = System.IO.File.Exists(copy) ? $"hive up --cluster {ShellSetup.Quote(copy)}" : "hive larve --queen";
+            string resume = System.IO.File.Exists(copy) ? $"hive up --cluster {ShellWord.Quote(copy)}" : "hive larve --queen";
             throw new UsageException($"there is no cluster.json, but {data} holds a cluster. Start it with `{resume}`, or delete it");
         }
         WritableFolder.Ensure(".", "Change to a folder that you can write, or name a cluster file with --cluster");
@@ -71,37 +61,6 @@ internal static class UpCommand
         {
             Console.WriteLine("Stopping ...");
             return 0;
-        }
-    }
-
-    /// <summary>
-    /// Converts user errors to one line and exit code 2. Ctrl-C gives 130, unless the command ended
-    /// normally.
-    /// </summary>
-    public static async Task<int> GuardAsync(Func<Task<int>> command, CancellationToken cancellation)
-    {
-        try
-        {
-            return await command();
-        }
-        catch (Exception failure) when (failure is UsageException or Client.Connections.ClientProfileException)
-        {
-            await Console.Error.WriteLineAsync($"hive: {failure.Message}");
-            return CommandContext.Misused;
-        }
-        catch (Platform.MountsKeptException kept)
-        {
-            await Console.Error.WriteLineAsync($"hive: {kept.Message}");
-            return CommandContext.Failed;
-        }
-        catch (Exception failure) when (FileRefusal.Explain(failure) is { } line)
-        {
-            await Console.Error.WriteLineAsync($"hive: {line}");
-            return CommandContext.Misused;
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            return CommandContext.Interrupted;
         }
     }
 }

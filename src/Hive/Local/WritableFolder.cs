@@ -1,5 +1,5 @@
-using Hive.Commands;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 
 namespace Hive.Local;
 

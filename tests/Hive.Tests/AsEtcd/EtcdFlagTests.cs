@@ -1,6 +1,6 @@
-using Hive.AsEtcd;
-using Hive.Composition;
+using Hive.Configuration;
 using Hive.Etcd;
+using Hive.Hosting.AsEtcd;
 using Hive.Store;
 using Xunit;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Hive.AsEtcd;
+using Hive.Hosting.AsEtcd;
 using Hive.Platform.Certificates;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Hive.Composition;
+using Hive.Configuration;
 using Hive.Platform.Certificates;
 using Xunit;
 

@@ -1,9 +1,11 @@
 using System.Text.Json.Nodes;
-using Hive.Commands.Backup;
-using Hive.Composition;
+using Hive.Backups;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.EndToEnd.World;
 using Hive.Store;
 using Hive.Store.Transfer;
+using Hive.Terminal;
 using Xunit;
 
 namespace Hive.Tests.AsEtcd;
@@ -39,7 +41,7 @@ public sealed class StoreOnlyTests : IDisposable
         JsonNode all = JsonNode.Parse(await etcdctl.MustAsync("get", "", "--prefix", "-w", "json"))!;
         Assert.Equal((3, null), ((int)all["header"]!["revision"]!, all["kvs"]));
         Assert.Equal("found 0 leases\n", await etcdctl.MustAsync("lease", "list"));
-        Assert.Equal(["q", "r"], ClusterFile.Load(_scratch["cluster.json"]).Queens.Select(queen => queen.Name));
+        Assert.Equal(["q", "r"], ClusterOption.Load(_scratch["cluster.json"]).Queens.Select(queen => queen.Name));
         Assert.Contains("ok ", (await HiveAsync("doctor")).Output, StringComparison.Ordinal);
         await up.InterruptAsync();
 
@@ -59,7 +61,7 @@ public sealed class StoreOnlyTests : IDisposable
     {
         File.WriteAllText(_scratch["cluster.json"], $$"""{ "name": "s", {{top}} "queens": [{ {{Queen}} {{ofQueen}} }] }""");
 
-        Assert.Contains(problem, Assert.Throws<UsageException>(() => ClusterFile.Load(_scratch["cluster.json"])).Message,
+        Assert.Contains(problem, Assert.Throws<UsageException>(() => ClusterOption.Load(_scratch["cluster.json"])).Message,
             StringComparison.Ordinal);
     }
 
@@ -70,10 +72,11 @@ public sealed class StoreOnlyTests : IDisposable
         for (int i = 2; i < 12; i++) Assert.True(import.TryPut(i, [.. "/registry/"u8, (byte)i], new byte[1 << 20], i, 1, 0));
         KeyValueStore state = import.Finish();
 
-        EtcdImport.CheckQuota(state, 13L << 20, "it");
+        EtcdImport.CheckQuota(state, 13L << 20, "it", ConsoleReporter.Instance);
 
         Assert.Contains("need 10 MiB, and the quota is 8 MiB. Set it to at least 13 MiB",
-            Assert.Throws<UsageException>(() => EtcdImport.CheckQuota(state, 8L << 20, "it")).Message, StringComparison.Ordinal);
+            Assert.Throws<UsageException>(() => EtcdImport.CheckQuota(state, 8L << 20, "it", ConsoleReporter.Instance)).Message,
+            StringComparison.Ordinal);
         Assert.Contains("storeOnly", Assert.Throws<UsageException>(() => EtcdImport.CheckNoKubernetes(state)).Message,
             StringComparison.Ordinal);
     }

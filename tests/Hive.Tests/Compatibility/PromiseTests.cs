@@ -1,6 +1,5 @@
 using Hive.Client.Connections;
-using Hive.Commands;
-using Hive.Composition;
+using Hive.Configuration;
 using Xunit;
 
 namespace Hive.Tests.Compatibility;

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Hive.Commands.Copying;
+using Hive.Transfer.Copying;
 using Xunit;
 using static Hive.Tests.Moving.Saved;
 

@@ -1,7 +1,8 @@
 using System.Net;
-using Hive.Commands.Copying;
 using Hive.Commands.Moving;
 using Hive.Objects;
+using Hive.Transfer.Copying;
+using Hive.Transfer.Moving;
 using Xunit;
 using static Hive.Tests.Moving.Saved;
 

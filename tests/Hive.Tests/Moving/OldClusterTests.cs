@@ -3,8 +3,9 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Moving;
-using Hive.Composition;
+using Hive.Configuration;
 using Hive.EndToEnd.World;
+using Hive.Transfer.Moving;
 using Xunit;
 
 namespace Hive.Tests.Moving;

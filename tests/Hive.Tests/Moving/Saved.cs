@@ -1,5 +1,5 @@
 using Hive.Commands.Applying;
-using Hive.Commands.Copying;
+using Hive.Transfer.Copying;
 
 namespace Hive.Tests.Moving;
 

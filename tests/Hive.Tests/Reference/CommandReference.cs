@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Hive.Commands;
 
 namespace Hive.Tests.Reference;
 

@@ -3,10 +3,11 @@ using System.Net;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Hive.Api;
-using Hive.AsEtcd;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Drone;
 using Hive.Etcd;
+using Hive.Hosting.AsEtcd;
 using Hive.Installation;
 using Hive.Local;
 using Hive.Network;
@@ -101,7 +102,7 @@ public sealed partial class ReferenceTests
         string file = Path.GetTempFileName();
         File.WriteAllText(file, new ReferencePage("cluster-file").Text.Split("```json")[1].Split("```")[0]);
 
-        Assert.Equal("home", ClusterFile.Load(file).Name);
+        Assert.Equal("home", ClusterOption.Load(file).Name);
         File.Delete(file);
     }
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
-using Hive.Commands.Volumes;
 using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.Transfer.Volumes;
 using Xunit;
 
 namespace Hive.Tests.Volumes;

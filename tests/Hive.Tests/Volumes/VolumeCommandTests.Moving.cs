@@ -1,6 +1,7 @@
-using Hive.Commands.Volumes;
 using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.Terminal;
+using Hive.Transfer.Volumes;
 using Xunit;
 
 namespace Hive.Tests.Volumes;
@@ -73,7 +74,7 @@ public sealed partial class VolumeCommandTests
         Assert.False((await folder.DescribeAsync(CancellationToken.None)).Exists);
     }
 
-    private ClaimMove Move(string claim) => new(two.Client, "default", claim, CancellationToken.None);
+    private ClaimMove Move(string claim) => new(two.Client, "default", claim, ConsoleReporter.Instance, CancellationToken.None);
 
     private async Task CopyByHandAsync(string claim)
     {

@@ -1,9 +1,9 @@
 using System.IO.Pipelines;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Volumes;
 using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.Transfer.Volumes;
 using Xunit;
 
 namespace Hive.Tests.Volumes;

@@ -1,8 +1,8 @@
 using System.Formats.Tar;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Volumes;
 using Hive.EndToEnd.World;
 using Hive.Objects;
+using Hive.Transfer.Volumes;
 using Xunit;
 
 namespace Hive.Tests.Volumes;

@@ -56,23 +56,11 @@ public static class NodeTaints
         || before.Metadata.Annotations.Get(NodeAbsence.Annotation) != after.Metadata.Annotations.Get(NodeAbsence.Annotation)
         || !before.Value.Spec.Taints.SequenceEqual(after.Value.Spec.Taints);
 
-    public static bool Tolerates(Toleration toleration, Taint taint)
-    {
-        if (toleration.Effect.Length > 0 && toleration.Effect != taint.Effect) return false;
-        if (toleration.Key.Length > 0 && toleration.Key != taint.Key) return false;
-        return toleration.Operator switch
-        {
-            "" or TolerationOperator.Equal => toleration.Key.Length > 0 && toleration.Value == taint.Value,
-            TolerationOperator.Exists => true,
-            _ => false,
-        };
-    }
-
     public static bool IsTolerated(IReadOnlyList<Toleration> tolerations, Taint taint)
     {
         foreach (var toleration in tolerations)
         {
-            if (Tolerates(toleration, taint)) return true;
+            if (TaintMatch.Tolerates(toleration, taint)) return true;
         }
         return false;
     }

@@ -46,7 +46,7 @@ internal static class StrandedPods
 
     /// <summary>True if the user has written a toleration for the taint, even one that equals the default.</summary>
     public static bool HasOwnToleration(IView view, Pod pod, Taint taint) =>
-        pod.Spec.Tolerations.Any(toleration => NodeTaints.Tolerates(toleration, taint) && !NodeFailureTolerations.IsAdded(pod, toleration))
+        pod.Spec.Tolerations.Any(toleration => TaintMatch.Tolerates(toleration, taint) && !NodeFailureTolerations.IsAdded(pod, toleration))
         || (TemplateOf(view, pod) is { } template && NodeTaints.IsTolerated(template.Tolerations, taint));
 
     /// <summary>True if the drone of a node without a session has certainly killed its fenced pods.</summary>

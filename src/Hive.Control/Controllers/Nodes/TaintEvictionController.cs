@@ -76,7 +76,7 @@ public sealed class TaintEvictionController : IController
     /// <summary>The shortest time of all matching tolerations. Null means for ever.</summary>
     private static long? ToleratedSeconds(IView view, Pod pod, Taint taint)
     {
-        var matching = pod.Spec.Tolerations.Where(toleration => NodeTaints.Tolerates(toleration, taint)).ToArray();
+        var matching = pod.Spec.Tolerations.Where(toleration => TaintMatch.Tolerates(toleration, taint)).ToArray();
         if (matching.Length > 0) return matching.Min(toleration => toleration.TolerationSeconds);
         // Pods of the first release have no default tolerations.
         return NodeTaints.IsDraining(taint) ? view.Settings.Get(SettingTable.EvictAfter) : 0;

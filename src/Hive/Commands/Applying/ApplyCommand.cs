@@ -1,5 +1,6 @@
 using System.CommandLine;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 
 namespace Hive.Commands.Applying;
 

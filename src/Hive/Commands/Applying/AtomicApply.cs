@@ -1,5 +1,6 @@
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Context;
 
 namespace Hive.Commands.Applying;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Context;
 using Hive.Objects;
 using Hive.Timeline;
 using ResourceCatalog = Hive.Client.Kubernetes.ResourceCatalog;

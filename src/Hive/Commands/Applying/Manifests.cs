@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Composition;
+using Hive.Configuration;
 using Hive.Objects;
 using Hive.Objects.Yaml;
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Terminal;
 
 namespace Hive.Commands.Applying;
 

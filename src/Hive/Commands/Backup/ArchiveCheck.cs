@@ -1,8 +1,11 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Hive.Composition;
+using Hive.Backups.Archives;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects.Yaml;
 using Hive.Store;
+using Hive.Terminal;
 
 namespace Hive.Commands.Backup;
 
@@ -35,7 +38,7 @@ internal static class ArchiveCheck
 
     private static Span Read(ArchiveChain chain, ArchiveChain? next, StateDigest? expected)
     {
-        var reader = new ChainReader(chain);
+        var reader = new ChainReader(chain, ConsoleReporter.Instance);
         StateDigest? atNext = null;
         StateDigest? own = null;
         try

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
+using Hive.Backups.Archives;
 using Hive.Client.Etcd;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
 using Command = System.CommandLine.Command;
 
 namespace Hive.Commands.Backup;
@@ -50,7 +53,7 @@ internal static class ArchiveCommand
             var folder = new ArchiveFolder(Path.GetFullPath(parsed.GetValue(To) ?? ""));
             using IDisposable held = folder.Lock();
             using EtcdClient client = EtcdClient.Connect(context.Settings);
-            using var archiver = new Archiver(folder, client, Mebibytes(parsed.GetValue(BaseAfter)), keep, Say);
+            using var archiver = new Archiver(folder, client, Mebibytes(parsed.GetValue(BaseAfter)), keep, Say, ConsoleReporter.Instance);
             return parsed.GetValue(Once) ? await OnceAsync(archiver, cancellation) : await FollowAsync(archiver, every, cancellation);
         }));
         return command;

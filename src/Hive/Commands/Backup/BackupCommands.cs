@@ -3,13 +3,16 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Api.Settings;
 using Hive.Backups;
+using Hive.Backups.Restores;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Volumes;
-using Hive.Composition;
+using Hive.Commands.Health;
+using Hive.Context;
 using Hive.Local;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.Terminal;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Backup;
 
@@ -29,27 +32,6 @@ internal static class BackupCommands
         },
     };
 
-    /// <summary>Runs a command on a cluster. A step that fails gives one line and exit code 1.</summary>
-    public static Task<int> RunAsync(ParseResult parsed, Func<CommandContext, Task<int>> work) =>
-        CommandContext.RunAsync(parsed, context => TellFailureAsync(() => work(context)));
-
-    /// <summary>As <see cref="RunAsync"/>, for a command that needs no cluster.</summary>
-    public static Task<int> RunAloneAsync(Func<Task<int>> work, CancellationToken cancellation) =>
-        UpCommand.GuardAsync(() => TellFailureAsync(work), cancellation);
-
-    private static async Task<int> TellFailureAsync(Func<Task<int>> work)
-    {
-        try
-        {
-            return await work();
-        }
-        catch (Exception failure) when (failure is BackupException or VolumeFailure)
-        {
-            await Console.Error.WriteLineAsync(TerminalText.Escape($"hive: {failure.Message}"));
-            return CommandContext.Failed;
-        }
-    }
-
     private static Command Enable()
     {
         var repository = new Argument<string>("repository")
@@ -58,7 +40,7 @@ internal static class BackupCommands
         };
         Command command = RepositoryOptions.WithCredentials(
             new Command("enable", "Let the queens send backups to a repository, and wait for the first one") { repository });
-        command.SetAction((parsed, cancellation) => RunAsync(parsed, async context =>
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             RepositoryAccess access = RepositoryOptions.Given(parsed, parsed.GetRequiredValue(repository), isForQueens: true);
             using EtcdClient store = EtcdClient.Connect(context.Settings);
@@ -103,7 +85,7 @@ internal static class BackupCommands
     private static Command Now()
     {
         var command = new Command("now", "Make a backup now, and wait for it. It goes on if this command is interrupted");
-        command.SetAction((parsed, cancellation) => RunAsync(parsed, async context =>
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             await RepositoryOptions.OfClusterAsync(context.Client, cancellation);
             using EtcdClient store = EtcdClient.Connect(context.Settings);
@@ -158,16 +140,17 @@ internal static class BackupCommands
             async Task<int> PrintAsync(Restic opened)
             {
                 using Restic restic = opened;
-                OutputForm chosen = GetCommand.ParseForm(parsed.GetValue(form) ?? "table");
+                OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
                 var repository = new BackupRepository(restic);
                 if (parsed.GetValue(id) is null) PrintBackups(await repository.ListAsync(cancellation), chosen);
-                else PrintVolumes((await ChosenBackup.OpenAsync(repository, parsed.GetValue(id), null, cancellation)).Manifest, chosen);
+                else PrintVolumes((await ChosenBackup.OpenAsync(
+                    repository, parsed.GetValue(id), null, ConsoleReporter.Instance, cancellation)).Manifest, chosen);
                 return 0;
             }
             return parsed.GetValue(RepositoryOptions.Repository) is { } given
-                ? RunAloneAsync(
+                ? ErrorEdge.RunAsync(
                     () => PrintAsync(RepositoryOptions.Open(RepositoryOptions.Given(parsed, given, isForQueens: false))), cancellation)
-                : RunAsync(parsed,
+                : CommandContext.RunAsync(parsed,
                     async context => await PrintAsync(await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation)));
         });
         return command;

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using Hive.Backups;
-using Hive.Commands.Volumes;
-using Hive.Composition;
+using Hive.Backups.Restores;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Backup;
 
@@ -21,9 +24,9 @@ internal static class ClaimRestore
     {
         Command command = RepositoryOptions.WithRepository(new Command("claim", "Restore a claim of the class local with its data")
         {
-            Name, CommandContext.Namespace, ChosenBackup.Option, As, Replace, OnNode,
+            Name, CommandContext.Namespace, RepositoryOptions.Backup, As, Replace, OnNode,
         });
-        command.SetAction((parsed, cancellation) => BackupCommands.RunAsync(parsed, context => RunAsync(parsed, context, cancellation)));
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, context => RunAsync(parsed, context, cancellation)));
         return command;
     }
 
@@ -47,7 +50,7 @@ internal static class ClaimRestore
         }
         using Restic restic = await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation);
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
-            restic, parsed.GetValue(ChosenBackup.Option), context.Settings.ReadAuthority(), cancellation);
+            restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
         VolumeCopy copy = backup.Manifest.Find(space, saved) ?? throw new UsageException(
             $"this backup has no data of {space}/{saved}; `hive backup list {backup.Id}` shows its volumes, and --backup chooses another");
         if (replaces)

@@ -1,14 +1,17 @@
 using System.CommandLine;
 using System.Net;
 using Hive.Backups;
+using Hive.Backups.Restores;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Installation;
 using Hive.Local;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;
+using Hive.Terminal;
 using Command = System.CommandLine.Command;
 
 namespace Hive.Commands.Backup;
@@ -52,9 +55,9 @@ internal static class ClusterRestore
     {
         Command command = RepositoryOptions.WithRepository(new Command("cluster", "Restore the whole cluster on new machines")
         {
-            ChosenBackup.Option, Address, OwnFile, Nodes, Timeout, KeepVolumes, WithoutBackups,
+            RepositoryOptions.Backup, Address, OwnFile, Nodes, Timeout, KeepVolumes, WithoutBackups,
         });
-        command.SetAction((parsed, cancellation) => BackupCommands.RunAloneAsync(() => RunAsync(parsed, cancellation), cancellation));
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() => RunAsync(parsed, cancellation), cancellation));
         return command;
     }
 
@@ -67,27 +70,28 @@ internal static class ClusterRestore
             throw new UsageException("--timeout needs a duration, such as 30m");
         }
         bool installs = parsed.GetValue(OwnFile) is null;
-        string file = Path.GetFullPath(parsed.GetValue(OwnFile) ?? InstalledFiles.ClusterFile);
+        string file = Path.GetFullPath(parsed.GetValue(OwnFile) ?? InstalledPaths.ClusterFile);
         ClusterFile cluster = installs ? Machine(parsed.GetValue(Address)) : parsed.GetValue(Address) is null
-            ? ClusterFile.Load(file)
+            ? ClusterOption.Load(file)
             : throw new UsageException("--address cannot be combined with --cluster, whose file has the addresses");
         string mark = Path.Combine(cluster.DataFolder, MarkName);
         string? begun = File.Exists(mark) && (await File.ReadAllTextAsync(mark, cancellation)).Split(' ') is [var id, var identity]
             && identity == cluster.RestoredAs ? id : null;
         if (begun is null) RestoredQueens.CheckEmpty(cluster);
-        else if (parsed.GetValue(ChosenBackup.Option) is { } other && other != begun)
+        else if (parsed.GetValue(RepositoryOptions.Backup) is { } other && other != begun)
         {
             throw new UsageException($"the restore of the backup {begun} has begun here; leave --backup out to finish it");
         }
         using Restic restic = RepositoryOptions.Open(access);
-        ChosenBackup backup = await ChosenBackup.ToRestoreAsync(restic, begun ?? parsed.GetValue(ChosenBackup.Option), null, cancellation);
+        ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
+            restic, begun ?? parsed.GetValue(RepositoryOptions.Backup), null, ConsoleReporter.Instance, cancellation);
         Dictionary<string, string> nodes = NodesOf(parsed.GetValue(Nodes) ?? [], backup.Manifest);
         if (begun is null)
         {
             cluster = await FoundAsync(parsed, file, cluster, backup, cancellation);
             await File.WriteAllTextAsync(mark, $"{backup.Id} {cluster.RestoredAs}", cancellation);
         }
-        if (installs) await InstallCommand.OfJoinedAsync(file, cancellation);
+        if (installs) await InstallCommand.OfJoinedAsync(parsed, file, cancellation);
         else
         {
             Console.WriteLine($"Start it with `hive up --cluster {file}`, or each queen on its machine with {file}, "
@@ -113,12 +117,12 @@ internal static class ClusterRestore
     private static ClusterFile Machine(string? address)
     {
         InstallCommand.CheckMachine();
-        if (!File.Exists(InstalledFiles.ClusterFile)) return InstallCommand.OneMachine(address ?? "127.0.0.1");
-        ClusterFile installed = ClusterFile.Load(InstalledFiles.ClusterFile, isFounded: true);
+        if (!File.Exists(InstalledPaths.ClusterFile)) return InstallCommand.OneMachine(address ?? "127.0.0.1");
+        ClusterFile installed = ClusterOption.Load(InstalledPaths.ClusterFile, isFounded: true);
         if (installed.Queens is not [var queen] || !LocalEntry.IsOfThisMachine(queen.Home)
             || (address is not null && IPEndPoint.Parse(queen.Home).Address.ToString() != address))
         {
-            throw new UsageException($"{InstalledFiles.ClusterFile} has other queens or addresses than this machine's; "
+            throw new UsageException($"{InstalledPaths.ClusterFile} has other queens or addresses than this machine's; "
                 + "take them out of it, or remove that cluster with `hive uninstall --purge`. Nothing was changed");
         }
         return installed;
@@ -145,7 +149,7 @@ internal static class ClusterRestore
         RestoredFiles.CheckKeys(cluster, backup.Manifest);
         if (File.Exists(file)) RestoredFiles.CheckRanges(file, cluster, backup.Manifest);
         KeyValueStore state = await backup.ReadStateAsync(cancellation);
-        string held = SnapshotCommands.Describe(state);
+        string held = SnapshotFile.Describe(state);
         DateTime now = TimeProvider.System.GetUtcNow().UtcDateTime;
         var restored = new RestoredState(state, backup);
         if (!parsed.GetValue(KeepVolumes)) restored.LeaveMachines();
@@ -153,14 +157,14 @@ internal static class ClusterRestore
         QueenRestore.Advance(state, RevisionAdvance.Past(state.Revision, state.LastStamp.Wall, new WallTime(now.Ticks)));
 
         RestoredFiles.WriteKeys(cluster, backup.Manifest);
-        if (!File.Exists(file)) RestoredFiles.WriteClusterFile(file, cluster, backup.Manifest);
-        cluster = ClusterFile.Load(file, isFounded: true);
+        if (!File.Exists(file)) RestoredFiles.WriteClusterFile(file, cluster, backup.Manifest, backup.Reporter);
+        cluster = ClusterOption.Load(file, isFounded: true);
         RestoredQueens.CheckKeys(cluster, state);
         // All queens found the new cluster, also one that had joined the old one later.
         QueenEntry[] founders = [.. cluster.Queens.Select(queen => queen with { GivenId = null })];
         cluster = RestoredQueens.Write(file, cluster with { Queens = founders }, state);
         Console.WriteLine($"The keys and the state are restored: {held}.");
-        RestoredClaims.TellWaiting(new SavedState(state.Snapshot(), backup.Codec).All<PersistentVolumeClaim>());
+        RestoredClaims.TellWaiting(backup.Reporter, new SavedState(state.Snapshot(), backup.Codec).All<PersistentVolumeClaim>());
         if (repository.Length > 0) Console.WriteLine($"Backups go on to {repository}; `hive backup now` tries that.");
         return cluster;
     }

@@ -3,11 +3,14 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Backups;
-using Hive.Commands.Copying;
-using Hive.Commands.Volumes;
-using Hive.Composition;
+using Hive.Backups.Restores;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
 using Hive.Store;
+using Hive.Terminal;
+using Hive.Transfer.Copying;
+using Hive.Transfer.Volumes;
 using Command = System.CommandLine.Command;
 
 namespace Hive.Commands.Backup;
@@ -23,9 +26,11 @@ internal static class NamespaceRestore
 
     public static Command Create()
     {
-        Command command = RepositoryOptions.WithRepository(
-            new Command("namespace", "Restore the objects and volumes that a namespace lacks") { Name, ChosenBackup.Option, Overwrite });
-        command.SetAction((parsed, cancellation) => BackupCommands.RunAsync(parsed, context => RunAsync(parsed, context, cancellation)));
+        Command command = RepositoryOptions.WithRepository(new Command("namespace", "Restore the objects and volumes that a namespace lacks")
+        {
+            Name, RepositoryOptions.Backup, Overwrite,
+        });
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, context => RunAsync(parsed, context, cancellation)));
         return command;
     }
 
@@ -34,7 +39,7 @@ internal static class NamespaceRestore
         string space = parsed.GetRequiredValue(Name);
         using Restic restic = await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation);
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
-            restic, parsed.GetValue(ChosenBackup.Option), context.Settings.ReadAuthority(), cancellation);
+            restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
         var state = new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec);
         SavedObject[] saved = [.. ObjectsOf(space, state, backup).Select(json => new SavedObject(json))];
         Console.WriteLine($"Restoring the objects of {space}");
@@ -48,7 +53,8 @@ internal static class NamespaceRestore
         Console.WriteLine(
             $"Objects: {Count(CopyOutcome.Copied)} restored, {Count(CopyOutcome.Present, CopyOutcome.Differs)} left as they are");
         await new VolumeRestore(context.Client, backup, cancellation).FillAsync(space, _ => null, VolumeObjects.Patience);
-        RestoredClaims.TellWaiting(await new VolumeObjects(context.Client, cancellation).ListAsync<PersistentVolumeClaim>(space));
+        RestoredClaims.TellWaiting(backup.Reporter,
+            await new VolumeObjects(context.Client, cancellation).ListAsync<PersistentVolumeClaim>(space));
         return Count(CopyOutcome.Failed, CopyOutcome.Waits) is > 0 and var missing
             ? throw new BackupException($"objects that were not restored: {missing}. Remove the cause, and run this command again")
             : 0;

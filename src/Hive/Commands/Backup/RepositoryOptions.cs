@@ -2,15 +2,18 @@ using System.CommandLine;
 using Hive.Api.Settings;
 using Hive.Backups;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Volumes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Backup;
 
 /// <summary>The options for a repository. No credential is an argument, because all users can see those.</summary>
 internal static class RepositoryOptions
 {
+    public static readonly Option<string?> Backup = new("--backup") { Description = "Id of the backup (default: the newest one)" };
+
     public static readonly Option<string?> Repository = new("--repository")
     {
         Description = "The restic repository (default: that of the running cluster, with its credentials)",

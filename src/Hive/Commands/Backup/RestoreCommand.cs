@@ -2,14 +2,16 @@ using System.Buffers;
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
-using Hive.AsEtcd;
-using Hive.Commands.TimeTravel;
-using Hive.Composition;
+using Hive.Backups;
+using Hive.Backups.Archives;
+using Hive.Backups.Restores;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Etcd.Import;
-using Hive.Local;
 using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;
+using Hive.Terminal;
 using Command = System.CommandLine.Command;
 
 namespace Hive.Commands.Backup;
@@ -22,7 +24,7 @@ namespace Hive.Commands.Backup;
 /// </summary>
 internal static class RestoreCommand
 {
-    private static readonly Argument<string> SnapshotFile = new("file")
+    private static readonly Argument<string> Source = new("file")
     {
         Description = "The snapshot of Hive or etcd, or the folder of an archive",
     };
@@ -46,14 +48,14 @@ internal static class RestoreCommand
     {
         var command = new Command("restore", "Create a cluster from a backup. Writes the data folders of the queens, which must be empty")
         {
-            SnapshotFile,
-            UpCommand.File,
+            Source,
+            ClusterOption.File,
             To,
             Above,
             WithoutSecrets,
         };
         foreach (Option option in MemberRestore.Options) command.Add(option);
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(() => Task.FromResult(
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() => Task.FromResult(
             MemberRestore.Of(parsed) is { } member ? RunForMember(member, parsed, cancellation) : Run(parsed, cancellation)),
             cancellation));
         return command;
@@ -61,14 +63,17 @@ internal static class RestoreCommand
 
     private static int RunForMember(MemberRestore member, ParseResult parsed, CancellationToken cancellation)
     {
-        if (parsed.GetResult(UpCommand.File) is { Implicit: false })
+        if (parsed.GetResult(ClusterOption.File) is { Implicit: false })
         {
             throw new UsageException("--cluster cannot be combined with --data-dir");
         }
         (KeyValueStore state, EtcdOrigin? etcd) = Read(parsed, cancellation);
-        if (etcd is not null) EtcdImport.CheckQuota(state, member.Quota, "--quota-backend-bytes, here and for the members,");
+        if (etcd is not null)
+        {
+            EtcdImport.CheckQuota(state, member.Quota, "--quota-backend-bytes, here and for the members,", ConsoleReporter.Instance);
+        }
         if (parsed.GetValue(WithoutSecrets)) RemoveSecrets(state);
-        string held = SnapshotCommands.Describe(state, etcd);
+        string held = SnapshotFile.Describe(state, etcd);
         // Every member must compute the same revision, so the time since the snapshot does not count.
         WallTime saved = state.LastStamp.Wall;
         string revisions = Continue(state, parsed, etcd is null ? RevisionAdvance.Past(state.Revision, saved, saved) : null);
@@ -79,18 +84,18 @@ internal static class RestoreCommand
 
     private static int Run(ParseResult parsed, CancellationToken cancellation)
     {
-        string file = Path.GetFullPath(parsed.GetValue(UpCommand.File) ?? "cluster.json");
-        ClusterFile cluster = ClusterFile.Load(file, isFounded: true);
+        string file = Path.GetFullPath(parsed.GetValue(ClusterOption.File) ?? "cluster.json");
+        ClusterFile cluster = ClusterOption.Load(file, isFounded: true);
         RestoredQueens.CheckEmpty(cluster);
         (KeyValueStore state, EtcdOrigin? etcd) = Read(parsed, cancellation);
         if (etcd is not null)
         {
             if (!cluster.StoreOnly) EtcdImport.CheckNoKubernetes(state);
-            EtcdImport.CheckQuota(state, cluster.StoreQuotaBytes, "\"storeQuota\" in the cluster file");
+            EtcdImport.CheckQuota(state, cluster.StoreQuotaBytes, "\"storeQuota\" in the cluster file", ConsoleReporter.Instance);
         }
         if (parsed.GetValue(WithoutSecrets)) RemoveSecrets(state);
         if (!cluster.StoreOnly) RestoredQueens.CheckKeys(cluster, state);
-        string held = SnapshotCommands.Describe(state, etcd);
+        string held = SnapshotFile.Describe(state, etcd);
         var now = new WallTime(TimeProvider.System.GetUtcNow().UtcTicks);
         string revisions = Continue(state, parsed, etcd is null ? RevisionAdvance.Past(state.Revision, state.LastStamp.Wall, now) : null);
         ClusterFile restored = RestoredQueens.Write(file, cluster, state);
@@ -106,14 +111,14 @@ internal static class RestoreCommand
 
     private static (KeyValueStore State, EtcdOrigin? Etcd) Read(ParseResult parsed, CancellationToken cancellation)
     {
-        string path = Path.GetFullPath(parsed.GetValue(SnapshotFile) ?? "");
+        string path = Path.GetFullPath(parsed.GetValue(Source) ?? "");
         Moment? moment = parsed.GetValue(To) is { } to ? MomentText.Parse(to) : null;
-        if (Directory.Exists(path)) return (ArchiveReplay.Read(new ArchiveFolder(path), moment), null);
+        if (Directory.Exists(path)) return (ArchiveReplay.Read(new ArchiveFolder(path), moment, ConsoleReporter.Instance), null);
         if (moment is not null)
         {
             throw new UsageException($"{path} is a single snapshot; --to needs the folder of an archive (`hive archive`)");
         }
-        return SnapshotCommands.ReadAny(path, cancellation);
+        return SnapshotFile.Read(path, ConsoleReporter.Instance, cancellation);
     }
 
     /// <summary>Raises the revision, and returns what that means for clients.</summary>

@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Backup;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
+using Hive.Terminal;
 
 namespace Hive.Commands.Images;
 

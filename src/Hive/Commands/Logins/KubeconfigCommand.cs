@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 using Hive.Api.Authentication.Oidc;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Commands.TimeTravel;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 
 namespace Hive.Commands.Logins;
 
@@ -40,7 +40,7 @@ internal static class KubeconfigCommand
             {
                 ApiAnswer provider = await context.Client.GetAsync(LoginEndpoint.Path, cancellation);
                 if (!provider.Ok) return CommandContext.Complain(provider, "login");
-                credentials = new JsonObject { ["exec"] = LoginCommand.Plugin() };
+                credentials = new JsonObject { ["exec"] = LoginPlugin.Plugin() };
             }
             if (person is not null)
             {

@@ -5,7 +5,8 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Api.Certificates;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
 using Hive.Platform.Certificates;
 

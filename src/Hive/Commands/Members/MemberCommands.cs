@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
 
 namespace Hive.Commands.Members;
 
@@ -151,21 +153,7 @@ internal static class MemberCommands
         CommandContext.RunOnStoreAsync(parsed, async context =>
         {
             using EtcdClient client = EtcdClient.Connect(context.Settings);
-            try
-            {
-                return await command(new MemberSession(context, client, parsed.GetValue(File),
-                    GetCommand.ParseForm(parsed.GetValue(Form) ?? "table")));
-            }
-            catch (MemberCommandException refused)
-            {
-                await Console.Error.WriteLineAsync($"hive: {refused.Message}");
-                return CommandContext.Failed;
-            }
+            return await command(new MemberSession(context, client, parsed.GetValue(File),
+                Output.ParseForm(parsed.GetValue(Form) ?? "table")));
         });
 }
-
-/// <summary>
-/// The cluster or this command refused a change of the membership. The message says why, and what
-/// to do.
-/// </summary>
-internal sealed class MemberCommandException(string message) : Exception(message);

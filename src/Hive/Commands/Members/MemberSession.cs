@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
-using Hive.Composition;
-using Hive.Local;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects.Yaml;
+using Hive.Terminal;
 
 namespace Hive.Commands.Members;
 
@@ -133,7 +134,7 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
     }
 
     /// <summary>The files to update. Null if they are not on this machine.</summary>
-    private MemberFiles? FindFiles() => MemberFiles.Find(clusterFile, context.ProfileFile);
+    private MemberFiles? FindFiles() => MemberFiles.Find(clusterFile, context.ProfileFile, ConsoleReporter.Instance.Warn);
 
     /// <summary>
     /// The queens in the cluster file. If no file was specified and the default one cannot be read,

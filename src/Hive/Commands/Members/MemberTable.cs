@@ -2,7 +2,10 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
-using Hive.Composition;
+using Hive.Commands.Health;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
 
 namespace Hive.Commands.Members;
 

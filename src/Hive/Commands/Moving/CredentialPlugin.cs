@@ -4,8 +4,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
-using Hive.Commands.Copying;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Transfer.Copying;
 
 namespace Hive.Commands.Moving;
 

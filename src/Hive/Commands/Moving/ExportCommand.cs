@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
-using Hive.Commands.Copying;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects.Yaml;
 using Hive.Platform;
+using Hive.Transfer.Copying;
+using Hive.Transfer.Moving;
 
 namespace Hive.Commands.Moving;
 
@@ -19,18 +21,8 @@ internal static class ExportCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("export", "Write all objects as manifests for another cluster") { folder, CommandContext.Namespace };
-        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
-        {
-            try
-            {
-                return await RunAsync(context, parsed.GetValue(folder), parsed.GetValue(CommandContext.Namespace), cancellation);
-            }
-            catch (ReadFailure failure)
-            {
-                await Console.Error.WriteLineAsync($"hive: {failure.Message}");
-                return CommandContext.Failed;
-            }
-        }));
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed,
+            context => RunAsync(context, parsed.GetValue(folder), parsed.GetValue(CommandContext.Namespace), cancellation)));
         return command;
     }
 

@@ -1,9 +1,12 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Copying;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
+using Hive.Transfer.Copying;
+using Hive.Transfer.Moving;
 
 namespace Hive.Commands.Moving;
 
@@ -36,18 +39,8 @@ internal static class ImportCommand
         {
             From, FromContext, Skipped, Nodes, Overwrite, Wait, DryRun, Yes, Resume,
         };
-        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
-        {
-            try
-            {
-                return await RunAsync(parsed, context.Client, cancellation);
-            }
-            catch (ReadFailure failure)
-            {
-                await Console.Error.WriteLineAsync($"hive: {failure.Message}");
-                return CommandContext.Failed;
-            }
-        }));
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed,
+            context => RunAsync(parsed, context.Client, cancellation)));
         return command;
     }
 

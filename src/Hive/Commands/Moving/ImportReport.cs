@@ -1,4 +1,5 @@
-using Hive.Commands.Copying;
+using Hive.Transfer.Copying;
+using Hive.Transfer.Moving;
 
 namespace Hive.Commands.Moving;
 

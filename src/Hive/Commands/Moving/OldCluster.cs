@@ -8,8 +8,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Profiles;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
 using Hive.Platform.Certificates;
 

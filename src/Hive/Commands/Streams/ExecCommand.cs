@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
+using Hive.Context;
 
 namespace Hive.Commands.Streams;
 

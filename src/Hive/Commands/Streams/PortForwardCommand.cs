@@ -6,7 +6,8 @@ using System.Net.WebSockets;
 using System.Text;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Platform;
 
 namespace Hive.Commands.Streams;

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
 using Hive.Timeline;
 using ResourceCatalog = Hive.Client.Kubernetes.ResourceCatalog;
 
@@ -45,7 +47,7 @@ internal static class DiffCommand
 
     private static async Task<int> ExecuteAsync(CommandContext context, ParseResult parsed, CancellationToken cancellation)
     {
-        OutputForm form = GetCommand.ParseForm(parsed.GetValue(Form) ?? "table");
+        OutputForm form = Output.ParseForm(parsed.GetValue(Form) ?? "table");
         CheckOrder(parsed.GetValue(From)!, parsed.GetValue(To));
         CommandContext older = await OldestSinceAsync(context, parsed.GetValue(From)!, cancellation);
         CommandContext newer = PastCluster.Open(context, parsed.GetValue(To));

@@ -2,8 +2,10 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -43,7 +45,7 @@ internal static class HistoryCommand
             form,
         };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, context =>
-            ShowAsync(context, parsed, parsed.GetValue(what) ?? [], GetCommand.ParseForm(parsed.GetValue(form) ?? "table"), cancellation)));
+            ShowAsync(context, parsed, parsed.GetValue(what) ?? [], Output.ParseForm(parsed.GetValue(form) ?? "table"), cancellation)));
         return command;
     }
 

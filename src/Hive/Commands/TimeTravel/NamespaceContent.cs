@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Timeline;
 
 namespace Hive.Commands.TimeTravel;

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Context;
 
 namespace Hive.Commands.TimeTravel;
 

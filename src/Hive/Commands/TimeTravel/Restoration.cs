@@ -1,8 +1,10 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Commands.Volumes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
 using Hive.Timeline;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.TimeTravel;
 

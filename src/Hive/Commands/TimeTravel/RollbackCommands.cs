@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
 
 namespace Hive.Commands.TimeTravel;
 

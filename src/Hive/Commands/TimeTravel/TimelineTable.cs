@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Hive.Terminal;
 using Hive.Timeline;
 
 namespace Hive.Commands.TimeTravel;

@@ -2,9 +2,11 @@ using System.Buffers;
 using System.CommandLine;
 using System.IO.Compression;
 using System.IO.Pipelines;
-using Hive.Commands.Backup;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Platform;
+using Hive.Terminal;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Volumes;
 

@@ -1,6 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Volumes;
 
@@ -26,7 +29,7 @@ internal static class VolumeCommands
         command.SetAction((parsed, cancellation) => RunAsync(parsed, async context =>
         {
             string? space = parsed.GetValue(CommandContext.Namespace);
-            VolumeRow[] rows = [.. (await new VolumeInventory(context.Client, cancellation).ReadAsync(Warn))
+            VolumeRow[] rows = [.. (await new VolumeInventory(context.Client, cancellation).ReadAsync(ConsoleReporter.Instance.Warn))
                 .Where(row => space is null || row.Namespace == space)];
             if (Output.TryWrite(parsed.GetValue(form), new JsonArray([.. rows.Select(row => row.ToJson())]))) return;
             if (parsed.GetValue(form) == OutputForm.Name) Array.ForEach(rows, row => Console.WriteLine(row.Folder));
@@ -48,7 +51,8 @@ internal static class VolumeCommands
         {
             string? node = parsed.GetValue(to);
             if (parsed.GetValue(cancel) == node is not null) throw new UsageException("give either --to NODE or --cancel");
-            var move = new ClaimMove(context.Client, context.NamespaceOf(parsed), parsed.GetValue(Claim)!, cancellation);
+            var move = new ClaimMove(
+                context.Client, context.NamespaceOf(parsed), parsed.GetValue(Claim)!, ConsoleReporter.Instance, cancellation);
             return node is null ? move.CancelAsync() : move.RunAsync(node);
         }));
         return command;
@@ -66,7 +70,8 @@ internal static class VolumeCommands
         {
             bool isSpaceChosen = parsed.GetValue(CommandContext.Namespace) is not null;
             var claim = await new DeletedVolumes(context.Client, cancellation).RestoreAsync(
-                parsed.GetValue(Unused)!, context.NamespaceOf(parsed), isSpaceChosen, parsed.GetValue(other), parsed.GetValue(node));
+                parsed.GetValue(Unused)!, context.NamespaceOf(parsed), isSpaceChosen, parsed.GetValue(other), parsed.GetValue(node),
+                ConsoleReporter.Instance);
             Console.WriteLine($"the claim {claim.Name} in {claim.Namespace} has the data of {claim.Spec.VolumeName}");
         }));
         return command;
@@ -81,9 +86,9 @@ internal static class VolumeCommands
         {
             Unused, CommandContext.Namespace, node, yes, dryRun,
         };
-        command.SetAction((parsed, cancellation) => RunForCodeAsync(parsed, async context =>
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
-            VolumeRow[] rows = await new VolumeInventory(context.Client, cancellation).ReadAsync(Warn);
+            VolumeRow[] rows = await new VolumeInventory(context.Client, cancellation).ReadAsync(ConsoleReporter.Instance.Warn);
             VolumeRow row = VolumeRow.ToRemove(rows, parsed.GetValue(Unused)!, context.NamespaceOf(parsed), parsed.GetValue(node));
             Output.Columns(Console.Out, VolumeRow.Header, [row.Cells()]);
             if (parsed.GetValue(dryRun)) return 0;
@@ -99,25 +104,10 @@ internal static class VolumeCommands
         return command;
     }
 
-    public static void Warn(string text) => Console.Error.WriteLine(TerminalText.Escape($"Warning: {text}"));
-
-    public static Task<int> RunAsync(ParseResult parsed, Func<CommandContext, Task> work) => RunForCodeAsync(parsed, async context =>
-    {
-        await work(context);
-        return 0;
-    });
-
-    private static Task<int> RunForCodeAsync(ParseResult parsed, Func<CommandContext, Task<int>> work) =>
+    public static Task<int> RunAsync(ParseResult parsed, Func<CommandContext, Task> work) =>
         CommandContext.RunAsync(parsed, async context =>
         {
-            try
-            {
-                return await work(context);
-            }
-            catch (VolumeFailure failure)
-            {
-                await Console.Error.WriteLineAsync(TerminalText.Escape($"hive: {failure.Message}"));
-                return CommandContext.Failed;
-            }
+            await work(context);
+            return 0;
         });
 }

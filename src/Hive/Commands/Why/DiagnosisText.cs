@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Hive.Commands.TimeTravel;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 

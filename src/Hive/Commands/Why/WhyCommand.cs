@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 
@@ -26,7 +28,7 @@ internal static class WhyCommand
         };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
-            OutputForm output = GetCommand.ParseForm(parsed.GetValue(form) ?? "table");
+            OutputForm output = Output.ParseForm(parsed.GetValue(form) ?? "table");
             string[] words = parsed.GetValue(what) ?? [];
             string space = context.NamespaceOf(parsed);
             string? pod = PodIn(words);

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Composition;
+using Hive.Configuration;
 using Hive.Drone.Shell;
 using Hive.Platform;
 using Hive.Platform.Certificates;

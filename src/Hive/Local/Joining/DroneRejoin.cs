@@ -2,7 +2,8 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Platform.Certificates;
 
 namespace Hive.Local.Joining;
@@ -21,7 +22,7 @@ internal static class DroneRejoin
     /// <exception cref="UsageException">The drone has no certificate and gets none.</exception>
     public static async Task RunAsync(JoinPlace place, string? listen, Func<Task<JoinTarget>> find, CancellationToken cancellation)
     {
-        ClusterFile cluster = ClusterFile.Load(place.ClusterFile);
+        ClusterFile cluster = ClusterOption.Load(place.ClusterFile);
         CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
         if (cluster.Drones is not [var self] || folder.HasAuthority) return;
         string? unusable = folder.AuthorityProblem() ?? folder.Problem(self.Name);

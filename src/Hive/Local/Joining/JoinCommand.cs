@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Installation;
 using Hive.Platform.Certificates;
 
@@ -70,7 +71,7 @@ internal static class JoinCommand
         {
             Queens, AsQueen, Token, Authority, Name, Data, Listen, Runtime, Drone, Peer, Etcd, Api, Install,
         };
-        command.SetAction((parsed, cancellation) => UpCommand.GuardAsync(async () =>
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(async () =>
         {
             bool installs = parsed.GetValue(Install);
             if (installs) InstallCommand.CheckMachine();
@@ -88,9 +89,9 @@ internal static class JoinCommand
                         : null;
                     await QueenJoin.RunAsync(target, place, queen, drone, cancellation);
                 }
-                if (installs) return await InstallCommand.OfJoinedAsync(place.ClusterFile, cancellation);
+                if (installs) return await InstallCommand.OfJoinedAsync(parsed, place.ClusterFile, cancellation);
                 TellHowToGoOn();
-                ClusterFile joined = ClusterFile.Load(place.ClusterFile);
+                ClusterFile joined = ClusterOption.Load(place.ClusterFile);
                 return await HostCommands.RunJoinedAsync(joined,
                     joined.Queens.FirstOrDefault(queen => queen.Name == place.Name)
                         ?? throw NotHere(place, $"a queen called {place.Name}"), cancellation);
@@ -105,9 +106,9 @@ internal static class JoinCommand
             {
                 await DroneRejoin.RunAsync(place, parsed.GetValue(Listen), () => FindAsync(parsed, place, cancellation), cancellation);
             }
-            if (installs) return await InstallCommand.OfJoinedAsync(place.ClusterFile, cancellation);
+            if (installs) return await InstallCommand.OfJoinedAsync(parsed, place.ClusterFile, cancellation);
             TellHowToGoOn();
-            ClusterFile cluster = ClusterFile.Load(place.ClusterFile);
+            ClusterFile cluster = ClusterOption.Load(place.ClusterFile);
             if (cluster.Drones is not [var self]) throw NotHere(place, "a drone");
             if (parsed.GetValue(Name) is { } wanted && wanted != self.Name) throw NotHere(place, $"a drone called {wanted}");
             return await HostCommands.RunJoinedAsync(cluster, self, cancellation);
@@ -134,7 +135,7 @@ internal static class JoinCommand
             parsed.GetValue(Token), cancellation);
         place.CheckIsFree(target.Authority);
         // The installation copies the certificates there.
-        if (parsed.GetValue(Install)) (place with { Folder = InstalledFiles.StateFolder }).CheckIsFree(target.Authority);
+        if (parsed.GetValue(Install)) (place with { Folder = InstalledPaths.StateFolder }).CheckIsFree(target.Authority);
         return target;
     }
 

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Composition;
+using Hive.Configuration;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 

@@ -6,11 +6,13 @@ using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Commands;
 using Hive.Commands.Members;
-using Hive.Commands.Volumes;
-using Hive.Composition;
+using Hive.Configuration;
+using Hive.Context;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Terminal;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Local.Joining;
 
@@ -65,7 +67,7 @@ internal static class QueenJoin
         // Use a temporary name, because the final name would mean that the machine has joined.
         string unfinished = Path.Combine(place.Folder, "joining.json");
         await File.WriteAllTextAsync(unfinished, $"{grant["cluster"]}", cancellation);
-        ClusterFile cluster = ClusterFile.Load(unfinished, isFounded: true);
+        ClusterFile cluster = ClusterOption.Load(unfinished, isFounded: true);
         if (drone is not null)
         {
             cluster = cluster with { Drones = [drone] };

@@ -1,0 +1,84 @@
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Configuration;
+using Hive.Objects;
+using Hive.Platform.Certificates;
+
+namespace Hive.Backups;
+
+/// <summary>One attempt to write a backup: the volumes, then the state with the keys, then a check, then the expiry of old ones.</summary>
+/// <param name="live">Returns the present state.</param>
+/// <param name="tell">Receives the present step.</param>
+internal sealed class BackupRun(
+    BackupRepository repository, ClusterFile cluster, KubernetesClient client, Func<SavedState> live, Action<string> tell)
+{
+    private readonly CertificateFolder _certificates = ClusterCertificates.FolderOf(cluster);
+
+    /// <summary>Null until the backup is stored.</summary>
+    public string? Id { get; private set; }
+
+    /// <summary>True once the backup is stored, complete and checked.</summary>
+    public bool IsGood { get; private set; }
+
+    /// <summary>Why the backup is incomplete.</summary>
+    public List<string> Problems { get; } = [];
+
+    /// <param name="count">How many backups stay.</param>
+    /// <exception cref="BackupException">A step has failed without which the next ones cannot run.</exception>
+    public async Task RunAsync(BackupTime now, int count, CancellationToken cancellation)
+    {
+        string owner = BackupRepository.ClusterOf(await File.ReadAllTextAsync(_certificates.AuthorityFile, cancellation));
+        BackupPart? last = (await repository.PrepareAsync(cancellation)).Of(owner).LastOrDefault();
+        string[] tags = BackupPart.TagsOf(owner, (last?.Number ?? 0) + 1, RandomNumberGenerator.GetHexString(12, lowercase: true));
+
+        tell("taking a snapshot of the state");
+        SavedState state = live();
+        await VerifiedSnapshot.WriteAsync(state.Snapshot, repository.StateFile, () => false, cancellation);
+        // After the state, so that the keys can decrypt all its Secrets.
+        Dictionary<string, string> keys = ReadKeys();
+        var volumes = new VolumeBackup(repository, client, live, tell);
+        await volumes.RunAsync(state, tags, cancellation);
+        Problems.AddRange(volumes.Problems);
+
+        tell("sending the state and the keys");
+        VolumeCopy[] earlier = await EarlierCopiesAsync(last, volumes.Missing, cancellation);
+        var manifest = new BackupManifest(BackupManifest.NewestLevel, now,
+            JsonNode.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
+            cluster.AuditPolicyFile is { } policy ? await File.ReadAllTextAsync(policy, cancellation) : null, keys,
+            [.. volumes.Copies, .. earlier], [.. Problems]);
+        Id = await repository.WriteStateAsync(manifest,
+            [.. tags, .. BackupPart.StateTagsOf(manifest.Volumes.Count, Problems.Count == 0, earlier.Select(copy => copy.Part))],
+            cancellation);
+
+        tell("checking the repository");
+        await repository.CheckAsync(cancellation);
+        BackupCatalog catalog = await repository.ListAsync(cancellation);
+        Problems.AddRange(manifest.Volumes.Where(copy => !catalog.Contains(copy.Part))
+            .Select(copy => $"{copy}: another program has deleted its copy {copy.Part} from the repository"));
+        IsGood = Problems.Count == 0;
+
+        if (catalog.Expired(owner, count) is not { Length: > 0 } expired) return;
+        tell("deleting old backups");
+        await repository.ForgetAsync(expired, cancellation);
+    }
+
+    private Dictionary<string, string> ReadKeys()
+    {
+        if (!_certificates.HasAuthority)
+        {
+            Problems.Add($"{_certificates.AuthorityKeyFile} is missing, and a new cluster needs it; copy it to one of the queens");
+        }
+        return BackupManifest.KeyFiles.Select(name => Path.Combine(_certificates.Path, name)).Where(File.Exists)
+            .ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
+    }
+
+    /// <summary>Without them, the last copy of a volume would expire while its node is broken.</summary>
+    private async Task<VolumeCopy[]> EarlierCopiesAsync(
+        BackupPart? last, List<PersistentVolumeClaim> claims, CancellationToken cancellation)
+    {
+        if (last is null || claims.Count == 0) return [];
+        BackupManifest before = await repository.ReadManifestAsync(last.Id, cancellation);
+        return [.. claims.Select(claim => before.Find(claim.Namespace, claim.Name)).OfType<VolumeCopy>()];
+    }
+}

@@ -1,0 +1,97 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Configuration;
+using Hive.Objects;
+using Hive.Store;
+using Hive.Transfer;
+using Hive.Transfer.Volumes;
+
+namespace Hive.Backups.Restores;
+
+/// <summary>The backup from which a command restores.</summary>
+internal sealed record ChosenBackup(BackupRepository Repository, string Id, BackupManifest Manifest, IReporter Reporter)
+{
+    /// <summary>The value of <see cref="LocalStorage.AwaitingData"/> on the claims that wait for this backup.</summary>
+    public string Origin => $"backup {Id}";
+
+    /// <summary>Reads the Secrets of the backup's state.</summary>
+    public StorageCodec Codec => new(Manifest.Keys.TryGetValue(Api.Encryption.EncryptionKeyFile.FileName, out string? text)
+        ? EncryptionKeys.Parse(text, out _)
+        : EncryptionKeys.None);
+
+    /// <param name="id">Null: the newest backup of the cluster with this authority, or else of the only cluster in the repository.</param>
+    /// <exception cref="UsageException">There is no such backup.</exception>
+    public static async Task<ChosenBackup> OpenAsync(
+        BackupRepository repository, string? id, string? authorityPem, IReporter reporter, CancellationToken cancellation)
+    {
+        BackupCatalog catalog = await repository.ListAsync(cancellation);
+        BackupPart[] own = authorityPem is null ? [] : catalog.Of(BackupRepository.ClusterOf(authorityPem));
+        BackupPart[] fitting = id is not null ? [.. catalog.Backups.Where(backup => backup.Id == id)]
+            : own.Length > 0 ? own : [.. catalog.Backups];
+        if (fitting.Length == 0)
+        {
+            throw new UsageException(
+                $"{repository.Address} has no backup{(id is null ? " of Hive" : $" {id}; `hive backup list` shows all")}");
+        }
+        if (fitting.DistinctBy(backup => backup.Cluster).Count() > 1)
+        {
+            throw new UsageException(
+                $"{repository.Address} has backups of several clusters; choose one from `hive backup list` with --backup");
+        }
+        return new ChosenBackup(repository, fitting[^1].Id, await repository.ReadManifestAsync(fitting[^1].Id, cancellation), reporter);
+    }
+
+    /// <summary>Opens the backup of the options, and says which it is.</summary>
+    public static async Task<ChosenBackup> ToRestoreAsync(
+        Restic restic, string? id, string? authorityPem, IReporter reporter, CancellationToken cancellation)
+    {
+        ChosenBackup backup = await OpenAsync(new BackupRepository(restic), id, authorityPem, reporter, cancellation);
+        reporter.Say($"Restoring from the backup {backup.Id} of {BackupTime.Text(backup.Manifest.Time.Wall)}");
+        foreach (string problem in backup.Manifest.Problems)
+        {
+            reporter.Warn($"this backup is incomplete: {problem}");
+        }
+        return backup;
+    }
+
+    public async Task<KeyValueStore> ReadStateAsync(CancellationToken cancellation)
+    {
+        using (var progress = Reporter.Progress("fetched"))
+        {
+            await Repository.FetchStateAsync(Id, bytes => progress.Tell(bytes, 0), cancellation);
+        }
+        return SnapshotFile.Read(Repository.StateFile, Reporter, cancellation).State;
+    }
+
+    /// <summary>Reads a copy to its end, which makes restic check all its data.</summary>
+    public async Task CheckAsync(VolumeCopy copy, CancellationToken cancellation)
+    {
+        using var progress = Reporter.Progress("checked");
+        await Repository.ReadVolumeAsync(
+            copy, (_, _) => Task.CompletedTask, bytes => progress.Tell(bytes, copy.Bytes - bytes), cancellation);
+    }
+
+    /// <summary>Fills a claim that has no data, which lets its pods start.</summary>
+    /// <param name="node">Null: a node that suits its pods.</param>
+    public async Task LoadAsync(
+        KubernetesClient client, VolumeCopy copy, PersistentVolumeClaim claim, string? node, CancellationToken cancellation)
+    {
+        Reporter.Say(string.Create(CultureInfo.InvariantCulture,
+            $"{claim.Namespace}/{claim.Name}: loading {copy.Bytes / (double)(1 << 20):0.0} MiB of {BackupTime.Text(copy.Time)}"));
+        using (var progress = Reporter.Progress("loaded"))
+        {
+            await Repository.ReadVolumeAsync(copy,
+                async (from, token) => node = await new ClaimData(client, claim.Namespace, claim.Name, token).LoadAsync(from, node),
+                bytes => progress.Tell(bytes, copy.Bytes - bytes), cancellation);
+        }
+        if (copy.ReclaimPolicy == PersistentVolumeReclaimPolicy.Retain)
+        {
+            claim = await new VolumeObjects(client, cancellation).GetAsync<PersistentVolumeClaim>(claim.Namespace, claim.Name);
+            var policy = new JsonObject { ["spec"] = new JsonObject { ["persistentVolumeReclaimPolicy"] = copy.ReclaimPolicy } };
+            VolumeObjects.Demand(await client.PatchAsync(
+                VolumeObjects.PathOf<PersistentVolume>("", claim.Spec.VolumeName), policy, KubernetesClient.MergePatch, cancellation));
+        }
+        Reporter.Say($"{claim.Namespace}/{claim.Name}: restored on {node}");
+    }
+}

@@ -1,0 +1,65 @@
+using System.Net;
+using Hive.Objects;
+
+namespace Hive.Configuration;
+
+/// <summary>
+/// Mistakes in a cluster file that earlier releases have accepted. A new cluster is not founded with
+/// them. A cluster that exists keeps working, with a warning.
+/// </summary>
+internal static class FoundingRules
+{
+    /// <summary>Names of members become names of files and folders beside these.</summary>
+    private static readonly string[] Reserved =
+        [ClusterCertificates.Admin, ClusterCertificates.ServiceAccounts, "ca", "pki", "audit", "kubeconfig"];
+
+    public static IEnumerable<string> Broken(ClusterFile cluster)
+    {
+        foreach (string name in cluster.Queens.Select(queen => queen.Name).Concat(cluster.Drones.Select(drone => drone.Name)))
+        {
+            if (NameProblem(name) is { } problem) yield return problem;
+        }
+        foreach (string address in cluster.Queens.SelectMany(queen => new[] { queen.Peer, queen.Home }).Where(IsUnspecified))
+        {
+            yield return $"\"{address}\" is no address at which others can reach a queen; write the machine's address or name";
+        }
+        if (cluster.PodRanges.All.Any(pods => cluster.ServiceRanges.All.Any(
+            services => pods.Contains(services.BaseAddress) || services.Contains(pods.BaseAddress))))
+        {
+            yield return $"\"serviceRange\" ({cluster.ServiceRange}) and \"podRange\" ({cluster.PodRange}) overlap; choose separate ranges";
+        }
+        foreach (string mistake in cluster.StoreOnly ? [] : RangesWithMachines(cluster)) yield return mistake;
+        string[] peers = [.. cluster.Queens.Select(queen => queen.Peer)];
+        if (peers.FirstOrDefault(IsLoopback) is { } local && !peers.All(IsLoopback))
+        {
+            yield return $"\"{local}\" is on loopback, where the other queens cannot reach it; write the machine's address or name";
+        }
+    }
+
+    /// <summary>Why a new queen or drone cannot have this name. Null if it can.</summary>
+    public static string? NameProblem(string name) =>
+        Reserved.Contains(name) ? $"the name \"{name}\" is that of one of Hive's own files; choose another"
+        : Names.Subdomain(name) is not null ? $"the name \"{name}\" needs lower-case letters, digits, '-' and '.'" : null;
+
+    private static IEnumerable<string> RangesWithMachines(ClusterFile cluster)
+    {
+        IPAddress[] machines = [.. cluster.Queens.SelectMany(queen => queen.Listens).Concat(cluster.Drones.Select(drone => drone.Listen))
+            .Append(cluster.ApiAddress).OfType<string>().Select(listen => IPEndPoint.Parse(listen).Address)];
+        (string Key, Func<IPAddress, bool> Contains)[] ranges =
+        [
+            ("podRange", address => cluster.PodRanges.All.Any(range => range.Contains(address))),
+            ("serviceRange", address => cluster.ServiceRanges.All.Any(range => range.Contains(address))),
+            ("loadBalancerRange", address => cluster.LoadBalancers?.Contains(address.ToString()) == true),
+        ];
+        foreach ((string key, Func<IPAddress, bool> contains) in ranges)
+        {
+            if (machines.FirstOrDefault(contains) is not { } used) continue;
+            yield return $"\"{key}\" contains {used}, at which a queen or drone listens; choose a range without the machines' addresses";
+        }
+    }
+
+    private static bool IsLoopback(string address) => IPAddress.IsLoopback(IPEndPoint.Parse(address).Address);
+
+    private static bool IsUnspecified(string address) =>
+        IPEndPoint.Parse(address).Address is var host && (host.Equals(IPAddress.Any) || host.Equals(IPAddress.IPv6Any));
+}

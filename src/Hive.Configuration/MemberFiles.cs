@@ -1,0 +1,83 @@
+using Hive.Client.Connections;
+using Hive.Platform.Certificates;
+
+namespace Hive.Configuration;
+
+/// <summary>
+/// Files that must follow changes of the membership: the cluster file, certificates and client
+/// profiles.
+/// </summary>
+internal sealed class MemberFiles
+{
+    private ClusterFile _cluster;
+
+    private MemberFiles(string file, ClusterFile cluster) => (File, _cluster) = (file, cluster);
+
+    /// <summary>Path of the cluster file.</summary>
+    public string File { get; }
+
+    public IReadOnlyList<QueenEntry> Queens => _cluster.Queens;
+
+    public string Certificates => ClusterCertificates.FolderOf(_cluster).Path;
+
+    /// <summary>
+    /// Finds the cluster file: the specified one; the one in the current folder, if it belongs to
+    /// the profile; or the one beside the profile. Null if there is none.
+    /// </summary>
+    /// <exception cref="UsageException">It cannot be read.</exception>
+    public static MemberFiles? Find(string? named, string profileFile, Action<string> warn)
+    {
+        if (named is not null) return new MemberFiles(Path.GetFullPath(named), ClusterFileReader.Load(named, warn));
+        string home = Path.GetDirectoryName(Path.GetFullPath(profileFile)) ?? "/";
+        string here = Path.GetFullPath("cluster.json"), beside = Path.Combine(home, "cluster.json");
+        if (here != beside && System.IO.File.Exists(here) && ClusterFileReader.Load(here, warn) is { } source && source.DataFolder == home)
+        {
+            return new MemberFiles(here, source);
+        }
+        return System.IO.File.Exists(beside) ? new MemberFiles(beside, ClusterFileReader.Load(beside, warn)) : null;
+    }
+
+    /// <summary>Checks whether the queen can be added to the file and get a certificate.</summary>
+    /// <exception cref="UsageException">It cannot. The message says what to correct.</exception>
+    public void CheckAdd(QueenEntry queen)
+    {
+        _cluster.With([.. _cluster.Queens.Where(q => q.Name != queen.Name), queen]);
+        CertificateFolder certificates = ClusterCertificates.FolderOf(_cluster);
+        if (!certificates.HasAuthority)
+        {
+            throw new UsageException(
+                $"the key of the cluster's authority is not in {certificates.Path}: run this command on the machine where the certificates were created, or copy ca.key there");
+        }
+    }
+
+    /// <summary>
+    /// Adds the queen to the file, creates its certificate, and updates the client profile.
+    /// </summary>
+    public void Add(QueenEntry queen) => Write([.. _cluster.Queens.Where(q => q.Name != queen.Name), queen]);
+
+    /// <summary>Removes a former member, if the file contains it.</summary>
+    public void Remove(MemberId member)
+    {
+        QueenEntry[] remaining = [.. _cluster.Queens.Where(q => q.Id != member)];
+        if (remaining.Length is > 0 && remaining.Length < _cluster.Queens.Count) Write(remaining);
+    }
+
+    /// <summary>
+    /// After a recovery: removes the other queens from the file, because they must not be started
+    /// with their old state.
+    /// </summary>
+    public static void KeepOnly(string file, ClusterFile cluster, QueenEntry queen) => new MemberFiles(file, cluster).Write([queen]);
+
+    /// <summary>Replaces the content of the file.</summary>
+    public static void Replace(string file, ClusterFile cluster) => new MemberFiles(file, cluster).Write(cluster.Queens);
+
+    private void Write(IEnumerable<QueenEntry> queens)
+    {
+        _cluster = _cluster.With(queens);
+        CertificateFolder certificates = ClusterCertificates.Ensure(_cluster, TimeProvider.System.GetUtcNow());
+        string beside = File + ".new";
+        System.IO.File.WriteAllText(beside, _cluster.ToJson() + "\n");
+        System.IO.File.Move(beside, File, overwrite: true);
+        ClusterCertificates.WriteClients(_cluster, certificates);
+    }
+}

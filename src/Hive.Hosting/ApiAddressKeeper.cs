@@ -1,0 +1,84 @@
+using System.Net;
+using System.Net.Sockets;
+using Hive.Configuration;
+using Hive.Platform;
+using Hive.Queen;
+using Microsoft.Extensions.Logging;
+
+namespace Hive.Hosting;
+
+/// <summary>
+/// Holds the cluster's <c>apiAddress</c> while this queen leads. The address needs no election of its own:
+/// a leader that loses its majority steps down, and the next leader's announcements overrule it until then.
+/// </summary>
+/// <param name="address">Null if the cluster has no such address.</param>
+internal sealed class ApiAddressKeeper(IQueen queen, SharedAddress? address, ILogger log)
+{
+    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The former holder may answer ARP requests for some seconds, so a new one announces itself in each of its first turns.</summary>
+    private const int FirstTurns = 25, TurnsBetweenAnnouncements = 10;
+
+    private long _turnsHeld;
+    private string? _lastProblem;
+
+    /// <summary>Null if the cluster has no such address.</summary>
+    /// <exception cref="UsageException">This queen could not hold it.</exception>
+    public static SharedAddress? Open(ClusterFile cluster, QueenEntry self)
+    {
+        if (cluster.ApiAddress is not { } text) return null;
+        string cannot = $"{self.Name} cannot hold the \"apiAddress\" {text}: ";
+        try
+        {
+            return new SharedAddress(IPEndPoint.Parse(text).Address, IPEndPoint.Parse(self.Home).Address);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            throw new UsageException(cannot + "it needs root, or CAP_NET_ADMIN and CAP_NET_RAW. For a service, run `hive install` again");
+        }
+        catch (IOException unfit)
+        {
+            throw new UsageException(cannot + $"{unfit.Message}. Choose an unused address of that network, or use a load balancer");
+        }
+    }
+
+    /// <summary>Runs until cancelled, and then gives the address up.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        if (address is null) return;
+        while (!cancellation.IsCancellationRequested)
+        {
+            Follow(address, queen.Status.IsLeader);
+            await Task.Delay(Turn, TimeProvider.System, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        Follow(address, leads: false);
+    }
+
+    private void Follow(SharedAddress shared, bool leads)
+    {
+        try
+        {
+            if (leads) Hold(shared);
+            else if (_turnsHeld > 0) Release(shared);
+        }
+        catch (IOException failure)
+        {
+            if (failure.Message != _lastProblem) log.ApiAddressStuck(shared.Address, failure.Message);
+            _lastProblem = failure.Message;
+        }
+    }
+
+    private void Hold(SharedAddress shared)
+    {
+        shared.Hold();
+        if (_turnsHeld++ == 0) log.ApiAddressTaken(shared.Address);
+        if (_turnsHeld <= FirstTurns || _turnsHeld % TurnsBetweenAnnouncements == 0) shared.Announce();
+    }
+
+    private void Release(SharedAddress shared)
+    {
+        shared.Release();
+        (_turnsHeld, _lastProblem) = (0, null);
+        log.ApiAddressReleased(shared.Address);
+    }
+}

@@ -1,0 +1,112 @@
+using System.Net;
+using Hive.Configuration;
+using Hive.Etcd;
+using Hive.Platform;
+using Hive.Platform.Certificates;
+using Hive.Queen;
+using Hive.Queen.Peers;
+using Hive.Store;
+using Microsoft.Extensions.Logging;
+
+namespace Hive.Hosting.AsEtcd;
+
+/// <summary>Runs a store that etcd's flags describe.</summary>
+internal static class EtcdMemberHost
+{
+    /// <summary>Maximum number of different reasons that are logged while a new member waits for its cluster.</summary>
+    private const int ReasonsTold = 16;
+
+    /// <returns>The exit code.</returns>
+    /// <exception cref="UsageException">The member cannot start.</exception>
+    public static async Task<int> RunAsync(EtcdFlags flags, Action<string> warn, Lifetime lifetime)
+    {
+        using ILoggerFactory loggers = Logs.Create(EtcdSettings.Level(flags), Logs.Text);
+        ILogger log = loggers.CreateLogger("etcd");
+        (string name, string dataDir) = (flags["name"], EtcdSettings.DataDir(flags));
+        string folder = MemberIdentity.FolderIn(dataDir);
+        // Every flag is checked before the folder gets an identity, so that a corrected flag still has its effect.
+        var tls = new EtcdTls(flags, dataDir, log.EtcdWarning);
+        EtcdUrl peer = EtcdSettings.PeerUrl(flags);
+        (IPEndPoint listen, ForeignTls? peerTls) = (peer.ToListenOn(), tls.ForPeers(peer));
+        (Func<QueenOptions, QueenOptions> member, Retention history) = (EtcdSettings.Member(flags), EtcdSettings.History(flags));
+        EtcdServerOptions server = EtcdSettings.Server(flags, tls) with { Loggers = loggers, MetricsSources = [new ProcessFigures()] };
+        // Not in the log, because a log level must not hide them.
+        foreach (string warning in flags.Warnings) warn(warning);
+        MemberIdentity? known = MemberIdentity.Load(folder), founded = known is null ? Found(flags, dataDir, peer) : null;
+
+        await using var store = new StoreHost(folder, log);
+        string[] addresses = [$"{listen}", .. server.Listen.Select(endpoint => $"{endpoint.Address}")];
+        await ListenAddresses.WaitUntilFreeAsync(name, addresses, "the flags", ListenAddresses.Timeout, lifetime.Stop);
+        MemberIdentity identity = known ?? founded ?? await JoinAsync(listen, peerTls, log, lifetime.Stop);
+        if (known is null) identity.Save(folder);
+        if (identity.Founders.FirstOrDefault(one => one.Id == identity.Member) is { } self && self.Name != name)
+        {
+            throw new UsageException($"{folder} belongs to the member {self.Name}, and --name is {name}");
+        }
+        try
+        {
+            await store.StartAsync(member(identity.ToOptions(folder)) with { PeerListen = listen, Tls = peerTls }, server, lifetime.Stop);
+        }
+        catch (QueenStartException refused)
+        {
+            throw new UsageException($"{name} cannot start: {refused.Message}");
+        }
+        log.ServesAsEtcd(name, identity.Member, identity.Cluster, flags["listen-client-urls"]);
+        return await ServeAsync(name, store, history, lifetime, loggers);
+    }
+
+    private static async Task<int> ServeAsync(string name, StoreHost store, Retention history, Lifetime lifetime, ILoggerFactory loggers)
+    {
+        using var stop = new CancellationTokenSource();
+        Task keeper = RetentionKeeper.RunAsync(store.Queen, history, stop.Token);
+        try
+        {
+            if (ServiceManager.Waits)
+            {
+                await Task.WhenAny(store.Failure.Task, store.CatchUpAsync(Serving.CatchUpTimeout, lifetime.Stop));
+            }
+            return await Serving.UntilStoppedAsync(name, store.Failure.Task, lifetime, loggers);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await keeper;
+        }
+    }
+
+    /// <summary>The identity for a first start. Null if the member joins a cluster that runs.</summary>
+    private static MemberIdentity? Found(EtcdFlags flags, string dataDir, EtcdUrl peer)
+    {
+        // The files of etcd's members differ by their last writes, so each member must not import its own.
+        if (Directory.Exists(Path.Combine(dataDir, "member")))
+        {
+            throw new UsageException($"{dataDir} holds etcd's data, and none of Hive. Save one snapshot with `etcdctl snapshot save FILE`, "
+                + $"stop all members, and run on each: hive snapshot restore FILE {RestoreOptions(flags, dataDir)}");
+        }
+        if (EtcdSettings.Joins(flags)) return null;
+        MemberIdentity identity = Founding.Of(flags);
+        if (identity.Founders.Count > 1 && identity.Founders[0].Peer.StartsWith("https", StringComparison.Ordinal) != peer.IsTls)
+        {
+            throw flags.Wrong("listen-peer-urls", "--initial-cluster has the other scheme; use http in both, or https");
+        }
+        return identity;
+    }
+
+    private static string RestoreOptions(EtcdFlags flags, string dataDir) => string.Join(' ', EtcdFlagTable.OfRestore.Where(flags.Has)
+        .Where(flag => flag != "data-dir").Select(flag => $"--{flag} {ShellWord.Quote(flags[flag])}")
+        .Prepend($"--data-dir {ShellWord.Quote(dataDir)}"));
+
+    private static async Task<MemberIdentity> JoinAsync(IPEndPoint listen, ForeignTls? tls, ILogger log, CancellationToken cancellation)
+    {
+        log.WaitsForInvitation(listen);
+        var told = new HashSet<string>(StringComparer.Ordinal);
+        (ClusterId cluster, MemberId self) = await PeerInvitation.WaitAsync(listen, tls, reason =>
+        {
+            if (told.Count < ReasonsTold && told.Add(reason))
+            {
+                log.EtcdWarning($"a connection to the peer port was no call of a Hive member: {reason}");
+            }
+        }, cancellation);
+        return new MemberIdentity(MemberIdentity.OwnLevel, MemberIdentity.Text(cluster.Value), MemberIdentity.Text(self.Value), []);
+    }
+}

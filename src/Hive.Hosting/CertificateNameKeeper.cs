@@ -1,0 +1,92 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Hive.Api.Storage;
+using Hive.Configuration;
+using Hive.Objects;
+using Hive.Platform;
+using Hive.Platform.Certificates;
+using Hive.Queen;
+using Microsoft.Extensions.Logging;
+
+namespace Hive.Hosting;
+
+/// <summary>Keeps the names in a running queen's certificate in step with the cluster's settings.</summary>
+internal sealed class CertificateNameKeeper(IQueen queen, ClusterFile cluster, string self, OwnCertificate own, ILogger log)
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+
+    private readonly CertificateFolder _folder = ClusterCertificates.FolderOf(cluster);
+    private (string[] Names, X509Certificate2 Certificate)? _settled;
+    private string? _lastProblem;
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(LookEvery, TimeProvider.System, cancellation);
+                await LookAsync(cancellation);
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            // The queen is stopping.
+        }
+    }
+
+    private async Task LookAsync(CancellationToken cancellation)
+    {
+        string[] names = Wanted();
+        X509Certificate2 served = own.Current;
+        if (_settled is var (known, certificate) && ReferenceEquals(certificate, served) && names.SequenceEqual(known)) return;
+        try
+        {
+            bool isUnused = names.Length == 0 && _settled is not { Names.Length: > 0 }
+                && ClusterCertificates.NamesOfSettings(_folder) is [];
+            if (isUnused) _settled = (names, served);
+            // A store that is catching up has earlier settings, which would take names away.
+            else if ((await queen.ReadAsync(cancellation)).Code == QueenCode.Ok) await ServeAsync(cancellation);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            Warn($"its certificate cannot get the names of the settings ({failure.Message})", $"check the files in {_folder.Path}");
+        }
+    }
+
+    private async Task ServeAsync(CancellationToken cancellation)
+    {
+        string[] names = Wanted();
+        if (_folder.HasAuthority)
+        {
+            using DirectoryLock held = await DirectoryLock.TakeAsync(_folder.Path, cancellation);
+            ClusterCertificates.Rename(cluster, names, TimeProvider.System.GetUtcNow());
+        }
+        X509Certificate2 stored = _folder.Load(self);
+        if (new CertificateSubject(self, "", names).HostsMissingIn(stored) is { Count: > 0 } missing)
+        {
+            stored.Dispose();
+            Warn($"its certificate does not name {string.Join(", ", missing)}",
+                $"copy ca.key to {_folder.Path}, or copy {self}.crt and {self}.key from a queen that has ca.key; no restart is necessary");
+            return;
+        }
+        string listed = names.Length == 0 ? "none" : string.Join(", ", names);
+        if (!stored.RawDataMemory.Span.SequenceEqual(own.Current.RawDataMemory.Span)) log.CertificateRenamed(self, listed);
+        own.Replace(stored);
+        (_settled, _lastProblem) = ((names, own.Current), null);
+    }
+
+    private string[] Wanted()
+    {
+        ClusterSettings settings = StoredSettings.Read(queen.Store.Snapshot());
+        IEnumerable<string> domains = ClusterDomains.Of(settings).Where(domain => domain != ClusterDomains.Usual);
+        return [.. settings.Get(SettingTable.CertificateNames).Union(domains.Select(ClusterCertificates.ApiNameIn))];
+    }
+
+    private void Warn(string problem, string remedy)
+    {
+        if (problem != _lastProblem) log.CertificateOutdated(self, problem, remedy);
+        _lastProblem = problem;
+    }
+}

@@ -1,0 +1,181 @@
+using System.Net;
+using System.Security.Cryptography;
+using Hive.Client.Connections;
+using Hive.Client.Kubernetes;
+using Hive.Configuration;
+using Hive.Drone;
+using Hive.Drone.Runtimes;
+using Hive.Drone.Shell;
+using Hive.Network;
+using Hive.Objects;
+using Hive.Platform;
+using Hive.Platform.Certificates;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Hive.Hosting;
+
+/// <summary>A complete drone: the agent that runs pods, and the node's network.</summary>
+internal sealed class DroneHost : IAsyncDisposable
+{
+    private readonly ILogger _log;
+    private readonly DroneDaemon _drone;
+    private readonly NodeNetwork _network;
+    private readonly bool _removeAtExit;
+    private readonly KubernetesClient _client;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task _renewing;
+
+    private DroneHost(
+        ILogger log, DroneDaemon drone, NodeNetwork network, KubernetesClient client, CertificateRenewal renewal, KnownSettings settings,
+        bool removeAtExit)
+    {
+        _log = log;
+        _drone = drone;
+        _network = network;
+        _removeAtExit = removeAtExit;
+        _client = client;
+        Failure = ObserveAsync(drone);
+        _renewing = Task.WhenAll(renewal.RunAsync(_stop.Token), settings.FollowAsync(client, network.SettingsChanged, _stop.Token),
+            client.Pool.KeepSpareAsync(_stop.Token), IdleCollector.RunAsync(_stop.Token));
+    }
+
+    /// <summary>Completes with the reason if this drone cannot continue.</summary>
+    public Task<Exception> Failure { get; }
+
+    /// <summary>
+    /// Starts agent and network. Does not wait for the queens: existing pods continue to run
+    /// without them.
+    /// </summary>
+    /// <exception cref="UsageException">The certificate is missing, the port is in use, or the
+    /// runtime is not available.</exception>
+    public static async Task<DroneHost> StartAsync(
+        ClusterFile cluster, DroneEntry self, string dataFolder, bool removePodsAtExit, ILoggerFactory loggers,
+        Action<string> printTask, CancellationToken cancellation)
+    {
+        await MemberCertificate.PrepareAsync(cluster, self, loggers.CreateLogger("drone"), cancellation);
+        var queens = new KnownQueens(cluster, dataFolder, loggers.CreateLogger("drone"));
+        var settings = new KnownSettings(dataFolder, loggers.CreateLogger("drone"));
+        DroneOptions options = OptionsOf(cluster, self, dataFolder, loggers.CreateLogger("drone")) with
+        {
+            PrintTask = printTask,
+            RemovePodsAtExit = removePodsAtExit,
+            Queens = queens.Addresses,
+            Settings = () => settings.Current,
+        };
+        await ListenAddresses.WaitUntilFreeAsync(self.Name, [self.Listen], ListenAddresses.Timeout, cancellation);
+        // Agent and network share one connection.
+        var client = new KubernetesClient(new QueenPool(options.Queens, new ClientCredentials(options.Authority, options.Certificate),
+            first: Random.Shared.Next(options.Queens.Known.Count)));
+        NodeNetwork? network = null;
+        try
+        {
+            network = await NodeNetwork.StartAsync(client, NetworkOf(cluster, options, loggers.CreateLogger("network")) with
+            {
+                QueensSeen = queens.Learn,
+            }, cancellation);
+            DroneDaemon drone = await DroneDaemon.StartAsync(options with
+            {
+                Network = network.Pods,
+                ClusterDns = network.ClusterDns,
+                Obstacle = network.Obstacle,
+                KnownServices = network.ServicesOf
+            }, new HttpQueenLink(client, options.Clock, ownsClient: false), cancellation);
+            var renewal = new CertificateRenewal(options.Certificate,
+                new DroneCertificate(ClusterCertificates.FolderOf(cluster), self.Name, client), TimeProvider.System,
+                options.Log.CertificateNotRenewed);
+            return new DroneHost(options.Log, drone, network, client, renewal, settings, removePodsAtExit);
+        }
+        catch (Exception refused)
+        {
+            if (network is not null) await network.DisposeAsync();
+            client.Dispose();
+            if (refused is DroneStartException) throw new UsageException($"{self.Name} cannot start: {refused.Message}");
+            throw;
+        }
+    }
+
+    /// <summary>Removes everything that a stopped drone has left running.</summary>
+    /// <exception cref="UsageException">The drone is running, or its runtime does not answer.</exception>
+    public static async Task RemovePodsAsync(ClusterFile cluster, DroneEntry self, string dataFolder, CancellationToken cancellation)
+    {
+        try
+        {
+            DroneOptions options = OptionsOf(cluster, self, dataFolder, NullLogger.Instance);
+            await DroneDaemon.RemovePodsAsync(options, cancellation);
+            await NodeNetwork.RemoveLeftoversAsync(NetworkOf(cluster, options, NullLogger.Instance), cancellation);
+        }
+        catch (DroneStartException refused)
+        {
+            throw new UsageException($"the pods of {self.Name} cannot be removed: {refused.Message}");
+        }
+    }
+
+    /// <summary>Stops the network last, because pods may need it while they stop.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _renewing;
+        await _drone.DisposeAsync();
+        if (_removeAtExit) await _network.RemoveAsync();
+        await _network.DisposeAsync();
+        _client.Dispose();
+        _stop.Dispose();
+        _log.Stopped();
+    }
+
+    private static NodeNetworkOptions NetworkOf(ClusterFile cluster, DroneOptions options, ILogger log) => new()
+    {
+        Node = options.NodeName,
+        Cluster = options.Authority.GetCertHashString(HashAlgorithmName.SHA256),
+        Address = MachineAddress.Of(options),
+        ServiceRanges = cluster.ServiceRanges,
+        DataDirectory = options.DataDirectory,
+        Ingress = cluster.Ingress,
+        Settings = options.Settings,
+        Log = log,
+    };
+
+    private static DroneOptions OptionsOf(ClusterFile cluster, DroneEntry self, string dataFolder, ILogger log)
+    {
+        CertificateFolder certificates = ClusterCertificates.FolderOf(cluster);
+        MemberCertificate.Check(certificates, self);
+        return new DroneOptions
+        {
+            NodeName = self.Name,
+            Queens = new QueenAddresses(cluster.Queens.Select(q => new Uri("https://" + q.Api))),
+            Certificate = certificates.Load(self.Name),
+            Authority = certificates.LoadAuthority(),
+            Listen = IPEndPoint.Parse(self.Listen),
+            DataDirectory = dataFolder,
+            Runtime = RuntimeCatalog.Find(self.Runtime) ?? RuntimeChoice.Auto,
+            DockerSocket = self.Socket ?? RuntimeCatalog.DockerSocket,
+            ContainerdSocket = self.Socket ?? RuntimeCatalog.ContainerdSocket,
+            IsDualStack = cluster.PodRanges.IsDualStack,
+            Labels = StringMap.FromPairs(self.Labels),
+            Taints = [.. (self.Taints ?? []).Select(WrittenTaint.Read).OfType<Taint>()],
+            VarFolder = self.VarFolder ?? (IsInstalled(dataFolder) ? "/var" : null),
+            AllowedSysctls = self.AllowedSysctls ?? [],
+            Log = log,
+            MetricsSources = [new ProcessFigures()],
+        };
+    }
+
+    /// <summary>A drone that was only started for a trial leaves the machine's folders alone.</summary>
+    private static bool IsInstalled(string dataFolder) =>
+        Environment.IsPrivilegedProcess && InstalledPaths.Contains(dataFolder);
+
+    private static async Task<Exception> ObserveAsync(DroneDaemon drone)
+    {
+        try
+        {
+            await drone.Failure;
+        }
+        catch (Exception failure)
+        {
+            return failure;
+        }
+        // The drone is being disposed, so this result is not used.
+        return new OperationCanceledException("the drone ended");
+    }
+}

@@ -1,0 +1,88 @@
+using System.Text;
+using Hive.Api.Settings;
+using Hive.Client.Kubernetes;
+using Hive.Objects;
+using Hive.Platform;
+using Microsoft.Extensions.Logging;
+
+namespace Hive.Hosting;
+
+/// <summary>The cluster's settings as a drone last got them. A file keeps them for a start without queens.</summary>
+internal sealed class KnownSettings
+{
+    private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(10), RetryAfter = TimeSpan.FromSeconds(2);
+
+    private readonly string _file;
+    private readonly ILogger _log;
+    private volatile ClusterSettings _current = ClusterSettings.Defaults;
+    private bool _isUnwritten;
+
+    public KnownSettings(string dataFolder, ILogger log)
+    {
+        (_file, _log) = (Path.Combine(dataFolder, "settings.json"), log);
+        try
+        {
+            if (File.Exists(_file)) Take(File.ReadAllBytes(_file));
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            log.SettingsNotKept(unreadable.Message);
+        }
+    }
+
+    /// <summary>The same instance as long as no setting changes.</summary>
+    public ClusterSettings Current => _current;
+
+    /// <summary>Runs until cancelled. While no queen answers, the settings stay as they are.</summary>
+    /// <param name="changed">Is called after <see cref="Current"/> has changed.</param>
+    public async Task FollowAsync(KubernetesClient client, Action changed, CancellationToken cancellation)
+    {
+        try
+        {
+            while (true)
+            {
+                ApiAnswer answer = await client.GetAsync(SettingsEndpoint.Path, cancellation);
+                if (answer.Ok && answer.Body?["chosen"] is { } chosen) Keep(Encoding.UTF8.GetBytes(chosen.ToJsonString()), changed);
+                // A queen of an earlier release refuses the request.
+                await Task.Delay(answer.Ok || answer.Code == 403 ? AskEvery : RetryAfter, TimeProvider.System, cancellation);
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            // The drone is stopping.
+        }
+    }
+
+    private void Keep(byte[] json, Action changed)
+    {
+        bool isNew = !json.AsSpan().SequenceEqual(_current.ToJson());
+        if (isNew)
+        {
+            Take(json);
+            changed();
+        }
+        if (!isNew && !_isUnwritten) return;
+        try
+        {
+            using (FileStream file = PrivateFiles.Open(_file + ".new", FileMode.Create))
+            {
+                file.Write(json);
+                // The file matters most after a power cut, when the queens may still be away.
+                file.Flush(flushToDisk: true);
+            }
+            File.Move(_file + ".new", _file, overwrite: true);
+            _isUnwritten = false;
+        }
+        catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
+        {
+            if (!_isUnwritten) _log.SettingsNotKept(unwritable.Message);
+            _isUnwritten = true;
+        }
+    }
+
+    private void Take(byte[] json)
+    {
+        _current = ClusterSettings.Read(json);
+        foreach (string problem in _current.Problems) _log.SettingIsWrong(problem);
+    }
+}

@@ -1,0 +1,163 @@
+using System.Net;
+using System.Security.Cryptography;
+using Hive.Api;
+using Hive.Api.Auditing;
+using Hive.Api.History;
+using Hive.Backups;
+using Hive.Client.Connections;
+using Hive.Configuration;
+using Hive.Control;
+using Hive.Control.Shell;
+using Hive.Objects;
+using Hive.Platform;
+using Hive.Platform.Certificates;
+using Hive.Queen;
+using Microsoft.Extensions.Logging;
+
+namespace Hive.Hosting;
+
+/// <summary>
+/// What a queen runs on top of its store: the Kubernetes API server, and the control plane, which
+/// works while the queen leads.
+/// </summary>
+/// <param name="tls">The queen's own certificate and trust.</param>
+/// <exception cref="UsageException">The keys for Secrets or the audit policy cannot be read.</exception>
+internal sealed class KubernetesHost(
+    ClusterFile cluster, QueenEntry self, string dataFolder, CertificateFolder certificates, TlsIdentity tls, ILoggerFactory loggers)
+    : IAsyncDisposable
+{
+    /// <summary>Time-out for requests of the control plane to its own API server.</summary>
+    private static readonly TimeSpan OwnApiTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly StorageCodec _storage = LoadKeys(certificates);
+    private readonly AuditPolicy _policy = cluster.AuditPolicyFile is { } file ? LoadPolicy(file) : AuditPolicy.Default;
+    private ControlLoop? _control;
+    private HttpClient? _ownApi;
+
+    /// <summary>The figures of the control plane.</summary>
+    public ControlReporter Reporter { get; } = new(loggers.CreateLogger("control"));
+
+    /// <summary>Makes the backups to the repository, and has their figures.</summary>
+    public BackupKeeper Backups => field ??= new BackupKeeper(
+        cluster, self, _storage, new ClientCredentials(certificates.LoadAuthority(), tls.Own), loggers.CreateLogger("backup"));
+
+    /// <summary>It must follow the store from its start until its end, so the owner of this host disposes it.</summary>
+    public TimelineKeeper Timeline { get; } =
+        new(Path.Combine(dataFolder, TimelineKeeper.FolderName), cluster.Name, loggers.CreateLogger("timeline"));
+
+    /// <summary>Null before the start.</summary>
+    public ApiServer? Server { get; private set; }
+
+    /// <summary>Starts the API server and the control plane.</summary>
+    /// <param name="shared">The address that the leader holds. Null for none.</param>
+    /// <returns>The loops that must run beside them until the stop.</returns>
+    /// <exception cref="UsageException">The port is in use.</exception>
+    public async Task<Func<CancellationToken, Task>[]> StartAsync(
+        StoreHost store, IPEndPoint listen, SharedAddress? shared, AuditFile? audit, IReadOnlyList<IMetricsSource> figures,
+        CancellationToken cancellation)
+    {
+        QueenServer queen = store.Queen;
+        queen.Store.ReportedKeys = ObjectKey.MayBe;
+        Timeline.Start(queen, _storage);
+        DecodedObjects objects = MemoryBudget.OfProcess().NewDecodedObjects();
+        ApiServerOptions options = OptionsOf(new CurrentCluster(cluster, queen), listen, store.Descriptors) with
+        {
+            Objects = objects,
+            MetricsSources = figures,
+            Audit = audit,
+            Timeline = Timeline,
+        };
+        try
+        {
+            Server = await ApiServer.StartAsync(queen, options, cancellation);
+        }
+        catch (IOException refused)
+        {
+            throw new UsageException($"{self.Name} cannot listen: {refused.Message}");
+        }
+        _ownApi = new HttpClient(ClientHandlers.Create(new ClientCredentials(certificates.LoadAuthority(), tls.Own)))
+        {
+            BaseAddress = new Uri($"https://{self.Api}"),
+            Timeout = OwnApiTimeout,
+        };
+        _control = new ControlLoop(new QueenControlHost(queen, Server, _ownApi), Controllers(), ControlLimits.Default, Reporter, objects);
+        _control.Start();
+        _ = _control.Completion.ContinueWith(ended => store.Failure.TrySetResult(ended.Exception!.GetBaseException()), cancellation,
+            TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+        ILogger log = loggers.CreateLogger("queen");
+        return
+        [
+            new QueenAnnouncement(queen, self, certificates, log).RunAsync,
+            new EncryptionKeyCheck(queen, _storage, ClusterCertificates.KeyFileOf(certificates), store.Failure).RunAsync,
+            new ApiAddressKeeper(queen, shared, log).RunAsync,
+            new CertificateNameKeeper(queen, cluster, self.Name, tls.Own, log).RunAsync,
+            new GapFiller(Timeline, queen, _storage, _ownApi, () => OtherQueens(queen), TimeProvider.System).RunAsync,
+            stop => Backups.RunAsync(queen, stop),
+        ];
+    }
+
+    /// <summary>Stops the control plane. <see cref="Server"/> goes on until the store has handed over its leadership.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_control is not null) await _control.DisposeAsync();
+        _ownApi?.Dispose();
+    }
+
+    private static AuditPolicy LoadPolicy(string file)
+    {
+        try
+        {
+            return AuditPolicy.Parse(File.ReadAllText(file), out string problem)
+                ?? throw new UsageException($"the audit policy {file} cannot be used: {problem}");
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            throw new UsageException($"the audit policy cannot be read: {unreadable.Message}");
+        }
+    }
+
+    private static StorageCodec LoadKeys(CertificateFolder certificates)
+    {
+        try
+        {
+            return new StorageCodec(ClusterCertificates.KeyFileOf(certificates).Load());
+        }
+        catch (Exception damaged) when (damaged is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            throw new UsageException($"the keys that encrypt Secrets cannot be read: {damaged.Message}");
+        }
+    }
+
+    private string[] OtherQueens(IQueen queen) =>
+        [.. new CurrentCluster(cluster, queen).Read().Cluster.Queens.Where(other => other.Id != self.Id)
+            .Select(other => $"https://{other.Api}")];
+
+    private ControllerCatalog Controllers() =>
+        StandardControllers.Create(ControlLimits.Default, cluster.ServiceRanges, cluster.LoadBalancers, cluster.PodRanges, _storage);
+
+    private ApiServerOptions OptionsOf(CurrentCluster current, IPEndPoint listen, DescriptorBudget descriptors)
+    {
+        ApiLimits limits = MemoryBudget.OfProcess().Fit(new ApiLimits());
+        ECDsa accounts = ECDsa.Create();
+        accounts.ImportFromPem(File.ReadAllText(certificates.KeyFile(ClusterCertificates.ServiceAccounts)));
+        var signer = new ClusterSigner(cluster, certificates, TimeProvider.System);
+        return new ApiServerOptions
+        {
+            Listen = listen,
+            SharedListen = cluster.ApiAddress is { } shared ? IPEndPoint.Parse(shared) : null,
+            Tls = tls,
+            Signer = signer,
+            GrantQueen = () => signer.GrantQueen(current.Read().Cluster),
+            ServiceAccountKey = accounts,
+            QueenUrls = () => [.. current.Read().Cluster.Queens.Select(queen => "https://" + queen.Api)],
+            ClusterFile = () => (current.Read().Cluster with { Data = ".", Drones = [], AuditPolicy = null }).ToJson(),
+            ServiceRanges = cluster.ServiceRanges,
+            Limits = limits with { Connections = Math.Min(limits.Connections, descriptors.Api) },
+            Rehearsals = new Rehearsals(Controllers),
+            Storage = _storage,
+            AuditPolicy = _policy,
+            KeyFile = ClusterCertificates.KeyFileOf(certificates),
+            Log = loggers,
+        };
+    }
+}

@@ -1,0 +1,101 @@
+using System.Net;
+using System.Text;
+using System.Text.Json.Nodes;
+using Hive.Api.Storage;
+using Hive.Configuration;
+using Hive.Objects;
+using Hive.Platform.Certificates;
+using Hive.Queen;
+using Hive.Store;
+using Microsoft.Extensions.Logging;
+
+namespace Hive.Hosting;
+
+/// <summary>
+/// Publishes the address of this queen's Kubernetes API server, attached to a lease. The
+/// <c>kubernetes</c> Service then points to the running queens. Also stores the cluster's CA
+/// certificate for pods, and the first record of its settings.
+/// </summary>
+internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, CertificateFolder certificates, ILogger log)
+{
+    private const long TimeToLiveSeconds = 10;
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>Each renewal is a write to the disks of all queens. Two may fail before the lease ends.</summary>
+    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(3);
+
+    /// <summary>
+    /// Runs until cancelled. Grants a lease, writes the records and renews the lease. Starts again
+    /// if the lease is lost.
+    /// </summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            while (true)
+            {
+                if (await AnnounceAsync(cancellation) is { } lease) await KeepAsync(lease, cancellation);
+                await Task.Delay(RetryAfter, TimeProvider.System, cancellation);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The queen is stopping. The lease will expire.
+        }
+    }
+
+    private async Task<LeaseId?> AnnounceAsync(CancellationToken cancellation)
+    {
+        var lease = new LeaseId(Random.Shared.NextInt64(1, long.MaxValue));
+        ProposalResult granted = await queen.ProposeAsync(
+            new LeaseGrantCommand(lease, TimeToLiveSeconds) { IsEssential = true }, cancellation);
+        if (granted.Applied is not { Error: StoreError.None }) return null;
+        IPEndPoint address = IPEndPoint.Parse(self.Home);
+        var record = new JsonObject { ["address"] = address.Address.ToString(), ["port"] = address.Port };
+        ProposalResult written = await queen.ProposeAsync(
+            Put(HiveKeys.Queen(self.Id), Encoding.UTF8.GetBytes(record.ToJsonString()), lease), cancellation);
+        if (written.Applied is not { Error: StoreError.None }) return null;
+        await LeaveAuthorityAsync(cancellation);
+        await InheritSettingsAsync(cancellation);
+        log.ApiAnnounced(self.Name, self.Home);
+        return lease;
+    }
+
+    private async Task LeaveAuthorityAsync(CancellationToken cancellation)
+    {
+        byte[] pem = await File.ReadAllBytesAsync(certificates.AuthorityFile, cancellation);
+        byte[] key = Encoding.UTF8.GetBytes(HiveKeys.ClusterCa);
+        if (queen.Store.Snapshot().Get(key) is { } present && present.Value.Span.SequenceEqual(pem)) return;
+        var put = new PutOperation(key, pem);
+        // A store without the certificate is new. So a store with the certificate and without settings is from an earlier release.
+        var founding = new TxnOperation(
+            [Absent(key), Absent(StoredSettings.Key)],
+            [put, new PutOperation(StoredSettings.Key, ClusterSettings.Defaults.ToJson())], [put]);
+        await queen.ProposeAsync(new MutateCommand(founding) { IsEssential = true }, cancellation);
+    }
+
+    /// <summary>Stores the settings of an upgraded cluster, as soon as all its queens know settings.</summary>
+    private async Task InheritSettingsAsync(CancellationToken cancellation)
+    {
+        if (queen.Status.Level < StoredSettings.Level || !StoredSettings.Read(queen.Store.Snapshot()).IsInherited) return;
+        var first = new TxnOperation(
+            [Absent(StoredSettings.Key)], [new PutOperation(StoredSettings.Key, ClusterSettings.Inherited.ToJson())], []);
+        await queen.ProposeAsync(new MutateCommand(first) { IsEssential = true }, cancellation);
+    }
+
+    private static Comparison Absent(ReadOnlyMemory<byte> key) => new(CompareTarget.Mod, CompareResult.Equal, key, Number: 0);
+
+    private async Task KeepAsync(LeaseId lease, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await Task.Delay(RenewEvery, TimeProvider.System, cancellation);
+            (QueenCode code, long timeToLive) = await queen.RenewLeaseAsync(lease, cancellation);
+            if (code == QueenCode.Ok && timeToLive == 0) return;
+            await InheritSettingsAsync(cancellation);
+        }
+    }
+
+    private static MutateCommand Put(string key, byte[] value, LeaseId lease) =>
+        new(new PutOperation(Encoding.UTF8.GetBytes(key), value, lease)) { IsEssential = true };
+}

@@ -1,0 +1,86 @@
+using System.Text.Json.Nodes;
+using Hive.Objects;
+
+namespace Hive.Transfer.Copying;
+
+/// <summary>The steps of a copy, in their order. The objects of one step are created at the same time.</summary>
+internal enum CopyStage
+{
+    Definitions,
+
+    /// <summary>Accounts, roles, classes, volumes, ConfigMaps and Secrets.</summary>
+    Basics,
+
+    /// <summary>Objects whose admission reads the basics.</summary>
+    Dependents,
+
+    /// <summary>They have their status before an operator starts, and their Secrets before it could make new ones.</summary>
+    CustomResources,
+
+    /// <summary>Limit ranges and webhooks, which must see the new pods.</summary>
+    PodRules,
+
+    /// <summary>A workload adopts its revisions. Without them it would make a new one.</summary>
+    Revisions,
+
+    /// <summary>An operator would make its workloads again if it started before them.</summary>
+    OwnedWorkloads,
+
+    Workloads,
+
+    /// <summary>Quotas and policies might refuse objects that are older than they are. An API needs its running server.</summary>
+    Guards,
+}
+
+/// <summary>A Service that must answer before an object can work.</summary>
+internal readonly record struct NeededService(string Namespace, string Name)
+{
+    public override string ToString() => $"{Namespace}/{Name}";
+}
+
+/// <summary>Decides when an object is created. Pure.</summary>
+internal static class CopyOrder
+{
+    public const string Definition = "CustomResourceDefinition.apiextensions.k8s.io", ApiService = "APIService.apiregistration.k8s.io";
+
+    private const string Admission = "admissionregistration.k8s.io";
+
+    public static CopyStage StageOf(SavedObject item) => item switch
+    {
+        { Type: "Namespace" or Definition } => CopyStage.Definitions,
+        { IsRevision: true } => CopyStage.Revisions,
+        { IsWorkload: true } => item.Owners.Any() ? CopyStage.OwnedWorkloads : CopyStage.Workloads,
+        { IsTokenSecret: true } or { Type: "PersistentVolumeClaim" or "Ingress.networking.k8s.io" } => CopyStage.Dependents,
+        _ when item.Type == "LimitRange" || IsWebhook(item) => CopyStage.PodRules,
+        { Type: "ResourceQuota" or ApiService } or { Group: Admission } => CopyStage.Guards,
+        _ => KindCatalog.BuiltIn.TryFindKind(item.ApiVersion, item.Kind, out _) ? CopyStage.Basics : CopyStage.CustomResources,
+    };
+
+    /// <summary>The <see cref="SavedObject.Type"/> of the objects of a definition.</summary>
+    public static string DefinedType(SavedObject definition) => $"{definition.Spec["names"]?["kind"]}.{definition.Spec["group"]}";
+
+    public static bool IsWebhook(SavedObject item) =>
+        item is { Group: Admission, Kind: "MutatingWebhookConfiguration" or "ValidatingWebhookConfiguration" };
+
+    /// <summary>The webhooks that refuse all requests while their Service has no pods.</summary>
+    public static IEnumerable<JsonObject> BlockingWebhooks(SavedObject item) =>
+        Webhooks(item).Where(hook => $"{hook["failurePolicy"]}" != "Ignore" && hook["clientConfig"]?["service"] is not null);
+
+    /// <summary>The Services that must answer before the object gets its final form.</summary>
+    public static IEnumerable<NeededService> Needs(SavedObject item) =>
+        item.Type == ApiService ? Services([item.Spec]) : Services(BlockingWebhooks(item).Select(hook => hook["clientConfig"]));
+
+    /// <summary>The Services of webhooks that change pods. Their namespaces start first, so that other pods get those changes.</summary>
+    public static IEnumerable<NeededService> PodMutators(SavedObject item) => Services(Webhooks(item)
+        .Where(hook => item.Kind == "MutatingWebhookConfiguration"
+            && hook.Items("rules").Any(rule => Names(rule, "apiGroups", "", "*") && Names(rule, "resources", "pods", "*", "*/*")))
+        .Select(hook => hook["clientConfig"]));
+
+    private static IEnumerable<JsonObject> Webhooks(SavedObject item) => IsWebhook(item) ? item.Json.Items("webhooks") : [];
+
+    private static bool Names(JsonObject rule, string field, params string[] wanted) =>
+        (rule[field] as JsonArray ?? []).Any(name => wanted.Contains($"{name}"));
+
+    private static IEnumerable<NeededService> Services(IEnumerable<JsonNode?> parents) => parents.Select(parent => parent?["service"])
+        .OfType<JsonObject>().Select(service => new NeededService($"{service["namespace"]}", $"{service["name"]}")).Distinct();
+}

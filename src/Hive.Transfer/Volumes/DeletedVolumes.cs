@@ -1,0 +1,178 @@
+using Hive.Client.Kubernetes;
+using Hive.Objects;
+
+namespace Hive.Transfer.Volumes;
+
+/// <summary>Brings deleted volumes back, or removes them before their time. Each method may throw <see cref="VolumeFailure"/>.</summary>
+internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken cancellation)
+{
+    private const int Attempts = 3;
+    private readonly VolumeObjects _objects = new(client, cancellation);
+
+    public async Task<DeletedVolume[]> ListAsync() =>
+    [
+        .. (await _objects.ListAsync<ConfigMap>(DeletedVolume.Namespace, $"?labelSelector={Uri.EscapeDataString(DeletedVolume.Label)}"))
+            .Select(DeletedVolume.Of).OfType<DeletedVolume>(),
+    ];
+
+    /// <summary>Returns the claim, once it is bound.</summary>
+    /// <param name="name">Of a deleted volume, of its claim in <paramref name="space"/>, or of a folder that is left behind.</param>
+    /// <param name="isSpaceChosen">False: the new claim is in the namespace of the deleted one.</param>
+    public async Task<PersistentVolumeClaim> RestoreAsync(
+        string name, string space, bool isSpaceChosen, string? newName, string? node, IReporter reporter)
+    {
+        (DeletedVolume? deleted, PersistentVolume volume) = await FindAsync(name, space, node, reporter);
+        ObjectReference? former = volume.Spec.ClaimRef;
+        space = isSpaceChosen || former is null ? space : former.Namespace;
+        newName ??= former?.Name ?? throw new VolumeFailure($"the claim of {name} is not known; name a new one with --as");
+        if (await _objects.FindAsync<Namespace>("", space) is null)
+        {
+            throw new VolumeFailure($"there is no namespace {space}; create it, or run `hive undelete namespace/{space}`");
+        }
+        // The claim comes first, and waits for its volume. So the record is still there if this is interrupted.
+        PersistentVolumeClaim claim = await _objects.FindAsync<PersistentVolumeClaim>(space, newName)
+            ?? await _objects.CreateAsync(ClaimFor(volume, space, newName));
+        if (claim.Spec.VolumeName != volume.Name)
+        {
+            throw new VolumeFailure($"there is a new claim {newName} in {space}; delete it first, or choose another name with --as");
+        }
+        await BringBackAsync(deleted, volume, claim);
+        await _objects.UntilAsync(
+            async () => (await _objects.GetAsync<PersistentVolumeClaim>(space, newName)).Status.Phase == PersistentVolumeClaimPhase.Bound,
+            VolumeObjects.Patience, $"the claim {newName} is not bound yet; `hive describe pvc {newName} -n {space}` says why");
+        return claim;
+    }
+
+    /// <summary>Reserves the former volume of a deleted claim for the next claim of that name.</summary>
+    /// <returns>Why the data cannot be had back. Null if it can, or if the claim had no volume.</returns>
+    public async Task<string?> ReserveForAsync(PersistentVolumeClaim former, bool dryRun)
+    {
+        for (int attempt = 1; former.Spec.VolumeName.Length > 0; attempt++)
+        {
+            try
+            {
+                return await TryReserveAsync(former, dryRun);
+            }
+            catch (VolumeFailure failure) when (failure.Code == 403)
+            {
+                return "only an administrator may bind a former volume; ask one to run this command";
+            }
+            catch (VolumeFailure failure) when (failure.Code is 404 or 409 && attempt < Attempts)
+            {
+                // A controller has released or deleted the volume meanwhile.
+            }
+        }
+        return null;
+    }
+
+    public async Task RemoveAsync(DeletedVolume deleted)
+    {
+        // First, so that no other command brings it back meanwhile.
+        if (!deleted.IsExpired) await _objects.ReplaceAsync(deleted.Expired());
+        try
+        {
+            if (await _objects.FindAsync<Node>("", deleted.Node) is { } node)
+            {
+                if (VolumeObjects.IsSilent(node)) throw new VolumeFailure($"{node.Name} is silent");
+                await new NodeFolder(client, deleted.Node, deleted.Folder).RemoveAsync(cancellation);
+            }
+        }
+        catch (VolumeFailure failure)
+        {
+            throw new VolumeFailure($"{failure.Message}. The volume has expired now, and the queens go on trying to remove it");
+        }
+        await _objects.DeleteAsync(deleted.Record);
+    }
+
+    /// <summary>
+    /// Each undelete gives a claim a new UID. So a volume also belongs to an earlier claim of the same
+    /// name that was bound to it. Only the controller writes that phase.
+    /// </summary>
+    private static bool BelongsTo(PersistentVolume volume, PersistentVolumeClaim former)
+    {
+        bool hasName = volume.Spec.ClaimRef is { } held && held.Namespace == former.Namespace && held.Name == former.Name;
+        return ClaimReference.Names(volume, former) || (hasName && former.Status.Phase == PersistentVolumeClaimPhase.Bound);
+    }
+
+    private async Task<string?> TryReserveAsync(PersistentVolumeClaim former, bool dryRun)
+    {
+        string name = former.Spec.VolumeName;
+        if (await _objects.FindAsync<PersistentVolume>("", name) is { } volume)
+        {
+            if (!LocalStorage.Owns(volume) && volume.Spec.PersistentVolumeReclaimPolicy != "Retain")
+            {
+                return $"its former volume, {name}, is being deleted, because its reclaim policy is not Retain";
+            }
+            if (volume.Metadata.DeletionTimestamp is not null) throw new VolumeFailure($"{name} is still being deleted; try again later");
+            if (volume.Spec.ClaimRef is { } held && (held.Namespace != former.Namespace || held.Name != former.Name))
+            {
+                return $"its former volume belongs to the claim {held.Name} in {held.Namespace} now";
+            }
+            if (volume.Spec.ClaimRef is not null && !BelongsTo(volume, former))
+            {
+                return $"the volume {name} belongs to another claim of that name";
+            }
+            if (!dryRun) await _objects.ReplaceAsync(Reserved(volume, former));
+            return null;
+        }
+        string lack = $"its former volume, {name}, is not kept";
+        foreach (DeletedVolume deleted in (await ListAsync()).Where(deleted => !deleted.IsExpired))
+        {
+            if (deleted.ReadVolume() is not { } kept || kept.Name != name) continue;
+            if (!BelongsTo(kept, former))
+            {
+                lack = $"the deleted volume {name} belongs to another claim; "
+                    + "`hive volume list` shows which, and `hive volume restore` brings it back";
+                continue;
+            }
+            if (!dryRun) await BringBackAsync(deleted, kept, former);
+            return null;
+        }
+        return lack;
+    }
+
+    private async Task<(DeletedVolume?, PersistentVolume)> FindAsync(string name, string space, string? node, IReporter reporter)
+    {
+        var found = new List<(DeletedVolume Deleted, PersistentVolume Volume)>();
+        foreach (var deleted in (await ListAsync()).Where(deleted => !deleted.IsExpired && (node ?? deleted.Node) == deleted.Node))
+        {
+            if (deleted.ReadVolume() is not { Spec.ClaimRef: { } claim } volume) continue;
+            if (deleted.Folder == name || (claim.Name == name && claim.Namespace == space)) found.Add((deleted, volume));
+        }
+        return found switch
+        {
+            [var only] => only,
+            [] => (null, LeftFolders.VolumeFor(await new VolumeInventory(client, cancellation).ReadAsync(reporter.Warn), name, node)
+                ?? throw new VolumeFailure($"no deleted volume of {name} in {space} is kept; `hive volume list` shows all")),
+            _ => throw new VolumeFailure(
+                $"{name} may mean {string.Join(" or ", found.Select(one => one.Deleted.Folder))}; name one of these"),
+        };
+    }
+
+    private async Task BringBackAsync(DeletedVolume? deleted, PersistentVolume volume, PersistentVolumeClaim claim)
+    {
+        // This fails if the record has expired meanwhile. Otherwise its time begins again, so it does not expire before the next step.
+        if (deleted is not null) await _objects.ReplaceAsync(deleted.Counted(0, Time.From(TimeProvider.System.GetUtcNow())));
+        await _objects.CreateAsync(Reserved(volume, claim));
+    }
+
+    private static PersistentVolume Reserved(PersistentVolume volume, PersistentVolumeClaim claim) => volume with
+    {
+        Spec = volume.Spec with
+        {
+            ClaimRef = new() { ApiVersion = "v1", Kind = "PersistentVolumeClaim", Namespace = claim.Namespace, Name = claim.Name },
+        },
+    };
+
+    private static PersistentVolumeClaim ClaimFor(PersistentVolume volume, string space, string name) => new()
+    {
+        Metadata = new ObjectMeta { Namespace = space, Name = name },
+        Spec = new PersistentVolumeClaimSpec
+        {
+            AccessModes = volume.Spec.AccessModes,
+            Resources = new VolumeResourceRequirements { Requests = volume.Spec.Capacity },
+            StorageClassName = volume.Spec.StorageClassName,
+            VolumeName = volume.Name,
+        },
+    };
+}

@@ -1,0 +1,68 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Objects;
+using Hive.Timeline;
+
+namespace Hive.Transfer.Volumes;
+
+/// <summary>
+/// Takes the pods of a moving volume off its node. Their successors wait until the move has ended. A
+/// pod without a controller is created again from the cluster's history.
+/// </summary>
+internal sealed class MovingPods(KubernetesClient client, IReporter reporter, CancellationToken cancellation)
+{
+    private readonly VolumeObjects _objects = new(client, cancellation);
+
+    /// <summary>Returns the volume as it is afterwards.</summary>
+    public async Task<PersistentVolume> StopAsync(PersistentVolumeClaim claim, PersistentVolume volume, string node)
+    {
+        volume = await CreateAgainAsync(claim, volume);
+        Pod[] pods = [.. (await _objects.UsersAsync(claim)).Where(pod => pod.Spec.NodeName == node)];
+        string[] bare = [.. pods
+            .Where(pod => pod.Metadata.DeletionTimestamp is null && !pod.Metadata.OwnerReferences.Any(owner => owner.Controller == true))
+            .Select(pod => $"{pod.Name}@{pod.Metadata.ResourceVersion}")];
+        if (bare.Length > 0) volume = await _objects.AnnotateAsync(volume, (VolumeMove.StoppedPods, string.Join(',', bare)));
+        foreach (Pod pod in pods)
+        {
+            reporter.Say($"stopping the pod {pod.Name}");
+            await _objects.DeleteAsync(pod);
+        }
+        foreach (Pod pod in pods) await UntilAsync(pod, now => now?.Metadata.Uid != pod.Metadata.Uid || HasEnded(now));
+        return await CreateAgainAsync(claim, volume);
+    }
+
+    /// <summary>Creates the pods that the volume lists as stopped. Returns the volume as it is afterwards.</summary>
+    public async Task<PersistentVolume> CreateAgainAsync(PersistentVolumeClaim claim, PersistentVolume volume)
+    {
+        if (volume.Metadata.Annotations.Get(VolumeMove.StoppedPods) is not { } stopped) return volume;
+        foreach (string entry in stopped.Split(','))
+        {
+            if (entry.Split('@') is not [var name, var revision]) continue;
+            ApiAnswer past =
+                await client.Below($"/history/{revision}").GetAsync(VolumeObjects.PathOf<Pod>(claim.Namespace, name), cancellation);
+            if (past.Code == 410) reporter.Warn($"the history no longer has the pod {name}; create it again yourself");
+            else await CreateAgainAsync(VolumeObjects.Demand(past));
+        }
+        return await _objects.AnnotateAsync(volume, (VolumeMove.StoppedPods, null));
+    }
+
+    private async Task CreateAgainAsync(JsonObject then)
+    {
+        Pod former = VolumeObjects.Read<Pod>(then), next = VolumeObjects.Read<Pod>(ObjectContent.ToCreate(then));
+        // After an interruption, the pod may not have been deleted yet, or may have been created already.
+        await UntilAsync(former, now => now?.Metadata.DeletionTimestamp is null);
+        if (await _objects.FindAsync<Pod>(former.Namespace, former.Name) is not null) return;
+        await _objects.CreateAsync(next with
+        {
+            Metadata = next.Metadata with { OwnerReferences = former.Metadata.OwnerReferences },
+            Spec = next.Spec with { EphemeralContainers = [] },
+        });
+    }
+
+    private static bool HasEnded(Pod pod) => pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
+
+    private Task UntilAsync(Pod pod, Func<Pod?, bool> condition) => _objects.UntilAsync(
+        async () => condition(await _objects.FindAsync<Pod>(pod.Namespace, pod.Name)),
+        VolumeObjects.Patience + TimeSpan.FromSeconds(Math.Clamp(pod.Spec.TerminationGracePeriodSeconds ?? 0, 0, int.MaxValue)),
+        $"the pod {pod.Name} does not end; `hive describe pod {pod.Name} -n {pod.Namespace}` may say why");
+}

@@ -1,0 +1,105 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Objects;
+
+namespace Hive.Transfer.Volumes;
+
+/// <summary>Reads and changes the objects around volumes. Each method throws <see cref="VolumeFailure"/> if the server refuses.</summary>
+internal sealed class VolumeObjects(KubernetesClient client, CancellationToken cancellation)
+{
+    /// <summary>How long a controller may take for one step.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    public static JsonObject Demand(ApiAnswer answer) =>
+        answer is { Ok: true, Body: { } body } ? body : throw new VolumeFailure(answer.Message) { Code = answer.Code };
+
+    /// <summary>All kinds here are of the core group.</summary>
+    public static string PathOf<T>(string space, string name = "") where T : HiveObject =>
+        $"/api/v1{(space.Length > 0 ? $"/namespaces/{Uri.EscapeDataString(space)}" : "")}/{KindOf<T>.Definition.QualifiedResource}"
+        + (name.Length > 0 ? "/" + Uri.EscapeDataString(name) : "");
+
+    public static bool IsReady(Node node) => node.Status.Conditions.Find(NodeConditionType.Ready)?.Status == ConditionStatus.True;
+
+    public static bool IsSilent(Node node) =>
+        node.Status.Conditions.Find(NodeConditionType.Ready)?.Status is null or ConditionStatus.Unknown;
+
+    public async Task<T?> FindAsync<T>(string space, string name) where T : HiveObject, new() =>
+        await client.GetAsync(PathOf<T>(space, name), cancellation) is { Code: not 404 } answer ? Read<T>(Demand(answer)) : null;
+
+    public async Task<T> GetAsync<T>(string space, string name) where T : HiveObject, new() =>
+        Read<T>(Demand(await client.GetAsync(PathOf<T>(space, name), cancellation)));
+
+    public async Task<T[]> ListAsync<T>(string space = "", string query = "") where T : HiveObject, new() =>
+        [.. (Demand(await client.GetAsync(PathOf<T>(space) + query, cancellation))["items"] as JsonArray ?? []).Select(Read<T>)];
+
+    public async Task<T> CreateAsync<T>(T value) where T : HiveObject, new() =>
+        Read<T>(Demand(await client.CreateAsync(PathOf<T>(value.Metadata.Namespace), HiveJson.ToNode(value), cancellation)));
+
+    /// <summary>Fails if the object has changed since it was read.</summary>
+    public async Task<T> ReplaceAsync<T>(T value) where T : HiveObject, new() =>
+        Read<T>(Demand(await client.ReplaceAsync(PathOf(value), HiveJson.ToNode(value), cancellation)));
+
+    /// <summary>Fails if the object was replaced by another of its name.</summary>
+    /// <param name="notes">Null removes an annotation.</param>
+    public async Task<T> AnnotateAsync<T>(T known, params (string Key, string? Value)[] notes) where T : HiveObject, new() =>
+        Read<T>(Demand(await PatchAsync(known, new JsonObject { ["uid"] = known.Metadata.Uid }, notes)));
+
+    /// <summary>False if the object has changed since it was read.</summary>
+    public async Task<bool> TryAnnotateUnchangedAsync<T>(T known, params (string Key, string? Value)[] notes) where T : HiveObject
+    {
+        ApiAnswer answer = await PatchAsync(known, new JsonObject { ["resourceVersion"] = known.Metadata.ResourceVersion }, notes);
+        if (answer.Code != 409) Demand(answer);
+        return answer.Ok;
+    }
+
+    /// <summary>Does nothing if the object is gone, or was replaced by another of its name.</summary>
+    public async Task DeleteAsync<T>(T known) where T : HiveObject
+    {
+        var options = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = known.Metadata.Uid } };
+        ApiAnswer answer = await client.DeleteAsync(PathOf(known), options, cancellation);
+        if (answer.Code is not (404 or 409)) Demand(answer);
+    }
+
+    /// <summary>The pods that have the claim among their volumes, and have not ended.</summary>
+    public async Task<Pod[]> UsersAsync(PersistentVolumeClaim claim) => [.. (await ListAsync<Pod>(claim.Namespace))
+        .Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed) && PodClaims.Of(pod).Contains(claim.Name))];
+
+    /// <summary>The claim's volume, which must be of the class <c>local</c>. Null if it has none yet.</summary>
+    public async Task<PersistentVolume?> VolumeOfAsync(PersistentVolumeClaim claim)
+    {
+        if (claim.Status.Phase == PersistentVolumeClaimPhase.Pending) return null;
+        PersistentVolume volume = await GetAsync<PersistentVolume>("", claim.Spec.VolumeName);
+        if (volume.Spec.ClaimRef?.Uid != claim.Metadata.Uid)
+        {
+            throw new VolumeFailure($"another claim has the volume of {claim.Name}");
+        }
+        return LocalStorage.Owns(volume) && LocalStorage.NodeOf(volume) is not null ? volume : throw Foreign(claim);
+    }
+
+    public static VolumeFailure Foreign(PersistentVolumeClaim claim) =>
+        new($"the claim {claim.Name} is not of the class local, so Hive cannot reach its data. Use the tools of its storage");
+
+    /// <param name="otherwise">The message if the time runs out.</param>
+    public async Task UntilAsync(Func<Task<bool>> condition, TimeSpan patience, string otherwise)
+    {
+        long start = TimeProvider.System.GetTimestamp();
+        while (!await condition())
+        {
+            if (TimeProvider.System.GetElapsedTime(start) > patience) throw new VolumeFailure(otherwise);
+            await Task.Delay(Pause, TimeProvider.System, cancellation);
+        }
+    }
+
+    public static T Read<T>(JsonNode? value) where T : HiveObject, new() =>
+        HiveJson.Read<T>(HiveJson.WriteNode(value!)).Value ?? throw new VolumeFailure("the server's answer cannot be read");
+
+    private static string PathOf<T>(T value) where T : HiveObject => PathOf<T>(value.Metadata.Namespace, value.Metadata.Name);
+
+    private Task<ApiAnswer> PatchAsync<T>(T known, JsonObject metadata, (string Key, string? Value)[] notes) where T : HiveObject
+    {
+        metadata["annotations"] = new JsonObject(notes.Select(note => KeyValuePair.Create(note.Key, (JsonNode?)note.Value)));
+        return client.PatchAsync(PathOf(known), new JsonObject { ["metadata"] = metadata }, KubernetesClient.MergePatch, cancellation);
+    }
+}

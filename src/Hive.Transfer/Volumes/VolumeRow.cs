@@ -1,0 +1,56 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Hive.Objects;
+
+namespace Hive.Transfer.Volumes;
+
+/// <summary>One line of <c>hive volume list</c>. Texts that do not apply are empty.</summary>
+/// <param name="Bytes">Null if the node does not answer.</param>
+internal sealed record VolumeRow(string Namespace, string Claim, string Folder, string Node, long? Bytes, string State)
+{
+    public const string LeftBehind = "LeftBehind";
+
+    public static readonly string[] Header = ["NAMESPACE", "CLAIM", "VOLUME", "NODE", "USED", "STATE", "EXPIRES"];
+
+    public DeletedVolume? Deleted { get; init; }
+
+    public Time? Expires { get; init; }
+
+    /// <summary>The one row that the user means, if no volume needs its folder.</summary>
+    /// <exception cref="VolumeFailure">There is no such row, or there are several.</exception>
+    public static VolumeRow ToRemove(IEnumerable<VolumeRow> rows, string name, string space, string? node)
+    {
+        VolumeRow[] named = [.. rows.Where(row => (row.Folder == name || (row.Claim == name && row.Namespace == space))
+            && (node ?? row.Node) == row.Node)];
+        return named.Where(row => row.Deleted is not null || row.State == LeftBehind).ToArray() switch
+        {
+            [var only] => only,
+            [] when named.Length == 0 => throw new VolumeFailure($"there is no volume {name}; `hive volume list` shows all"),
+            [] => throw new VolumeFailure(
+                $"{name} is not deleted; delete its {(named[0].State == "Released" ? "PersistentVolume" : "claim")} first"),
+            var several => throw new VolumeFailure(
+                $"{name} may mean {string.Join(" or ", several.Select(row => $"{row.Folder} --node {row.Node}"))}; name one of these"),
+        };
+    }
+
+    public string[] Cells() =>
+        [.. new[] { Namespace, Claim, Folder, Node, Size(Bytes), State, $"{Expires}" }.Select(cell => cell.Length > 0 ? cell : "-")];
+
+    public JsonNode ToJson() => new JsonObject
+    {
+        ["namespace"] = Namespace,
+        ["claim"] = Claim,
+        ["volume"] = Folder,
+        ["node"] = Node,
+        ["usedBytes"] = Bytes,
+        ["state"] = State,
+        ["expires"] = Expires?.ToString(),
+    };
+
+    private static string Size(long? bytes)
+    {
+        if (bytes is not { } known) return "?";
+        int unit = Math.Clamp((int)long.Log2(Math.Max(known, 1)) / 10, 1, 4);
+        return string.Create(CultureInfo.InvariantCulture, $"{known / Math.Pow(1024, unit):0.#}{" KMGT"[unit]}i");
+    }
+}

@@ -1,0 +1,266 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Hive.Api.Queens;
+using Hive.Client.Connections;
+using Hive.Client.Etcd;
+using Hive.Client.Kubernetes;
+using Hive.Context;
+using Hive.Objects.Yaml;
+using Hive.Terminal;
+
+namespace Hive.Commands.Health;
+
+/// <summary>
+/// <c>hive status</c> shows every queen and every drone. <c>hive task submit</c> sends a text to a
+/// drone, which prints it.
+/// </summary>
+internal static class StatusCommand
+{
+    /// <summary>
+    /// After this time without an answer, a queen is shown as not answering. A queen on an overloaded
+    /// machine can take several seconds. One that does not run refuses the connection at once.
+    /// </summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    private const string Differs = "DIFFERS";
+
+    public static Command Create()
+    {
+        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        var command = new Command("status", "Show queens and drones") { form };
+        command.SetAction((parsed, cancellation) => CommandContext.RunOnStoreAsync(parsed, async context =>
+        {
+            OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
+            (JsonArray queens, IReadOnlyList<EtcdMember> members) =
+                await WithNewQueensAsync(context.Settings, await QueensAsync(context.Settings, cancellation), cancellation);
+            StoreReport? store = StoreReport.Of(queens);
+            QuorumVerdict verdict =
+                StatusSummary.Judge(queens, members, store is { IsFull: true }, queens.Any(q => (string?)q?["digest"] == Differs));
+            if (!context.IsStoreOnly && !queens.Any(q => q?["id"] is not null))
+            {
+                (queens, verdict) = await AsToldAsync(context, cancellation) ?? (queens, verdict);
+            }
+            bool isDown = verdict.Level == QuorumVerdict.Down;
+            ApiAnswer? nodes = context.IsStoreOnly || isDown ? null : await context.Client.GetAsync("/api/v1/nodes", cancellation);
+            JsonArray drones = Drones(nodes);
+            bool healthy = verdict.Level is QuorumVerdict.Healthy or QuorumVerdict.Degraded && nodes is not { Ok: false, Code: not 403 };
+            BackupReport backups = await BackupReport.ReadAsync(context.Settings, queens, cancellation);
+            var all = new JsonObject
+            {
+                ["healthy"] = healthy,
+                ["verdict"] = verdict.ToJson(),
+                ["queens"] = queens,
+                ["drones"] = drones,
+                ["backups"] = backups.ToJson(),
+            };
+            if (chosen == OutputForm.Json) Console.WriteLine(Output.Json(all));
+            else if (chosen == OutputForm.Yaml) Console.Write(YamlWriter.Write(all));
+            else
+            {
+                Console.WriteLine(TerminalText.Escape(verdict.Text));
+                Console.WriteLine();
+                PrintQueens(queens, isDown);
+                if (store is { Advice.Length: > 0 }) Console.WriteLine($"Warning: {store.Found}; {store.Advice}");
+                Console.WriteLine();
+                if (context.IsStoreOnly) Console.WriteLine("This cluster is only a store.");
+                else if (nodes is not { } listed) Console.WriteLine("The state of drones and workloads is unknown without a majority.");
+                else if (listed.Code == 403) Console.WriteLine("You may not see the drones.");
+                else if (!listed.Ok) Console.WriteLine($"Cannot list the drones: {listed.Message}");
+                else if (drones.Count == 0) Console.WriteLine("No drones have joined.");
+                else
+                {
+                    Output.Columns(Console.Out, ["DRONE", "READY", "RUNTIME", "ADDRESS", "VERSION"],
+                        [.. drones.Select(d => Row(d, "name", "ready", "runtime", "address", "version"))]);
+                }
+                if (nodes is { Ok: true } or { Code: 403 }) await PrintWorkloadsAsync(context.Client, cancellation);
+                Print([.. backups.Findings(context.IsStoreOnly)]);
+            }
+            return healthy ? 0 : CommandContext.Failed;
+        }));
+        return command;
+    }
+
+    /// <summary>
+    /// Asks a queen's Kubernetes API, because only administrators may use the etcd ports, and a
+    /// kubeconfig does not name them. Null if no queen tells.
+    /// </summary>
+    private static async Task<(JsonArray, QuorumVerdict)?> AsToldAsync(CommandContext context, CancellationToken cancellation)
+    {
+        ApiAnswer told = await context.Client.GetAsync("/hive/v1/verdict", cancellation);
+        if (!told.Ok || told.Body?["verdict"] is not { } verdict)
+        {
+            if (context.Settings.Etcd.Count > 0) return null;
+            await Console.Error.WriteLineAsync($"hive: {context.ProfileFile} does not name the queens' etcd ports; use --profile FILE");
+            return ([], new QuorumVerdict(QuorumVerdict.Down, $"The state of the queens is unknown: {told.Message}"));
+        }
+        IEnumerable<JsonNode> queens = (told.Body["queens"] as JsonArray ?? []).Select(queen => new JsonObject
+        {
+            ["name"] = $"{queen?["name"]}",
+            ["address"] = $"{queen?["address"]}",
+            ["state"] = $"{queen?["state"]}",
+            ["lag"] = (long?)queen?["lag"],
+            ["problems"] = $"{queen?["problem"]}" is { Length: > 0 } problem ? new JsonArray((JsonNode)problem) : [],
+        });
+        return (new JsonArray([.. queens]), new QuorumVerdict($"{verdict["level"]}", $"{verdict["text"]}"));
+    }
+
+    private static void PrintQueens(JsonArray queens, bool isDown)
+    {
+        if (queens.Count == 0)
+        {
+            Console.WriteLine(isDown ? "An administrator's `hive status` names the queens." : "You may not see the single queens.");
+            return;
+        }
+        Output.Columns(Console.Out, ["QUEEN", "ADDRESS", "STATE", "LAG", "TERM", "APPLIED", "REVISION", "SIZE", "STATE DIGEST", "VERSION"],
+            [.. queens.Select(q => (string[])[.. Row(q, "name", "address", "state", "lag", "term", "applied", "revision"),
+                StatusSummary.Size($"{q?["size"]}"), .. Row(q, "digest", "version")])]);
+        foreach (JsonNode? queen in queens)
+        {
+            foreach (JsonNode? problem in queen?["problems"] as JsonArray ?? [])
+            {
+                Console.WriteLine(TerminalText.Escape($"{queen!["name"]} {queen["address"]}: {problem}".TrimStart()));
+            }
+        }
+    }
+
+    private static async Task PrintWorkloadsAsync(KubernetesClient client, CancellationToken cancellation)
+    {
+        ApiAnswer[] answers = await Task.WhenAll(
+            client.GetAsync("/hive/v1/why", cancellation), client.GetAsync("/hive/v1/timeline?limit=1", cancellation));
+        Console.WriteLine();
+        Console.WriteLine(StatusSummary.Workloads(answers[0]));
+        Console.WriteLine(StatusSummary.History(answers[1], TimeProvider.System.GetUtcNow()));
+    }
+
+    private static void Print(Finding[] findings)
+    {
+        if (findings.Length > 0) Console.WriteLine();
+        foreach (Finding finding in findings)
+        {
+            Console.WriteLine(finding.Verdict == Verdict.Ok
+                ? $"{finding.Check}: {finding.Found}"
+                : $"Warning: {finding.Check}: {finding.Found}; {finding.Advice}");
+        }
+    }
+
+    public static Command CreateTask()
+    {
+        var text = new Argument<string>("text") { Description = "The text to print" };
+        var submit = new Command("submit", "Send a text to a drone, which prints it") { text };
+        submit.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
+        {
+            var body = new JsonObject { ["text"] = parsed.GetValue(text) };
+            ApiAnswer answer = await context.Client.SendAsync(HttpMethod.Post, "/submit_task", body, KubernetesClient.Json,
+                KubernetesClient.Json, cancellation);
+            if (!answer.Ok)
+            {
+                await Console.Error.WriteLineAsync($"hive: the task was not executed: {(string?)answer.Body?["reason"] ?? answer.Message}");
+                return CommandContext.Failed;
+            }
+            Console.WriteLine($"{answer.Body?["result"]}: printed by {answer.Body?["drone"]} (task {answer.Body?["task"]})");
+            return 0;
+        }));
+        return new Command("task", "Send small tasks to drones") { submit };
+    }
+
+    /// <summary>Asks the queens of the client profile separately and in parallel.</summary>
+    public static async Task<JsonArray> QueensAsync(ClientProfile profile, CancellationToken cancellation)
+    {
+        JsonObject[] all = await Task.WhenAll(profile.Etcd.Select(address => QueenAsync(profile, address, cancellation)));
+        return new JsonArray([.. all]);
+    }
+
+    /// <summary>Adds the queens that joined after the client profile was written.</summary>
+    private static async Task<(JsonArray Queens, IReadOnlyList<EtcdMember> Members)> WithNewQueensAsync(
+        ClientProfile profile, JsonArray known, CancellationToken cancellation)
+    {
+        if (known.FirstOrDefault(queen => queen?["id"] is not null && (string?)queen["state"] != "rebuilding") is not { } serving)
+        {
+            return (known, []);
+        }
+        using var client = new EtcdClient(new QueenPool([new Uri((string)serving["address"]!)], profile.LoadCredentials(),
+            timeout: TimeSpan.Zero));
+        EtcdMembersAnswer answer = await client.MembersAsync(cancellation);
+        string[] added =
+        [
+            .. answer.Members.Where(
+                member => !known.Any(queen => (string?)queen?["id"] == member.Id.ToString(CultureInfo.InvariantCulture)))
+                .Select(member => member.ClientUrls.FirstOrDefault() ?? "")
+                .Where(address => address.Length > 0 && !profile.Etcd.Contains(address)),
+        ];
+        return (new JsonArray([.. known.Select(queen => queen!.DeepClone()),
+            .. await Task.WhenAll(added.Select(address => QueenAsync(profile, address, cancellation)))]), answer.Members);
+    }
+
+    /// <summary>The status of one queen. Its state is <c>not answering</c> if there is no answer.</summary>
+    public static async Task<JsonObject> QueenAsync(ClientProfile profile, string address, CancellationToken cancellation)
+    {
+        using var client = new EtcdClient(new QueenPool([new Uri(address)], profile.LoadCredentials(), timeout: TimeSpan.Zero));
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(Timeout);
+        try
+        {
+            (JsonObject? status, string? error) = await client.StatusAsync(limit.Token);
+            if (status is null || error is not null) return NotAnswering(address, error ?? "the answer is empty");
+            string self = $"{status["header"]?["member_id"]}", leader = $"{status["leader"]}";
+            IReadOnlyDictionary<string, double> metrics = await client.MetricsAsync(limit.Token);
+            bool isLearner = (bool?)status["isLearner"] == true;
+            return new JsonObject
+            {
+                ["address"] = address,
+                ["id"] = self,
+                ["state"] = !isLearner && metrics.GetValueOrDefault("hive_member_rebuilding") > 0 ? "rebuilding"
+                    : leader is "" or "0" ? "no leader" : leader == self ? "leader" : isLearner ? "learner" : "follower",
+                ["term"] = $"{status["raftTerm"] ?? status["raft_term"]}",
+                ["applied"] = $"{status["raftAppliedIndex"] ?? status["raft_applied_index"]}",
+                ["revision"] = $"{status["header"]?["revision"]}",
+                ["size"] = $"{status["dbSize"] ?? status["db_size"]}",
+                ["version"] = $"{await client.ReleaseAsync(limit.Token)}",
+                ["digest"] = Digest(metrics),
+                ["store"] = StoreReport.FiguresOf(metrics),
+                ["backups"] = BackupReport.FiguresOf(metrics),
+                ["problems"] = new JsonArray([.. (status["errors"] as JsonArray ?? []).Select(e => (JsonNode)$"{e}")]),
+            };
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return NotAnswering(address,
+                $"no answer within {Timeout.TotalSeconds:0} s: the machine cannot be reached, or it is overloaded");
+        }
+    }
+
+    private static JsonObject NotAnswering(string address, string problem) => new()
+    {
+        ["address"] = address,
+        ["state"] = "not answering",
+        ["problems"] = new JsonArray((JsonNode)problem),
+    };
+
+    /// <summary>Describes the result of comparing the queens' states, as reported by one of them.</summary>
+    private static string Digest(IReadOnlyDictionary<string, double> metrics)
+    {
+        double members = metrics.GetValueOrDefault("hive_state_equal_members");
+        // Earlier releases only count the differences since their start.
+        double differences = metrics.GetValueOrDefault("hive_state_differences_total");
+        if (metrics.GetValueOrDefault("hive_state_differing_members", differences) > 0) return Differs;
+        return members < 2 ? "not compared yet" : $"equal on {members} at {metrics.GetValueOrDefault("hive_state_equal_index"):0}";
+    }
+
+    private static JsonArray Drones(ApiAnswer? nodes) =>
+        new([.. (nodes?.Body?["items"] as JsonArray ?? []).Select(node => (JsonNode)new JsonObject
+        {
+            ["name"] = $"{node?["metadata"]?["name"]}",
+            ["ready"] = (string?)(node?["status"]?["conditions"] as JsonArray)?.FirstOrDefault(
+                c => (string?)c?["type"] == "Ready")?["status"] ?? "Unknown",
+            ["runtime"] = $"{node?["status"]?["nodeInfo"]?["containerRuntimeVersion"]}",
+            ["version"] = $"{HiveRelease.FromKubernetes((string?)node?["status"]?["nodeInfo"]?["kubeletVersion"])}",
+            ["address"] = AddressOf($"{(node?["status"]?["addresses"] as JsonArray)?.FirstOrDefault()?["address"]}",
+                $"{node?["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]}"),
+        })]);
+
+    private static string AddressOf(string host, string port) =>
+        host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";
+
+    private static string[] Row(JsonNode? value, params string[] fields) => [.. fields.Select(f => $"{value?[f]}")];
+}

@@ -1,0 +1,72 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Hive.Api.Queens;
+using Hive.Client.Etcd;
+using Hive.Client.Kubernetes;
+using Hive.Terminal;
+
+namespace Hive.Commands.Health;
+
+/// <summary>The sentences of <c>hive status</c>: the verdict, the workloads and the history.</summary>
+internal static class StatusSummary
+{
+    /// <summary>Adds name and lag to each queen, and returns the verdict.</summary>
+    /// <param name="members">Empty if no queen has told them. The addresses of the profile then count.</param>
+    public static QuorumVerdict Judge(JsonArray queens, IReadOnlyList<EtcdMember> members, bool isStoreFull, bool statesDiffer)
+    {
+        JsonObject[] rows = [.. queens.OfType<JsonObject>()];
+        QueenSighting[] answered = [.. rows.Select(row => SightingOf(row, null))];
+        foreach ((JsonObject row, QueenSighting seen) in rows.Zip(answered))
+        {
+            row["name"] = members.FirstOrDefault(member => Is(row, member))?.Name;
+            row["lag"] = seen.LagAmong(answered);
+        }
+        QueenSighting[] ofMembers = [.. members.Select(member => SightingOf(rows.FirstOrDefault(row => Is(row, member)), member))];
+        return QuorumVerdict.Of(members.Count > 0 ? ofMembers : answered, isStoreFull, statesDiffer);
+    }
+
+    public static string Size(string bytes) => !long.TryParse(bytes, CultureInfo.InvariantCulture, out long size) ? "" : size switch
+    {
+        < 1 << 10 => $"{size} B",
+        < 1 << 20 => $"{size >> 10} KiB",
+        < 1 << 30 => string.Create(CultureInfo.InvariantCulture, $"{size / (double)(1 << 20):0.0} MiB"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{size / (double)(1 << 30):0.0} GiB"),
+    };
+
+    /// <param name="why">The answer of <c>/hive/v1/why</c>.</param>
+    public static string Workloads(ApiAnswer why)
+    {
+        if (!why.Ok) return TerminalText.Escape($"workloads: unknown: {why.Message}");
+        JsonNode?[] found = [.. why.Body?["diagnoses"] as JsonArray ?? []];
+        if (found.Length == 0)
+        {
+            return (string?)why.Body?["verdict"] == "healthy" ? "workloads: no trouble found"
+                : TerminalText.Escape($"workloads: unknown: {why.Body?["note"]}");
+        }
+        const int Named = 3;
+        string[] names = [.. found.Select(one => $"{one?["object"]?["namespace"]}/{one?["object"]?["name"]}".TrimStart('/')).Distinct()];
+        return TerminalText.Escape($"workloads: {found.Length} {(found.Length == 1 ? "trouble" : "troubles")} "
+            + $"({string.Join(", ", names.Take(Named))}{(names.Length > Named ? ", ..." : "")}); `hive why` names the causes");
+    }
+
+    /// <param name="timeline">The answer of <c>/hive/v1/timeline</c>.</param>
+    public static string History(ApiAnswer timeline, DateTimeOffset now)
+    {
+        if (!timeline.Ok) return TerminalText.Escape($"history: unknown: {timeline.Message}");
+        string note = $"{timeline.Body?["note"]}" is { Length: > 0 } told ? TerminalText.Escape($"; {told}") : "";
+        string? begin = (string?)(timeline.Body?["oldestTime"] ?? timeline.Body?["exactTime"]);
+        if (!DateTimeOffset.TryParse(begin, CultureInfo.InvariantCulture, out DateTimeOffset oldest)) return $"history: none yet{note}";
+        TimeSpan span = now - oldest;
+        string length = span.TotalDays >= 2 ? $"{span.Days} days" : span.TotalHours >= 2 ? $"{(int)span.TotalHours} hours"
+            : $"{Math.Max(0, (int)span.TotalMinutes)} min";
+        return $"history: reaches back {length}, to {MomentText.Show(oldest)}{note}";
+    }
+
+    private static bool Is(JsonObject row, EtcdMember member) => row["id"] is { } id
+        ? $"{id}" == member.Id.ToString(CultureInfo.InvariantCulture)
+        : member.ClientUrls.Contains($"{row["address"]}");
+
+    private static QueenSighting SightingOf(JsonObject? row, EtcdMember? member) => new(
+        member?.Name ?? "", (string?)row?["state"] ?? QueenSighting.NotAnswering, member?.IsLearner ?? (string?)row?["state"] == "learner",
+        long.TryParse((string?)row?["applied"], CultureInfo.InvariantCulture, out long applied) ? applied : null);
+}

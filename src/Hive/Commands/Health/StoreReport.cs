@@ -1,0 +1,31 @@
+using System.Text.Json.Nodes;
+using Hive.Store;
+
+namespace Hive.Commands.Health;
+
+/// <summary>What <c>hive status</c> and <c>hive doctor</c> say about the store's quota.</summary>
+internal sealed record StoreReport(StoreSpace Space)
+{
+    public bool IsFull => Space.Level >= SpaceLevel.Full;
+
+    public string Found => $"the store uses {Space}" + Space.Level switch
+    {
+        SpaceLevel.Plenty => "",
+        SpaceLevel.Low => " and is nearly full",
+        _ => " and is full: writes that need more space are refused",
+    };
+
+    public string Advice => Space.Level == SpaceLevel.Plenty ? ""
+        : "delete keys or objects, or give the smallest queen more memory (\"storeQuota\" in the cluster file overrides the quota)";
+
+    /// <summary>One queen's figures, from its metrics. Null if its release has no quota.</summary>
+    public static JsonObject? FiguresOf(IReadOnlyDictionary<string, double> metrics) =>
+        metrics.GetValueOrDefault("hive_store_quota_bytes") is > 0 and var quota
+            ? new JsonObject { ["used"] = (long)metrics.GetValueOrDefault("hive_store_used_bytes"), ["quota"] = (long)quota }
+            : null;
+
+    /// <summary>The report of the queen whose store is fullest. Null if none has a quota.</summary>
+    public static StoreReport? Of(JsonArray queens) => queens.Select(queen => queen?["store"]).OfType<JsonObject>()
+        .Select(store => new StoreReport(new StoreSpace((long)store["used"]!, 0, (long)store["quota"]!)))
+        .MaxBy(report => (double)report.Space.Used / report.Space.Quota);
+}

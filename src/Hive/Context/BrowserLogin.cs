@@ -1,0 +1,126 @@
+using System.Buffers.Text;
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using Hive.Configuration;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
+
+namespace Hive.Context;
+
+/// <summary>Sends a person to the provider, and receives the code on a port of this machine (RFC 8252, with PKCE).</summary>
+internal static class BrowserLogin
+{
+    /// <summary>kubelogin has the same ones, so a provider that was set up for it needs no change.</summary>
+    private static readonly int[] Ports = [8000, 18000];
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+
+    /// <param name="provider">A queen's description of the provider.</param>
+    /// <returns>What a queen changes for a token.</returns>
+    /// <exception cref="UsageException">The person did not log in.</exception>
+    public static async Task<JsonObject> RunAsync(JsonObject provider, CancellationToken cancellation)
+    {
+        string state = RandomText(), verifier = RandomText();
+        var arrived = new TaskCompletionSource<(string Code, string Refusal)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        (WebApplication server, int port) = await ListenAsync(http => ReceiveAsync(http, state, arrived), cancellation);
+        await using (server)
+        {
+            string redirect = $"http://localhost:{port}", link = LinkOf(provider, redirect, state, verifier);
+            await Console.Error.WriteLineAsync(TerminalText.Escape($"Log in at {link}"));
+            if (Environment.GetEnvironmentVariable("SSH_CONNECTION") is not null)
+            {
+                await Console.Error.WriteLineAsync($"If the browser runs on another machine, connect with ssh -L {port}:localhost:{port}");
+            }
+            OpenBrowser(link);
+            try
+            {
+                (string code, string refusal) = await arrived.Task.WaitAsync(Patience, cancellation);
+                if (code.Length == 0) throw new UsageException(TerminalText.Escape($"the provider refuses the login: {refusal}"));
+                return new JsonObject { ["code"] = code, ["verifier"] = verifier, ["redirect"] = redirect };
+            }
+            catch (TimeoutException)
+            {
+                throw new UsageException($"no login within {Patience.TotalMinutes} minutes; the provider must allow {redirect}");
+            }
+        }
+    }
+
+    private static string RandomText() => Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(32));
+
+    private static string LinkOf(JsonObject provider, string redirect, string state, string verifier)
+    {
+        string scope = $"{provider["scope"]}";
+        return QueryHelpers.AddQueryString($"{provider["authorization"]}", new Dictionary<string, string?>
+        {
+            ["response_type"] = "code",
+            ["client_id"] = $"{provider["clientId"]}",
+            ["scope"] = scope,
+            ["redirect_uri"] = redirect,
+            ["state"] = state,
+            ["code_challenge"] = Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(verifier))),
+            ["code_challenge_method"] = "S256",
+            // OpenID Connect gives a refresh token only with consent.
+            ["prompt"] = scope.Split(' ').Contains("offline_access") ? "consent" : null,
+        });
+    }
+
+    private static async Task<(WebApplication Server, int Port)> ListenAsync(RequestDelegate serve, CancellationToken cancellation)
+    {
+        foreach (int port in Ports)
+        {
+            WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+            builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.ListenLocalhost(port));
+            WebApplication server = builder.Build();
+            server.Run(serve);
+            try
+            {
+                await server.StartAsync(cancellation);
+                return (server, port);
+            }
+            catch (IOException)
+            {
+                await server.DisposeAsync();
+            }
+        }
+        throw new UsageException($"a login needs the port {string.Join(" or ", Ports)} of localhost; stop a program that uses one");
+    }
+
+    /// <summary>Any web page can call this port. Only the provider knows the state.</summary>
+    private static async Task ReceiveAsync(HttpContext http, string state, TaskCompletionSource<(string, string)> arrived)
+    {
+        IQueryCollection query = http.Request.Query;
+        http.Response.ContentType = "text/plain; charset=utf-8";
+        if (query["state"] != state)
+        {
+            http.Response.StatusCode = StatusCodes.Status400BadRequest;
+            await http.Response.WriteAsync("This is not the login for which hive waits. Open the link that it has printed.\n");
+            return;
+        }
+        const string Words = "Go back to the terminal. You can close this page.\n";
+        (string, string) result = (query["code"].ToString(), $"{query["error"]} {query["error_description"]}".Trim());
+        http.Response.ContentLength = Words.Length;
+        http.Response.OnCompleted(() => Task.FromResult(arrived.TrySetResult(result)));
+        await http.Response.WriteAsync(Words);
+    }
+
+    /// <summary>The browser gets no stream of this process, because kubectl reads the token from the output until its end.</summary>
+    private static void OpenBrowser(string link)
+    {
+        bool hasScreen = ((string[])["DISPLAY", "WAYLAND_DISPLAY"]).Any(name => Environment.GetEnvironmentVariable(name) is not null);
+        string? program = Environment.GetEnvironmentVariable("BROWSER") is { Length: > 0 } chosen ? chosen : hasScreen ? "xdg-open" : null;
+        if (program is null || !link.StartsWith("https://", StringComparison.Ordinal)) return;
+        try
+        {
+            Process.Start("/bin/sh", ["-c", "\"$0\" \"$1\" </dev/null >/dev/null 2>&1 &", program, link]).Dispose();
+        }
+        catch (Win32Exception failure)
+        {
+            Console.Error.WriteLine($"Open the link yourself, because no browser could be started: {failure.Message}");
+        }
+    }
+}

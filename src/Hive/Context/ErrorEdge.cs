@@ -1,0 +1,38 @@
+using Hive.Backups;
+using Hive.Client.Connections;
+using Hive.Configuration;
+using Hive.Platform;
+using Hive.Transfer.Moving;
+using Hive.Transfer.Volumes;
+
+namespace Hive.Context;
+
+/// <summary>Converts the expected errors of every command to one line and an exit code.</summary>
+internal static class ErrorEdge
+{
+    /// <param name="interruption">If given, a cancellation with another cause is an unexpected error.</param>
+    public static async Task<int> RunAsync(Func<Task<int>> command, CancellationToken? interruption = null)
+    {
+        try
+        {
+            return await command();
+        }
+        catch (Exception failure) when (Explain(failure) is (string line, int code))
+        {
+            await Console.Error.WriteLineAsync($"hive: {line}");
+            return code;
+        }
+        catch (OperationCanceledException) when (interruption?.IsCancellationRequested ?? true)
+        {
+            return CommandContext.Interrupted;
+        }
+    }
+
+    private static (string? Line, int ExitCode) Explain(Exception failure) => failure switch
+    {
+        UsageException or ClientProfileException => (failure.Message, CommandContext.Misused),
+        BackupException or VolumeFailure => (TerminalText.Escape(failure.Message), CommandContext.Failed),
+        MountsKeptException or MemberCommandException or ReadFailure => (failure.Message, CommandContext.Failed),
+        _ => (FileRefusal.Explain(failure), CommandContext.Misused),
+    };
+}

@@ -1,0 +1,144 @@
+using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+using Hive.Commands;
+using Hive.Commands.Applying;
+using Hive.Commands.Backup;
+using Hive.Commands.Health;
+using Hive.Commands.Images;
+using Hive.Commands.Keys;
+using Hive.Commands.Logins;
+using Hive.Commands.Members;
+using Hive.Commands.Moving;
+using Hive.Commands.Streams;
+using Hive.Commands.TimeTravel;
+using Hive.Commands.Volumes;
+using Hive.Context;
+using Hive.Doctor;
+using Hive.Hosting;
+using Hive.Installation;
+using Hive.Local;
+using Hive.Local.Joining;
+
+namespace Hive;
+
+/// <summary>All commands, in the order in which the help lists them, and the code that runs them.</summary>
+internal static class HiveCommandLine
+{
+    public static RootCommand Create()
+    {
+        var root = new RootCommand("Hive turns a few Linux machines into one cluster that speaks Kubernetes and etcd.")
+        {
+            DemoCommand.Create(),
+            UpCommand.Create(),
+            DevCommand.Create(),
+            HostCommands.CreateQueen(),
+            HostCommands.CreateDrone(),
+            HostCommands.CreateLarve(),
+            EtcdCommand.Create(),
+            JoinCommand.Create(),
+            TokenCommands.Create(),
+            NodeCommands.Create(),
+            ConfigCommands.Create(),
+            EncryptionCommands.Create(),
+            CertificatesCommand.Create(),
+            RecoverCommand.Create(),
+            ApplyCommand.Create(),
+            PlanCommand.Create(),
+            GetCommand.Create(),
+            DescribeCommand.Create(),
+            WhyCommand.Create(),
+            DiffCommand.Create(),
+            HistoryCommand.Create(),
+            RollbackCommands.CreateRollback(),
+            RollbackCommands.CreateUndelete(),
+            KubeconfigCommand.Create(),
+            LoginCommand.Create(),
+            LoginCommand.Logout(),
+            UiCommand.Create(),
+            ObjectCommands.CreateDelete(),
+            ObjectCommands.CreateLogs(),
+            ExecCommand.Create(),
+            PortForwardCommand.Create(),
+            ObjectCommands.CreateScale(),
+            ImageCommands.Create(),
+            VolumeCommands.Create(),
+            KvCommands.Create(),
+            BackupCommands.Create(),
+            SnapshotCommands.Create(),
+            ArchiveCommand.Create(),
+            ImportCommand.Create(),
+            ExportCommand.Create(),
+            MemberCommands.Create(),
+            StatusCommand.CreateTask(),
+            StatusCommand.Create(),
+            InstallCommand.Create(),
+            UninstallCommand.Create(),
+            ShellCompletion.Create(),
+            ShellCompletion.CreateAnswer(),
+            DoctorCommand.Create(),
+            VersionCommand.Create(),
+        };
+        root.Options.Add(ClusterChoice.Profile);
+        root.Options.Add(ClusterChoice.Kubeconfig);
+        root.Options.Add(ClusterChoice.Context);
+        return root;
+    }
+
+    /// <summary>Runs one command line and returns its exit code.</summary>
+    public static async Task<int> RunAsync(string[] words)
+    {
+        // Many users first type `hive help get` or `hive help`.
+        if (words is ["help", .. var about]) words = [.. about, "--help"];
+        if (EtcdCommand.FlagsIn(words) is { } flags) return await EtcdCommand.RunAsync(flags);
+        RootCommand root = Create();
+        if (words.Length == 0) words = ["--help"];
+        ParseResult parsed = root.Parse(words);
+        if (parsed.Action is not HelpAction && parsed.Errors.Count == 0 && FindUnknownOption(parsed, words) is { } unknown)
+        {
+            await Console.Error.WriteLineAsync(
+                $"hive: unknown option \"{unknown}\". `hive help {CommandPath(parsed)}` lists all options. Put arguments that begin with a dash after --");
+            return CommandContext.Misused;
+        }
+        if (parsed.Action is ParseErrorAction misuse)
+        {
+            misuse.ShowHelp = false;
+            await parsed.InvokeAsync();
+            await Console.Error.WriteLineAsync(
+                $"`hive help{(CommandPath(parsed) is { Length: > 0 } path ? " " + path : "")}` shows how it is used.");
+            return CommandContext.Misused;
+        }
+        if (parsed.Action is not HelpAction && SystemLibraries.FindMissing(CommandPath(parsed)) is { } missing)
+        {
+            await Console.Error.WriteLineAsync($"hive: {missing}");
+            return CommandContext.Misused;
+        }
+        return await parsed.InvokeAsync(new InvocationConfiguration
+        {
+            ProcessTerminationTimeout = Lifetime.Supervised ? null : TimeSpan.FromSeconds(60),
+        });
+    }
+
+    /// <summary>
+    /// Finds a misspelt option among the arguments. Otherwise the command would look for an object
+    /// with that name.
+    /// </summary>
+    private static string? FindUnknownOption(ParseResult parsed, string[] words)
+    {
+        string[] literal = [.. words.SkipWhile(word => word != "--")];
+        return parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens).Select(token => token.Value)
+            // A certificate in PEM begins with five dashes.
+            .FirstOrDefault(value => value is ['-', _, ..] and not ['-', '-', '-', '-', '-', ..] && !literal.Contains(value));
+    }
+
+    private static string CommandPath(ParseResult parsed)
+    {
+        var names = new Stack<string>();
+        for (SymbolResult? at = parsed.CommandResult; at is CommandResult { Command: not RootCommand } command; at = at.Parent)
+        {
+            names.Push(command.Command.Name);
+        }
+        return string.Join(' ', names);
+    }
+}
