@@ -54,8 +54,9 @@ public sealed class AuditFile : IDisposable
         string[] closed = [.. Directory.EnumerateFiles(_folder, "audit-*.log").Order(StringComparer.Ordinal)];
         long last = closed.Length > 0 && long.TryParse(Path.GetFileNameWithoutExtension(closed[^1])["audit-".Length..], NumberStyles.None,
             CultureInfo.InvariantCulture, out long number) ? number : 0;
-        File.Move(Path.Combine(_folder, Current),
-            Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"audit-{last + 1:D8}.log")));
+        WholeFiles.Rename(Path.Combine(_folder, Current),
+            Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"audit-{last + 1:D8}.log")),
+            Durability.Cache("the lines are in the file under either name"));
         foreach (string old in closed.SkipLast(_filesKept - 1)) File.Delete(old);
         _file = Open();
     }

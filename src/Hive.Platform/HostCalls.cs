@@ -19,13 +19,7 @@ public static partial class HostCalls
     public static void SyncData(SafeFileHandle file, string path) => Libc.SyncData(file, path);
 
     /// <summary>Makes creations and renames in a directory durable.</summary>
-    public static void SyncDirectory(string path) => Libc.SyncDirectory(path);
-
-    /// <summary>Renames a link itself, not its target. Replaces an existing file.</summary>
-    public static void Rename(string from, string to)
-    {
-        if (rename(from, to) != 0) throw new IOException($"cannot rename {from}: {Marshal.GetLastPInvokeErrorMessage()}");
-    }
+    public static void SyncDirectory(string path) => Libc.Sync(path);
 
     /// <summary>Sends a signal. False if there is no such process.</summary>
     public static bool Signal(int pid, int signal) => kill(pid, signal) == 0;
@@ -74,9 +68,6 @@ public static partial class HostCalls
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int clock_gettime(int clock, out Timespec time);
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int rename(string from, string to);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int kill(int pid, int signal);

@@ -105,17 +105,18 @@ internal static partial class Libc
         return DiskStatus.Ok;
     }
 
-    public static void SyncDirectory(string path)
+    /// <summary>Syncs a file, or the names in a folder.</summary>
+    public static void Sync(string path)
     {
-        int directory = Open(path, OpenCloseOnExec);
-        if (directory < 0) throw Failure("open", path, Marshal.GetLastPInvokeError());
+        int opened = Open(path, OpenCloseOnExec);
+        if (opened < 0) throw Failure("open", path, Marshal.GetLastPInvokeError());
         try
         {
-            if (FullSync(directory) != 0) throw Failure("fsync", path, Marshal.GetLastPInvokeError());
+            if (FullSync(opened) != 0) throw Failure("fsync", path, Marshal.GetLastPInvokeError());
         }
         finally
         {
-            _ = Close(directory);
+            _ = Close(opened);
         }
     }
 

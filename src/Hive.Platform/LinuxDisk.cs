@@ -23,7 +23,7 @@ public sealed class LinuxDisk : IDisk
     public LinuxDisk(string root)
     {
         _root = Path.GetFullPath(root);
-        Directory.CreateDirectory(_root, PrivateFiles.OwnerFolder);
+        WholeFiles.CreateFolder(_root, PrivateFiles.OwnerFolder);
     }
 
     /// <summary>Deleted files whose space is not yet free.</summary>
@@ -106,7 +106,7 @@ public sealed class LinuxDisk : IDisk
         (string source, string target) = (Full(from), Full(to));
         lock (_gate)
         {
-            File.Move(source, target, overwrite: true);
+            WholeFiles.Rename(source, target, Durability.Cache("the journal orders its own syncs"));
             foreach (LinuxDiskFile file in _open)
             {
                 if (file.Path == target) file.Path = "";
@@ -131,7 +131,7 @@ public sealed class LinuxDisk : IDisk
         else last?.Dispose();
     }
 
-    public void SyncDirectory(string path) => Libc.SyncDirectory(Full(path));
+    public void SyncDirectory(string path) => Libc.Sync(Full(path));
 
     public long FreeBytes() => new DriveInfo(_root).AvailableFreeSpace + Released.PendingBytes;
 

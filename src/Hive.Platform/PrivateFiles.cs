@@ -16,7 +16,7 @@ public static class PrivateFiles
     /// <summary>Creates a folder and its parents. Corrects the mode of an existing one.</summary>
     public static void CreateFolder(string path)
     {
-        Directory.CreateDirectory(path, OwnerFolder);
+        WholeFiles.CreateFolder(path, OwnerFolder);
         Correct(path, OwnerFolder);
     }
 
@@ -35,21 +35,7 @@ public static class PrivateFiles
         return file;
     }
 
-    /// <summary>Replaces a file in one step, so that a failed write keeps the old content. Does not sync.</summary>
-    public static void Replace(string path, ReadOnlySpan<byte> content)
-    {
-        try
-        {
-            using (FileStream file = Open(path + ".new", FileMode.Create)) file.Write(content);
-            File.Move(path + ".new", path, overwrite: true);
-        }
-        catch (IOException)
-        {
-            // A part of the content would only take room on a disk that is probably full.
-            File.Delete(path + ".new");
-            throw;
-        }
-    }
+    public static void Replace(string path, ReadOnlySpan<byte> content) => WholeFiles.Write(path, content);
 
     /// <summary>Corrects the mode of a folder and everything in it. Does not follow symbolic links.</summary>
     public static void Restrict(string folder)

@@ -23,7 +23,7 @@ public static partial class ProgramFile
             File.WriteAllBytes(temporary, content);
             File.SetUnixFileMode(temporary, Executable);
             AwaitLastWriter(temporary);
-            File.Move(temporary, path, overwrite: true);
+            WholeFiles.Place(temporary, path);
         }
         finally
         {

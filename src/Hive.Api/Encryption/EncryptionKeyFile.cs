@@ -24,14 +24,5 @@ public sealed class EncryptionKeyFile(string path)
     }
 
     /// <summary>Replaces the whole file. When this returns, it is on the disk.</summary>
-    public void Save(EncryptionKeys keys)
-    {
-        string beside = Path + ".new";
-        using (FileStream file = PrivateFiles.Open(beside, FileMode.Create))
-        {
-            file.Write(System.Text.Encoding.UTF8.GetBytes(keys.ToText()));
-            file.Flush(flushToDisk: true);
-        }
-        File.Move(beside, Path, overwrite: true);
-    }
+    public void Save(EncryptionKeys keys) => WholeFiles.Write(Path, keys.ToText(), isShared: true);
 }

@@ -35,17 +35,8 @@ internal sealed record TimelineState(
         }
     }
 
-    /// <summary>After a power cut the file is this state or an earlier one.</summary>
-    public void Save(string folder)
-    {
-        string path = Path.Combine(folder, FileName);
-        using (FileStream file = PrivateFiles.Open(path + ".new", FileMode.Create))
-        {
-            JsonSerializer.Serialize(file, this, TimelineJson.Default.TimelineState);
-            file.Flush(flushToDisk: true);
-        }
-        File.Move(path + ".new", path, overwrite: true);
-    }
+    public void Save(string folder) =>
+        WholeFiles.Write(Path.Combine(folder, FileName), JsonSerializer.SerializeToUtf8Bytes(this, TimelineJson.Default.TimelineState));
 }
 
 [JsonSourceGenerationOptions(

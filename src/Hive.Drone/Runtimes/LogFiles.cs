@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Hive.Platform;
 
 namespace Hive.Drone.Runtimes;
 
@@ -11,6 +12,7 @@ internal static class LogFiles
 {
     private const int LongestLine = 64 << 10;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly Durability Rotation = Durability.Cache("the lines of a log are not synced either");
 
     /// <summary>Where a file goes when it is full. One such file is kept.</summary>
     public static string Older(string path) => path + ".1";
@@ -25,8 +27,8 @@ internal static class LogFiles
         var log = new FileInfo(path);
         if (!log.Exists || log.Length <= most) return;
         string older = Older(path), oldest = older + "~";
-        if (File.Exists(older)) File.Move(older, oldest, overwrite: true);
-        log.MoveTo(older);
+        if (File.Exists(older)) WholeFiles.Rename(older, oldest, Rotation);
+        WholeFiles.Rename(path, older, Rotation);
         bool isReopened = false;
         try
         {
@@ -36,8 +38,8 @@ internal static class LogFiles
         {
             if (!isReopened)
             {
-                File.Move(older, path, overwrite: true);
-                if (File.Exists(oldest)) File.Move(oldest, older);
+                WholeFiles.Rename(older, path, Rotation);
+                if (File.Exists(oldest)) WholeFiles.Rename(oldest, older, Rotation);
             }
         }
         File.Delete(oldest);

@@ -66,7 +66,7 @@ internal sealed class DeadlineFile(string path, string bootId, ILogger log)
     {
         try
         {
-            PrivateFiles.Replace(path, line);
+            WholeFiles.Write(path, line, durability: Durability.Cache("the deadline holds only for this boot"));
         }
         catch (IOException) when (File.Exists(path))
         {

@@ -6,6 +6,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Serving;
 using Hive.Drone.Variables;
 using Hive.Objects;
+using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
@@ -279,7 +280,7 @@ public sealed class DroneDaemon : IAsyncDisposable
     private static string IdentityOf(string directory)
     {
         string path = Path.Combine(directory, "identity");
-        if (!File.Exists(path)) File.WriteAllText(path, Guid.NewGuid().ToString("n"));
+        if (!File.Exists(path)) WholeFiles.Write(path, Guid.NewGuid().ToString("n"), WholeFiles.Public);
         return File.ReadAllText(path).Trim();
     }
 

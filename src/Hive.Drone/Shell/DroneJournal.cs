@@ -109,8 +109,7 @@ public sealed class DroneJournal : IDisposable
             _length = _compactedLength = at;
         }
         _file.Dispose();
-        File.Move(next, _path, overwrite: true);
-        HostCalls.SyncDirectory(Path.GetDirectoryName(_path)!);
+        WholeFiles.Rename(next, _path);
         _file = File.OpenHandle(_path, FileMode.Open, FileAccess.ReadWrite, FileShare.Read);
     }
 

@@ -104,7 +104,7 @@ internal static class RuntimeSelection
     {
         try
         {
-            PrivateFiles.Replace(file, Encoding.UTF8.GetBytes(runtime + "\n"));
+            WholeFiles.Write(file, Encoding.UTF8.GetBytes(runtime + "\n"));
         }
         catch (IOException failure)
         {

@@ -87,15 +87,10 @@ internal static unsafe partial class FileCalls
     public static void SetTime(string path, FileTime time) => Check(utimensat(CurrentDirectory, path, [time, time], NoFollow), "utimensat");
 
     /// <summary>Makes everything on the folder's file system durable.</summary>
-    public static void SyncFileSystem(string folder) => Flush(folder, syncfs);
-
-    /// <summary>Makes the names in a folder durable.</summary>
-    public static void SyncFolder(string folder) => Flush(folder, fsync);
-
-    private static void Flush(string folder, Func<int, int> call)
+    public static void SyncFileSystem(string folder)
     {
         using SafeFileHandle opened = OpenToRead(folder, folder);
-        Check(call((int)opened.DangerousGetHandle()), $"flush {folder}");
+        Check(syncfs((int)opened.DangerousGetHandle()), $"flush {folder}");
     }
 
     private static void Check(int result, string call)
@@ -140,7 +135,4 @@ internal static unsafe partial class FileCalls
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int syncfs(int descriptor);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int fsync(int descriptor);
 }

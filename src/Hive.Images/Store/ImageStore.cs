@@ -87,7 +87,7 @@ public sealed class ImageStore
                 // It is moved first, so that no pull finds a layer that is half deleted.
                 if (needed.Contains(Path.GetFileName(path))) continue;
                 unused.Add(Path.Combine(ScratchFolder, Path.GetRandomFileName()));
-                Directory.Move(path, unused[^1]);
+                WholeFiles.Rename(path, unused[^1], Durability.Cache("the index no longer names it"));
             }
         }
         foreach (string path in unused) FileTree.Delete(path);
@@ -113,7 +113,7 @@ public sealed class ImageStore
     {
         lock (_lock)
         {
-            if (!Path.Exists(path)) Directory.Move(finished, path);
+            if (!Path.Exists(path)) WholeFiles.Rename(finished, path, Durability.Cache("Add syncs the file system"));
         }
     }
 
@@ -135,11 +135,9 @@ public sealed class ImageStore
         {
             file.Write(content);
             file.SetLength(content.Length);
-            file.Flush(flushToDisk: true);
         }
-        File.Move(IndexFile + ".new", IndexFile, overwrite: true);
         // The old index must not come back after its layers were deleted.
-        FileCalls.SyncFolder(_root);
+        WholeFiles.Place(IndexFile + ".new", IndexFile);
         lock (_lock) _index = next;
         try
         {

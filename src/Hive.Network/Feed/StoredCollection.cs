@@ -30,7 +30,7 @@ internal sealed class StoredCollection<T>(string file) where T : HiveObject, new
         try
         {
             PrivateFiles.CreateFolder(Path.GetDirectoryName(file)!);
-            PrivateFiles.Replace(file, content.WrittenSpan);
+            WholeFiles.Write(file, content.WrittenSpan);
             (_written, _hasTold) = (objects, false);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

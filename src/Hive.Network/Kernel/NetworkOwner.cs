@@ -38,7 +38,7 @@ internal sealed class NetworkOwner : IDisposable
             }
             string mark = MarkOf(folder), identity = $"{options.Cluster}\n{options.Node}";
             Directory.CreateDirectory(Path.GetDirectoryName(mark)!);
-            if (!IsMarked(folder, identity)) PrivateFiles.Replace(mark, Encoding.UTF8.GetBytes(identity));
+            if (!IsMarked(folder, identity)) WholeFiles.Write(mark, Encoding.UTF8.GetBytes(identity));
             record = await LockAsync(own);
             record.SetLength(0);
             record.Write(Encoding.UTF8.GetBytes($"{identity}\n{folder}"));

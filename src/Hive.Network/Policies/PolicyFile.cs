@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Hive.Objects;
+using Hive.Platform;
 
 namespace Hive.Network.Policies;
 
@@ -29,11 +30,8 @@ internal sealed record PolicyFile([property: JsonPropertyName("heard")] Received
         }
     }
 
-    public void Write(string path)
-    {
-        File.WriteAllBytes(path + ".new", JsonSerializer.SerializeToUtf8Bytes(this, PolicyJson.Default.PolicyFile));
-        File.Move(path + ".new", path, overwrite: true);
-    }
+    public void Write(string path) =>
+        WholeFiles.Write(path, JsonSerializer.SerializeToUtf8Bytes(this, PolicyJson.Default.PolicyFile), WholeFiles.Public);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

@@ -10,11 +10,8 @@ namespace Hive.Platform.Certificates;
 /// </summary>
 public sealed class CertificateFolder(string path)
 {
-    private const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode Public = Private | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-
-    /// <summary>Suffix of a file that is not yet in its final place.</summary>
-    private const string Unfinished = ".new";
+    private const UnixFileMode Private = PrivateFiles.OwnerFile, Public = WholeFiles.Public;
+    private const string Unfinished = WholeFiles.Unfinished;
 
     public string Path { get; } = path;
 
@@ -67,7 +64,7 @@ public sealed class CertificateFolder(string path)
     /// <summary>Creates a new authority. The folder must not have one.</summary>
     public void CreateAuthority(string clusterName, DateTimeOffset now)
     {
-        Directory.CreateDirectory(Path);
+        WholeFiles.CreateFolder(Path);
         using CertificateAuthority authority = CertificateAuthority.Create(clusterName, now);
         Write(AuthorityKeyFile, authority.PrivateKeyPem, Private);
         Write(AuthorityFile, authority.CertificatePem, Public);
@@ -97,7 +94,7 @@ public sealed class CertificateFolder(string path)
     /// </summary>
     public void Put(string name, IssuedCertificate issued)
     {
-        Directory.CreateDirectory(Path);
+        WholeFiles.CreateFolder(Path);
         // Write both files completely before the first is renamed. If a crash happens in between, Load finishes the
         // replacement.
         WriteBeside(CertificateFile(name), issued.CertificatePem, Public);
@@ -111,7 +108,7 @@ public sealed class CertificateFolder(string path)
     /// </summary>
     public void PutAuthority(string certificatePem, string? keyPem = null)
     {
-        Directory.CreateDirectory(Path);
+        WholeFiles.CreateFolder(Path);
         if (keyPem is not null) Write(AuthorityKeyFile, keyPem, Private);
         Write(AuthorityFile, certificatePem, Public);
     }
@@ -157,28 +154,10 @@ public sealed class CertificateFolder(string path)
     private string File(string name) => System.IO.Path.Combine(Path, name);
 
     /// <summary>Each writer has its own temporary name, because a queen and a command may replace a file at the same time.</summary>
-    private static void Write(string file, string text, UnixFileMode mode)
-    {
-        string own = $"{file}.{Guid.NewGuid():N}";
-        try
-        {
-            WriteBeside(own, text, mode);
-            System.IO.File.Move(own + Unfinished, file, overwrite: true);
-        }
-        catch (IOException) when (System.IO.File.Exists(own + Unfinished))
-        {
-            System.IO.File.Delete(own + Unfinished);
-            throw;
-        }
-    }
+    private static void Write(string file, string text, UnixFileMode mode) => WholeFiles.Write(file, text, mode, isShared: true);
 
-    private static void WriteBeside(string file, string text, UnixFileMode mode)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = mode };
-        using var stream = new FileStream(file + Unfinished, options);
-        stream.Write(System.Text.Encoding.UTF8.GetBytes(text));
-        stream.Flush(flushToDisk: true);
-    }
+    private static void WriteBeside(string file, string text, UnixFileMode mode) =>
+        WholeFiles.Prepare(file + Unfinished, System.Text.Encoding.UTF8.GetBytes(text), mode);
 
-    private static void Finish(string file) => System.IO.File.Move(file + Unfinished, file, overwrite: true);
+    private static void Finish(string file) => WholeFiles.Rename(file + Unfinished, file);
 }

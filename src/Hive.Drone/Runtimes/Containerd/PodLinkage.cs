@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Grpc.Core;
+using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -89,14 +90,7 @@ internal static class PodLinkage
     private static void Put(string path, byte[] content, bool isProgram)
     {
         if (File.Exists(path) && File.ReadAllBytes(path).AsSpan().SequenceEqual(content)) return;
-        if (isProgram)
-        {
-            Platform.ProgramFile.Write(path, content);
-            return;
-        }
-        string temporary = $"{path}.{Path.GetRandomFileName()}~";
-        File.WriteAllBytes(temporary, content);
-        File.SetUnixFileMode(temporary, (UnixFileMode)0b110_100_100);
-        File.Move(temporary, path, overwrite: true);
+        if (isProgram) ProgramFile.Write(path, content);
+        else WholeFiles.Write(path, content, WholeFiles.Public, isShared: true);
     }
 }

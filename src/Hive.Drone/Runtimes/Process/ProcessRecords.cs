@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process;
 
@@ -33,20 +34,8 @@ internal sealed record ImageRecord(string[]? Entrypoint, string[]? Cmd, string[]
 /// <summary>Reads and writes small JSON files. A file is always replaced as a whole.</summary>
 internal static class RecordFiles
 {
-    public static void Write<T>(string path, T value, JsonTypeInfo<T> type)
-    {
-        string temporary = path + ".new";
-        try
-        {
-            File.WriteAllBytes(temporary, JsonSerializer.SerializeToUtf8Bytes(value, type));
-        }
-        catch (IOException) when (File.Exists(temporary))
-        {
-            File.Delete(temporary);
-            throw;
-        }
-        File.Move(temporary, path, overwrite: true);
-    }
+    public static void Write<T>(string path, T value, JsonTypeInfo<T> type) => WholeFiles.Write(
+        path, JsonSerializer.SerializeToUtf8Bytes(value, type), WholeFiles.Public, Durability.Cache("containers end with the machine"));
 
     /// <summary>Null if the file is missing or incomplete.</summary>
     public static T? TryRead<T>(string path, JsonTypeInfo<T> type) where T : class

@@ -31,7 +31,7 @@ internal sealed class KeptObjects(string folder)
             ReadOnlySpan<byte> content = answer.Value is { } fresh ? HiveJson.Write(fresh) : Missing;
             if (content.SequenceEqual(stored)) return answer;
             PrivateFiles.CreateFolder(folder);
-            PrivateFiles.Replace(file, content);
+            WholeFiles.Write(file, content);
             return answer;
         }
     }

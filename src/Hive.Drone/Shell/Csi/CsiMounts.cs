@@ -59,8 +59,7 @@ internal sealed class CsiMounts
     {
         if (mount == Find(mount.Pod, mount.Volume)) return;
         MarkUsed();
-        PrivateFiles.Replace(FileOf(mount), JsonSerializer.SerializeToUtf8Bytes(mount, CsiJson.Default.CsiMount));
-        HostCalls.SyncDirectory(_folder);
+        WholeFiles.Write(FileOf(mount), JsonSerializer.SerializeToUtf8Bytes(mount, CsiJson.Default.CsiMount));
         _all[(mount.Pod, mount.Volume)] = mount;
     }
 

@@ -93,7 +93,7 @@ internal sealed class DeviceKeeper(DevicePlugins plugins, Func<PodUid, string> p
             string[] ids = await plugin.ChooseAsync(reusable, free, count, cancellation);
             stored.All.Add(new Assignment { Container = order.Container.Name, Resource = resource, Ids = { ids } });
             Directory.CreateDirectory(podFolder(order.Pod));
-            PrivateFiles.Replace(FileOf(order.Pod), stored.ToByteArray());
+            WholeFiles.Write(FileOf(order.Pod), stored.ToByteArray());
             return ids;
         }
         finally

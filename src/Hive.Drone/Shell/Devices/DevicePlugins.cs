@@ -145,7 +145,7 @@ internal sealed class DevicePlugins
             if (!_plugins.TryGetValue(resource, out earlier))
             {
                 if (_plugins.Count >= MostResources) return $"this node has {MostResources} resources of device plugins already";
-                PrivateFiles.Replace(_namesFile, Encoding.UTF8.GetBytes(string.Join('\n', _plugins.Keys.Append(resource))));
+                WholeFiles.Write(_namesFile, Encoding.UTF8.GetBytes(string.Join('\n', _plugins.Keys.Append(resource))));
             }
             Volatile.Write(ref _plugins, _plugins.SetItem(resource, new DevicePlugin(socket, problem =>
             {

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Hive.Objects;
+using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
@@ -21,10 +22,8 @@ internal sealed class SharedImages(string folder)
 
     public void Add(string name, long bytes)
     {
-        Directory.CreateDirectory(folder);
-        string beside = PathOf(name) + ".new";
-        File.WriteAllText(beside, string.Create(CultureInfo.InvariantCulture, $"{name}\n{bytes}"));
-        File.Move(beside, PathOf(name), overwrite: true);
+        WholeFiles.CreateFolder(folder);
+        WholeFiles.Write(PathOf(name), string.Create(CultureInfo.InvariantCulture, $"{name}\n{bytes}"), WholeFiles.Public);
         Changed?.Invoke();
     }
 
@@ -33,7 +32,7 @@ internal sealed class SharedImages(string folder)
     /// <summary>The images for the node's status, newest first.</summary>
     public ImmutableArray<ContainerImage> List() => !Directory.Exists(folder) ? [] :
     [
-        .. new DirectoryInfo(folder).EnumerateFiles().Where(file => file.Extension != ".new")
+        .. new DirectoryInfo(folder).EnumerateFiles().Where(file => file.Extension != WholeFiles.Unfinished)
             .OrderByDescending(file => file.LastWriteTimeUtc).Take(Listed)
             .Select(file => File.ReadAllText(file.FullName).Split('\n')).Where(lines => lines.Length == 2)
             .Select(lines => new ContainerImage { Names = [lines[0]], SizeBytes = long.Parse(lines[1], CultureInfo.InvariantCulture) }),

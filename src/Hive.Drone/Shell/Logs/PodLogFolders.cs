@@ -72,7 +72,7 @@ public sealed class PodLogFolders(string root)
         // A file that was rotated just now gets its link in the next round.
         if (!isHard && !File.Exists(file)) return true;
         if (!isHard) File.CreateSymbolicLink(next, file);
-        HostCalls.Rename(next, path);
+        WholeFiles.Rename(next, path, Durability.Cache("the next round makes a missing link"));
         return isHard;
     }
 

@@ -30,11 +30,13 @@ internal static class AtomicFolder
         using (DirectoryHandle fresh = volume.MakeDirectory(name, Folder))
         {
             foreach (VolumeFile file in files) Write(fresh, file, group);
+            HostCalls.SyncDirectory(fresh.Path);
         }
         volume.Delete(NextData);
         File.CreateSymbolicLink(Path.Combine(volume.Path, NextData), name);
-        HostCalls.Rename(Path.Combine(volume.Path, NextData), Path.Combine(volume.Path, Data));
+        WholeFiles.Rename(Path.Combine(volume.Path, NextData), Path.Combine(volume.Path, Data), Durability.Cache("synced below"));
         Show(volume, name, new SortedSet<string>(files.Select(f => f.Path.Split('/')[0]), StringComparer.Ordinal));
+        HostCalls.SyncDirectory(volume.Path);
     }
 
     private static void Write(DirectoryHandle fresh, VolumeFile file, uint? group)
@@ -48,6 +50,9 @@ internal static class AtomicFolder
         if (group is not null) mode |= UnixFileMode.UserRead | UnixFileMode.GroupRead;
         if (group is not null || file.Owner is not null) HostCalls.ChangeOwner(stream.SafeFileHandle, file.Owner, group);
         File.SetUnixFileMode(stream.SafeFileHandle, mode);
+        // A file that a power cut has emptied would never be written again, because its folder has the right name.
+        stream.Flush(flushToDisk: true);
+        if (slash >= 0) HostCalls.SyncDirectory(folder.Path);
     }
 
     /// <summary>Creates one link for each top-level name. Removes old names and old contents.</summary>

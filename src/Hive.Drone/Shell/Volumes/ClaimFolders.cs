@@ -52,8 +52,7 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
         if (Mounts.Below(folder) is [var mount, ..]) throw new MountsKeptException([mount]);
         FileTree.Delete(unfinished);
         if (DiskCalls.FactsOf(folder) is null) return;
-        HostCalls.Rename(folder, unfinished);
-        HostCalls.SyncDirectory(_root);
+        WholeFiles.Rename(folder, unfinished);
         FileTree.Delete(unfinished);
     }));
 
@@ -89,14 +88,13 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
             File.SetUnixFileMode(unfinished, Everybody);
             await fill(unfinished);
             // The kernel replaces only an empty folder.
-            HostCalls.Rename(unfinished, FolderOf(handle));
+            WholeFiles.Rename(unfinished, FolderOf(handle));
         }
         catch
         {
             await LongWork.RunAsync(() => FileTree.Delete(unfinished));
             throw;
         }
-        HostCalls.SyncDirectory(_root);
     }
 
     private async Task CopyAsync(string original, string copy, string view, CancellationToken cancellation)

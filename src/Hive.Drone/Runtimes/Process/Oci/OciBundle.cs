@@ -40,8 +40,9 @@ internal static class OciBundle
             IsArm = RuntimeInformation.ProcessArchitecture == Architecture.Arm64,
         });
         // The configuration contains the variables, which may include secrets.
-        PrivateFiles.Replace(Path.Combine(bundle, OciProgram.Configuration),
-            Encoding.UTF8.GetBytes(OciConfiguration.Of(spec, image.Defaults, place).ToJsonString()));
+        WholeFiles.Write(Path.Combine(bundle, OciProgram.Configuration),
+            Encoding.UTF8.GetBytes(OciConfiguration.Of(spec, image.Defaults, place).ToJsonString()),
+            durability: Durability.Cache("each start of a container writes it"));
         OciProgram.ClearLog(bundle);
     }
 
