@@ -52,7 +52,7 @@ internal sealed class BoltFile
 
     /// <summary>Visits the pairs of a bucket in the order of their keys. Call it at most once for each bucket.</summary>
     /// <exception cref="DamagedFileException">The bucket is missing, or a page is damaged.</exception>
-    public void Walk(string name, Visitor visit)
+    public void Walk(string name, Visitor visit, bool onlyLastPage = false)
     {
         if (!_buckets.TryGetValue(name, out byte[]? bucket) || bucket.Length < BucketBytes)
         {
@@ -72,7 +72,7 @@ internal sealed class BoltFile
         ulong root = ReadUInt64LittleEndian(bucket);
         // A small bucket has no page of its own: its only leaf follows its header.
         if (root == 0) WalkLeaf(bucket.AsSpan(BucketBytes), 0, InOrder, flags: 0);
-        else WalkPage(root, 0, InOrder, flags: 0);
+        else WalkPage(root, 0, InOrder, flags: 0, onlyLastPage);
     }
 
     /// <summary>
@@ -96,7 +96,7 @@ internal sealed class BoltFile
             ReadUInt64LittleEndian(meta[48..]));
     }
 
-    private void WalkPage(ulong number, int depth, Visitor visit, uint flags)
+    private void WalkPage(ulong number, int depth, Visitor visit, uint flags, bool onlyLast = false)
     {
         if (depth > MaxDepth) throw Damaged(number);
         int size = Claim(number);
@@ -114,9 +114,9 @@ internal sealed class BoltFile
             }
             int count = CountOf(page, number);
             if (count == 0) throw Damaged(number);
-            for (int i = 0; i < count; i++)
+            for (int i = onlyLast ? count - 1 : 0; i < count; i++)
             {
-                WalkPage(ReadUInt64LittleEndian(page[(HeaderBytes + i * ElementBytes + 8)..]), depth + 1, visit, flags);
+                WalkPage(ReadUInt64LittleEndian(page[(HeaderBytes + i * ElementBytes + 8)..]), depth + 1, visit, flags, onlyLast);
             }
         }
         finally

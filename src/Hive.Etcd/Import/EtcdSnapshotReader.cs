@@ -85,7 +85,7 @@ internal static class EtcdSnapshotReader
     }
 
     /// <summary>A compaction that has begun counts, because it may have removed some versions already.</summary>
-    private static long ReadCompaction(BoltFile bolt)
+    internal static long ReadCompaction(BoltFile bolt)
     {
         long compacted = -1;
         bolt.Walk("meta", (key, value) =>
