@@ -20,6 +20,12 @@ public static class ImageLimits
     /// <summary>Folders in one path. Deleting a tree needs one open file for each.</summary>
     public const int PathDepth = 256;
 
+    /// <summary>The longest path in an image.</summary>
+    public const int PathLength = 4096;
+
+    /// <summary>The longest path in a volume. Each name has at most 255 characters, so only the depth limits it.</summary>
+    public const int VolumePathLength = PathDepth * 256;
+
     /// <summary>Disk space that no pull may use, so that the drone can still write its own state.</summary>
     public const long ReservedBytes = 64 << 20;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Unicode;
 using Hive.Platform;
 using Microsoft.Win32.SafeHandles;
 
@@ -64,13 +65,17 @@ internal static unsafe partial class FileCalls
         || (Marshal.GetLastPInvokeError() is NotSupported or NotPermitted ? false : throw Failure($"setxattr {name}"));
 
     /// <summary>The extended attributes of the file that a path leads to.</summary>
-    public static List<(string Name, byte[] Value)> AttributesOf(string path)
+    public static List<(string Name, byte[] Value)> AttributesOf(string path, string shown)
     {
         List<(string, byte[])> found = [];
         nint length = listxattr(path, [], 0);
         if (length == 0 || (length < 0 && Marshal.GetLastPInvokeError() == NotSupported)) return found;
         byte[] buffer = new byte[LongestAttribute];
         if ((length = listxattr(path, buffer, LongestAttribute)) < 0) throw Failure("listxattr");
+        if (!Utf8.IsValid(buffer.AsSpan(0, (int)length)))
+        {
+            throw new ImageException($"the name of an attribute of {shown} is not UTF-8 text; change it first");
+        }
         foreach (string name in Encoding.UTF8.GetString(buffer, 0, (int)length).Split('\0', StringSplitOptions.RemoveEmptyEntries))
         {
             if ((length = getxattr(path, name, buffer, LongestAttribute)) >= 0) found.Add((name, buffer[..(int)length]));

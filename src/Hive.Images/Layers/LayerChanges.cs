@@ -12,7 +12,7 @@ internal sealed class LayerChanges
 
     /// <param name="reserve">Gets the size of each entry before it is written, and throws if there is no room.</param>
     public LayerChanges(string root, Action<long> reserve) =>
-        (_root, _tree) = (root, new TreeWriter(root, reserve, Describe, path => _own.Add(path)));
+        (_root, _tree) = (root, new TreeWriter(root, reserve, (path, item) => Describe(root + path, item), path => _own.Add(path)));
 
     /// <exception cref="ImageException">The layer is malformed, or an entry cannot be written.</exception>
     public void Apply(Stream archive)
@@ -23,7 +23,7 @@ internal sealed class LayerChanges
 
     private void Apply(TarItem item, TarItems content)
     {
-        (string named, string name) = TreeWriter.Split(item.Name);
+        (string named, string name) = _tree.Split(item.Name);
         // The root belongs to the container, whatever a layer says about it.
         if (name.Length == 0) return;
         if (name == Opaque) HideContent(_tree.Enter(named));

@@ -5,6 +5,13 @@ namespace Hive.Images.Layers;
 /// <summary>The content of an extended tar header: records of the form <c>LENGTH KEY=VALUE\n</c>.</summary>
 internal static class PaxRecords
 {
+    /// <summary>Makes the name of an attribute fit for a key, which ends at the first equals sign. GNU tar reads these codes.</summary>
+    public static string Escape(string name) => name.Replace("%25", "%2525", StringComparison.Ordinal)
+        .Replace("%3D", "%253D", StringComparison.Ordinal).Replace("=", "%3D", StringComparison.Ordinal);
+
+    public static string Unescape(string key) =>
+        key.Replace("%3D", "=", StringComparison.Ordinal).Replace("%25", "%", StringComparison.Ordinal);
+
     /// <summary>Values stay bytes. They may contain anything, also line breaks.</summary>
     public static Dictionary<string, byte[]> Parse(ReadOnlySpan<byte> content)
     {

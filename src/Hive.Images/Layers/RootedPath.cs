@@ -6,16 +6,20 @@ public static class RootedPath
     private const int MostLinks = 40;
 
     /// <summary>Removes "." and ".." without looking at files. The result starts with a slash, or is empty for the root.</summary>
-    public static string Clean(string path) => Walk(path, _ => null);
+    public static string Clean(string path, int longest = ImageLimits.PathLength) => Walk(path, longest, _ => null);
 
     /// <summary>
     /// Like <see cref="Clean"/>, and follows all links. The root and the result form a path without
     /// links, as long as no other process changes the tree. Parts that do not exist are kept.
     /// </summary>
     /// <exception cref="ImageException">The links form a loop, or the path is too deep.</exception>
-    public static string Resolve(string root, string path) => Walk(path, at => FileCalls.ReadLink(root + at));
+    public static string Resolve(string root, string path, int longest = ImageLimits.PathLength) => Walk(path, longest, at =>
+    {
+        using var place = new ShortPath(root + at);
+        return FileCalls.ReadLink(place.Text);
+    });
 
-    private static string Walk(string path, Func<string, string?> readLink)
+    private static string Walk(string path, int longest, Func<string, string?> readLink)
     {
         var left = new Stack<string>(Parts(path));
         string at = "";
@@ -30,7 +34,7 @@ public static class RootedPath
                 if (target.StartsWith('/')) at = "";
                 foreach (string step in Parts(target)) left.Push(step);
             }
-            if (at.Length > 4096 || at.AsSpan().Count('/') > ImageLimits.PathDepth)
+            if (at.Length > longest || at.AsSpan().Count('/') > ImageLimits.PathDepth)
             {
                 throw new ImageException("a path in the archive is too long");
             }

@@ -41,13 +41,16 @@ internal sealed class TarItems(Stream archive)
     /// <summary>Writes the content of the current entry.</summary>
     public void CopyTo(Stream target)
     {
-        while (_contentLeft > 0)
-        {
-            Span<byte> part = _buffer.AsSpan(0, (int)Math.Min(_contentLeft, _buffer.Length));
-            if (Read(part) < part.Length) throw Malformed("it ends inside a file");
-            target.Write(part);
-            _contentLeft -= part.Length;
-        }
+        while (NextPart() is { IsEmpty: false } part) target.Write(part);
+    }
+
+    /// <summary>Reads on in the content of the current entry. The result is valid until the next call, and empty at the end.</summary>
+    public ReadOnlySpan<byte> NextPart()
+    {
+        Span<byte> part = _buffer.AsSpan(0, (int)Math.Min(_contentLeft, _buffer.Length));
+        if (Read(part) < part.Length) throw Malformed("it ends inside a file");
+        _contentLeft -= part.Length;
+        return part;
     }
 
     /// <summary>Some tools omit the last padding and the blocks of zeros, so an archive may end at either.</summary>
@@ -109,7 +112,8 @@ internal sealed class TarItems(Stream archive)
             Modified = Extension("mtime") is { } time ? TimeOf(time) : new FileTime(Number(136, 12), 0),
             Device = isDevice ? (Id(Number(329, 8)), Id(Number(337, 8))) : default,
             Attributes = [.. extended.Where(record => record.Key.StartsWith(AttributePrefix, StringComparison.Ordinal))
-                .Select(record => (record.Key[AttributePrefix.Length..], record.Value))],
+                .Select(record => (PaxRecords.Unescape(record.Key[AttributePrefix.Length..]), record.Value)),
+                .. IsOfVolume ? AccessLists.Of(name, extended) : []],
         };
     }
 

@@ -6,8 +6,8 @@ namespace Hive.Images.Layers;
 /// Writes the entries of a tar archive below a root. Every path is resolved inside the root before
 /// it is used. No other process may change the tree meanwhile.
 /// </summary>
-/// <param name="reserve">Gets the size of each entry before it is written, and throws if there is no room.</param>
-/// <param name="describe">Gives the file at a full path the owner, mode and attributes of its entry.</param>
+/// <param name="reserve">Gets the size of what is written next, and throws if there is no room.</param>
+/// <param name="describe">Gives the file at a resolved path the owner, mode and attributes of its entry.</param>
 /// <param name="wrote">Gets the resolved path of each entry and of its parents.</param>
 internal sealed class TreeWriter(string root, Action<long> reserve, Action<string, TarItem> describe, Action<string>? wrote = null)
 {
@@ -16,13 +16,21 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
     /// <summary>The times of folders are set last, because each new entry changes them.</summary>
     private readonly Dictionary<string, FileTime> _folderTimes = new(StringComparer.Ordinal);
 
+    /// <summary>The folders that were written since the last deletion. Their paths have no links, and need not be resolved.</summary>
+    private readonly HashSet<string> _plainFolders = new(StringComparer.Ordinal);
+
     /// <summary>The folder of the previous entry, as it was named and as it was resolved.</summary>
     private (string Named, string Resolved)? _lastFolder;
 
+    private int LongestPath => IsOfVolume ? ImageLimits.VolumePathLength : ImageLimits.PathLength;
+
+    /// <summary>In a volume, paths may be longer than the kernel takes at once, and zeros take no room.</summary>
+    public bool IsOfVolume { get; init; }
+
     /// <summary>The name is empty for the root.</summary>
-    public static (string Folder, string Name) Split(string path)
+    public (string Folder, string Name) Split(string path)
     {
-        string clean = RootedPath.Clean(path);
+        string clean = RootedPath.Clean(path, LongestPath);
         int slash = clean.LastIndexOf('/');
         return slash < 0 ? ("", "") : (clean[..slash], clean[(slash + 1)..]);
     }
@@ -33,7 +41,7 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
     {
         while (items.Next() is { } item)
         {
-            reserve(item.Bytes);
+            reserve(IsOfVolume ? 0 : item.Bytes);
             try
             {
                 apply(item);
@@ -45,14 +53,16 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
         }
         foreach ((string folder, FileTime time) in _folderTimes)
         {
-            if (IsStillFolder(folder)) FileCalls.SetTime(root + folder, time);
+            if (!IsStillFolder(folder)) continue;
+            using var place = new ShortPath(root + folder);
+            FileCalls.SetTime(place.Text, time);
         }
     }
 
     /// <summary>A later entry may have replaced the folder or a parent with a link.</summary>
-    public bool IsStillFolder(string path) => RootedPath.Resolve(root, path) == path && IsFolder(path);
+    public bool IsStillFolder(string path) => Resolve(path) == path && IsFolder(path);
 
-    public bool IsFolder(string path) => path.Length > 0 && FileCalls.Find(root + path) is { IsFolder: true };
+    public bool IsFolder(string path) => path.Length > 0 && Find(path) is { IsFolder: true };
 
     /// <summary>The folder gets this time in the end, unless it has got another one.</summary>
     public void KeepTime(string folder, FileTime time) => _folderTimes.TryAdd(folder, time);
@@ -60,20 +70,21 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
     /// <summary>Resolves a folder, and creates it if it is missing.</summary>
     public string Enter(string named)
     {
+        if (_plainFolders.Contains(named)) return named;
         if (_lastFolder is { } last && last.Named == named) return last.Resolved;
-        string resolved = RootedPath.Resolve(root, named), at = "";
+        string resolved = Resolve(named), at = "";
         foreach (string part in resolved.Split('/', StringSplitOptions.RemoveEmptyEntries))
         {
             at += "/" + part;
             wrote?.Invoke(at);
-            if (FileCalls.Find(root + at) is { } found)
+            if (Find(at) is { } found)
             {
                 KeepTime(at, found.Modified);
                 continue;
             }
             reserve(0);
-            FileCalls.MakeFolder(root + at);
-            describe(root + at, UnlistedFolder);
+            using (var place = new ShortPath(root + at)) FileCalls.MakeFolder(place.Text);
+            describe(at, UnlistedFolder);
         }
         _lastFolder = (named, resolved);
         return resolved;
@@ -82,24 +93,36 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
     public void Delete(string path)
     {
         _lastFolder = null;
-        FileTree.Delete(root + path);
+        _plainFolders.Clear();
+        using var place = new ShortPath(root + path);
+        FileTree.Delete(place.Text);
     }
 
     /// <summary>Replaces what is at the path. Only a folder is merged with a folder.</summary>
     /// <param name="path">A name in a folder that <see cref="Enter"/> has returned.</param>
     public void Write(TarItem item, string path, TarItems content)
     {
-        string full = root + path;
+        using var place = new ShortPath(root + path);
+        string full = place.Text;
         FileFacts? present = FileCalls.Find(full);
         bool merges = present is { IsFolder: true } && item.Kind == TarItemKind.Folder;
         if (present is not null && !merges) Delete(path);
         wrote?.Invoke(path);
         if (!merges) Create(item, full, content);
+        if (item.Kind == TarItemKind.Folder) _plainFolders.Add(path);
         // A hard link shares owner, mode and times with its target.
         if (item.Kind == TarItemKind.HardLink) return;
-        describe(full, item);
+        describe(path, item);
         if (item.Kind == TarItemKind.Folder) _folderTimes[path] = item.Modified;
         else FileCalls.SetTime(full, item.Modified);
+    }
+
+    private string Resolve(string path) => _plainFolders.Contains(path) ? path : RootedPath.Resolve(root, path, LongestPath);
+
+    private FileFacts? Find(string path)
+    {
+        using var place = new ShortPath(root + path);
+        return FileCalls.Find(place.Text);
     }
 
     private void Create(TarItem item, string full, TarItems content)
@@ -109,7 +132,8 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
             case TarItemKind.File:
                 using (var file = new FileStream(full, FileMode.CreateNew, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0))
                 {
-                    content.CopyTo(file);
+                    if (IsOfVolume) SparseFile.Fill(file.SafeFileHandle, content, reserve);
+                    else content.CopyTo(file);
                 }
                 break;
             case TarItemKind.Folder:
@@ -122,7 +146,7 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
                 break;
             case TarItemKind.HardLink:
                 (string folder, string name) = Split(item.Link);
-                FileCalls.MakeHardLink(full, $"{root}{RootedPath.Resolve(root, folder)}/{name}");
+                using (var target = new ShortPath($"{root}{Resolve(folder)}/{name}")) FileCalls.MakeHardLink(full, target.Text);
                 break;
             default:
                 FileCalls.MakeSpecial(full, item.Kind, item.Device);

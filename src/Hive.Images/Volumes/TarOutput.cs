@@ -55,8 +55,13 @@ internal sealed class TarOutput(Stream archive)
         {
             Add("mtime", string.Create(CultureInfo.InvariantCulture, $"{seconds}.{fraction:D9}"));
         }
-        foreach ((string name, byte[] value) in item.Attributes) AddRecord(records, TarItems.AttributePrefix + name, value);
-        return records.ToArray();
+        foreach ((string name, byte[] value) in item.Attributes)
+        {
+            AddRecord(records, TarItems.AttributePrefix + PaxRecords.Escape(name), value);
+        }
+        return records.Length <= ImageLimits.HeaderBytes
+            ? records.ToArray()
+            : throw new ImageException($"the attributes of {item.Name} exceed {ImageLimits.HeaderBytes >> 20} MiB; remove some first");
     }
 
     /// <summary>The length of a record counts its own digits.</summary>

@@ -39,16 +39,17 @@ public static class VolumeArchive
         var room = new DiskRoom(freeBytes ?? (() => DiskCalls.SpaceAt(folder)?.AvailableBytes ?? 0), "the volume");
         // Folders are described last. Otherwise their files would inherit access control lists, or could not be written without root.
         var folders = new Dictionary<string, TarItem>(StringComparer.Ordinal);
-        var tree = new TreeWriter(folder, room.Reserve, (full, item) =>
+        void DescribeOrDefer(string path, TarItem item)
         {
-            if (item.Kind == TarItemKind.Folder) folders[full[folder.Length..]] = item;
-            else Describe(full, item);
-        });
+            if (item.Kind == TarItemKind.Folder) folders[path] = item;
+            else Describe(folder + path, item);
+        }
+        var tree = new TreeWriter(folder, room.Reserve, DescribeOrDefer) { IsOfVolume = true };
         var items = new TarItems(new BufferedStream(archive, BufferBytes)) { IsOfVolume = true };
         TarItem? top = null;
         tree.Unpack(items, item =>
         {
-            (string parent, string name) = TreeWriter.Split(item.Name);
+            (string parent, string name) = tree.Split(item.Name);
             if (name.Length > 0) tree.Write(item, $"{tree.Enter(parent)}/{name}", items);
             else top = item.Kind == TarItemKind.Folder ? item : throw TarItems.Malformed("its top entry is no folder");
         });
@@ -68,13 +69,22 @@ public static class VolumeArchive
 
     private static void Describe(string full, TarItem item)
     {
+        using var place = new ShortPath(full);
         // Without root, all containers run as the drone's user.
-        if (HostCalls.IsRoot) FileCalls.SetOwner(full, item.User, item.Group);
-        foreach ((string name, byte[] value) in item.Attributes.Where(one => one.Name != MachineLabel))
+        if (HostCalls.IsRoot) FileCalls.SetOwner(place.Text, item.User, item.Group);
+        // Attributes need the right to write, which the mode or a list may take away. The mode would change the mask of a list.
+        SetAttributes(place.Text, item, accessLists: false);
+        if (item.Kind != TarItemKind.SymbolicLink) File.SetUnixFileMode(place.Text, item.Mode);
+        SetAttributes(place.Text, item, accessLists: true);
+    }
+
+    private static void SetAttributes(string path, TarItem item, bool accessLists)
+    {
+        foreach ((string name, byte[] value) in item.Attributes)
         {
-            if (FileCalls.TrySetAttribute(full, name, value)) continue;
+            if (name == MachineLabel || name.StartsWith(AccessLists.AttributePrefix, StringComparison.Ordinal) != accessLists) continue;
+            if (FileCalls.TrySetAttribute(path, name, value)) continue;
             throw new ImageException($"{item.Name} has the attribute {name}, which this node's disk cannot store");
         }
-        if (item.Kind != TarItemKind.SymbolicLink) File.SetUnixFileMode(full, item.Mode);
     }
 }

@@ -16,7 +16,9 @@ internal sealed class VolumePacker(Stream archive, CancellationToken cancellatio
     private const char Undecodable = '\uFFFD';
 
     private readonly TarOutput _output = new(archive);
-    private readonly Dictionary<ulong, string> _firstNames = [];
+
+    /// <summary>The subvolumes of btrfs repeat the numbers of inodes within one mount.</summary>
+    private readonly Dictionary<(uint Disk, ulong Inode), string> _firstNames = [];
 
     public void Pack(string folder)
     {
@@ -33,9 +35,10 @@ internal sealed class VolumePacker(Stream archive, CancellationToken cancellatio
         if (PathCalls.MountOf(file) != mount) throw new ImageException($"something is mounted at {name} in the volume; unmount it first");
         if (depth > ImageLimits.PathDepth) throw new ImageException($"its folders are nested more than {ImageLimits.PathDepth} deep");
         TarItem item = Describe(file, kind, name, status);
-        if (kind != TarItemKind.Folder && status.Names > 1 && !_firstNames.TryAdd(status.Inode, name))
+        (uint, ulong) identity = (status.DiskMinor, status.Inode);
+        if (kind != TarItemKind.Folder && status.Names > 1 && !_firstNames.TryAdd(identity, name))
         {
-            _output.Write(item with { Kind = TarItemKind.HardLink, Link = _firstNames[status.Inode], Attributes = [] });
+            _output.Write(item with { Kind = TarItemKind.HardLink, Link = _firstNames[identity], Attributes = [] });
         }
         else if (kind == TarItemKind.File)
         {
@@ -63,7 +66,7 @@ internal sealed class VolumePacker(Stream archive, CancellationToken cancellatio
             Group = status.Group,
             Modified = new FileTime(status.ModifiedSeconds, status.ModifiedNanoseconds),
             Device = (status.Major, status.Minor),
-            Attributes = [.. FileCalls.AttributesOf(DirectoryHandle.PathOf(file)).Where(one => one.Name != VolumeArchive.MachineLabel)
+            Attributes = [.. FileCalls.AttributesOf(DirectoryHandle.PathOf(file), name).Where(one => one.Name != VolumeArchive.MachineLabel)
                 .OrderBy(one => one.Name, StringComparer.Ordinal)],
         };
     }

@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using System.IO.Pipelines;
 using Hive.Drone.Tests.Images;
 using Hive.Drone.Tests.Support;
 using Hive.Images;
@@ -16,10 +17,14 @@ public sealed class VolumeArchiveTests : IDisposable
         chown 3000000:70 file; chmod 4750 file; chown -h 5:6 outside; chown 999:999 .; chmod 700 .; touch -d '1960-01-01' pipe
         setfattr -n security.capability -v 0x0100000200a00000000000000000000000000000 file
         setfattr -n system.posix_acl_default -v 0x0200000001000700ffffffff04000500ffffffff20000000ffffffff sub
+        setfattr -n 'trusted.a=b%3D%c' -v value empty
         """;
 
     private const string Listing = "find . -printf '%p %y %m %U %G %n %l %T@\\n' | sort; stat -c '%t %T' null; cat file far; "
         + "find . | sort | xargs getfattr -h -d -m 'system|capability' -e hex";
+
+    /// <summary>The ids 54321 and 0, as an access control list stores them.</summary>
+    private const string UserWithoutName = "31d40000", UserRoot = "00000000";
 
     private readonly MountFolder _disk = new();
 
@@ -105,10 +110,64 @@ public sealed class VolumeArchiveTests : IDisposable
     [Theory]
     [InlineData("mkdir inner; mount -t tmpfs tmpfs inner", "something is mounted at ./inner")]
     [InlineData("touch $(printf 'a\\377')", "is not UTF-8 text")]
+    [InlineData("touch a; setfattr -n $(printf 'trusted.\\377') a", "an attribute of ./a is not UTF-8 text")]
+    [InlineData("touch a; for n in $(seq 18); do setfattr -n trusted.$n -v $(printf %060000d 1) a; done", "attributes of ./a exceed")]
+    [InlineData("mkdir -p $(printf 'a/%.0s' $(seq 257))", "nested more than 256 deep")]
     public void What_an_archive_cannot_hold_is_not_left_out_silently(string script, string words)
     {
         Shell("original", script);
         Assert.Contains(words, Assert.Throws<ImageException>(() => Pack("original")).Message);
+    }
+
+    [Fact]
+    public async Task Sparse_file_of_1_GiB_comes_back_on_a_disk_of_100_MiB()
+    {
+        const string Ends = "stat -c '%s %b' image; head -c 6 image; od -c -j 9M -N 5 image";
+        string original = Shell("original", $"echo first > image; truncate -s 9M image; echo last >> image; truncate -s 1G image; {Ends}");
+        MountFolder.Run("mount", "-t", "tmpfs", "-o", "size=100m", "tmpfs", _disk.Folder("small"));
+        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 4 << 20, resumeWriterThreshold: 2 << 20, minimumSegmentSize: 128 << 10));
+
+        await Task.WhenAll(Task.Run(() =>
+        {
+            using Stream archive = pipe.Reader.AsStream();
+            VolumeArchive.Unpack(archive, _disk["small"]);
+        }), Task.Run(() =>
+        {
+            using Stream archive = pipe.Writer.AsStream();
+            VolumeArchive.Pack(_disk["original"], archive, CancellationToken.None);
+        }));
+
+        Assert.Equal(original, Shell("small", Ends));
+    }
+
+    [Fact]
+    public void File_that_fills_the_disk_while_it_is_written_is_refused()
+    {
+        Shell("original", "head -c 40M /dev/urandom > full");
+        MountFolder.Run("mount", "-t", "tmpfs", "-o", "size=80m", "tmpfs", _disk.Folder("small"));
+        var archive = new MemoryStream(Pack("original"));
+        Assert.Contains("does not fit", Assert.Throws<ImageException>(() => VolumeArchive.Unpack(archive, _disk["small"])).Message);
+    }
+
+    [Theory]
+    [InlineData(UserWithoutName, "--acls")]
+    [InlineData(UserRoot, "--acls --xattrs --xattrs-include='*'")]
+    public void Access_control_lists_of_GNU_tar_are_applied(string user, string options)
+    {
+        VolumeArchive.Unpack(ArchiveWithLists(user, options), _disk.Folder("copy"));
+        Assert.Equal(Digest("original"), Digest("copy"));
+    }
+
+    [Fact]
+    public void Access_control_list_with_only_the_name_of_a_user_is_refused() => Assert.Contains("names the user root without a number",
+        Assert.Throws<ImageException>(() => VolumeArchive.Unpack(ArchiveWithLists(UserRoot, "--acls"), _disk.Folder("copy"))).Message);
+
+    private MemoryStream ArchiveWithLists(string user, string options)
+    {
+        string list = $"0x0200000001000700ffffffff02000600{user}04000400ffffffff10000600ffffffff20000000ffffffff";
+        Shell("original", $"mkdir sub; touch sub/plain file; setfattr -n system.posix_acl_access -v {list} file; "
+            + $"setfattr -n system.posix_acl_default -v {list} sub; tar {options} -cf ../theirs.tar .");
+        return new MemoryStream(File.ReadAllBytes(_disk["theirs.tar"]));
     }
 
     private string Digest(string folder) => VolumeArchive.DigestOf(_disk[folder], CancellationToken.None);
