@@ -69,7 +69,7 @@ internal sealed class BackupRepository(Restic restic)
     /// <summary>Stores <see cref="StateFile"/> with the manifest, and returns the id of the backup.</summary>
     public async Task<string> WriteStateAsync(BackupManifest manifest, string[] tags, CancellationToken cancellation)
     {
-        PrivateFiles.Replace(Path.Combine(Folder, BackupManifest.FileName), manifest.ToJson());
+        WholeFiles.Write(Path.Combine(Folder, BackupManifest.FileName), manifest.ToJson());
         return Summary(await restic.RunAsync(
             [.. Backup(tags), BackupManifest.FileName, BackupManifest.StateName], BackupLimits.LongStep, cancellation)).Id;
     }

@@ -26,7 +26,7 @@ internal sealed class Restic : IDisposable
             foreach (string name in Files.Where(access.Has))
             {
                 // ssh refuses a key whose last line has no end.
-                PrivateFiles.Replace(Path.Combine(folder, name), Encoding.UTF8.GetBytes(access.Credentials[name].TrimEnd() + "\n"));
+                WholeFiles.Write(Path.Combine(folder, name), Encoding.UTF8.GetBytes(access.Credentials[name].TrimEnd() + "\n"));
             }
         }
         catch

@@ -26,11 +26,9 @@ internal static class SnapshotFile
             {
                 using var progress = reporter.Progress("saved");
                 await new SnapshotClient(client).SaveAsync(to, progress.Tell, cancellation);
-                to.Flush(flushToDisk: true);
             }
             KeyValueStore state = Read(part, reporter, CancellationToken.None).State;
-            File.Move(part, file, overwrite: true);
-            new LinuxDisk(Path.GetDirectoryName(file)!).SyncDirectory("");
+            WholeFiles.Place(part, file);
             return state;
         }
         finally

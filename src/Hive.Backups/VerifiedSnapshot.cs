@@ -32,8 +32,7 @@ internal static class VerifiedSnapshot
                 to.Flush(flushToDisk: true);
             }, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             await VerifyAsync(state, part, cancellation);
-            File.Move(part, file, overwrite: true);
-            HostCalls.SyncDirectory(folder);
+            WholeFiles.Rename(part, file);
         }
         finally
         {

@@ -1,4 +1,5 @@
 using Hive.Client.Connections;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 
 namespace Hive.Configuration;
@@ -75,9 +76,7 @@ internal sealed class MemberFiles
     {
         _cluster = _cluster.With(queens);
         CertificateFolder certificates = ClusterCertificates.Ensure(_cluster, TimeProvider.System.GetUtcNow());
-        string beside = File + ".new";
-        System.IO.File.WriteAllText(beside, _cluster.ToJson() + "\n");
-        System.IO.File.Move(beside, File, overwrite: true);
+        WholeFiles.Write(File, _cluster.ToJson() + "\n", WholeFiles.Public);
         ClusterCertificates.WriteClients(_cluster, certificates);
     }
 }

@@ -1,5 +1,6 @@
 using Hive.Client.Connections;
 using Hive.Configuration;
+using Hive.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Hosting;
@@ -28,9 +29,7 @@ internal sealed class KnownQueens
         if (!Addresses.Learn(alive)) return;
         try
         {
-            string next = _file + ".new";
-            File.WriteAllLines(next, Addresses.Known.Select(queen => queen.ToString()));
-            File.Move(next, _file, overwrite: true);
+            WholeFiles.Write(_file, string.Concat(Addresses.Known.Select(queen => $"{queen}\n")), WholeFiles.Public);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

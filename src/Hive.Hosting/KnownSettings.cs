@@ -64,13 +64,7 @@ internal sealed class KnownSettings
         if (!isNew && !_isUnwritten) return;
         try
         {
-            using (FileStream file = PrivateFiles.Open(_file + ".new", FileMode.Create))
-            {
-                file.Write(json);
-                // The file matters most after a power cut, when the queens may still be away.
-                file.Flush(flushToDisk: true);
-            }
-            File.Move(_file + ".new", _file, overwrite: true);
+            WholeFiles.Write(_file, json);
             _isUnwritten = false;
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)

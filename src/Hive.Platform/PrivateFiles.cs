@@ -35,8 +35,6 @@ public static class PrivateFiles
         return file;
     }
 
-    public static void Replace(string path, ReadOnlySpan<byte> content) => WholeFiles.Write(path, content);
-
     /// <summary>Corrects the mode of a folder and everything in it. Does not follow symbolic links.</summary>
     public static void Restrict(string folder)
     {

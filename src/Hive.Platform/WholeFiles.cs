@@ -6,7 +6,7 @@ namespace Hive.Platform;
 /// <summary>
 /// The one way to replace a file or folder: write it beside its place, sync it, rename it, and sync
 /// the folder. Readers see the old or the new content. When a method returns, the new content
-/// survives a power cut. The framework's renames are banned by <c>BannedRenames.txt</c>.
+/// survives a power cut. The framework's renames are banned by <c>BannedSymbols.Renames.txt</c>.
 /// </summary>
 public static partial class WholeFiles
 {
@@ -16,7 +16,7 @@ public static partial class WholeFiles
     /// <summary>0644, for a file without secrets.</summary>
     public const UnixFileMode Public = PrivateFiles.OwnerFile | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    private const int CurrentDirectory = -100, AccessDenied = 13, Exists = 17, NoSuchCall = 38;
+    private const int CurrentDirectory = -100, AccessDenied = 13, Busy = 16, Exists = 17, NoSuchCall = 38;
     private const uint NoReplace = 1, Exchange = 2;
 
     /// <summary>Creates or replaces a file. A failed write keeps the old content.</summary>
@@ -30,6 +30,13 @@ public static partial class WholeFiles
         {
             Prepare(beside, content, mode, durability);
             Rename(beside, path, durability);
+        }
+        catch (IOException mounted) when (mounted.HResult == Busy)
+        {
+            // A file that is mounted by itself, as into a container, can only be written in place.
+            File.WriteAllBytes(path, content);
+            Sync(path);
+            File.Delete(beside);
         }
         catch (IOException) when (File.Exists(beside))
         {

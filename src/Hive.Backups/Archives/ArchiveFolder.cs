@@ -62,14 +62,12 @@ internal sealed class ArchiveFolder(string path)
     /// <summary>Makes the temporary folder, with its durable base, the newest chain.</summary>
     public ArchiveChain Begin(string place, ChainStart start, ClusterId cluster)
     {
-        Write(System.IO.Path.Combine(place, ArchiveChain.StartName),
+        WholeFiles.Write(System.IO.Path.Combine(place, ArchiveChain.StartName),
             JsonSerializer.SerializeToUtf8Bytes(start, ChainStartJson.Default.ChainStart));
-        Write(System.IO.Path.Combine(place, ArchiveChain.LogName(start.Position.Index)),
+        WholeFiles.Write(System.IO.Path.Combine(place, ArchiveChain.LogName(start.Position.Index)),
             ArchiveFormat.Encode(new ArchiveHeader(cluster, start.Position)));
-        new LinuxDisk(place).SyncDirectory("");
         string folder = place[..^Unfinished.Length];
-        Directory.Move(place, folder);
-        new LinuxDisk(Path).SyncDirectory("");
+        WholeFiles.Place(place, folder);
         return ArchiveChain.Open(folder);
     }
 
@@ -82,7 +80,7 @@ internal sealed class ArchiveFolder(string path)
         for (int i = 0; i + 1 < chains.Count && chains[i + 1].Start.Time <= time; i++)
         {
             string gone = chains[i].Folder + Dropped;
-            Directory.Move(chains[i].Folder, gone);
+            WholeFiles.Rename(chains[i].Folder, gone);
             FileTree.Delete(gone);
             dropped.Add(chains[i]);
         }
@@ -99,11 +97,4 @@ internal sealed class ArchiveFolder(string path)
     private static bool IsOwn(string entry) =>
         entry.EndsWith(Unfinished, StringComparison.Ordinal) || entry.EndsWith(Dropped, StringComparison.Ordinal)
             || System.IO.Path.GetFileName(entry) == LockName;
-
-    private static void Write(string file, byte[] bytes)
-    {
-        using FileStream to = PrivateFiles.Open(file, FileMode.Create);
-        to.Write(bytes);
-        to.Flush(flushToDisk: true);
-    }
 }

@@ -111,8 +111,7 @@ internal sealed class ChainWriter : IDisposable
         FileStream next = PrivateFiles.Open(unfinished, FileMode.Create);
         next.Write(ArchiveFormat.Encode(new ArchiveHeader(_cluster, Last)));
         next.Flush(flushToDisk: true);
-        File.Move(unfinished, name);
-        new LinuxDisk(_chain.Folder).SyncDirectory("");
+        WholeFiles.Rename(unfinished, name);
         _file.Dispose();
         _file = next;
         LogBytes += ArchiveFormat.HeaderBytes;

@@ -22,14 +22,14 @@ internal static class RestoredFiles
             if (!content.Remove(key, out JsonNode? old)) continue;
             reporter.Warn($"\"{key}\" was {old} in the old network, and is left out of {file}");
         }
-        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+        WholeFiles.CreateFolder(Path.GetDirectoryName(file)!);
         if (manifest.AuditPolicy is { } policy)
         {
             string beside = Path.Combine(InstalledPaths.ClusterFolder, AuditPolicyName);
-            if (!File.Exists(beside)) File.WriteAllText(beside, policy);
+            if (!File.Exists(beside)) WholeFiles.Write(beside, policy, WholeFiles.Public);
             content["auditPolicy"] = AuditPolicyName;
         }
-        File.WriteAllText(file, ReadableJson.Write(content) + "\n");
+        WholeFiles.Write(file, ReadableJson.Write(content) + "\n", WholeFiles.Public);
     }
 
     /// <exception cref="UsageException">The folder has the keys of another cluster.</exception>

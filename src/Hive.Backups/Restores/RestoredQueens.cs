@@ -37,7 +37,7 @@ internal static class RestoredQueens
             string folder = FolderOf(restored, queen);
             foreach (string part in Directory.GetDirectories(Unfinished(folder)))
             {
-                Directory.Move(part, Path.Combine(folder, Path.GetFileName(part)));
+                WholeFiles.Place(part, Path.Combine(folder, Path.GetFileName(part)));
             }
             Directory.Delete(Unfinished(folder));
         }

@@ -94,8 +94,8 @@ internal sealed class EtcdTls(EtcdFlags flags, string dataDir, Action<string> wa
         DateTimeOffset now = TimeProvider.System.GetUtcNow(), end = now.AddYears((int)flags.Number("self-signed-cert-validity", 1, 1000));
         using X509Certificate2 made = request.CreateSelfSigned(now.AddHours(-1), end);
         PrivateFiles.CreateFolder(folder);
-        PrivateFiles.Replace(keyFile, Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()));
-        PrivateFiles.Replace(certificate, Encoding.ASCII.GetBytes(made.ExportCertificatePem()));
+        WholeFiles.Write(keyFile, Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()));
+        WholeFiles.Write(certificate, Encoding.ASCII.GetBytes(made.ExportCertificatePem()));
         return Open(certificate, keyFile);
     }
 

@@ -62,6 +62,6 @@ internal sealed record SavedLogin(string Token, string? RefreshToken)
         return true;
     }
 
-    public void Save(string folder) => PrivateFiles.Replace(Path.Combine(folder, FileName),
+    public void Save(string folder) => WholeFiles.Write(Path.Combine(folder, FileName),
         Encoding.UTF8.GetBytes(new JsonObject { ["token"] = Token, ["refreshToken"] = RefreshToken }.ToJsonString()));
 }

@@ -93,10 +93,12 @@ internal static class InstallCommand
         Write(files);
         files.AllowApiAddress(cluster.ApiAddress is not null);
         files.DelegateSubgroup(true);
+        files.CreateBackupFolder();
         await Systemctl.RunAsync("daemon-reload");
         foreach (string unit in units)
         {
             await Systemctl.RunAsync("enable", unit);
+            files.SyncEnabledUnits();
             await Systemctl.RunAsync("restart", unit);
             Console.WriteLine($"{unit} runs");
         }
@@ -146,7 +148,8 @@ internal static class InstallCommand
             PrivateFiles.CreateFolder(to);
             foreach (string file in Directory.EnumerateFiles(from))
             {
-                System.IO.File.Copy(file, Path.Combine(to, Path.GetFileName(file)), overwrite: true);
+                string copy = Path.Combine(to, Path.GetFileName(file));
+                WholeFiles.Write(copy, await System.IO.File.ReadAllBytesAsync(file, cancellation), System.IO.File.GetUnixFileMode(file));
             }
             if (new CertificateFolder(to).Has(ClusterCertificates.Admin))
             {
@@ -154,8 +157,8 @@ internal static class InstallCommand
             }
         }
         if (isNew) ClusterCertificates.WriteClients(installed, ClusterCertificates.Ensure(installed, TimeProvider.System.GetUtcNow()));
-        Directory.CreateDirectory(InstalledPaths.ClusterFolder);
-        await System.IO.File.WriteAllTextAsync(InstalledPaths.ClusterFile, installed.ToJson() + "\n", cancellation);
+        WholeFiles.CreateFolder(InstalledPaths.ClusterFolder);
+        WholeFiles.Write(InstalledPaths.ClusterFile, installed.ToJson() + "\n", WholeFiles.Public);
         return installed;
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Hive.Configuration;
 using Hive.Platform;
 
 namespace Hive.Installation;
@@ -39,19 +40,17 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
     {
         // A package has installed this program, so it must not be replaced here.
         if (Path.GetFullPath(executable) == Real(Library + "/hive")) return;
-        string next = Real(Library) + ".new", old = Real(Library) + ".old";
+        string next = Real(Library) + WholeFiles.Unfinished, link = Real(Command) + WholeFiles.Unfinished;
         FileTree.Delete(next);
-        FileTree.Delete(old);
-        Directory.CreateDirectory(next);
+        WholeFiles.CreateFolder(next);
         // An ahead-of-time compiled program is one file. Otherwise the assemblies beside it belong to it.
         if (!RuntimeFeature.IsDynamicCodeSupported) File.Copy(executable, Path.Combine(next, "hive"));
         else CopyFolder(Path.GetDirectoryName(executable)!, next);
-        if (Directory.Exists(Real(Library))) Directory.Move(Real(Library), old);
-        Directory.Move(next, Real(Library));
-        FileTree.Delete(old);
-        Directory.CreateDirectory(Path.GetDirectoryName(Real(Command))!);
-        File.Delete(Real(Command));
-        File.CreateSymbolicLink(Real(Command), Path.GetRelativePath(Path.GetDirectoryName(Command)!, Library + "/hive"));
+        WholeFiles.ReplaceFolder(next, Real(Library));
+        WholeFiles.CreateFolder(Path.GetDirectoryName(Real(Command))!);
+        File.Delete(link);
+        File.CreateSymbolicLink(link, Path.GetRelativePath(Path.GetDirectoryName(Command)!, Library + "/hive"));
+        WholeFiles.Rename(link, Real(Command));
     }
 
     /// <summary>Writes the systemd units, shell completions and manual pages.</summary>
@@ -61,10 +60,17 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         if (IsPackaged) new InstalledFiles(root, ByHand, commands).RemoveAll();
         foreach ((string path, string text) in Texts())
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(Real(path))!);
-            File.WriteAllText(Real(path), text);
+            WholeFiles.CreateFolder(Path.GetDirectoryName(Real(path))!);
+            bool isUnit = path.StartsWith(UnitFolder, StringComparison.Ordinal);
+            WholeFiles.Write(Real(path), text, WholeFiles.Public, isUnit ? default : Durability.Cache("no service needs the help"));
         }
     }
+
+    /// <summary>Makes the links of <c>systemctl enable</c> durable.</summary>
+    public void SyncEnabledUnits() => WholeFiles.Sync(Real("/etc/systemd/system/multi-user.target.wants"));
+
+    /// <summary>Some distributions lack this folder. A queen can write there only if it exists when the service starts.</summary>
+    public void CreateBackupFolder() => WholeFiles.CreateFolder(Real(InstalledPaths.BackupFolder));
 
     /// <summary>Gives queens the right to hold the cluster's API address, or takes it away.</summary>
     public void AllowApiAddress(bool allowed) =>
@@ -95,8 +101,8 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         string folder = Real($"/etc/systemd/system/{unit}.d"), file = Path.Combine(folder, name);
         if (text is not null)
         {
-            Directory.CreateDirectory(folder);
-            File.WriteAllText(file, text);
+            WholeFiles.CreateFolder(folder);
+            WholeFiles.Write(file, text, WholeFiles.Public);
         }
         else if (File.Exists(file))
         {
@@ -125,7 +131,7 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
 
     private static void CopyFolder(string from, string to)
     {
-        Directory.CreateDirectory(to);
+        WholeFiles.CreateFolder(to);
         foreach (string file in Directory.EnumerateFiles(from).Where(file => !file.EndsWith(".pdb", StringComparison.Ordinal)))
         {
             File.Copy(file, Path.Combine(to, Path.GetFileName(file)));

@@ -4,6 +4,7 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Health;
 using Hive.Configuration;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 
 namespace Hive.Local;
@@ -65,7 +66,7 @@ internal sealed class LocalCluster : IAsyncDisposable
         CertificateFolder certificates = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
         (string? kubeconfig, string profile) = ClusterCertificates.WriteClients(cluster, certificates);
         string file = Path.Combine(cluster.DataFolder, "cluster.json");
-        File.WriteAllText(file, (cluster with { Data = ".", AuditPolicy = cluster.AuditPolicyFile }).ToJson() + "\n");
+        WholeFiles.Write(file, (cluster with { Data = ".", AuditPolicy = cluster.AuditPolicyFile }).ToJson() + "\n", WholeFiles.Public);
         var local = new LocalCluster(cluster, here, file, ClientProfile.Load(profile), kubeconfig);
         foreach (string name in local.Names) local.Start(name);
         return local;

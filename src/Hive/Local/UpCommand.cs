@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Platform;
 
 namespace Hive.Local;
 
@@ -44,7 +45,7 @@ internal static class UpCommand
             throw new UsageException($"there is no cluster.json, but {data} holds a cluster. Start it with `{resume}`, or delete it");
         }
         WritableFolder.Ensure(".", "Change to a folder that you can write, or name a cluster file with --cluster");
-        System.IO.File.WriteAllText("cluster.json", BuiltInFiles.ClusterText);
+        WholeFiles.Write("cluster.json", BuiltInFiles.ClusterText, WholeFiles.Public);
         Console.WriteLine($"wrote {Path.GetFullPath("cluster.json")}: three queens and a drone on this machine");
     }
 

@@ -9,6 +9,7 @@ using Hive.Context;
 using Hive.Installation;
 using Hive.Local;
 using Hive.Objects;
+using Hive.Platform;
 using Hive.Queen;
 using Hive.Store;
 using Hive.Terminal;
@@ -89,7 +90,7 @@ internal static class ClusterRestore
         if (begun is null)
         {
             cluster = await FoundAsync(parsed, file, cluster, backup, cancellation);
-            await File.WriteAllTextAsync(mark, $"{backup.Id} {cluster.RestoredAs}", cancellation);
+            WholeFiles.Write(mark, $"{backup.Id} {cluster.RestoredAs}");
         }
         if (installs) await InstallCommand.OfJoinedAsync(parsed, file, cancellation);
         else

@@ -59,8 +59,7 @@ internal sealed class MemberRestore
             QueenRestore.Place(identity.ToOptions(unfinished), state);
             identity.Save(unfinished);
             if (Directory.Exists(_folder)) Directory.Delete(_folder);
-            Directory.Move(unfinished, _folder);
-            new LinuxDisk(Path.GetDirectoryName(_folder)!).SyncDirectory("");
+            WholeFiles.Place(unfinished, _folder);
         }
         catch (QueenStartException refused)
         {

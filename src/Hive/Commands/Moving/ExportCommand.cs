@@ -76,7 +76,7 @@ internal static class ExportCommand
             string path = Path.Combine(folder, file);
             // kubectl refuses a file without objects.
             if (!manifests.Contains(file)) continue;
-            PrivateFiles.Replace(path, TextOf(manifests[file]));
+            WholeFiles.Write(path, TextOf(manifests[file]), durability: Durability.Cache("the cluster still has the objects"));
             Console.WriteLine($"  kubectl apply --server-side -f {path}");
         }
     }

@@ -87,8 +87,8 @@ internal static class ArchiveCommands
         try
         {
             string? pod = await SaveAsync(data, file);
-            file.Flush(flushToDisk: true);
-            File.Move(unfinished, path);
+            file.Flush();
+            WholeFiles.Place(unfinished, path, overwrite: false);
             return pod;
         }
         finally

@@ -30,7 +30,7 @@ internal static class DroneJoin
         JsonObject cluster = await FetchCertificateAsync(target, place, cancellation);
         cluster["drones"] = new JsonArray(new JsonObject { ["name"] = self.Name, ["listen"] = self.Listen, ["runtime"] = self.Runtime });
         // Write this file last, because it shows that the machine has joined.
-        await WriteAsync(place, cluster, cancellation);
+        Write(place, cluster);
         await Console.Error.WriteLineAsync($"{place.Name} has joined the cluster {cluster["name"]}.");
     }
 
@@ -56,10 +56,6 @@ internal static class DroneJoin
         return cluster;
     }
 
-    public static async Task WriteAsync(JoinPlace place, JsonObject cluster, CancellationToken cancellation)
-    {
-        string beside = place.ClusterFile + ".new";
-        await File.WriteAllTextAsync(beside, cluster.ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n", cancellation);
-        File.Move(beside, place.ClusterFile, overwrite: true);
-    }
+    public static void Write(JoinPlace place, JsonObject cluster) =>
+        WholeFiles.Write(place.ClusterFile, ReadableJson.Write(cluster) + "\n", WholeFiles.Public);
 }

@@ -39,7 +39,7 @@ internal static class DroneRejoin
             if (hasMoved) self = self with { Listen = listen ?? new IPEndPoint(target.Own, address.Port).ToString() };
             JsonObject own = JsonNode.Parse((cluster with { Drones = [self] }).ToJson())!.AsObject();
             own["queens"] = current["queens"]?.DeepClone();
-            await DroneJoin.WriteAsync(place, own, cancellation);
+            DroneJoin.Write(place, own);
             await Console.Error.WriteLineAsync($"{self.Name} has a new certificate. Its volumes stay.");
         }
         catch (UsageException refused) when (unusable is null && !hasMoved)

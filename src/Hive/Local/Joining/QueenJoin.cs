@@ -90,7 +90,7 @@ internal static class QueenJoin
                     : taken.Message);
             }
             await AddMemberAsync(context, self, unfinished, cancellation);
-            File.Move(unfinished, place.ClusterFile, overwrite: true);
+            WholeFiles.Place(unfinished, place.ClusterFile);
             // A queen of an earlier release does not use the token up.
             ApiAnswer revoked = await TokenCommands.RevokeAsync(context, target.Token, cancellation);
             if (!revoked.Ok && revoked.Code != 404)
