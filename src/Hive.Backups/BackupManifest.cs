@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Backups;
 
@@ -8,8 +9,9 @@ namespace Hive.Backups;
 /// <param name="Part">The id of that snapshot.</param>
 /// <param name="Time">When the copy began. It is before that of the backup if a later copy has failed.</param>
 /// <param name="ReclaimPolicy">That of the volume, which a user may have changed from that of its class.</param>
+/// <param name="IsEmpty">True if the drone saw no file in the folder. Earlier releases did not note that.</param>
 internal sealed record VolumeCopy(
-    string Namespace, string Claim, string Node, string Part, long Bytes, DateTime Time, string ReclaimPolicy)
+    string Namespace, string Claim, string Node, string Part, long Bytes, DateTime Time, string ReclaimPolicy, bool IsEmpty = false)
 {
     public static string FileOf(string @namespace, string claim) => $"{@namespace}.{claim}.tar";
 
@@ -20,9 +22,10 @@ internal sealed record VolumeCopy(
 /// <param name="Cluster">The cluster file.</param>
 /// <param name="Keys">The files of <c>pki/</c> that all queens share, by name.</param>
 /// <param name="Problems">Why the backup is incomplete.</param>
+/// <param name="Claims">The entries of <see cref="Account"/>.</param>
 internal sealed record BackupManifest(
     int Level, BackupTime Time, JsonObject Cluster, string? AuditPolicy, IReadOnlyDictionary<string, string> Keys,
-    IReadOnlyList<VolumeCopy> Volumes, IReadOnlyList<string> Problems)
+    IReadOnlyList<VolumeCopy> Volumes, IReadOnlyList<string> Problems, IReadOnlyList<ClaimEntry>? Claims = null)
 {
     public const int NewestLevel = 1;
     public const string FileName = "backup.json", StateName = "state.snap";
@@ -30,6 +33,10 @@ internal sealed record BackupManifest(
     /// <summary>The files of <see cref="Keys"/>.</summary>
     public static readonly string[] KeyFiles =
         ["ca.crt", "ca.key", "service-accounts.crt", "service-accounts.key", "secrets.keys", "queen-names"];
+
+    /// <summary>Null for a backup of an earlier release, which did not note what it left out.</summary>
+    [JsonIgnore]
+    public ClaimAccount? Account => Claims is null ? null : new(Claims);
 
     /// <exception cref="BackupException">The text is damaged, or of a later level.</exception>
     public static BackupManifest Read(string json)

@@ -46,7 +46,7 @@ internal sealed class BackupRun(
         var manifest = new BackupManifest(BackupManifest.NewestLevel, now,
             JsonNode.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
             cluster.AuditPolicyFile is { } policy ? await File.ReadAllTextAsync(policy, cancellation) : null, keys,
-            [.. volumes.Copies, .. earlier], [.. Problems]);
+            [.. volumes.Copies, .. earlier], [.. Problems], volumes.Account.Entries);
         Id = await repository.WriteStateAsync(manifest,
             [.. tags, .. BackupPart.StateTagsOf(manifest.Volumes.Count, Problems.Count == 0, earlier.Select(copy => copy.Part))],
             cancellation);

@@ -13,26 +13,22 @@ namespace Hive.Backups;
 /// <param name="tell">Receives the present step.</param>
 internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient client, Func<SavedState> live, Action<string> tell)
 {
-    /// <summary>On a claim: <c>false</c> leaves it out.</summary>
-    public const string Annotation = "hive.io/backup";
-
     /// <summary>The pods whose first hook has run and whose second has not, by UID, each with the failure of the first.</summary>
     private readonly Dictionary<string, (Pod Pod, string? Problem)> _prepared = [];
+
+    /// <summary>The decision on each claim, by its UID.</summary>
+    private readonly Dictionary<string, (PersistentVolumeClaim Claim, BackupChoice Choice)> _choices = [];
+
+    private readonly List<ClaimEntry> _unclaimed = [];
+
+    public ClaimAccount Account => new(_choices.Values.Select(one => one.Choice.Entry).Concat(_unclaimed));
 
     public List<VolumeCopy> Copies { get; } = [];
 
     /// <summary>The claims that need an earlier copy, because theirs has failed or they still wait for their data.</summary>
-    public List<PersistentVolumeClaim> Missing { get; } = [];
+    public List<PersistentVolumeClaim> Missing => [.. _choices.Values.Where(one => one.Choice.KeepsEarlierCopy).Select(one => one.Claim)];
 
     public List<string> Problems { get; } = [];
-
-    /// <summary>True for the claim of an ephemeral volume, whose data is not meant to outlive its pod.</summary>
-    public static bool IsScratch(PersistentVolumeClaim claim) => claim.Metadata.OwnerReferences.Any(owner => owner.Kind == "Pod");
-
-    /// <summary>The claim's volume, if it is of the class <c>local</c>.</summary>
-    public static PersistentVolume? LocalVolumeOf(SavedState state, PersistentVolumeClaim claim) =>
-        claim.Spec.VolumeName.Length > 0 && state.Find<PersistentVolume>("", claim.Spec.VolumeName) is { } volume
-        && LocalStorage.Owns(volume) && volume.Spec.ClaimRef?.Uid == claim.Metadata.Uid ? volume : null;
 
     /// <param name="tags">The tags of the backup's parts.</param>
     public async Task RunAsync(SavedState state, string[] tags, CancellationToken cancellation)
@@ -46,14 +42,10 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
                 string step = $"volume {at + 1} of {all.Count}, {claim.Namespace}/{claim.Name}";
                 tell(step);
                 string? problem = await PrepareAsync(claim, cancellation) ?? await CopyAsync(claim, volume, tags, step, cancellation);
-                // A claim that was deleted meanwhile needs no copy.
-                if (problem is not null && live().Find<PersistentVolumeClaim>(claim.Namespace, claim.Name) is not null)
-                {
-                    Missing.Add(claim);
-                    Problems.Add($"{claim.Namespace}/{claim.Name}: {problem}");
-                }
+                if (problem is not null) NoteFailure(claim, problem);
                 await ReleaseAsync(pod => !all.Skip(at + 1).Any(later => Uses(pod, later.Claim)), cancellation);
             }
+            Problems.InsertRange(0, Account.Problems);
         }
         finally
         {
@@ -69,12 +61,14 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     private List<(PersistentVolumeClaim, PersistentVolume)> Choose(SavedState state)
     {
         List<(PersistentVolumeClaim Claim, PersistentVolume Volume)> chosen = [];
-        foreach (PersistentVolumeClaim claim in state.All<PersistentVolumeClaim>())
+        ClaimFacts[] claims = ClaimFacts.Of(state);
+        foreach (ClaimFacts facts in claims)
         {
-            if (claim.Metadata.Annotations.Get(Annotation) == "false" || IsScratch(claim)) continue;
-            if (LocalStorage.LackOfData(claim) is not null) Missing.Add(claim);
-            else if (LocalVolumeOf(state, claim) is { } volume) chosen.Add((claim, volume));
+            BackupChoice? choice = BackupChoice.ByObjects(facts);
+            Note(facts.Claim, choice ?? BackupChoice.Failed(facts.Claim, "the backup has ended before its turn"));
+            if (choice is null) chosen.Add((facts.Claim, facts.LocalVolume!));
         }
+        _unclaimed.AddRange(BackupChoice.Unclaimed(claims, state.All<PersistentVolume>()));
         // The volumes of one pod follow each other, so that the time between its hooks is short.
         Pod[] hooked = [.. chosen.Select(one => one.Claim.Namespace).Distinct().SelectMany(state.All<Pod>).Where(BackupHooks.AppliesTo)];
         return [.. chosen.OrderBy(one => Array.FindIndex(hooked, pod => Uses(pod, one.Claim)))];
@@ -103,13 +97,12 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
         }
     }
 
-    /// <summary>Asks the drone about a volume without the mark, and marks it if its folder exists. False if there is no folder.</summary>
-    private async Task<bool> TryMarkAsync(PersistentVolume volume, CancellationToken cancellation)
+    private void Note(PersistentVolumeClaim claim, BackupChoice choice) => _choices[claim.Metadata.Uid] = (claim, choice);
+
+    private void NoteFailure(PersistentVolumeClaim claim, string problem)
     {
-        if (LocalStorage.NodeOf(volume) is null) throw new VolumeFailure($"its volume {volume.Name} names no single node");
-        if (!(await NodeFolder.Of(client, volume).DescribeAsync(cancellation)).Exists) return false;
-        await new VolumeObjects(client, cancellation).AnnotateAsync(volume, (LocalStorage.UsedAnnotation, "true"));
-        return true;
+        bool isDeleted = live().Find<PersistentVolumeClaim>(claim.Namespace, claim.Name) is null;
+        Note(claim, isDeleted ? new(ClaimEntry.LeftOut(claim, "it was deleted during the backup")) : BackupChoice.Failed(claim, problem));
     }
 
     /// <summary>Returns why the copy has failed, or null.</summary>
@@ -119,18 +112,33 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
         DateTime begun = TimeProvider.System.GetUtcNow().UtcDateTime;
         try
         {
-            if (!LocalStorage.HasData(volume) && !await TryMarkAsync(volume, cancellation)) return null;
-            (string part, long bytes) = await repository.WriteVolumeAsync(VolumeCopy.FileOf(claim.Namespace, claim.Name), tags, SaveAsync,
-                sent => tell(string.Create(CultureInfo.InvariantCulture, $"{step}: {sent >> 20} MiB")), cancellation);
-            Copies.Add(new VolumeCopy(claim.Namespace, claim.Name, LocalStorage.NodeOf(volume) ?? "", part, bytes, begun,
-                volume.Spec.PersistentVolumeReclaimPolicy));
+            // The volume may have moved since the backup began.
+            if (live().Find<PersistentVolume>("", volume.Name) is { } now && now.Metadata.Uid == volume.Metadata.Uid) volume = now;
+            NodeFolder folder = NodeFolder.Of(client, volume);
+            FolderFacts seen = await folder.DescribeAsync(cancellation);
+            BackupChoice choice = BackupChoice.ByFolder(new ClaimFacts(claim, volume, IsScratch: false), seen);
+            if (choice.Copies)
+            {
+                await MarkAsync(volume, cancellation);
+                (string part, long bytes) = await repository.WriteVolumeAsync(VolumeCopy.FileOf(claim.Namespace, claim.Name), tags,
+                    (to, token) => folder.ReadAsync(from => NodeFolder.CopyAsync(from, to, null, token), token),
+                    sent => tell(string.Create(CultureInfo.InvariantCulture, $"{step}: {sent >> 20} MiB")), cancellation);
+                Copies.Add(new VolumeCopy(
+                    claim.Namespace, claim.Name, folder.Node, part, bytes, begun, volume.Spec.PersistentVolumeReclaimPolicy, seen.IsEmpty));
+                if (!seen.IsEmpty) choice = choice with { Entry = ClaimEntry.Copied(claim, bytes) };
+            }
+            Note(claim, choice);
             return null;
         }
         catch (Exception failure) when (failure is BackupException or VolumeFailure or HttpRequestException)
         {
             return failure.Message;
         }
+    }
 
-        Task SaveAsync(Stream to, CancellationToken token) => new ClaimData(client, claim.Namespace, claim.Name, token).SaveAsync(to);
+    private async Task MarkAsync(PersistentVolume volume, CancellationToken cancellation)
+    {
+        if (LocalStorage.HasData(volume)) return;
+        await new VolumeObjects(client, cancellation).AnnotateAsync(volume, (LocalStorage.UsedAnnotation, "true"));
     }
 }

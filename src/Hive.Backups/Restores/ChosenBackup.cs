@@ -13,7 +13,7 @@ namespace Hive.Backups.Restores;
 internal sealed record ChosenBackup(BackupRepository Repository, string Id, BackupManifest Manifest, IReporter Reporter)
 {
     /// <summary>The value of <see cref="LocalStorage.AwaitingData"/> on the claims that wait for this backup.</summary>
-    public string Origin => $"backup {Id}";
+    public string Origin => RestoredClaim.OriginOf(Id);
 
     /// <summary>Reads the Secrets of the backup's state.</summary>
     public StorageCodec Codec => new(Manifest.Keys.TryGetValue(Api.Encryption.EncryptionKeyFile.FileName, out string? text)
@@ -64,12 +64,19 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
         return SnapshotFile.Read(Repository.StateFile, Reporter, cancellation).State;
     }
 
-    /// <summary>Reads a copy to its end, which makes restic check all its data.</summary>
-    public async Task CheckAsync(VolumeCopy copy, CancellationToken cancellation)
+    /// <summary>The saved claims in the form in which they come back.</summary>
+    /// <param name="space">Empty for all namespaces.</param>
+    public RestoredClaim[] ClaimsOf(SavedState state, string space) =>
+        [.. ClaimFacts.Of(state, space).Select(saved => RestoredClaim.Of(saved, Manifest, Id))];
+
+    /// <summary>Passes a copy to <paramref name="load"/>, and shows the progress.</summary>
+    public async Task ReadAsync(
+        VolumeCopy copy, PersistentVolumeClaim claim, Func<Stream, CancellationToken, Task> load, CancellationToken cancellation)
     {
-        using var progress = Reporter.Progress("checked");
-        await Repository.ReadVolumeAsync(
-            copy, (_, _) => Task.CompletedTask, bytes => progress.Tell(bytes, copy.Bytes - bytes), cancellation);
+        Reporter.Say(string.Create(CultureInfo.InvariantCulture,
+            $"{claim.Namespace}/{claim.Name}: loading {copy.Bytes / (double)(1 << 20):0.0} MiB of {BackupTime.Text(copy.Time)}"));
+        using var progress = Reporter.Progress("loaded");
+        await Repository.ReadVolumeAsync(copy, load, bytes => progress.Tell(bytes, copy.Bytes - bytes), cancellation);
     }
 
     /// <summary>Fills a claim that has no data, which lets its pods start.</summary>
@@ -77,14 +84,9 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
     public async Task LoadAsync(
         KubernetesClient client, VolumeCopy copy, PersistentVolumeClaim claim, string? node, CancellationToken cancellation)
     {
-        Reporter.Say(string.Create(CultureInfo.InvariantCulture,
-            $"{claim.Namespace}/{claim.Name}: loading {copy.Bytes / (double)(1 << 20):0.0} MiB of {BackupTime.Text(copy.Time)}"));
-        using (var progress = Reporter.Progress("loaded"))
-        {
-            await Repository.ReadVolumeAsync(copy,
-                async (from, token) => node = await new ClaimData(client, claim.Namespace, claim.Name, token).LoadAsync(from, node),
-                bytes => progress.Tell(bytes, copy.Bytes - bytes), cancellation);
-        }
+        await ReadAsync(copy, claim,
+            async (from, token) => node = await new ClaimData(client, claim.Namespace, claim.Name, token).LoadAsync(from, node),
+            cancellation);
         if (copy.ReclaimPolicy == PersistentVolumeReclaimPolicy.Retain)
         {
             claim = await new VolumeObjects(client, cancellation).GetAsync<PersistentVolumeClaim>(claim.Namespace, claim.Name);

@@ -1,58 +1,54 @@
 using System.Buffers;
+using System.Diagnostics;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Store;
 
 namespace Hive.Backups.Restores;
 
-/// <summary>Changes the state of a backup before a new cluster begins with it.</summary>
-internal sealed class RestoredState(KeyValueStore store, ChosenBackup backup)
+/// <summary>Changes a saved state before a new cluster begins with it.</summary>
+internal sealed class RestoredState(KeyValueStore store, StorageCodec codec)
 {
-    private readonly SavedState _saved = new(store.Snapshot(), backup.Codec);
-    private readonly StorageCodec _codec = backup.Codec;
+    /// <summary>The state with the changes so far.</summary>
+    public SavedState Present => new(store.Snapshot(), codec);
+
+    /// <summary>Carries out <see cref="RestoredObjects.ForNewerDisks"/>. Returns a line for each volume that it saves.</summary>
+    public List<string> SpareDisks()
+    {
+        List<string> spared = [];
+        foreach (StateChange change in RestoredObjects.ForNewerDisks(Objects()))
+        {
+            Apply(change);
+            if (change.Before is ConfigMap record && DeletedVolume.Of(record) is { } deleted)
+            {
+                spared.Add($"The deleted volume {deleted.Folder} on {deleted.Node} no longer expires, and is LeftBehind.");
+            }
+            else if (change is { Before: PersistentVolume before, After: PersistentVolume after }
+                && before.Spec.PersistentVolumeReclaimPolicy != after.Spec.PersistentVolumeReclaimPolicy)
+            {
+                spared.Add($"The claim of the volume {after.Name} was being deleted. The volume has the reclaim policy Retain now.");
+            }
+        }
+        return spared;
+    }
 
     /// <summary>
     /// Forgets what was on the old machines. Nodes keep their names, labels and taints, but lose their addresses, so that the
-    /// new queens never call an old drone. Local claims lose their volumes and wait for data, and their pods follow that data.
+    /// new queens never call an old drone.
     /// </summary>
-    public void LeaveMachines()
+    public void LeaveMachines(ChosenBackup backup)
     {
         DeleteAll(HiveKeys.Sessions);
         DeleteAll(HiveKeys.Queens);
-        foreach (ConfigMap record in _saved.All<ConfigMap>(DeletedVolume.Namespace))
-        {
-            if (record.Metadata.Labels.ContainsKey(DeletedVolume.Label)) Apply(new DeleteOperation(KeyOf(record)));
-        }
-        foreach (Node node in _saved.All<Node>()) Put(node with { Status = node.Status with { Addresses = [], Conditions = [] } });
-        HashSet<(string, string)> unbound = [];
-        foreach (PersistentVolumeClaim claim in _saved.All<PersistentVolumeClaim>())
-        {
-            PersistentVolume? volume = VolumeBackup.LocalVolumeOf(_saved, claim);
-            if (volume is null && backup.Manifest.Find(claim.Namespace, claim.Name) is null) continue;
-            if (volume is not null) Apply(new DeleteOperation(KeyOf(volume)));
-            Put(RestoredClaims.Unbound(claim, RestoredClaims.OriginOf(claim, volume, backup)));
-            unbound.Add((claim.Namespace, claim.Name));
-        }
-        foreach (Pod pod in _saved.All<Pod>().Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed)))
-        {
-            if (!PodClaims.Of(pod).Any(claim => unbound.Contains((pod.Metadata.Namespace, claim)))) continue;
-            if (pod.Metadata.DeletionTimestamp is not null) Apply(new DeleteOperation(KeyOf(pod)));
-            else
-            {
-                Put(pod with
-                {
-                    Spec = pod.Spec with { NodeName = "" },
-                    Status = new PodStatus { Phase = PodPhase.Pending, QosClass = pod.Status.QosClass },
-                });
-            }
-        }
+        foreach (Node node in Present.All<Node>()) Put(node with { Status = node.Status with { Addresses = [], Conditions = [] } });
+        foreach (StateChange change in RestoredObjects.ForNewMachines(Objects(), backup.Manifest, backup.Id)) Apply(change);
     }
 
     /// <summary>The next backup comes after a whole interval, so that it deletes nothing that the restore still reads.</summary>
     /// <returns>The repository of the new cluster. Empty for none.</returns>
-    public string ScheduleBackups(bool areWanted, DateTime now)
+    public string ScheduleBackups(ChosenBackup backup, bool areWanted, DateTime now)
     {
-        ClusterSettings settings = StoredSettings.Read(_saved.Snapshot);
+        ClusterSettings settings = StoredSettings.Read(store.Snapshot());
         DeleteAll(BackupStatus.Prefix);
         if (!areWanted)
         {
@@ -66,10 +62,21 @@ internal sealed class RestoredState(KeyValueStore store, ChosenBackup backup)
         return status.Repository;
     }
 
-    private static byte[] KeyOf<T>(T value) where T : HiveObject =>
-        KeySpace.Bytes(KindOf<T>.Definition.StorageKey(value.Metadata.Namespace, value.Metadata.Name));
+    public void Put(HiveObject value) => Apply(new StateChange(value, value));
 
-    private void Put<T>(T value) where T : HiveObject => Apply(new PutOperation(KeyOf(value), _codec.Write(KindOf<T>.Definition, value)));
+    private HiveObject[] Objects() =>
+    [
+        .. Present.All<PersistentVolumeClaim>(), .. Present.All<PersistentVolume>(), .. Present.All<Pod>(), .. Present.All<Namespace>(),
+        .. Present.All<ConfigMap>(DeletedVolume.Namespace),
+    ];
+
+    private void Apply(StateChange change)
+    {
+        HiveObject value = change.Before;
+        if (!KindCatalog.BuiltIn.TryFindKind(value.ApiVersion, value.Kind, out KindDefinition? kind)) throw new UnreachableException();
+        byte[] key = KeySpace.Bytes(kind.StorageKey(value.Namespace, value.Name));
+        Apply(change.After is null ? new DeleteOperation(key) : new PutOperation(key, codec.Write(kind, change.After)));
+    }
 
     private void DeleteAll(string prefix) => Apply(new DeleteOperation(KeySpace.Bytes(prefix), KeySpace.End(KeySpace.Bytes(prefix))));
 

@@ -46,7 +46,7 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
         PersistentVolumeClaim claim = await _objects.GetAsync<PersistentVolumeClaim>(space, name);
         PersistentVolume? volume =
             claim.Spec.VolumeName.Length == 0 ? null : await _objects.FindAsync<PersistentVolume>("", claim.Spec.VolumeName);
-        bool isLost = volume is not null && LocalStorage.Owns(volume) && LocalStorage.HasData(volume)
+        bool isLost = volume is not null && ClaimReference.Names(volume, claim) && LocalStorage.Owns(volume) && !LocalStorage.IsNew(volume)
             && LocalStorage.NodeOf(volume) is not null && !(await NodeFolder.Of(client, volume).DescribeAsync(cancellation)).Exists;
         // An archive without entries is only its end mark.
         if (isLost || node is not null) await LoadAsync(new MemoryStream(new byte[1024]), node);
@@ -93,7 +93,8 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
     }
 
     /// <summary>The volumes of a namespace are spread, because the pods of a StatefulSet often must not share a node.</summary>
-    private async Task<string> ChooseNodeAsync(PersistentVolumeClaim claim)
+    /// <param name="preferred">Is chosen if it suits the claim's pods.</param>
+    public async Task<string> ChooseNodeAsync(PersistentVolumeClaim claim, string? preferred = null)
     {
         Pod[] pods = await _objects.UsersAsync(claim);
         PersistentVolume[] volumes = [.. (await _objects.ListAsync<PersistentVolume>()).Where(LocalStorage.Owns)];
@@ -102,8 +103,9 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
             volumes.Count(volume => LocalStorage.NodeOf(volume) == node.Name && counts(volume.Spec.ClaimRef));
         return (await _objects.ListAsync<Node>()).Where(node => NodeFit.Obstacle(node, pods) is null)
             .Where(node => pods.All(pod => pod.Spec.NodeName.Length == 0 || pod.Spec.NodeName == node.Name))
+            .OrderByDescending(node => node.Name == preferred)
             // All volumes of one pod must be on one node.
-            .OrderByDescending(node => Count(node, held => held?.Namespace == space && companions.Contains(held.Name)))
+            .ThenByDescending(node => Count(node, held => held?.Namespace == space && companions.Contains(held.Name)))
             .ThenBy(node => node.Spec.Taints.Count).ThenBy(node => Count(node, held => held?.Namespace == space))
             .ThenBy(node => Count(node, _ => true)).FirstOrDefault()?.Name
             ?? throw new VolumeFailure($"no node is Ready and suits the pods of {name}; choose one with --node");

@@ -22,7 +22,7 @@ internal static class LeftFolders
         };
 
     /// <summary>Its name is not the folder's, because a volume on another node may have that.</summary>
-    private static PersistentVolume VolumeFor(string folder, string node) => new()
+    public static PersistentVolume VolumeFor(string folder, string node) => new()
     {
         Metadata = new ObjectMeta
         {

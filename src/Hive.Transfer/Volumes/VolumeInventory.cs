@@ -51,7 +51,7 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
     {
         if (VolumeMove.TargetOf(volume) is not null) return "Moving";
         if (claim is not null && LocalStorage.LackOfData(claim) is not null) return "AwaitingData";
-        if (facts is { Exists: false } && LocalStorage.HasData(volume)) return "Missing";
+        if (facts is { Exists: false } && !LocalStorage.IsNew(volume)) return "Missing";
         return facts?.Pod is not null ? "InUse" : volume.Status.Phase;
     }
 

@@ -47,7 +47,7 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
         ["expires"] = Expires?.ToString(),
     };
 
-    private static string Size(long? bytes)
+    public static string Size(long? bytes)
     {
         if (bytes is not { } known) return "?";
         int unit = Math.Clamp((int)long.Log2(Math.Max(known, 1)) / 10, 1, 4);

@@ -14,7 +14,7 @@ internal static class ClaimRestore
 {
     private static readonly Argument<string> Name = new("claim") { Description = "Name of the PersistentVolumeClaim in the backup" };
     private static readonly Option<string?> As = new("--as") { Description = "Restore it under this name, beside the present claim" };
-    private static readonly Option<bool> Replace = new("--replace") { Description = "Delete the present claim with its data first" };
+    private static readonly Option<bool> Replace = new("--replace") { Description = "Load the copy, and then delete the present claim" };
     private static readonly Option<string?> OnNode = new("--node")
     {
         Description = "Where its volume is made (default: a node that suits its pods)",
@@ -39,38 +39,54 @@ internal static class ClaimRestore
             throw new UsageException($"the node {node} is not Ready; choose another one");
         }
         PersistentVolumeClaim? claim = await objects.FindAsync<PersistentVolumeClaim>(space, name);
-        PersistentVolume? volume = claim is null ? null : await objects.VolumeOfAsync(claim);
-        bool replaces = volume is not null && parsed.GetValue(Replace);
-        if (replaces) await CheckUnusedAsync(objects, claim!);
+        bool replaces = parsed.GetValue(Replace) && claim is { Status.Phase: not PersistentVolumeClaimPhase.Pending };
+        bool replacesLost = replaces && claim!.Status.Phase == PersistentVolumeClaimPhase.Lost;
+        PersistentVolume? volume = claim is null || replacesLost ? null : await objects.VolumeOfAsync(claim);
+        if (replaces) await ClaimReplacement.CheckUnusedAsync(objects, claim!);
         else if (volume is not null && LocalStorage.LackOfData(claim!) is null
             && !await IsEmptyAsync(NodeFolder.Of(context.Client, volume), cancellation))
         {
             throw new UsageException(
-                $"the claim {name} has data; --as NAME restores the backup beside it, and --replace deletes it first. Nothing was changed");
+                $"the claim {name} has data; --as NAME restores the backup beside it, and --replace in its place. Nothing was changed");
         }
         using Restic restic = await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation);
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
             restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
-        VolumeCopy copy = backup.Manifest.Find(space, saved) ?? throw new UsageException(
-            $"this backup has no data of {space}/{saved}; `hive backup list {backup.Id}` shows its volumes, and --backup chooses another");
-        if (replaces)
+        VolumeCopy copy = backup.Manifest.Find(space, saved) ?? throw NoCopy(backup, space, saved);
+        var replacement = new ClaimReplacement(context.Client, backup, copy, cancellation);
+        PersistentVolume? loaded = null;
+        if (claim is null)
         {
-            // The present data goes only if its replacement can be read.
-            await backup.CheckAsync(copy, cancellation);
-            await DeleteAsync(objects, claim!);
+            var state = new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec);
+            claim = NewClaim(ClaimFacts.Of(state, space).Single(facts => facts.Claim.Name == saved), name, backup);
+            loaded = await replacement.FindLoadedAsync(space, name);
+            if (loaded is null) claim = await objects.CreateAsync(claim);
         }
-        if (claim is null || replaces)
+        else if (replaces)
         {
-            PersistentVolumeClaim model = claim ?? new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec)
-                .Find<PersistentVolumeClaim>(space, saved)!;
-            model = RestoredClaims.Unbound(model, backup.Origin);
-            ObjectMeta old = model.Metadata;
-            claim = await objects.CreateAsync(
-                model with { Metadata = new() { Namespace = space, Name = name, Labels = old.Labels, Annotations = old.Annotations } });
+            var present = new ClaimFacts(claim, volume, IsScratch: false);
+            loaded = await replacement.LoadAndDeleteAsync(present, parsed.GetValue(OnNode));
+            claim = NewClaim(present, name, backup);
         }
-        await backup.LoadAsync(context.Client, copy, claim, parsed.GetValue(OnNode), cancellation);
+        if (loaded is null) await backup.LoadAsync(context.Client, copy, claim, parsed.GetValue(OnNode), cancellation);
+        else await replacement.BindAsync(claim, loaded);
+        new ClaimAccount([RestoredClaim.Loaded(claim, copy)]).Tell(backup.Reporter);
         return 0;
     }
+
+    private static PersistentVolumeClaim NewClaim(ClaimFacts model, string name, ChosenBackup backup)
+    {
+        PersistentVolumeClaim claim = RestoredClaim.Unbound(model, backup.Origin);
+        ObjectMeta old = claim.Metadata;
+        return claim with
+        {
+            Metadata = new() { Namespace = old.Namespace, Name = name, Labels = old.Labels, Annotations = old.Annotations },
+        };
+    }
+
+    private static UsageException NoCopy(ChosenBackup backup, string space, string name) =>
+        new($"this backup has no data of {backup.Manifest.Account?.Find(space, name)?.ToString() ?? $"{space}/{name}"}; "
+            + $"`hive backup list {backup.Id}` shows its volumes, and --backup chooses another");
 
     private static async Task<bool> IsEmptyAsync(NodeFolder folder, CancellationToken cancellation)
     {
@@ -82,21 +98,5 @@ internal static class ClaimRestore
         {
             throw new UsageException($"{failure.Message}. If {folder.Node} is lost, --replace makes the claim anew. Nothing was changed");
         }
-    }
-
-    private static async Task CheckUnusedAsync(VolumeObjects objects, PersistentVolumeClaim claim)
-    {
-        if (await objects.UsersAsync(claim) is not [var pod, ..]) return;
-        throw new UsageException($"the pod {pod.Name} uses the claim {claim.Name}; scale its workload to 0 first. Nothing was changed");
-    }
-
-    private static async Task DeleteAsync(VolumeObjects objects, PersistentVolumeClaim claim)
-    {
-        await CheckUnusedAsync(objects, claim);
-        await objects.DeleteAsync(claim);
-        await objects.UntilAsync(
-            async () => (await objects.FindAsync<PersistentVolumeClaim>(claim.Namespace, claim.Name))?.Metadata.Uid != claim.Metadata.Uid,
-            VolumeObjects.Patience, $"the claim {claim.Name} is still being deleted; delete the pods that name it, and run this again");
-        Console.WriteLine($"{claim.Namespace}/{claim.Name}: deleted, with the volume {claim.Spec.VolumeName}");
     }
 }

@@ -13,6 +13,7 @@ using Hive.Platform;
 using Hive.Queen;
 using Hive.Store;
 using Hive.Terminal;
+using Hive.Transfer.Volumes;
 using Command = System.CommandLine.Command;
 
 namespace Hive.Commands.Backup;
@@ -73,7 +74,7 @@ internal static class ClusterRestore
         bool installs = parsed.GetValue(OwnFile) is null;
         string file = Path.GetFullPath(parsed.GetValue(OwnFile) ?? InstalledPaths.ClusterFile);
         ClusterFile cluster = installs ? Machine(parsed.GetValue(Address)) : parsed.GetValue(Address) is null
-            ? ClusterOption.Load(file)
+            ? ClusterOption.Load(file, isFounded: true)
             : throw new UsageException("--address cannot be combined with --cluster, whose file has the addresses");
         string mark = Path.Combine(cluster.DataFolder, MarkName);
         string? begun = File.Exists(mark) && (await File.ReadAllTextAsync(mark, cancellation)).Split(' ') is [var id, var identity]
@@ -87,9 +88,12 @@ internal static class ClusterRestore
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
             restic, begun ?? parsed.GetValue(RepositoryOptions.Backup), null, ConsoleReporter.Instance, cancellation);
         Dictionary<string, string> nodes = NodesOf(parsed.GetValue(Nodes) ?? [], backup.Manifest);
+        if (begun is null) CheckFiles(file, cluster, backup.Manifest);
+        KeyValueStore state = await backup.ReadStateAsync(cancellation);
+        var saved = new SavedState(state.Snapshot(), backup.Codec);
         if (begun is null)
         {
-            cluster = await FoundAsync(parsed, file, cluster, backup, cancellation);
+            cluster = Found(parsed, file, cluster, backup, state);
             WholeFiles.Write(mark, $"{backup.Id} {cluster.RestoredAs}");
         }
         if (installs) await InstallCommand.OfJoinedAsync(parsed, file, cancellation);
@@ -98,19 +102,23 @@ internal static class ClusterRestore
             Console.WriteLine($"Start it with `hive up --cluster {file}`, or each queen on its machine with {file}, "
                 + $"its folder and pki/ in {cluster.DataFolder}.");
         }
-        if ((begun is not null || !parsed.GetValue(KeepVolumes)) && backup.Manifest.Volumes.Count > 0)
+        bool isComplete = true;
+        if (begun is not null || !parsed.GetValue(KeepVolumes))
         {
             using KubernetesClient client = KubernetesClient.Connect(ClientProfile.Load(ClusterCertificates.ProfileOf(cluster)));
-            await new VolumeRestore(client, backup, cancellation)
-                .FillAsync("", copy => nodes.GetValueOrDefault(copy.Node, copy.Node), patience);
+            ClaimAccount account = await new VolumeRestore(client, backup, cancellation)
+                .FillAsync(backup.ClaimsOf(saved, ""), "", copy => nodes.GetValueOrDefault(copy.Node, copy.Node), patience);
+            isComplete = account.IsComplete;
         }
+        else new ClaimAccount(ClaimFacts.Of(saved).Select(RestoredClaim.Kept)).Tell(backup.Reporter);
         if (parsed.GetValue(KeepVolumes))
         {
             Console.WriteLine("A volume that was created or moved after the backup is LeftBehind in `hive volume list`. "
                 + "`hive volume restore VOLUME --as CLAIM -n NAMESPACE` gives it a claim.");
         }
         File.Delete(mark);
-        Console.WriteLine("The cluster is restored. `hive node remove NAME` clears the nodes that will not come back.");
+        Console.WriteLine($"The cluster is restored{(isComplete ? "" : ", except for the data of the claims that wait")}. "
+            + "`hive node remove NAME` clears the nodes that will not come back.");
         return 0;
     }
 
@@ -144,17 +152,20 @@ internal static class ClusterRestore
         return nodes;
     }
 
-    private static async Task<ClusterFile> FoundAsync(
-        ParseResult parsed, string file, ClusterFile cluster, ChosenBackup backup, CancellationToken cancellation)
+    private static void CheckFiles(string file, ClusterFile cluster, BackupManifest manifest)
     {
-        RestoredFiles.CheckKeys(cluster, backup.Manifest);
-        if (File.Exists(file)) RestoredFiles.CheckRanges(file, cluster, backup.Manifest);
-        KeyValueStore state = await backup.ReadStateAsync(cancellation);
+        RestoredFiles.CheckKeys(cluster, manifest);
+        if (File.Exists(file)) RestoredFiles.CheckRanges(file, cluster, manifest);
+    }
+
+    private static ClusterFile Found(ParseResult parsed, string file, ClusterFile cluster, ChosenBackup backup, KeyValueStore state)
+    {
         string held = SnapshotFile.Describe(state);
         DateTime now = TimeProvider.System.GetUtcNow().UtcDateTime;
-        var restored = new RestoredState(state, backup);
-        if (!parsed.GetValue(KeepVolumes)) restored.LeaveMachines();
-        string repository = restored.ScheduleBackups(!parsed.GetValue(WithoutBackups), now);
+        var restored = new RestoredState(state, backup.Codec);
+        if (!parsed.GetValue(KeepVolumes)) restored.LeaveMachines(backup);
+        List<string> spared = restored.SpareDisks();
+        string repository = restored.ScheduleBackups(backup, !parsed.GetValue(WithoutBackups), now);
         QueenRestore.Advance(state, RevisionAdvance.Past(state.Revision, state.LastStamp.Wall, new WallTime(now.Ticks)));
 
         RestoredFiles.WriteKeys(cluster, backup.Manifest);
@@ -165,7 +176,7 @@ internal static class ClusterRestore
         QueenEntry[] founders = [.. cluster.Queens.Select(queen => queen with { GivenId = null })];
         cluster = RestoredQueens.Write(file, cluster with { Queens = founders }, state);
         Console.WriteLine($"The keys and the state are restored: {held}.");
-        RestoredClaims.TellWaiting(backup.Reporter, new SavedState(state.Snapshot(), backup.Codec).All<PersistentVolumeClaim>());
+        if (parsed.GetValue(KeepVolumes)) spared.ForEach(backup.Reporter.Say);
         if (repository.Length > 0) Console.WriteLine($"Backups go on to {repository}; `hive backup now` tries that.");
         return cluster;
     }

@@ -41,7 +41,8 @@ internal static class NamespaceRestore
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
             restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
         var state = new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec);
-        SavedObject[] saved = [.. ObjectsOf(space, state, backup).Select(json => new SavedObject(json))];
+        RestoredClaim[] claims = backup.ClaimsOf(state, space);
+        SavedObject[] saved = [.. ObjectsOf(space, state, claims).Select(json => new SavedObject(json))];
         Console.WriteLine($"Restoring the objects of {space}");
         IReadOnlyList<CopyResult> results = await ObjectCopier.CopyAsync(
             context.Client, saved, new CopyOptions { Overwrites = parsed.GetValue(Overwrite), Waiting = Console.WriteLine }, cancellation);
@@ -52,9 +53,7 @@ internal static class NamespaceRestore
         int Count(params CopyOutcome[] outcomes) => results.Count(result => outcomes.Contains(result.Outcome));
         Console.WriteLine(
             $"Objects: {Count(CopyOutcome.Copied)} restored, {Count(CopyOutcome.Present, CopyOutcome.Differs)} left as they are");
-        await new VolumeRestore(context.Client, backup, cancellation).FillAsync(space, _ => null, VolumeObjects.Patience);
-        RestoredClaims.TellWaiting(backup.Reporter,
-            await new VolumeObjects(context.Client, cancellation).ListAsync<PersistentVolumeClaim>(space));
+        await new VolumeRestore(context.Client, backup, cancellation).FillAsync(claims, space, _ => null, VolumeObjects.Patience);
         return Count(CopyOutcome.Failed, CopyOutcome.Waits) is > 0 and var missing
             ? throw new BackupException($"objects that were not restored: {missing}. Remove the cause, and run this command again")
             : 0;
@@ -85,7 +84,7 @@ internal static class NamespaceRestore
     }
 
     /// <summary>The namespace, its objects, and the volumes of its claims whose data is not in the backup.</summary>
-    private static IEnumerable<JsonObject> ObjectsOf(string space, SavedState state, ChosenBackup backup)
+    private static IEnumerable<JsonObject> ObjectsOf(string space, SavedState state, RestoredClaim[] claims)
     {
         yield return HiveJson.ToNode(state.Find<Namespace>("", space)
             ?? throw new UsageException($"this backup has no namespace {space}; --backup chooses another one from `hive backup list`"));
@@ -105,15 +104,9 @@ internal static class NamespaceRestore
             if (value is ConfigMap && value.Metadata.Labels.ContainsKey(DeletedVolume.Label)) continue;
             if (value is PersistentVolumeClaim claim)
             {
-                PersistentVolume? local = VolumeBackup.LocalVolumeOf(state, claim);
-                if (local is not null || backup.Manifest.Find(space, claim.Name) is not null)
-                {
-                    value = RestoredClaims.Unbound(claim, RestoredClaims.OriginOf(claim, local, backup));
-                }
-                else if (state.Find<PersistentVolume>("", claim.Spec.VolumeName) is { } foreign && ClaimReference.Names(foreign, claim))
-                {
-                    yield return HiveJson.ToNode(foreign);
-                }
+                RestoredClaim restored = claims.First(one => one.Claim.Name == claim.Name);
+                if (restored.Volume is { } volume) yield return HiveJson.ToNode(volume);
+                value = restored.Claim;
             }
             yield return HiveJson.ToNode(value);
         }

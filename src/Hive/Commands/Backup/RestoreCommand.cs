@@ -12,6 +12,7 @@ using Hive.Objects;
 using Hive.Queen;
 using Hive.Store;
 using Hive.Terminal;
+using Hive.Transfer.Volumes;
 using Command = System.CommandLine.Command;
 
 namespace Hive.Commands.Backup;
@@ -76,7 +77,8 @@ internal static class RestoreCommand
         string held = SnapshotFile.Describe(state, etcd);
         // Every member must compute the same revision, so the time since the snapshot does not count.
         WallTime saved = state.LastStamp.Wall;
-        string revisions = Continue(state, parsed, etcd is null ? RevisionAdvance.Past(state.Revision, saved, saved) : null);
+        Revision? above = AboveOf(state, parsed);
+        string revisions = Continue(state, above, etcd is null ? RevisionAdvance.Past(state.Revision, saved, saved) : null);
         string next = member.Place(state.Snapshot());
         Console.WriteLine($"The member begins with {held}.\n{revisions}\n{next}");
         return 0;
@@ -96,8 +98,10 @@ internal static class RestoreCommand
         if (parsed.GetValue(WithoutSecrets)) RemoveSecrets(state);
         if (!cluster.StoreOnly) RestoredQueens.CheckKeys(cluster, state);
         string held = SnapshotFile.Describe(state, etcd);
+        Revision? above = AboveOf(state, parsed);
+        if (!cluster.StoreOnly && etcd is null) FitToMachines(cluster, state);
         var now = new WallTime(TimeProvider.System.GetUtcNow().UtcTicks);
-        string revisions = Continue(state, parsed, etcd is null ? RevisionAdvance.Past(state.Revision, state.LastStamp.Wall, now) : null);
+        string revisions = Continue(state, above, etcd is null ? RevisionAdvance.Past(state.Revision, state.LastStamp.Wall, now) : null);
         ClusterFile restored = RestoredQueens.Write(file, cluster, state);
         string names = string.Join(", ", restored.Queens.Select(q => q.Name));
         Console.WriteLine($"""
@@ -107,6 +111,16 @@ internal static class RestoreCommand
             Start it with `hive up --cluster {file}`, or each queen on its machine with {file} and its folder in {restored.DataFolder}.
             """);
         return 0;
+    }
+
+    /// <summary>The keys and the drones' disks are not in a snapshot, and may have changed since.</summary>
+    private static void FitToMachines(ClusterFile cluster, KeyValueStore state)
+    {
+        EncryptionKeys keys = ClusterCertificates.KeyFileOf(ClusterCertificates.FolderOf(cluster)).Load();
+        var restored = new RestoredState(state, new StorageCodec(keys));
+        RestoredKeys.Ensure(cluster, restored, TimeProvider.System.GetUtcNow(), ConsoleReporter.Instance);
+        restored.SpareDisks().ForEach(ConsoleReporter.Instance.Say);
+        new ClaimAccount(ClaimFacts.Of(restored.Present).Select(RestoredClaim.Kept)).Tell(ConsoleReporter.Instance);
     }
 
     private static (KeyValueStore State, EtcdOrigin? Etcd) Read(ParseResult parsed, CancellationToken cancellation)
@@ -123,20 +137,24 @@ internal static class RestoreCommand
 
     /// <summary>Raises the revision, and returns what that means for clients.</summary>
     /// <param name="usual">The revision without <c>--above</c>. Null: the state keeps its revisions and its history.</param>
-    private static string Continue(KeyValueStore state, ParseResult parsed, Revision? usual)
+    private static string Continue(KeyValueStore state, Revision? above, Revision? usual)
     {
-        if ((parsed.GetValue(Above) is not 0 and var above ? Checked(state, above) : usual) is not { } goesOnAt)
+        if ((above ?? usual) is not { } goesOnAt)
         {
             return "The cluster continues with these revisions. If etcd took writes after this snapshot, restore with --above instead, "
                 + "so that no client sees a revision twice.";
         }
+        // The changes of the restore itself have used revisions too.
+        if (goesOnAt < state.Revision) goesOnAt = state.Revision;
         QueenRestore.Advance(state, goesOnAt);
         return $"The cluster continues above revision {goesOnAt}, so that no client sees a revision twice. "
             + "Older watches and lists get the error that their revision is compacted.";
     }
 
-    private static Revision Checked(KeyValueStore state, long above)
+    private static Revision? AboveOf(KeyValueStore state, ParseResult parsed)
     {
+        long above = parsed.GetValue(Above);
+        if (above == 0) return null;
         if (above >= state.Revision.Value && above <= StoreLimits.HighestAdvance) return new Revision(above);
         throw new UsageException(string.Create(CultureInfo.InvariantCulture,
             $"--above {above} is not between the snapshot's own revision ({state.Revision}) and {StoreLimits.HighestAdvance}"));
