@@ -13,11 +13,28 @@ install_cluster() {
   copy_program "$1"
   guest ./hive install --address "$2"
   installed="$1 $2"
+  start_application
+}
+
+start_application() {
   guest hive apply -f - <"$here/../../examples/example-deployment.yaml"
   guest hive apply -f - <"$here/application.yaml"
   : >"$work/acknowledged"
   must_be_well
   write_rows 1
+}
+
+# install_and_cut OPTION... : cuts the power right after an installation. Its files must stay, and its queen must start by itself.
+install_and_cut() {
+  local sums
+  delay_writeback
+  sums=$(guest "./hive install $* >&2 && sha256sum /etc/hive/cluster.json /var/lib/hive/pki/ca.* /var/lib/hive/pki/secrets.keys \
+    /etc/systemd/system/multi-user.target.wants/hive-*")
+  cut_power
+  switch_on
+  guest cmp hive /usr/local/bin/hive || fail "the power cut has damaged the program"
+  guest sha256sum --check --quiet <<<"$sums" || fail "the power cut has changed the files above"
+  eventually "hive status succeeds" guest hive status
 }
 
 need_cluster() { [ "$installed" = "$program $inside" ] || install_cluster "$program" "$inside"; }

@@ -68,6 +68,11 @@ switch_on() {
   eventually "the guest has booted" guest true
 }
 
+# Until the next boot, the kernel's timers write nothing to the disk. In a slow guest they would hide a missing sync.
+delay_writeback() {
+  guest 'sync && mount -o remount,commit=3600,noauto_da_alloc /dev/vda / && echo 0 >/proc/sys/vm/dirty_writeback_centisecs'
+}
+
 # The guest loses its page cache, but nothing that has reached its disk.
 cut_power() {
   [ -n "$qemu" ] || return 0
