@@ -33,6 +33,7 @@ internal static class EtcdMemberHost
         // Not in the log, because a log level must not hide them.
         foreach (string warning in flags.Warnings) warn(warning);
         MemberIdentity? known = MemberIdentity.Load(folder), founded = known is null ? Found(flags, dataDir, peer) : null;
+        if (known is not null) new EtcdFolder(dataDir, warn).CheckStart(known.EtcdRevision);
 
         await using var store = new StoreHost(folder, log);
         string[] addresses = [$"{listen}", .. server.Listen.Select(endpoint => $"{endpoint.Address}")];
@@ -43,6 +44,7 @@ internal static class EtcdMemberHost
         {
             throw new UsageException($"{folder} belongs to the member {self.Name}, and --name is {name}");
         }
+        if (identity.FirstRevision is { } first) new ServedRevisions(dataDir).Note(first);
         try
         {
             await store.StartAsync(member(identity.ToOptions(folder)) with { PeerListen = listen, Tls = peerTls }, server, lifetime.Stop);

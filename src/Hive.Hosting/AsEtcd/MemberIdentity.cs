@@ -23,6 +23,12 @@ internal sealed record MemberIdentity(int Level, string Cluster, string Member, 
 
     private const string FileName = "member.json";
 
+    /// <summary>Up to this revision, the writes in etcd's folder were restored or given up. Null if that is unknown.</summary>
+    public long? EtcdRevision { get; init; }
+
+    /// <summary>The revision at which a restore has begun this member. Null if there was none, or if it is unknown.</summary>
+    public long? FirstRevision { get; init; }
+
     /// <summary>The folder of Hive's files. It lies beside etcd's <c>member</c>, which stays as it is.</summary>
     public static string FolderIn(string dataDir) => Path.Combine(Path.GetFullPath(dataDir), "hive");
 

@@ -4,6 +4,7 @@ using Hive.Hosting.AsEtcd;
 using Hive.Platform;
 using Hive.Queen;
 using Hive.Store;
+using Hive.Terminal;
 
 namespace Hive.Commands.Backup;
 
@@ -48,9 +49,15 @@ internal sealed class MemberRestore
     }
 
     /// <summary>Writes the folder under another name, and renames it when it is complete. Returns what to tell the user.</summary>
-    public string Place(StoreSnapshot state)
+    /// <param name="saved">The snapshot's own revision, before it was raised.</param>
+    /// <param name="above">The value of <c>--above</c>, or zero.</param>
+    /// <exception cref="UsageException">Clients would see an older state, or a revision twice.</exception>
+    public string Place(StoreSnapshot state, Revision saved, bool isOfEtcd, long above)
     {
-        MemberIdentity identity = Founding.Of(_flags, state.Digest.Value);
+        long covered = new EtcdFolder(_flags["data-dir"], ConsoleReporter.Instance.Warn).CheckRestore(saved.Value, isOfEtcd, above);
+        long first = state.Revision.Value;
+        new ServedRevisions(_flags["data-dir"]).CheckRestore(first, isChosen: above != 0);
+        MemberIdentity identity = Founding.Of(_flags, state.Digest.Value) with { EtcdRevision = covered, FirstRevision = first };
         string unfinished = _folder + ".restoring";
         FileTree.Delete(unfinished);
         try
@@ -69,7 +76,10 @@ internal sealed class MemberRestore
         {
             FileTree.Delete(unfinished);
         }
-        return $"{_folder} is member {identity.Member} of the new cluster {identity.Cluster}, and must belong to the user who runs it. "
+        string caution = above != 0 ? "" : "If a cluster on other machines has served from this or an older snapshot, it has used "
+            + "the same revisions. Then restore with --above and a revision above its last one.\n";
+        return caution
+            + $"{_folder} is member {identity.Member} of the new cluster {identity.Cluster}, and must belong to the user who runs it. "
             + "Restore the same file on every other member; each must print the same cluster. Then start them with `hive etcd`.";
     }
 }

@@ -69,6 +69,7 @@ internal static class RestoreCommand
             throw new UsageException("--cluster cannot be combined with --data-dir");
         }
         (KeyValueStore state, EtcdOrigin? etcd) = Read(parsed, cancellation);
+        Revision own = state.Revision;
         if (etcd is not null)
         {
             EtcdImport.CheckQuota(state, member.Quota, "--quota-backend-bytes, here and for the members,", ConsoleReporter.Instance);
@@ -79,7 +80,7 @@ internal static class RestoreCommand
         WallTime saved = state.LastStamp.Wall;
         Revision? above = AboveOf(state, parsed);
         string revisions = Continue(state, above, etcd is null ? RevisionAdvance.Past(state.Revision, saved, saved) : null);
-        string next = member.Place(state.Snapshot());
+        string next = member.Place(state.Snapshot(), own, isOfEtcd: etcd is not null, parsed.GetValue(Above));
         Console.WriteLine($"The member begins with {held}.\n{revisions}\n{next}");
         return 0;
     }
