@@ -79,7 +79,8 @@ internal sealed class ApiComposition : IAsyncDisposable
         var health = new HealthEndpoint(queen, options, Paths);
         AdmissionChain admission = AdmissionChain.Standard(new ServiceNetwork(options.ServiceRanges))
             .Behind(new TokenSecrets(tokens, options.Signer.AuthorityPem))
-            .Behind(new NodeWrites(), new RoleEscalation(authorizer, _policy), new SigningRequests(authorizer))
+            .Behind(new NodeWrites(), new RoleEscalation(authorizer, _policy), new SigningRequests(authorizer),
+                new BackupHookRights(authorizer))
             .BehindCheck(new NodeRequests());
         var routes = new ProxyRoutes(storage, store);
         _webhooks = new WebhookClient(storage, routes, _dialer, limits);

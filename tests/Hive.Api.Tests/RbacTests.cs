@@ -48,6 +48,33 @@ public sealed class RbacTests(ApiFixture api) : IClassFixture<ApiFixture>
     }
 
     [Theory]
+    [InlineData("hook-setter", "log", "", "after-backup", "id", HttpStatusCode.Forbidden)]
+    [InlineData("hook-changer", "log", "", "before-backup", "id", HttpStatusCode.Forbidden)]
+    [InlineData("hook-reporter", "status", "/status", "before-backup", "id", HttpStatusCode.Forbidden)]
+    [InlineData("hook-mover", "log", "", "backup-container", "other", HttpStatusCode.Forbidden)]
+    [InlineData("hook-remover", "log", "", "before-backup", null, HttpStatusCode.OK)]
+    [InlineData("hook-timer", "log", "", "backup-timeout", "1m", HttpStatusCode.OK)]
+    [InlineData("hook-runner", "exec", "", "before-backup", "id", HttpStatusCode.OK)]
+    public async Task New_backup_hook_of_an_existing_pod_needs_the_right_to_exec(
+        string name, string right, string path, string annotation, string? value, HttpStatusCode expected)
+    {
+        const string Pods = "/api/v1/namespaces/default/pods";
+        HttpClient user = await UserWithRuleAsync(name,
+            $$"""{"verbs":["create","update"],"apiGroups":[""],"resources":["pods","pods/{{right}}"]}""");
+        JsonNode pod = await ApiFixture.SendAsync(user, HttpMethod.Post, Pods, $$$"""
+            {"metadata":{"name":"{{{name}}}","annotations":{"hive.io/before-backup":"sync"}},
+             "spec":{"containers":[{"name":"db","image":"db"}]}}
+            """, HttpStatusCode.Created);
+        JsonObject notes = pod["metadata"]!["annotations"]!.AsObject();
+        if (value is null) notes.Remove($"hive.io/{annotation}");
+        else notes[$"hive.io/{annotation}"] = value;
+
+        JsonNode answer = await ApiFixture.SendAsync(user, HttpMethod.Put, $"{Pods}/{name}{path}", pod.ToJsonString(), expected);
+
+        Assert.Equal(expected == HttpStatusCode.Forbidden, $"{answer["message"]}".Contains("backup hook", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("poster", "POST", "metadata.name=mine", HttpStatusCode.Forbidden)]
     [InlineData("deleter", "DELETE", "metadata.name=mine", HttpStatusCode.Forbidden)]
     [InlineData("lister", "GET", "metadata.name=mine", HttpStatusCode.OK)]
