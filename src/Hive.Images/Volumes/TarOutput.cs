@@ -18,13 +18,7 @@ internal sealed class TarOutput(Stream archive)
     /// <param name="content">Of a file. If it ends early, zeros follow, because the header has promised the size.</param>
     public void Write(TarItem item, Stream? content = null)
     {
-        if (Extensions(item) is { Length: > 0 } records)
-        {
-            WriteHeader('x', new TarItem(TarItemKind.File, "PaxHeader") { Bytes = records.Length });
-            archive.Write(records);
-            Pad(records.Length);
-        }
-        WriteHeader((char)('0' + (int)item.Kind), item);
+        Begin(item);
         for (long left = item.Bytes; left > 0;)
         {
             Span<byte> part = _buffer.AsSpan(0, (int)Math.Min(left, _buffer.Length));
@@ -35,9 +29,21 @@ internal sealed class TarOutput(Stream archive)
         Pad(item.Bytes);
     }
 
+    /// <summary>Writes the headers of an entry. Its content and <see cref="Pad"/> must follow.</summary>
+    public void Begin(TarItem item)
+    {
+        if (Extensions(item) is { Length: > 0 } records)
+        {
+            WriteHeader('x', new TarItem(TarItemKind.File, "PaxHeader") { Bytes = records.Length });
+            archive.Write(records);
+            Pad(records.Length);
+        }
+        WriteHeader((char)('0' + (int)item.Kind), item);
+    }
+
     public void End() => archive.Write(Zeros);
 
-    private void Pad(long written) => archive.Write(Zeros.AsSpan(0, (int)(-written & (Block - 1))));
+    public void Pad(long written) => archive.Write(Zeros.AsSpan(0, (int)(-written & (Block - 1))));
 
     /// <summary>What the header has no room for.</summary>
     private static byte[] Extensions(TarItem item)
