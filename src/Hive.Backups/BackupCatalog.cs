@@ -7,7 +7,8 @@ namespace Hive.Backups;
 /// <param name="Id">restic's short id. The id of the state is that of the backup.</param>
 internal sealed record BackupPart(string Id, DateTime Time, IReadOnlyList<string> Tags)
 {
-    public const string Mark = "hive", StateTag = "state", IncompleteTag = "incomplete";
+    public const string Mark = "hive", StateTag = "state", IncompleteTag = "incomplete", RepairTag = "repair", DamageTag = "damaged";
+    public const string DamageFile = "problem.txt";
 
     /// <summary>The start of the hash of the cluster's authority. A restored cluster keeps it.</summary>
     public string Cluster => ValuesOf("cluster").FirstOrDefault() ?? "";
@@ -27,6 +28,12 @@ internal sealed record BackupPart(string Id, DateTime Time, IReadOnlyList<string
 
     public bool IsComplete => !Tags.Contains(IncompleteTag);
 
+    /// <summary>True if it was made after a failed check. The many attempts of a repair must not push out older backups.</summary>
+    public bool IsOfRepair => Tags.Contains(RepairTag);
+
+    /// <summary>True if restic has given the part a new id, which no manifest knows.</summary>
+    public bool IsRewritten { get; init; }
+
     public static string[] TagsOf(string cluster, long number, string attempt) =>
         [Mark, $"cluster={cluster}", $"backup={number}", $"attempt={attempt}"];
 
@@ -43,26 +50,43 @@ internal sealed record BackupPart(string Id, DateTime Time, IReadOnlyList<string
 /// <summary>What Hive has written to a repository. A backup exists once its state is there, which is written last.</summary>
 internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
 {
+    private readonly HashSet<string> _ids = [.. parts.Select(part => part.Id)];
+    private readonly ILookup<string, BackupPart> _attempts = parts.ToLookup(part => part.Attempt);
+
     /// <summary>The backups of all clusters. Those of one cluster come oldest first.</summary>
     public IReadOnlyList<BackupPart> Backups { get; } =
         [.. parts.Where(part => part.IsState).OrderBy(part => part.Cluster, StringComparer.Ordinal).ThenBy(part => part.Number)
             .ThenBy(part => part.Time)];
 
+    /// <summary>The snapshots that tell of a failed check. Unlike the record in the store, they outlive the cluster.</summary>
+    public IReadOnlyList<string> DamageMarks { get; } =
+        [.. parts.Where(part => part.Tags.Contains(BackupPart.DamageTag)).Select(part => part.Id)];
+
+    /// <summary>Null without such a mark.</summary>
+    public string? Damage => DamageMarks is [var mark, ..] ? $"`restic dump {mark} {BackupPart.DamageFile}` says why" : null;
+
     /// <summary>Reads the output of <c>restic snapshots --json</c>, and leaves out the snapshots of other programs.</summary>
     public static BackupCatalog Read(string json) => new([.. (JsonNode.Parse(json) as JsonArray ?? []).OfType<JsonObject>()
         .Select(part => new BackupPart($"{part["short_id"]}",
             DateTimeOffset.Parse($"{part["time"]}", CultureInfo.InvariantCulture).UtcDateTime,
-            [.. (part["tags"] as JsonArray ?? []).Select(tag => $"{tag}")]))
-        .Where(part => part.Tags.Contains(BackupPart.Mark) && part is { Cluster.Length: > 0, Number: > 0 })]);
+            [.. (part["tags"] as JsonArray ?? []).Select(tag => $"{tag}")])
+        { IsRewritten = part.ContainsKey("original") })
+        .Where(part => part.Tags.Contains(BackupPart.Mark))
+        .Where(part => part is { Cluster.Length: > 0, Number: > 0 } || part.Tags.Contains(BackupPart.DamageTag))]);
 
     public BackupPart[] Of(string cluster) => [.. Backups.Where(backup => backup.Cluster == cluster)];
 
-    public bool Contains(string id) => parts.Any(part => part.Id == id);
+    public bool Contains(string id) => _ids.Contains(id);
 
-    /// <summary>The parts of a cluster that neither its newest backups nor its newest complete one need.</summary>
-    public string[] Expired(string cluster, int count)
+    /// <summary>True if the copy of one of its volumes is no longer in the repository.</summary>
+    public bool LacksParts(BackupPart backup) => backup.Volumes > backup.Uses.Count(Contains)
+        + _attempts[backup.Attempt].Count(part => part is { IsState: false, IsRewritten: false });
+
+    /// <summary>The parts of a cluster that none of its other backups needs.</summary>
+    /// <param name="expired">The ids of backups.</param>
+    public string[] UnneededWithout(string cluster, string[] expired)
     {
-        BackupPart[] all = Of(cluster), kept = [.. all.TakeLast(count), .. all.Where(backup => backup.IsComplete).TakeLast(1)];
+        BackupPart[] all = Of(cluster), kept = [.. all.Where(backup => !expired.Contains(backup.Id))];
         HashSet<string> attempts = [.. kept.Select(backup => backup.Attempt)], used = [.. kept.SelectMany(backup => backup.Uses)];
         // Parts with a higher number belong to a backup that is being written.
         return [.. parts.Where(part => part.Cluster == cluster && part.Number <= all.LastOrDefault()?.Number

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Api.Admission;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
 using Hive.Objects;
@@ -12,8 +13,8 @@ namespace Hive.Backups;
 /// <summary>Runs the commands that a pod's annotations name for the time before and after its volumes are copied.</summary>
 internal static class BackupHooks
 {
-    public const string Before = "hive.io/before-backup", After = "hive.io/after-backup";
-    public const string Container = "hive.io/backup-container", Timeout = "hive.io/backup-timeout";
+    public const string Before = BackupHookRights.Before, After = BackupHookRights.After;
+    public const string Container = BackupHookRights.Container, Timeout = "hive.io/backup-timeout";
 
     private const int Output = 1, Errors = 2, Status = 3, Channels = 5, KeptCharacters = 300;
 
@@ -42,11 +43,10 @@ internal static class BackupHooks
     {
         StringMap notes = pod.Metadata.Annotations;
         if (notes.Get(hook) is not { } text) return null;
-        string failed = $"{hook} of pod {pod.Metadata.Namespace}/{pod.Metadata.Name} has failed";
         TimeSpan time = BackupLimits.Hook;
         if (notes.Get(Timeout) is { } written && (!Moment.TrySpan(written, out time) || time > BackupLimits.LongStep))
         {
-            return $"{failed}: {Timeout} is \"{written}\", and needs a duration of at most 6h, such as 30m";
+            return $"{Timeout} is \"{written}\", and needs a duration of at most 6h, such as 30m";
         }
         string container = notes.Get(Container) ?? pod.Spec.Containers[0].Name;
         string path = $"/api/v1/namespaces/{pod.Metadata.Namespace}/pods/{pod.Metadata.Name}/exec?stdout=true&stderr=true"
@@ -56,16 +56,15 @@ internal static class BackupHooks
         limit.CancelAfter(time);
         try
         {
-            return await ExecAsync(client, path, limit.Token) is { } problem ? $"{failed}: {TerminalText.Escape(problem)}" : null;
+            return await ExecAsync(client, path, limit.Token) is { } problem ? TerminalText.Escape(problem) : null;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return string.Create(CultureInfo.InvariantCulture,
-                $"{failed}: it took more than {time.TotalSeconds:0} s; {Timeout} allows more");
+            return string.Create(CultureInfo.InvariantCulture, $"it took more than {time.TotalSeconds:0} s; {Timeout} allows more");
         }
         catch (Exception broken) when (broken is IOException or WebSocketException or JsonException)
         {
-            return $"{failed}: {broken.Message}";
+            return broken.Message;
         }
     }
 

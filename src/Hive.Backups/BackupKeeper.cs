@@ -1,12 +1,9 @@
-using System.Text;
-using Hive.Api.Storage;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Queen;
-using Hive.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Backups;
@@ -20,11 +17,13 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
     : IMetricsSource
 {
     public const string AgeMetric = "hive_backup_age_seconds", IntervalMetric = "hive_backup_interval_seconds";
+    public const string VerifiedMetric = "hive_backup_verified_age_seconds", DamagedMetric = "hive_backup_damaged";
 
-    private const int LooksForEachLack = 3, ToldProblems = 5;
+    private const int LooksForEachLack = 3;
 
+    private readonly BackupHistory _history = new();
     private volatile IQueen? _queen;
-    private volatile string _step = "";
+    private volatile string _step = "", _retry = "";
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(IQueen queen, CancellationToken cancellation)
@@ -35,7 +34,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
             for (int looks = 0; ;)
             {
                 await Task.Delay(BackupLimits.LookEvery, TimeProvider.System, cancellation);
-                var order = new Order(queen.Store.Snapshot());
+                BackupOrder order = OrderOf(queen);
                 if (queen.IsRebuilding || !order.IsDue(BackupTime.Of(queen))) looks = 0;
                 else if (queen.Status.Members.Length == 1
                     || looks++ >= LooksForEachLack * await CountLacksAsync(order.Address, cancellation))
@@ -53,13 +52,22 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
 
     public void Write(MetricsText text)
     {
-        if (_queen is not { } queen || new Order(queen.Store.Snapshot()) is not { Address.Kind: not RepositoryKind.None } order) return;
+        if (_queen is not { } queen || OrderOf(queen) is not { Address.Kind: not RepositoryKind.None } order) return;
         text.Gauge(IntervalMetric, "Time between two backups to the repository.", (long)order.Interval.TotalSeconds);
-        text.Gauge("hive_backup_failed", "1 if the last attempt of a backup had a problem.",
-            order is { Status.Problem: not null } && (!order.IsRunning || order.Status.Problem != BackupStatus.Interrupted) ? 1 : 0);
-        if (order.Status.Good?.AgeAt(BackupTime.Of(queen)) is not { } age) return;
-        text.Gauge(AgeMetric, "Age of the last backup that was complete and checked.", (long)age.TotalSeconds);
+        BackupRecords records = order.Records;
+        bool hasFailed = (records.Problem ?? records.Damage?.Problem ?? records.Verification.Problem) is not null;
+        text.Gauge("hive_backup_failed", "1 if the last attempt, check or verification of a backup had a problem.", hasFailed ? 1 : 0);
+        text.Gauge(DamagedMetric, "1 from a failed check until a check of all data has passed.", records.Damage is null ? 0 : 1);
+        WriteAge(AgeMetric, "Age of the last backup that was complete and checked.", records.Status.Good);
+        WriteAge(VerifiedMetric, "Age of the last backup that has passed its verification.", records.Verification.Time);
+
+        void WriteAge(string name, string help, BackupTime? time)
+        {
+            if (time?.AgeAt(BackupTime.Of(queen)) is { } age) text.Gauge(name, help, (long)age.TotalSeconds);
+        }
     }
+
+    private static BackupOrder OrderOf(IQueen queen) => new(queen.Store.Snapshot());
 
     /// <summary>A dead mount blocks a thread, and must not block the queen's stop.</summary>
     private static async Task<bool> ExistsAsync(string path, CancellationToken cancellation)
@@ -76,21 +84,13 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         return await ExistsAsync(address.Text, cancellation) ? lacks + 1 : 3;
     }
 
-    private async Task TakeAsync(IQueen queen, Order order, CancellationToken cancellation)
+    private async Task TakeAsync(IQueen queen, BackupOrder order, CancellationToken cancellation)
     {
-        var now = BackupTime.Of(queen);
-        BackupStatus begun = order.Status with
-        {
-            Credentials = order.Credentials,
-            Request = Math.Max(order.Request, order.Status.Request),
-            Tried = now,
-            // It stays if this queen dies. An earlier problem stays until an attempt has none.
-            Problem = order.Status.Problem ?? BackupStatus.Interrupted,
-        };
-        _step = "opening the repository";
+        BackupStatus begun = order.Records.Status.Begin(order.Credentials, order.Request, BackupTime.Of(queen));
+        Tell("opening the repository");
         if (await BackupLease.TryTakeAsync(queen, order.Seen, begun, Told(), cancellation) is not { } lease) return;
         using var work = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task<BackupStatus> attempt = AttemptAsync(queen, order, begun, work.Token);
+        Task<BackupStatus> attempt = AttemptAsync(queen, order, lease, begun, work.Token);
         try
         {
             await AccompanyAsync(queen, order, lease, attempt, cancellation);
@@ -107,52 +107,57 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
     }
 
     /// <summary>Returns when the attempt has ended, or must end. So correcting the setting or the Secret ends one that hangs.</summary>
-    private async Task AccompanyAsync(IQueen queen, Order order, BackupLease lease, Task attempt, CancellationToken cancellation)
+    private async Task AccompanyAsync(IQueen queen, BackupOrder order, BackupLease lease, Task attempt, CancellationToken cancellation)
     {
         string told = Told();
         while (await Task.WhenAny(attempt, Task.Delay(BackupLimits.LookEvery, TimeProvider.System, cancellation)) != attempt)
         {
             cancellation.ThrowIfCancellationRequested();
-            var now = new Order(queen.Store.Snapshot());
-            if (now.Address != order.Address || now.Credentials != order.Credentials || !await lease.RenewAsync(cancellation)) return;
+            BackupOrder now = OrderOf(queen);
+            if (now.Address != order.Address || now.Credentials != order.Credentials || now.IsCancelled("")) return;
+            if (!await lease.RenewAsync(cancellation)) return;
             if (Told() != told) await lease.TellAsync(told = Told(), cancellation);
         }
     }
 
-    private string Told() => $"{self.Name}: {_step}";
+    private void Tell(string step) => (_step, _retry) = (step, "");
+
+    private string Told() => $"{self.Name}: {_step}{_retry}";
 
     /// <summary>Never fails, so that no repository can stop the queen.</summary>
-    private async Task<BackupStatus> AttemptAsync(IQueen queen, Order order, BackupStatus begun, CancellationToken cancellation)
+    private async Task<BackupStatus> AttemptAsync(
+        IQueen queen, BackupOrder order, BackupLease lease, BackupStatus begun, CancellationToken cancellation)
     {
         BackupRun? run = null;
+        BackupAttempt? attempt = null;
         Exception? bug = null;
-        string? failure = null;
+        List<string> problems = [];
         try
         {
             SavedState Live() => new(queen.Store.Snapshot(), codec);
             using Restic restic = await OpenAsync(order.Address, Live(), cancellation);
             using var client = new KubernetesClient(new QueenPool([new Uri($"https://{self.Api}")], credentials));
-            run = new BackupRun(
-                new BackupRepository(restic), new CurrentCluster(cluster, queen).Read().Cluster, client, Live, step => _step = step);
-            await run.RunAsync(begun.Tried!, order.Settings.Get(SettingTable.BackupsKept), cancellation);
+            run = new BackupRun(new BackupRepository(restic), new CurrentCluster(cluster, queen).Read().Cluster, client, Live, Tell);
+            attempt = new BackupAttempt(restic, lease, _history, begun, () => OrderOf(queen), Tell);
+            await attempt.RunAsync(run, cancellation);
+        }
+        catch (Exception) when (cancellation.IsCancellationRequested)
+        {
+            problems.Add(OrderOf(queen).IsCancelled("") ? BackupStatus.Cancelled : BackupStatus.Interrupted);
         }
         catch (Exception thrown)
         {
-            failure = cancellation.IsCancellationRequested ? BackupStatus.Interrupted : Explain(thrown.Message, order.Address);
-            bug = cancellation.IsCancellationRequested || thrown is BackupException or IOException or UnauthorizedAccessException
-                ? null
-                : thrown;
+            problems.Add(Explain(thrown.Message, order.Address));
+            bug = thrown is BackupException or IOException or UnauthorizedAccessException ? null : thrown;
         }
-        string[] problems = [.. new[] { failure }.OfType<string>(), .. run?.Problems ?? []];
+        problems.AddRange([.. run?.Problems ?? [], .. attempt?.Problems ?? []]);
         if (run?.Id is { } id) log.BackupWritten(id, order.Address.Text);
         foreach (string problem in problems) log.BackupFailed(bug, order.Address.Text, problem);
-        string more = problems.Length > ToldProblems ? $"; its log has {problems.Length - ToldProblems} more problems" : "";
-        BackupStatus ended = begun with
+        return (attempt?.Status ?? begun) with
         {
-            Written = run?.Id is null ? begun.Written : begun.Tried,
-            Problem = problems.Length == 0 ? null : $"on {self.Name}: {string.Join("; ", problems.Take(ToldProblems))}{more}",
+            Earlier = null,
+            Problem = problems.Count == 0 ? null : $"on {self.Name}: {BackupStatus.Summary(problems)}",
         };
-        return run is { IsGood: true } ? ended with { Good = begun.Tried, Id = run.Id } : ended;
     }
 
     private static string Explain(string problem, RepositoryAddress address) =>
@@ -175,35 +180,6 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         PrivateFiles.CreateFolder(snapshots);
         FileTree.Delete(folder);
         PrivateFiles.CreateFolder(folder);
-        return new Restic(access, folder);
-    }
-
-    /// <summary>What one state of the store says about backups.</summary>
-    private sealed class Order(StoreSnapshot state)
-    {
-        private static readonly byte[] SecretKey = Encoding.UTF8.GetBytes(
-            KindOf<Secret>.Definition.StorageKey(RepositoryAccess.SecretNamespace, RepositoryAccess.SecretName));
-
-        public ClusterSettings Settings { get; } = StoredSettings.Read(state);
-
-        public RepositoryAddress Address => Settings.Get(SettingTable.BackupRepository);
-
-        public TimeSpan Interval => TimeSpan.FromSeconds(Settings.Get(SettingTable.BackupEvery));
-
-        public BackupStatus Status =>
-            BackupStatus.For(Address.Text, BackupStatus.Read((state.Get(BackupStatus.Key)?.Value ?? default).Span));
-
-        public Revision Seen => RevisionOf(BackupStatus.Key);
-
-        public long Credentials => RevisionOf(SecretKey).Value;
-
-        public long Request => RevisionOf(BackupStatus.RequestKey).Value;
-
-        public bool IsRunning => state.Get(BackupStatus.RunningKey) is not null;
-
-        public bool IsDue(BackupTime now) =>
-            Address.Kind != RepositoryKind.None && !IsRunning && Status.IsDue(Credentials, Request, Interval, now);
-
-        private Revision RevisionOf(byte[] key) => state.Get(key)?.ModRevision ?? Revision.Zero;
+        return new Restic(access, folder) { Retrying = line => _retry = $"; {line}" };
     }
 }

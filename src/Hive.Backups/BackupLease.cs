@@ -1,4 +1,5 @@
 using System.Text;
+using Hive.Api.Storage;
 using Hive.Queen;
 using Hive.Store;
 
@@ -41,20 +42,35 @@ internal sealed class BackupLease
 
     public Task TellAsync(string step, CancellationToken cancellation) => WriteAsync([IsHeld], [Put(step)], cancellation);
 
+    /// <summary>Writes a key, unless the right is lost. Tries until the store answers.</summary>
+    /// <param name="value">Null deletes the key.</param>
+    public Task SetAsync(byte[] key, byte[]? value, CancellationToken cancellation) =>
+        InsistAsync([value is null ? new DeleteOperation(key) : new PutOperation(key, value)], cancellation);
+
     /// <summary>Writes the result and gives up the right, unless it is lost already. Tries until the store answers.</summary>
     public async Task EndAsync(BackupStatus status, CancellationToken cancellation)
     {
-        Operation[] writes = [new PutOperation(BackupStatus.Key, status.ToJson()), new DeleteOperation(BackupStatus.RunningKey)];
+        byte[] cancellations = BackupStatus.CancelKey("");
+        Operation[] writes =
+        [
+            new PutOperation(BackupStatus.Key, status.ToJson()), new DeleteOperation(BackupStatus.RunningKey),
+            new DeleteOperation(cancellations, KeySpace.End(cancellations)),
+        ];
         try
         {
-            while (await WriteAsync([IsHeld], writes, cancellation) is null)
-            {
-                await Task.Delay(BackupLimits.LookEvery, TimeProvider.System, cancellation);
-            }
+            await InsistAsync(writes, cancellation);
         }
         catch (OperationCanceledException)
         {
             // The lease expires, and the status then says that the backup was interrupted.
+        }
+    }
+
+    private async Task InsistAsync(Operation[] writes, CancellationToken cancellation)
+    {
+        while (await WriteAsync([IsHeld], writes, cancellation) is null)
+        {
+            await Task.Delay(BackupLimits.LookEvery, TimeProvider.System, cancellation);
         }
     }
 

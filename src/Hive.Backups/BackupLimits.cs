@@ -11,6 +11,18 @@ internal static class BackupLimits
 
     public const int FreePercent = 15;
 
+    /// <summary>The check after each backup reads the next of this many parts of the repository's data.</summary>
+    public const int CheckParts = 20;
+
+    /// <summary>
+    /// How often restic may fail to see the repository, in its first command and in later ones. It doubles its
+    /// pauses from a second on, and would go on for 15 minutes, even with a wrong key or a missing bucket.
+    /// </summary>
+    public const int FirstOpenTries = 2, LaterOpenTries = 7;
+
+    /// <summary>For the second hooks of a namespace whose time is up.</summary>
+    public static readonly TimeSpan Overtime = TimeSpan.FromMinutes(1);
+
     /// <summary>How often a queen looks whether something is due.</summary>
     public static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(2);
 

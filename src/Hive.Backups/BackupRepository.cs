@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Objects;
 using Hive.Platform;
@@ -9,9 +10,6 @@ namespace Hive.Backups;
 /// <summary>Hive's backups in a restic repository. Reading takes no lock, so it needs no right to write.</summary>
 internal sealed class BackupRepository(Restic restic)
 {
-    /// <summary>Each check reads this random part of all data, and the whole structure.</summary>
-    private const string CheckedData = "5%";
-
     public RepositoryAddress Address => restic.Address;
 
     /// <summary>A private folder, which is deleted after the work. The state of a backup lies there.</summary>
@@ -29,6 +27,10 @@ internal sealed class BackupRepository(Restic restic)
     public async Task<BackupCatalog> ListAsync(CancellationToken cancellation) =>
         BackupCatalog.Read(await restic.RunAsync(["snapshots", "--json", "--no-lock"], BackupLimits.Silence, cancellation));
 
+    /// <summary>Returns a warning if restic is too old, or null.</summary>
+    public async Task<string?> JudgeResticAsync(CancellationToken cancellation) =>
+        ResticWords.AgeWarning(await restic.RunAsync(["version"], BackupLimits.Silence, cancellation));
+
     /// <summary>Creates the repository if there is none, and removes the locks of processes that have died.</summary>
     public async Task<BackupCatalog> PrepareAsync(CancellationToken cancellation)
     {
@@ -36,9 +38,9 @@ internal sealed class BackupRepository(Restic restic)
         {
             await restic.RunAsync(["unlock"], BackupLimits.Silence, cancellation);
         }
-        catch (BackupException failure) when (failure.Message.Contains("Is there a repository at", StringComparison.Ordinal))
+        catch (BackupException failure) when (ResticWords.FindsNoRepository(failure.Message))
         {
-            // restic asks this after any failure to see its file. It never initialises a repository twice.
+            // restic never initialises a repository twice, and this command tells at once why a server refuses.
             await restic.RunAsync(["init"], BackupLimits.Silence, cancellation);
         }
         return await ListAsync(cancellation);
@@ -74,8 +76,33 @@ internal sealed class BackupRepository(Restic restic)
             [.. Backup(tags), BackupManifest.FileName, BackupManifest.StateName], BackupLimits.LongStep, cancellation)).Id;
     }
 
-    public Task CheckAsync(CancellationToken cancellation) =>
-        restic.RunAsync(["check", "--quiet", $"--read-data-subset={CheckedData}"], BackupLimits.LongStep, cancellation);
+    /// <summary>Reads the whole structure, and data. restic assigns each of its files to a part by the file's name.</summary>
+    /// <param name="part">From 1 to <see cref="BackupLimits.CheckParts"/>. Null for all data.</param>
+    public Task CheckAsync(int? part, CancellationToken cancellation) => restic.RunAsync(
+        ["check", "--quiet", part is null ? "--read-data" : $"--read-data-subset={part}/{BackupLimits.CheckParts}"],
+        BackupLimits.LongStep * (part is null ? BackupLimits.CheckParts : 1), cancellation);
+
+    /// <summary>Writes one of <see cref="BackupCatalog.DamageMarks"/>, unless there is one. Returns why that has failed, or null.</summary>
+    public async Task<string?> TryMarkDamageAsync(string problem, CancellationToken cancellation)
+    {
+        try
+        {
+            if ((await ListAsync(cancellation)).DamageMarks.Count > 0) return null;
+            await WriteVolumeAsync(BackupPart.DamageFile, [BackupPart.Mark, BackupPart.DamageTag],
+                (to, token) => to.WriteAsync(Encoding.UTF8.GetBytes(problem + "\n"), token).AsTask(), _ => { }, cancellation);
+            return null;
+        }
+        catch (BackupException refused)
+        {
+            return $"the repository cannot be marked as damaged: {refused.Message}";
+        }
+    }
+
+    public async Task ClearDamageAsync(CancellationToken cancellation)
+    {
+        if ((await ListAsync(cancellation)).DamageMarks is not { Count: > 0 } marks) return;
+        await restic.RunAsync(["forget", "--quiet", .. marks], BackupLimits.Silence, cancellation);
+    }
 
     /// <summary>Deletes parts, and frees their room.</summary>
     public Task ForgetAsync(string[] ids, CancellationToken cancellation) =>

@@ -7,7 +7,7 @@ using Hive.Platform.Certificates;
 
 namespace Hive.Backups;
 
-/// <summary>One attempt to write a backup: the volumes, then the state with the keys, then a check, then the expiry of old ones.</summary>
+/// <summary>Stores one backup: the volumes, and then the state with the keys.</summary>
 /// <param name="live">Returns the present state.</param>
 /// <param name="tell">Receives the present step.</param>
 internal sealed class BackupRun(
@@ -18,19 +18,20 @@ internal sealed class BackupRun(
     /// <summary>Null until the backup is stored.</summary>
     public string? Id { get; private set; }
 
-    /// <summary>True once the backup is stored, complete and checked.</summary>
-    public bool IsGood { get; private set; }
+    /// <summary>The value of <see cref="BackupPart.Cluster"/>.</summary>
+    public string Owner => field ??= BackupRepository.ClusterOf(File.ReadAllText(_certificates.AuthorityFile));
 
     /// <summary>Why the backup is incomplete.</summary>
     public List<string> Problems { get; } = [];
 
-    /// <param name="count">How many backups stay.</param>
+    /// <param name="isOfRepair">See <see cref="BackupPart.IsOfRepair"/>.</param>
     /// <exception cref="BackupException">A step has failed without which the next ones cannot run.</exception>
-    public async Task RunAsync(BackupTime now, int count, CancellationToken cancellation)
+    public async Task<(string Id, BackupManifest Manifest)> RunAsync(
+        BackupCatalog catalog, BackupTime now, bool isOfRepair, CancellationToken cancellation)
     {
-        string owner = BackupRepository.ClusterOf(await File.ReadAllTextAsync(_certificates.AuthorityFile, cancellation));
-        BackupPart? last = (await repository.PrepareAsync(cancellation)).Of(owner).LastOrDefault();
-        string[] tags = BackupPart.TagsOf(owner, (last?.Number ?? 0) + 1, RandomNumberGenerator.GetHexString(12, lowercase: true));
+        BackupPart? last = catalog.Of(Owner).LastOrDefault();
+        string[] tags = BackupPart.TagsOf(Owner, (last?.Number ?? 0) + 1, RandomNumberGenerator.GetHexString(12, lowercase: true));
+        if (isOfRepair) tags = [.. tags, BackupPart.RepairTag];
 
         tell("taking a snapshot of the state");
         SavedState state = live();
@@ -42,7 +43,7 @@ internal sealed class BackupRun(
         Problems.AddRange(volumes.Problems);
 
         tell("sending the state and the keys");
-        VolumeCopy[] earlier = await EarlierCopiesAsync(last, volumes.Missing, cancellation);
+        VolumeCopy[] earlier = await EarlierCopiesAsync(catalog, last, volumes.Missing, cancellation);
         var manifest = new BackupManifest(BackupManifest.NewestLevel, now,
             JsonNode.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
             cluster.AuditPolicyFile is { } policy ? await File.ReadAllTextAsync(policy, cancellation) : null, keys,
@@ -50,17 +51,7 @@ internal sealed class BackupRun(
         Id = await repository.WriteStateAsync(manifest,
             [.. tags, .. BackupPart.StateTagsOf(manifest.Volumes.Count, Problems.Count == 0, earlier.Select(copy => copy.Part))],
             cancellation);
-
-        tell("checking the repository");
-        await repository.CheckAsync(cancellation);
-        BackupCatalog catalog = await repository.ListAsync(cancellation);
-        Problems.AddRange(manifest.Volumes.Where(copy => !catalog.Contains(copy.Part))
-            .Select(copy => $"{copy}: another program has deleted its copy {copy.Part} from the repository"));
-        IsGood = Problems.Count == 0;
-
-        if (catalog.Expired(owner, count) is not { Length: > 0 } expired) return;
-        tell("deleting old backups");
-        await repository.ForgetAsync(expired, cancellation);
+        return (Id, manifest);
     }
 
     private Dictionary<string, string> ReadKeys()
@@ -75,10 +66,20 @@ internal sealed class BackupRun(
 
     /// <summary>Without them, the last copy of a volume would expire while its node is broken.</summary>
     private async Task<VolumeCopy[]> EarlierCopiesAsync(
-        BackupPart? last, List<PersistentVolumeClaim> claims, CancellationToken cancellation)
+        BackupCatalog catalog, BackupPart? last, List<PersistentVolumeClaim> claims, CancellationToken cancellation)
     {
         if (last is null || claims.Count == 0) return [];
-        BackupManifest before = await repository.ReadManifestAsync(last.Id, cancellation);
-        return [.. claims.Select(claim => before.Find(claim.Namespace, claim.Name)).OfType<VolumeCopy>()];
+        try
+        {
+            BackupManifest before = await repository.ReadManifestAsync(last.Id, cancellation);
+            return [.. claims.Select(claim => before.Find(claim.Namespace, claim.Name)).OfType<VolumeCopy>()
+                .Where(copy => catalog.Contains(copy.Part))];
+        }
+        catch (BackupException unreadable) when (unreadable.IsOfData)
+        {
+            // A damaged backup must not prevent the next one.
+            Problems.Add($"no copies were taken over from the backup {last.Id}: {unreadable.Message}");
+            return [];
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Backups;
 
@@ -12,14 +13,26 @@ namespace Hive.Backups;
 /// <param name="Good">When the last backup began that was complete and checked.</param>
 /// <param name="Id">The id of the backup at <paramref name="Good"/>.</param>
 /// <param name="Problem">What has gone wrong in the last attempt.</param>
+/// <param name="Earlier">While an attempt runs: the problem of the one before it.</param>
+/// <param name="Opened">When the last attempt began that could open the repository.</param>
+/// <param name="CheckedPart">The part of the data that has last passed its check, from 1 on.</param>
+/// <param name="Warning">What is wrong with restic or the password, but lets backups go on.</param>
+/// <param name="Emptied">The volumes that have become empty, each with its last backup that has data.</param>
+/// <param name="Account">The first lines of the account of the backup at <paramref name="Written"/>.</param>
+/// <param name="LeftOut">How many claims that backup has left out.</param>
 internal sealed record BackupStatus(
     string Repository, long Credentials = 0, long Request = 0, BackupTime? Tried = null, BackupTime? Written = null,
-    BackupTime? Good = null, string? Id = null, string? Problem = null)
+    BackupTime? Good = null, string? Id = null, string? Problem = null, string? Earlier = null, BackupTime? Opened = null,
+    int CheckedPart = 0, string? Warning = null, string? Emptied = null, string? Account = null, int LeftOut = 0)
 {
     public const string Prefix = "/hive/backup/";
 
     /// <summary>The problem of an attempt that has not ended by itself.</summary>
     public const string Interrupted = "it was interrupted, because its queen stopped, or the repository or its Secret was changed";
+
+    public const string Cancelled = "it was cancelled with `hive backup cancel`", CancelPrefix = Prefix + "cancel/";
+
+    private const int ToldProblems = 5, ToldClaims = 100;
 
     public static readonly byte[] Key = Encoding.UTF8.GetBytes(Prefix + "status");
 
@@ -29,18 +42,12 @@ internal sealed record BackupStatus(
     /// <summary>Exists, with a lease, while a queen makes a backup. The value says what it does.</summary>
     public static readonly byte[] RunningKey = Encoding.UTF8.GetBytes(Prefix + "running");
 
-    /// <summary>Null without a record. Only a write through the etcd port can damage it, and the next backup then replaces it.</summary>
-    public static BackupStatus? Read(ReadOnlySpan<byte> json)
-    {
-        try
-        {
-            return json.IsEmpty ? null : JsonSerializer.Deserialize(json, BackupJson.Default.BackupStatus);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    /// <summary>A write of this key ends the turn of a namespace in the running attempt. With no namespace, it ends the attempt.</summary>
+    public static byte[] CancelKey(string space) => Encoding.UTF8.GetBytes(CancelPrefix + space);
+
+    /// <summary>Joins the first few, so that the record stays small.</summary>
+    public static string Summary(IReadOnlyList<string> problems) => string.Join("; ", problems.Take(ToldProblems))
+        + (problems.Count > ToldProblems ? $"; and {problems.Count - ToldProblems} more" : "");
 
     /// <summary>The status for the repository of the settings. The backups in another one do not count.</summary>
     public static BackupStatus For(string repository, BackupStatus? stored) =>
@@ -54,6 +61,29 @@ internal sealed record BackupStatus(
         return credentials != Credentials
             || Tried?.IsWithin(interval < BackupLimits.RetryAfter ? interval : BackupLimits.RetryAfter, now) != true;
     }
+
+    /// <summary>The status during an attempt. Its problem stays if the queen dies.</summary>
+    public BackupStatus Begin(long credentials, long request, BackupTime now) => this with
+    {
+        Credentials = credentials,
+        Request = Math.Max(request, Request),
+        Tried = now,
+        Problem = Interrupted,
+        Earlier = Problem,
+    };
+
+    /// <summary>Whether the last attempt could open the repository. Queens of earlier releases note only what they have stored.</summary>
+    public bool HasOpened() => Opened == Tried || Written == Tried;
+
+    /// <summary>The status once the running attempt has stored its backup.</summary>
+    public BackupStatus Stored(string id, ClaimAccount account)
+    {
+        string lines = string.Join('\n', account.Lines().Take(1 + ToldClaims))
+            + (account.Entries.Count > ToldClaims ? $"\n  `hive backup list {id}` shows the others" : "");
+        return this with { Written = Tried, Account = lines.Length > 0 ? lines : null, LeftOut = account.LeftOut.Count() };
+    }
+
+    public int NextPart() => (CheckedPart % BackupLimits.CheckParts) + 1;
 
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, BackupJson.Default.BackupStatus);
 }

@@ -14,8 +14,9 @@ internal sealed class HelperProcess : IAsyncDisposable
     private readonly Queue<string> _lastLines = new();
     private readonly Task _errors;
 
+    /// <param name="hear">Gets each line of standard error, and returns whether <see cref="Errors"/> keeps it.</param>
     /// <exception cref="BackupException">The program cannot be started.</exception>
-    public HelperProcess(ProcessStartInfo start)
+    public HelperProcess(ProcessStartInfo start, Func<string, bool>? hear = null)
     {
         (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (true, true, true);
         start.Environment.Remove("NOTIFY_SOCKET");
@@ -27,7 +28,7 @@ internal sealed class HelperProcess : IAsyncDisposable
         {
             throw new BackupException(refused.Message);
         }
-        _errors = KeepErrorsAsync();
+        _errors = KeepErrorsAsync(hear);
         OfferToKiller();
     }
 
@@ -81,13 +82,14 @@ internal sealed class HelperProcess : IAsyncDisposable
         _process.Dispose();
     }
 
-    private async Task KeepErrorsAsync()
+    private async Task KeepErrorsAsync(Func<string, bool>? hear)
     {
         using StreamReader errors = _process.StandardError;
         while (await errors.ReadLineAsync() is { } line)
         {
             // Go prints a trace below some errors, in lines that are indented or are the name of a function.
             if (line.StartsWith('\t') || !line.Trim().Contains(' ', StringComparison.Ordinal)) continue;
+            if (hear?.Invoke(line) == false) continue;
             lock (_lastLines)
             {
                 _lastLines.Enqueue(TerminalText.Escape(line[..Math.Min(line.Length, LongestLine)].Trim()));

@@ -43,10 +43,12 @@ internal static class VerifiedSnapshot
     /// <summary>Why the disk cannot take a snapshot. Null if it can. The queen needs room for its own snapshot and log too.</summary>
     public static string? Shortage(DiskSpace disk, long bytes)
     {
-        long reserve = Math.Max(2 * bytes, Math.Min(disk.Bytes / 100 * BackupLimits.FreePercent, BackupLimits.FreeBytes));
+        long reserve = Math.Max(2 * bytes, ReserveOf(disk));
         return disk.AvailableBytes - bytes >= reserve ? null : string.Create(CultureInfo.InvariantCulture,
             $"a snapshot of {bytes >> 20} MiB would leave less than {reserve >> 20} MiB of the disk; free some space there");
     }
+
+    public static long ReserveOf(DiskSpace disk) => Math.Min(disk.Bytes / 100 * BackupLimits.FreePercent, BackupLimits.FreeBytes);
 
     /// <summary>Runs in another process, because a second store would halve the memory that the queen has for its own.</summary>
     private static async Task VerifyAsync(StoreSnapshot state, string file, CancellationToken cancellation)

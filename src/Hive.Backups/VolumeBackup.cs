@@ -16,6 +16,8 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     /// <summary>The pods whose first hook has run and whose second has not, by UID, each with the failure of the first.</summary>
     private readonly Dictionary<string, (Pod Pod, string? Problem)> _prepared = [];
 
+    private readonly NamespaceTurns _turns = new(() => new BackupOrder(live().Snapshot));
+
     /// <summary>The decision on each claim, by its UID.</summary>
     private readonly Dictionary<string, (PersistentVolumeClaim Claim, BackupChoice Choice)> _choices = [];
 
@@ -41,7 +43,8 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
                 (PersistentVolumeClaim claim, PersistentVolume volume) = all[at];
                 string step = $"volume {at + 1} of {all.Count}, {claim.Namespace}/{claim.Name}";
                 tell(step);
-                string? problem = await PrepareAsync(claim, cancellation) ?? await CopyAsync(claim, volume, tags, step, cancellation);
+                string? problem = await PrepareAsync(claim, cancellation)
+                    ?? await _turns.RunAsync(claim.Namespace, token => CopyAsync(claim, volume, tags, step, token), null, cancellation);
                 if (problem is not null) NoteFailure(claim, problem);
                 await ReleaseAsync(pod => !all.Skip(at + 1).Any(later => Uses(pod, later.Claim)), cancellation);
             }
@@ -77,11 +80,12 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     /// <summary>Runs the first hook of each pod of the claim, once for all its claims. Returns the failure of one.</summary>
     private async Task<string?> PrepareAsync(PersistentVolumeClaim claim, CancellationToken cancellation)
     {
+        if (_turns.EndOf(claim.Namespace) is { } end) return end;
         foreach (Pod pod in live().All<Pod>(claim.Namespace).Where(pod => Uses(pod, claim) && BackupHooks.AppliesTo(pod)).ToArray())
         {
             if (_prepared.TryAdd(pod.Metadata.Uid, (pod, null)))
             {
-                _prepared[pod.Metadata.Uid] = (pod, await BackupHooks.RunAsync(client, pod, BackupHooks.Before, cancellation));
+                _prepared[pod.Metadata.Uid] = (pod, await RunHookAsync(pod, BackupHooks.Before, cancellation));
             }
             if (_prepared[pod.Metadata.Uid].Problem is { } problem) return problem;
         }
@@ -92,9 +96,25 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     {
         foreach (Pod pod in _prepared.Values.Select(one => one.Pod).Where(isDone).ToArray())
         {
-            if (await BackupHooks.RunAsync(client, pod, BackupHooks.After, cancellation) is { } problem) Problems.Add(problem);
+            if (await RunHookAsync(pod, BackupHooks.After, cancellation) is { } problem) Problems.Add(problem);
             _prepared.Remove(pod.Metadata.Uid);
         }
+    }
+
+    /// <summary>Returns why the hook has failed, or null.</summary>
+    private async Task<string?> RunHookAsync(Pod pod, string hook, CancellationToken cancellation)
+    {
+        if (!pod.Metadata.Annotations.ContainsKey(hook)) return null;
+        string name = $"{hook} of pod {pod.Namespace}/{pod.Name}";
+        tell($"running {name}; `hive backup cancel {pod.Namespace}` ends the wait");
+        string? problem = hook == BackupHooks.Before
+            ? await _turns.RunAsync(pod.Namespace, Run, Withdrawal, cancellation)
+            : await _turns.FinishAsync(pod.Namespace, Run, cancellation);
+        return problem is null ? null : $"{name} has failed: {problem}";
+
+        Task<string?> Run(CancellationToken token) => BackupHooks.RunAsync(client, pod, hook, token);
+        string? Withdrawal() =>
+            live().Find<Pod>(pod.Namespace, pod.Name)?.Metadata.Annotations.ContainsKey(hook) == true ? null : "it was removed";
     }
 
     private void Note(PersistentVolumeClaim claim, BackupChoice choice) => _choices[claim.Metadata.Uid] = (claim, choice);

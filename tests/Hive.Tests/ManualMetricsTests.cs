@@ -21,6 +21,7 @@ public sealed partial class ManualMetricsTests
         string password = Path.Combine(cluster.Folder, "password");
         await File.WriteAllTextAsync(password, "open sesame");
         (await cluster.HiveAsync("config", "set", "snapshotQueens", "all")).Must();
+        (await cluster.HiveAsync("config", "set", "backupVerifyEvery", "7d")).Must();
         (await cluster.HiveAsync("backup", "enable", Path.Combine(cluster.Folder, "repository"), "--password-file", password)).Must();
         using var http = new HttpClient(ClientHandlers.Create(cluster.Profile.LoadCredentials()));
         Uri store = new($"https://{cluster.EtcdAddress("queen-1")}/metrics"), api = new(cluster.Api("queen-1"), "/metrics");

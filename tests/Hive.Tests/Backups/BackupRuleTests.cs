@@ -55,8 +55,75 @@ public sealed class BackupRuleTests
             new("foreign", default, [.. BackupPart.TagsOf("other", 1, "f"), BackupPart.StateTag]),
         ];
 
-        Assert.Equal(["s1", "v1", "s3", "v3", "orphan"], new BackupCatalog(parts).Expired("own", 1));
+        var catalog = new BackupCatalog(parts);
+        string[] expired =
+            BackupExpiry.Expired([.. catalog.Of("own").Select(one => new BackupFacts(one.Id, one.IsComplete, []))], 1, false);
+
+        Assert.Equal(["s1", "v1", "s3", "v3", "orphan"], catalog.UnneededWithout("own", expired));
+        Assert.DoesNotContain(catalog.Backups, catalog.LacksParts);
+        catalog = new BackupCatalog([.. parts.Where(part => part.Id != "carried")]);
+        Assert.Equal(["s3", "s4"], catalog.Backups.Where(catalog.LacksParts).Select(backup => backup.Id));
     }
+
+    [Fact]
+    public void Attempt_whose_queen_dies_does_not_give_the_problem_of_the_one_before()
+    {
+        BackupStatus begun = new BackupStatus("/r", Problem: "a hook has failed").Begin(0, 0, At(0, 0));
+        var running = new BackupRecords(begun, "copying", null, new Verification("/r"));
+
+        Assert.Equal("a hook has failed", running.Problem);
+        Assert.Equal(BackupStatus.Interrupted, (running with { Step = null }).Problem);
+    }
+
+    [Fact]
+    public void Checks_read_each_part_in_turn() => Assert.Equal(
+        [.. Enumerable.Range(1, 20), 1], Enumerable.Range(0, 21).Select(part => new BackupStatus("/r", CheckedPart: part).NextPart()));
+
+    [Fact]
+    public void Verification_is_due_after_its_interval_or_a_failure()
+    {
+        Verification passed = new Verification("/r").After("a", At(0, 0), []), failed = passed.After("b", At(1, 1), ["no room"]);
+
+        Assert.False(passed.IsDue(Day, At(23, 23)));
+        Assert.True(passed.IsDue(Day, At(24, 24)));
+        Assert.True(failed.IsDue(Day, At(2, 2)));
+        Assert.False(failed.IsDue(TimeSpan.Zero, At(24, 24)));
+        Assert.Equal(("a", "b"), (failed.Passed, failed.Failed));
+    }
+
+    [Fact]
+    public void Backup_without_an_account_tells_its_empty_and_failed_copies()
+    {
+        static VolumeCopy Copy(string claim, long bytes) => new("shop", claim, "node", "part", bytes, default, "Delete");
+        var manifest = new BackupManifest(
+            1, At(0, 0), [], null, new Dictionary<string, string>(), [Copy("a", 2560), Copy("ab", 4608)], ["shop/ab: its node is away"]);
+
+        Assert.Equal([new("shop", "a", 0), new("shop", "ab", 4608, true)], BackupHistory.CopiesOf(manifest).Select(copy => copy.Facts));
+    }
+
+    [Theory]
+    [InlineData("51200A", "")]
+    [InlineData("FFFE5100", "")]
+    [InlineData("47F665", "47EFBFBD65")]
+    [InlineData("5100F6", "5100EFBFBD 51")]
+    [InlineData("0051", "")]
+    public void Password_is_tried_as_it_is_and_then_as_an_earlier_release_changed_it(string file, string changed) => Assert.Equal(
+        $"{file} {changed}".Trim().Split(' '), RepositoryPassword.FormsOf(Convert.FromHexString(file)).Select(Convert.ToHexString));
+
+    [Theory]
+    [InlineData("restic 0.9.6 compiled with go1.12.12 on linux/amd64", true)]
+    [InlineData("restic 0.12.1-dev (compiled manually)", true)]
+    [InlineData("restic 0.14.0 compiled with go1.19.8 on linux/amd64", false)]
+    [InlineData("restic 0.18.1 (2c4a49a-dirty) compiled with go1.25.1 on linux/amd64", false)]
+    public void Restic_below_the_documented_release_gives_a_warning(string output, bool warns) =>
+        Assert.Equal(warns, ResticWords.AgeWarning(output) is not null);
+
+    [Theory]
+    [InlineData("Stat(<config/>) returned error, retrying after 986.714167ms: Stat: The specified bucket does not exist", false)]
+    [InlineData("unable to create lock in backend: repository is already locked by PID 355", false)]
+    [InlineData("pack 57dcb036: does not exist Fatal: repository contains errors", true)]
+    public void Only_a_failure_in_an_open_repository_casts_doubt_on_its_data(string errors, bool isOfData) =>
+        Assert.Equal(isOfData, !ResticWords.FailedToOpen(errors));
 
     [Fact]
     public void Snapshots_of_other_programs_are_no_backups() => Assert.Empty(BackupCatalog.Read("""
@@ -98,7 +165,7 @@ public sealed class BackupRuleTests
     {
         Assert.True(RepositoryAddress.TryRead(text, out RepositoryAddress? address));
         var access = new RepositoryAccess(
-            address, entries.Split(' ', StringSplitOptions.RemoveEmptyEntries).ToDictionary(e => e, _ => "x"));
+            address, entries.Split(' ', StringSplitOptions.RemoveEmptyEntries).ToDictionary(e => e, _ => "x"u8.ToArray()));
 
         Assert.Contains(problem, access.Problem(hasOwnSsh: false), StringComparison.Ordinal);
     }

@@ -70,6 +70,7 @@ public sealed class RepositoryTests
         await KubectlAsync("wait", @"--for=jsonpath={.metadata.annotations.hive\.io/used}=true", "pv", "--all", "--timeout=100s");
         await InPodAsync("echo first >/data/rows");
         await HiveAsync("config", "set", "backupsKept", "1");
+        await BackedUpCluster.QuickRepositoryAtAsync(repository);
 
         await HiveAsync("backup", "enable", repository, "--password-file", await PasswordAsync(cluster));
 
@@ -133,7 +134,8 @@ public sealed class RepositoryTests
         Needs.Installed("restic");
         await using var silent = MockServer.Tcp();
         Assert.True(RepositoryAddress.TryRead(BucketOf(silent), out RepositoryAddress? address));
-        Dictionary<string, string> credentials = new() { ["password"] = "p", ["AWS_ACCESS_KEY_ID"] = "a", ["AWS_SECRET_ACCESS_KEY"] = "b" };
+        Dictionary<string, byte[]> credentials =
+            RepositoryAccess.Variables[..2].Append("password").ToDictionary(e => e, _ => "x"u8.ToArray());
         using var restic = new Restic(new RepositoryAccess(address, credentials), Directory.CreateTempSubdirectory("hive-test-").FullName);
 
         BackupException failure = await Assert.ThrowsAsync<BackupException>(() => restic.WriteAsync(["backup", "--stdin"],

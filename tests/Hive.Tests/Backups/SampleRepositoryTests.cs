@@ -24,6 +24,10 @@ public sealed class SampleRepositoryTests
                 .. options],
             new Dictionary<string, string> { ["RESTIC_PASSWORD"] = "sample" });
 
+        ToolResult verified = await Tool.RunAsync(Tool.Hive, ["backup", "verify", "--repository", In("repository"), "--scratch", In("")],
+            new Dictionary<string, string> { ["RESTIC_PASSWORD"] = "sample" });
+        Assert.Matches(@"keys: ok.*\nstate: ok.*decrypted: [1-9].*\ndefault/data: ok.*compared: 1\n", verified.Must().Output);
+
         (await RestoreAsync()).MustFail("has the keys of another cluster");
         Directory.Delete(cluster.Pki, recursive: true);
         (await RestoreAsync("--timeout", "1s")).MustFail("the time is up for the queens");

@@ -1,16 +1,13 @@
 using System.CommandLine;
-using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Api.Settings;
 using Hive.Backups;
 using Hive.Backups.Restores;
+using Hive.Client.Connections;
 using Hive.Client.Etcd;
-using Hive.Client.Kubernetes;
-using Hive.Commands.Health;
+using Hive.Configuration;
 using Hive.Context;
-using Hive.Local;
 using Hive.Objects;
-using Hive.Platform;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
@@ -19,68 +16,18 @@ namespace Hive.Commands.Backup;
 /// <summary><c>hive backup</c>: backups of state, keys and volumes in a restic repository. The queens make them.</summary>
 internal static class BackupCommands
 {
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(300), LongestIdle = TimeSpan.FromMinutes(2);
-
     public static Command Create() => new("backup", "Back up state, keys and volumes to a restic repository, and restore them")
     {
-        Enable(),
+        EnableCommand.Create(),
         Now(),
+        Cancel(),
         List(),
+        VerifyCommand.Create(),
         new Command("restore", "Restore a claim, a namespace or the cluster from a backup")
         {
             ClaimRestore.Create(), NamespaceRestore.Create(), ClusterRestore.Create(),
         },
     };
-
-    private static Command Enable()
-    {
-        var repository = new Argument<string>("repository")
-        {
-            Description = $"{RepositoryAddress.Forms}. S3 takes them from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-        };
-        Command command = RepositoryOptions.WithCredentials(
-            new Command("enable", "Let the queens send backups to a repository, and wait for the first one") { repository });
-        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
-        {
-            RepositoryAccess access = RepositoryOptions.Given(parsed, parsed.GetRequiredValue(repository), isForQueens: true);
-            using EtcdClient store = EtcdClient.Connect(context.Settings);
-            if (access.Address.Kind == RepositoryKind.Folder) CreateOnQueen(context, access.Address.Text);
-            long credentials = await WriteSecretAsync(context.Client, access, cancellation);
-            // Before the setting, so that the request and the schedule do not start one backup each.
-            long request = await RequestAsync(store, cancellation);
-            VolumeObjects.Demand(await context.Client.PatchAsync(SettingsEndpoint.Path,
-                new JsonObject { [SettingTable.BackupRepository.Name] = access.Address.Text }, KubernetesClient.MergePatch, cancellation));
-            Console.WriteLine($"Backups go to {access}. Keep the password away from the cluster: without it, nothing can be restored.");
-            return await FollowAsync(
-                store, status => status.Repository == access.Address.Text && status.Request >= request && status.Credentials >= credentials,
-                cancellation);
-        }));
-        return command;
-    }
-
-    /// <summary>Creates only the last part of the path, so that a disk which is not mounted is noticed.</summary>
-    private static void CreateOnQueen(CommandContext context, string folder)
-    {
-        bool isQueen = context.Settings.Queens.Any(queen =>
-            System.Net.IPAddress.TryParse(new Uri(queen).IdnHost, out var address) && LocalEntry.IsOfThisMachine(address));
-        if (!isQueen || Path.Exists(folder) || !Directory.Exists(Path.GetDirectoryName(folder.TrimEnd('/')))) return;
-        PrivateFiles.CreateFolder(folder);
-    }
-
-    /// <summary>Returns the revision of the Secret.</summary>
-    private static async Task<long> WriteSecretAsync(KubernetesClient client, RepositoryAccess access, CancellationToken cancellation)
-    {
-        var secret = new JsonObject
-        {
-            ["metadata"] = new JsonObject { ["name"] = RepositoryAccess.SecretName },
-            ["stringData"] = new JsonObject(access.Credentials.Select(entry => KeyValuePair.Create(entry.Key, (JsonNode?)entry.Value))),
-        };
-        string secrets = VolumeObjects.PathOf<Secret>(RepositoryAccess.SecretNamespace);
-        ApiAnswer answer = await client.CreateAsync(secrets, secret, cancellation);
-        if (answer.Code == 409) answer = await client.ReplaceAsync($"{secrets}/{RepositoryAccess.SecretName}", secret, cancellation);
-        VolumeObjects.Demand(answer);
-        return long.Parse(answer.ResourceVersion, CultureInfo.InvariantCulture);
-    }
 
     private static Command Now()
     {
@@ -89,45 +36,37 @@ internal static class BackupCommands
         {
             await RepositoryOptions.OfClusterAsync(context.Client, cancellation);
             using EtcdClient store = EtcdClient.Connect(context.Settings);
-            long request = await RequestAsync(store, cancellation);
-            return await FollowAsync(store, status => status.Request >= request, cancellation);
+            var queens = new BackupFollower(store, cancellation);
+            long request = await queens.PutAsync(BackupStatus.RequestKey, []);
+            return await queens.ResultAsync(status => status.Request >= request);
         }));
         return command;
     }
 
-    private static async Task<long> RequestAsync(EtcdClient store, CancellationToken cancellation)
+    private static Command Cancel()
     {
-        EtcdAnswer answer = await store.PutAsync(BackupStatus.RequestKey, [], cancellation);
-        return answer.Error is null ? answer.Revision
-            : throw new BackupException($"the queens cannot be asked for a backup: {answer.Error}");
-    }
-
-    /// <summary>Prints the steps of the queens until the wanted attempt has ended.</summary>
-    private static async Task<int> FollowAsync(EtcdClient store, Func<BackupStatus, bool> isWanted, CancellationToken cancellation)
-    {
-        string? told = null;
-        for (long busy = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(busy) < LongestIdle;)
+        var space = new Argument<string?>("namespace")
         {
-            BackupProgress? progress = await BackupProgress.ReadAsync(store, cancellation);
-            if (progress is { Step: null, Status: { } status } && isWanted(status)) return Result(status);
-            if (progress?.Step is { } step)
-            {
-                if (step != told) Console.WriteLine(told = step);
-                busy = TimeProvider.System.GetTimestamp();
-            }
-            await Task.Delay(Poll, TimeProvider.System, cancellation);
-        }
-        throw new BackupException("no queen has taken up the backup; check with `hive status` that they run, and have this release");
-    }
-
-    private static int Result(BackupStatus status)
-    {
-        bool isGood = status.Good == status.Tried;
-        if (isGood) Console.WriteLine($"The backup {status.Id} is complete and checked.");
-        string outcome = isGood ? "old backups were not deleted" : status.Written == status.Tried
-            ? "the backup is stored, but is not good"
-            : "the backup has failed";
-        return status.Problem is null ? 0 : throw new BackupException($"{outcome}: {status.Problem}");
+            Description = "Give up only the remaining volumes of this namespace. The other volumes and the state are stored",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("cancel", "End the running backup, or its work on one namespace") { space };
+        command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
+        {
+            string? name = parsed.GetValue(space) ?? parsed.GetValue(CommandContext.Namespace);
+            if (name is "") throw new UsageException("the name of the namespace is empty");
+            if (name is not null) await new VolumeObjects(context.Client, cancellation).GetAsync<Namespace>("", name);
+            using EtcdClient store = EtcdClient.Connect(context.Settings);
+            BackupRecords running = await BackupRecords.ReadAsync(store, null, cancellation)
+                ?? throw new BackupException("the store cannot be read; check the queens with `hive status`");
+            if (running.Step is null) throw new BackupException("no backup is running");
+            var queens = new BackupFollower(store, cancellation);
+            await queens.PutAsync(BackupStatus.CancelKey(name ?? ""), []);
+            if (name is null) await queens.UntilAsync(now => now.Step is null || now.Status.Tried != running.Status.Tried);
+            Console.WriteLine(name is null ? "The backup has ended." : $"The backup goes on without the remaining volumes of {name}.");
+            return 0;
+        }));
+        return command;
     }
 
     private static Command List()
@@ -137,12 +76,12 @@ internal static class BackupCommands
         Command command = RepositoryOptions.WithRepository(new Command("list", "Show the backups in a repository") { id, form });
         command.SetAction((parsed, cancellation) =>
         {
-            async Task<int> PrintAsync(Restic opened)
+            async Task<int> PrintAsync(Restic opened, ClientProfile? cluster = null)
             {
                 using Restic restic = opened;
                 OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
                 var repository = new BackupRepository(restic);
-                if (parsed.GetValue(id) is null) PrintBackups(await repository.ListAsync(cancellation), chosen);
+                if (parsed.GetValue(id) is null) await ListAsync(repository, cluster, chosen, cancellation);
                 else PrintVolumes((await ChosenBackup.OpenAsync(
                     repository, parsed.GetValue(id), null, ConsoleReporter.Instance, cancellation)).Manifest, chosen);
                 return 0;
@@ -150,14 +89,27 @@ internal static class BackupCommands
             return parsed.GetValue(RepositoryOptions.Repository) is { } given
                 ? ErrorEdge.RunAsync(
                     () => PrintAsync(RepositoryOptions.Open(RepositoryOptions.Given(parsed, given, isForQueens: false))), cancellation)
-                : CommandContext.RunAsync(parsed,
-                    async context => await PrintAsync(await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation)));
+                : CommandContext.RunAsync(parsed, async context =>
+                    await PrintAsync(await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation), context.Settings));
         });
         return command;
     }
 
-    private static void PrintBackups(BackupCatalog catalog, OutputForm form) => Print(form, "backups", [],
-        catalog.Backups.Select(backup => new JsonObject
+    private static async Task ListAsync(
+        BackupRepository repository, ClientProfile? cluster, OutputForm form, CancellationToken cancellation)
+    {
+        BackupCatalog catalog = await repository.ListAsync(cancellation);
+        using EtcdClient? store = cluster is { Etcd.Count: > 0 } ? EtcdClient.Connect(cluster) : null;
+        BackupRecords? records = store is null ? null : await BackupRecords.ReadAsync(store, repository.Address.Text, cancellation);
+        string? damage = records?.Damage?.Problem ?? catalog.Damage;
+        PrintBackups(catalog, form, backup => catalog.LacksParts(backup) ? "copy-missing"
+            : damage is not null ? "check-failed"
+            : records?.Verification.Failed == backup.Id ? "verify-failed" : "none");
+        if (damage is not null) ConsoleReporter.Instance.Warn($"{RepositoryDamage.Describe(damage)}; {RepositoryDamage.Advice}");
+    }
+
+    private static void PrintBackups(BackupCatalog catalog, OutputForm form, Func<BackupPart, string> troubleOf) =>
+        Print(form, "backups", [], catalog.Backups.Select(backup => new JsonObject
         {
             ["id"] = backup.Id,
             ["cluster"] = backup.Cluster,
@@ -165,11 +117,17 @@ internal static class BackupCommands
             ["time"] = BackupTime.Text(backup.Time),
             ["volumes"] = backup.Volumes,
             ["complete"] = backup.IsComplete,
+            ["trouble"] = troubleOf(backup),
         }));
 
     private static void PrintVolumes(BackupManifest manifest, OutputForm form)
     {
-        Print(form, "volumes", new JsonObject { ["problems"] = new JsonArray([.. manifest.Problems.Select(text => (JsonNode)text)]) },
+        var document = new JsonObject
+        {
+            ["problems"] = new JsonArray([.. manifest.Problems.Select(text => (JsonNode)text)]),
+            ["claims"] = JsonSerializer.SerializeToNode(manifest.Claims, BackupJson.Default.IReadOnlyListClaimEntry!),
+        };
+        Print(form, "volumes", document,
             manifest.Volumes.Select(copy => new JsonObject
             {
                 ["namespace"] = copy.Namespace,
@@ -179,6 +137,10 @@ internal static class BackupCommands
                 ["bytes"] = copy.Bytes,
                 ["part"] = copy.Part,
             }));
+        foreach (ClaimEntry entry in manifest.Claims ?? [])
+        {
+            if (entry is { Outcome: not ClaimOutcome.Copied, IsProblem: false }) Console.Error.WriteLine(TerminalText.Escape($"{entry}"));
+        }
         foreach (string problem in manifest.Problems) Console.Error.WriteLine(TerminalText.Escape($"Warning: {problem}"));
     }
 

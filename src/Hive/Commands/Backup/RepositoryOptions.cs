@@ -1,10 +1,12 @@
 using System.CommandLine;
+using System.Text;
 using Hive.Api.Settings;
 using Hive.Backups;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Backup;
@@ -21,13 +23,11 @@ internal static class RepositoryOptions
 
     private static readonly (string Entry, Option<string?> File)[] Files =
     [
-        (RepositoryAccess.Password, new("--password-file")
-        {
-            Description = "File with the repository's password (default: the variable RESTIC_PASSWORD or RESTIC_PASSWORD_FILE)",
-        }),
-        (RepositoryAccess.SshKey, new("--ssh-key") { Description = "For SFTP: file with a private key that has no passphrase" }),
-        (RepositoryAccess.KnownHosts, new("--known-hosts") { Description = "For SFTP: file with the server's key, from ssh-keyscan" }),
-        (RepositoryAccess.Authority, new("--cacert") { Description = "For S3: file with the authority of the server's certificate" }),
+        FileOf(RepositoryAccess.Password,
+            "File with the repository's password (default: the variable RESTIC_PASSWORD or RESTIC_PASSWORD_FILE)"),
+        FileOf(RepositoryAccess.SshKey, "For SFTP: file with a private key that has no passphrase"),
+        FileOf(RepositoryAccess.KnownHosts, "For SFTP: file with the server's key, from ssh-keyscan"),
+        FileOf(RepositoryAccess.Authority, "For S3: file with the authority of the server's certificate"),
     ];
 
     public static Command WithCredentials(Command command)
@@ -53,12 +53,12 @@ internal static class RepositoryOptions
         {
             throw new UsageException($"a repository is written as {RepositoryAddress.Forms}");
         }
-        Dictionary<string, string> entries = [];
+        Dictionary<string, byte[]> entries = [];
         foreach (string name in address.Kind == RepositoryKind.S3 ? RepositoryAccess.Variables : [])
         {
-            if (Variable(name) is { } value) entries[name] = value;
+            if (Variable(name) is { } value) entries[name] = Encoding.UTF8.GetBytes(value);
         }
-        if (Variable("RESTIC_PASSWORD") is { } password) entries[RepositoryAccess.Password] = password;
+        if (Variable("RESTIC_PASSWORD") is { } password) entries[RepositoryAccess.Password] = Encoding.UTF8.GetBytes(password);
         foreach ((string entry, Option<string?> option) in Files)
         {
             string? file = parsed.GetValue(option) ?? (entry == RepositoryAccess.Password ? Variable("RESTIC_PASSWORD_FILE") : null);
@@ -69,9 +69,12 @@ internal static class RepositoryOptions
     }
 
     /// <summary>Opens the repository of the options, or else that of the cluster.</summary>
-    public static async Task<Restic> OpenAsync(ParseResult parsed, KubernetesClient client, CancellationToken cancellation)
+    public static async Task<Restic> OpenAsync(ParseResult parsed, KubernetesClient client, CancellationToken cancellation) =>
+        Open(await AccessAsync(parsed, client, cancellation));
+
+    public static async Task<RepositoryAccess> AccessAsync(ParseResult parsed, KubernetesClient client, CancellationToken cancellation)
     {
-        if (parsed.GetValue(Repository) is { } given) return Open(Given(parsed, given, isForQueens: false));
+        if (parsed.GetValue(Repository) is { } given) return Given(parsed, given, isForQueens: false);
         if (Files.Select(one => one.File).FirstOrDefault(file => parsed.GetValue(file) is not null) is { } alone)
         {
             throw new UsageException($"{alone.Name} needs --repository");
@@ -80,31 +83,41 @@ internal static class RepositoryOptions
         Secret secret = await new VolumeObjects(client, cancellation)
             .GetAsync<Secret>(RepositoryAccess.SecretNamespace, RepositoryAccess.SecretName);
         var access = new RepositoryAccess(address, RepositoryAccess.EntriesOf(secret));
-        return access.Problem(hasOwnSsh: true) is { } problem ? throw new UsageException(problem) : Open(access);
+        return access.Problem(hasOwnSsh: true) is { } problem ? throw new UsageException(problem) : access;
     }
 
-    public static Restic Open(RepositoryAccess access) => access.Address.Kind == RepositoryKind.Folder && !Path.Exists(access.Address.Text)
-        ? throw new UsageException($"there is no folder {access} on this machine; run this where the repository is, or mount it")
-        : new Restic(access, Directory.CreateTempSubdirectory("hive-backup-").FullName);
+    public static Restic Open(RepositoryAccess access) =>
+        access.Address.Kind == RepositoryKind.Folder && !Path.Exists(access.Address.Text)
+            ? throw new UsageException($"there is no folder {access} on this machine; run this where the repository is, or mount it")
+            : new Restic(access, Directory.CreateTempSubdirectory("hive-backup-").FullName) { Retrying = ConsoleReporter.Instance.Warn };
 
     /// <exception cref="UsageException">The cluster has no repository.</exception>
     public static async Task<RepositoryAddress> OfClusterAsync(KubernetesClient client, CancellationToken cancellation)
     {
-        ApiAnswer settings = await client.GetAsync(SettingsEndpoint.Path, cancellation);
-        string text = $"{VolumeObjects.Demand(settings)["chosen"]?[SettingTable.BackupRepository.Name]}";
+        string text = await SettingAsync(client, cancellation);
         return RepositoryAddress.TryRead(text, out RepositoryAddress? address) && address.Kind != RepositoryKind.None
             ? address
             : throw new UsageException(
                 "this cluster has no repository; `hive backup enable` gives it one, and `hive snapshot save` writes the state to a file");
     }
 
+    /// <summary>Empty if the cluster has no repository.</summary>
+    public static async Task<string> SettingAsync(KubernetesClient client, CancellationToken cancellation)
+    {
+        ApiAnswer settings = await client.GetAsync(SettingsEndpoint.Path, cancellation);
+        return $"{VolumeObjects.Demand(settings)["chosen"]?[SettingTable.BackupRepository.Name]}";
+    }
+
+    private static (string, Option<string?>) FileOf(string entry, string description) =>
+        (entry, new(RepositoryAccess.FileOptions[entry]) { Description = description });
+
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
-    private static string Read(string file)
+    private static byte[] Read(string file)
     {
         try
         {
-            return File.ReadAllText(file);
+            return File.ReadAllBytes(file);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Backups;
 using Hive.Client.Connections;
@@ -7,26 +6,9 @@ using Hive.Objects;
 
 namespace Hive.Commands.Health;
 
-/// <summary>What the store says about the backups to the repository.</summary>
-/// <param name="Step">What the running backup does. Null if none runs.</param>
-internal sealed record BackupProgress(BackupStatus? Status, string? Step)
-{
-    /// <summary>The problem of the last attempt that has ended.</summary>
-    public string? Problem => Step is not null && Status?.Problem == BackupStatus.Interrupted ? null : Status?.Problem;
-
-    /// <summary>Null if the store does not answer.</summary>
-    public static async Task<BackupProgress?> ReadAsync(EtcdClient client, CancellationToken cancellation)
-    {
-        EtcdAnswer answer = await client.GetAsync(Encoding.UTF8.GetBytes(BackupStatus.Prefix), prefix: true, 0, 0, cancellation);
-        byte[]? ValueOf(byte[] key) => answer.Pairs.FirstOrDefault(pair => pair.Key.AsSpan().SequenceEqual(key))?.Value;
-        return answer.Error is not null ? null : new BackupProgress(BackupStatus.Read(ValueOf(BackupStatus.Key)),
-            ValueOf(BackupStatus.RunningKey) is { } step ? TerminalText.Escape(Encoding.UTF8.GetString(step)) : null);
-    }
-}
-
 /// <summary>The age of snapshots and backups, for <c>hive status</c> and <c>hive doctor</c>.</summary>
 /// <param name="queens">See <see cref="StatusCommand.QueensAsync"/>.</param>
-internal sealed class BackupReport(JsonArray queens, BackupProgress? progress)
+internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
 {
     private const string Figures = "backups";
 
@@ -35,7 +17,7 @@ internal sealed class BackupReport(JsonArray queens, BackupProgress? progress)
         from name in new[]
         {
             SnapshotKeeper.AgeMetric, SnapshotKeeper.IntervalMetric, SnapshotKeeper.FailedMetric, BackupKeeper.AgeMetric,
-            BackupKeeper.IntervalMetric,
+            BackupKeeper.IntervalMetric, BackupKeeper.VerifiedMetric, BackupKeeper.DamagedMetric,
         }
         where metrics.ContainsKey(name)
         select KeyValuePair.Create(name, (JsonNode?)(long)metrics[name]));
@@ -47,10 +29,24 @@ internal sealed class BackupReport(JsonArray queens, BackupProgress? progress)
         if (leader is null || report.Least(BackupKeeper.IntervalMetric) is null) return report;
         using var client = new EtcdClient(
             new QueenPool([new Uri((string)leader["address"]!)], profile.LoadCredentials(), timeout: TimeSpan.Zero));
-        return new BackupReport(queens, await BackupProgress.ReadAsync(client, cancellation));
+        return new BackupReport(queens, await BackupRecords.ReadAsync(client, null, cancellation));
     }
 
-    /// <summary>One finding for the repository, and one for the snapshots if a queen keeps any.</summary>
+    /// <summary>What deserves a look although the backups are good.</summary>
+    public static IEnumerable<Finding> WarningsOf(BackupStatus? status)
+    {
+        if (status?.Warning is { } warning)
+        {
+            yield return new("backups", Verdict.Warning, TerminalText.Escape(warning), "replace it, as docs/backups.md describes");
+        }
+        if (status?.Emptied is { } emptied)
+        {
+            yield return new("backups", Verdict.Warning, $"a volume has become empty, or nearly so: {TerminalText.Escape(emptied)}",
+                "check that its disk is mounted. That backup stays until the volume has data again, or `restic forget ID` deletes it");
+        }
+    }
+
+    /// <summary>The findings for the repository, and one for the snapshots if a queen keeps any.</summary>
     public IEnumerable<Finding> Findings(bool isStoreOnly)
     {
         bool keepsSnapshots = Least(SnapshotKeeper.IntervalMetric) is not null;
@@ -61,15 +57,29 @@ internal sealed class BackupReport(JsonArray queens, BackupProgress? progress)
             yield return new("backups", Verdict.Warning, "volumes and keys have none, and the snapshots lie only on the queens",
                 "`hive backup enable` sends them to a repository");
         }
+        if (Damage is null && records?.Verification.Problem is { } failed)
+        {
+            yield return new("backups", Verdict.Bad, TerminalText.Escape(failed), "remove the cause, and run `hive backup verify`");
+        }
+        foreach (Finding warning in WarningsOf(records?.Status)) yield return warning;
     }
 
     public JsonObject ToJson() => new()
     {
         ["snapshotAgeSeconds"] = Least(SnapshotKeeper.AgeMetric),
         ["backupAgeSeconds"] = Least(BackupKeeper.AgeMetric),
-        ["running"] = progress?.Step,
-        ["problem"] = progress?.Problem,
+        ["running"] = records?.Step,
+        ["problem"] = records?.Problem ?? Damage ?? records?.Verification.Problem,
+        ["claimsLeftOut"] = records?.Status.LeftOut,
+        ["damage"] = Damage,
+        ["verifiedAgeSeconds"] = Least(BackupKeeper.VerifiedMetric),
+        ["warnings"] = new JsonArray([.. WarningsOf(records?.Status).Select(warning => (JsonNode)warning.Found)]),
     };
+
+    /// <summary>Without a leader, only the metrics can be read.</summary>
+    private string? Damage => records is null && Least(BackupKeeper.DamagedMetric) > 0
+        ? "the log of a queen says why"
+        : records?.Damage?.Problem;
 
     private Finding OfSnapshots()
     {
@@ -85,9 +95,16 @@ internal sealed class BackupReport(JsonArray queens, BackupProgress? progress)
     private Finding OfRepository(long interval)
     {
         long? age = Least(BackupKeeper.AgeMetric);
+        string running = records?.Step is { } step ? $"; one is running ({step})" : "";
+        if (Damage is { } damage)
+        {
+            return new("backups", Verdict.Bad, RepositoryDamage.Describe(TerminalText.Escape(damage)) + running, RepositoryDamage.Advice);
+        }
         string found = (age is null ? "no good one yet" : $"the last good one is {HumanTime.Short(age.Value)} old")
-            + (progress?.Step is { } step ? $"; one is running ({step})" : "");
-        if (progress?.Problem is { } problem)
+            + (Least(BackupKeeper.VerifiedMetric) is { } verified ? $", the last verified one {HumanTime.Short(verified)}" : "")
+            + (records?.Status.LeftOut is > 0 and var count ? $"; claims left out: {count} (`hive backup list ID` says why)" : "")
+            + running;
+        if (records?.Problem is { } problem)
         {
             return new("backups", age <= 2 * interval ? Verdict.Warning : Verdict.Bad,
                 $"{found}; the last attempt had a problem: {TerminalText.Escape(problem)}", "remove the cause, and run `hive backup now`");

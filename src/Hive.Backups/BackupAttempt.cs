@@ -1,0 +1,105 @@
+using Hive.Objects;
+
+namespace Hive.Backups;
+
+/// <summary>One attempt: store a backup, check the repository, verify the backup if that is due, and delete old ones.</summary>
+/// <param name="live">Returns the present order.</param>
+/// <param name="tell">Receives the present step.</param>
+internal sealed class BackupAttempt(
+    Restic restic, BackupLease lease, BackupHistory history, BackupStatus begun, Func<BackupOrder> live, Action<string> tell)
+{
+    private readonly BackupRepository _repository = new(restic);
+    private readonly BackupTime _now = begun.Tried!;
+
+    /// <summary>What has been reached so far.</summary>
+    public BackupStatus Status { get; private set; } = begun;
+
+    /// <summary>What has gone wrong after the backup was stored.</summary>
+    public List<string> Problems { get; } = [];
+
+    /// <exception cref="BackupException">A step has failed without which the next ones cannot run.</exception>
+    public async Task RunAsync(BackupRun run, CancellationToken cancellation)
+    {
+        string? oldRestic = await _repository.JudgeResticAsync(cancellation);
+        BackupCatalog catalog = await _repository.PrepareAsync(cancellation);
+        string[] warnings = [.. new[] { oldRestic, restic.HasChangedPassword ? RepositoryPassword.Changed : null }.OfType<string>()];
+        Status = Status with { Opened = _now, Warning = warnings.Length > 0 ? BackupStatus.Summary(warnings) : null };
+        await lease.SetAsync(BackupStatus.Key, Status.ToJson(), cancellation);
+
+        (string id, BackupManifest manifest) = await run.RunAsync(catalog, _now, IsDamaged(catalog), cancellation);
+        history.Add(id, manifest);
+        Status = Status.Stored(id, manifest.Account!);
+
+        await CheckAsync(catalog, cancellation);
+        Verification verification = await VerifyAsync(id, cancellation);
+        catalog = await _repository.ListAsync(cancellation);
+        if (!catalog.Contains(id)) throw new BackupException($"another program has deleted the backup {id} from the repository");
+        Problems.AddRange(manifest.Volumes.Where(copy => !catalog.Contains(copy.Part))
+            .Select(copy => $"{copy}: another program has deleted its copy {copy.Part} from the repository"));
+        if (Problems.Count + run.Problems.Count == 0) Status = Status with { Good = _now, Id = id };
+
+        await ExpireAsync(catalog, run.Owner, verification.Failed is null ? null : verification.Passed, cancellation);
+    }
+
+    private bool IsDamaged(BackupCatalog catalog) => catalog.DamageMarks.Count > 0 || live().Records.Damage is not null;
+
+    /// <summary>Reads the next part of the data, or all of it if a check has failed before. Only a part that has passed counts.</summary>
+    private async Task CheckAsync(BackupCatalog catalog, CancellationToken cancellation)
+    {
+        int? part = IsDamaged(catalog) ? null : Status.NextPart();
+        tell(part is null ? "checking all data of the repository" : $"checking the repository, part {part} of {BackupLimits.CheckParts}");
+        try
+        {
+            await _repository.CheckAsync(part, cancellation);
+        }
+        catch (BackupException failure) when (failure.IsOfData)
+        {
+            throw await NoteDamageAsync(failure.Message, cancellation);
+        }
+        if (part is not null)
+        {
+            Status = Status with { CheckedPart = part.Value };
+            return;
+        }
+        await _repository.ClearDamageAsync(cancellation);
+        await lease.SetAsync(RepositoryDamage.Key, null, cancellation);
+    }
+
+    /// <summary>Returns the exception that ends the attempt.</summary>
+    private async Task<BackupException> NoteDamageAsync(string problem, CancellationToken cancellation)
+    {
+        await lease.SetAsync(RepositoryDamage.Key, new RepositoryDamage(Status.Repository, problem).ToJson(), cancellation);
+        if (await _repository.TryMarkDamageAsync(problem, cancellation) is { } refusal) Problems.Add(refusal);
+        return new BackupException($"{RepositoryDamage.Describe(problem)}; {RepositoryDamage.Advice}");
+    }
+
+    private async Task<Verification> VerifyAsync(string id, CancellationToken cancellation)
+    {
+        BackupOrder order = live();
+        Verification verification = order.Records.Verification;
+        if (!verification.IsDue(order.SpanOf(SettingTable.BackupVerifyEvery), _now)) return verification;
+        // A trial that is cancelled or kills the queen must not cause another backup at once.
+        await lease.SetAsync(BackupStatus.Key, Status.ToJson(), cancellation);
+        TrialReport report = await ScheduledTrial.RunAsync(
+            restic, id, order.Settings.Get(SettingTable.BackupVerifyFolder), tell, cancellation);
+        verification = verification.After(id, _now, report.Problems());
+        await lease.SetAsync(Verification.Key, verification.ToJson(), cancellation);
+        if (report.Damage is { } damage) throw await NoteDamageAsync(damage, cancellation);
+        if (verification.Problem is { } problem) Problems.Add(problem);
+        return verification;
+    }
+
+    private async Task ExpireAsync(BackupCatalog catalog, string owner, string? pinned, CancellationToken cancellation)
+    {
+        List<BackupFacts> backups = await history.ReadAsync(_repository, catalog, owner, pinned, cancellation);
+        string[] emptied = [.. BackupExpiry.LastWithData(backups).Select(last =>
+            $"{last.Copy.Namespace}/{last.Copy.Claim} had {last.Copy.Bytes >> 10} KiB in the backup {last.Id}")];
+        Status = Status with { Emptied = emptied.Length > 0 ? BackupStatus.Summary(emptied) : null };
+        bool isDamaged = IsDamaged(catalog);
+        string[] expired = BackupExpiry.Expired(backups, live().Settings.Get(SettingTable.BackupsKept), isDamaged);
+        Invariant.Check(!expired.Contains(backups[^1].Id));
+        if (isDamaged || catalog.UnneededWithout(owner, expired) is not { Length: > 0 } parts) return;
+        tell("deleting old backups");
+        await _repository.ForgetAsync(parts, cancellation);
+    }
+}
