@@ -1,4 +1,5 @@
 using Hive.Transfer.Copying;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Transfer.Moving;
 
@@ -42,6 +43,17 @@ internal sealed class ImportPlan
     public List<Remark> Remarks { get; } = [];
 
     public List<AwaitedData> Awaited { get; } = [];
+
+    /// <summary>The other claims, and the volumes without a claim.</summary>
+    public List<ClaimEntry> LeftOut { get; } = [];
+
+    /// <summary>What the user must run in the old cluster before stopping pods there.</summary>
+    public List<(string Danger, string Command)> Safeguards { get; } = [];
+
+    /// <summary>An import copies no data itself. It is complete when no claim waits any more.</summary>
+    public ClaimAccount Account => new(LeftOut.Concat(Awaited.Select(data =>
+        new ClaimEntry(data.Claim.Namespace, data.Claim.Name, ClaimOutcome.LeftOut, Reason: $"it waits for `{data.Command}`",
+            IsProblem: true))));
 
     public void Note(RemarkKind kind, SavedObject item, string text) => Remarks.Add(new Remark(kind, $"{item}", text));
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Objects;
 using Hive.Transfer.Copying;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Transfer.Moving;
 
@@ -12,6 +13,7 @@ internal static class VolumeRules
 {
     public const string StorageClass = "StorageClass.storage.k8s.io";
 
+    private const string IsPresent = "Hive has this claim already, and it does not wait for data";
     private const string Hostname = "kubernetes.io/hostname";
 
     private static readonly string[] Mountable = ["csi", "nfs", "local", "hostPath"];
@@ -25,13 +27,21 @@ internal static class VolumeRules
         HashSet<string> localClasses = [.. plan.Objects.Where(IsLocalClass).Select(item => item.Name)];
         HashSet<(string, string, string)> filled =
             [.. target.Objects.Where(item => item.Annotation(LocalStorage.AwaitingData) is null).Select(item => item.Key)];
+        Dictionary<SavedObject, SavedObject> bound = [];
+        foreach (SavedObject claim in plan.Objects.Where(item => item.Type == "PersistentVolumeClaim"))
+        {
+            if (volumes.GetValueOrDefault($"{claim.Spec["volumeName"]}") is { } named && OldData.IsFor(named, claim)) bound[claim] = named;
+        }
+        OldData.NoteLeftOut(plan, bound);
+        OldData.NoteEndangered(plan, bound.Where(pair => !filled.Contains(pair.Key.Key)), choices);
         plan.Objects.RemoveAll(item => IsFolder(item) || (IsLocalClass(item) && item.Name == LocalStorage.ClassName));
         foreach (SavedObject item in plan.Objects)
         {
-            if (item.Type == "PersistentVolumeClaim" && volumes.TryGetValue($"{item.Spec["volumeName"]}", out SavedObject? volume))
+            if (bound.TryGetValue(item, out SavedObject? volume))
             {
                 if (IsFolder(volume)) Unbind(item, localClasses);
                 if (!filled.Contains(item.Key)) plan.Awaited.Add(Await(item, volume, choices));
+                else plan.LeftOut.Add(new(item.Namespace, item.Name, ClaimOutcome.LeftOut, Reason: IsPresent));
             }
             else if (item.Type == "PersistentVolume") Keep(plan, item);
             else if (IsLocalClass(item)) TakeOver(item);
@@ -119,10 +129,10 @@ internal static class VolumeRules
     }
 
     /// <summary>The text, if two shells in a row leave it as it is. Otherwise a word for the user to replace.</summary>
-    private static string Word(string text, string otherwise) =>
+    public static string Word(string text, string otherwise) =>
         text is [not '-', ..] && text.All(letter => char.IsAsciiLetterOrDigit(letter) || "/._-".Contains(letter)) ? text : otherwise;
 
-    private static string NodeOf(SavedObject volume) => (volume.Spec["nodeAffinity"]?["required"]).Items("nodeSelectorTerms")
+    public static string NodeOf(SavedObject volume) => (volume.Spec["nodeAffinity"]?["required"]).Items("nodeSelectorTerms")
         .SelectMany(term => term.Items("matchExpressions")).Where(wanted => $"{wanted["key"]}" == Hostname)
         .Select(wanted => $"{(wanted["values"] as JsonArray)?.FirstOrDefault()}").FirstOrDefault("");
 }

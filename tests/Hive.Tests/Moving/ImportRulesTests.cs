@@ -17,7 +17,7 @@ public sealed class ImportRulesTests
     private const string OfTraefik = "annotations: {meta.helm.sh/release-name: traefik, meta.helm.sh/release-namespace: kube-system}";
     private const string Size = "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}";
     private const string Capacity =
-        "accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: shop, name: data-db-0, uid: u}";
+        "accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: shop, name: data-db-0, uid: data-db-0}";
 
     private const string OnOldNode =
         "{nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [old-1]}]}]}";
@@ -186,6 +186,30 @@ public sealed class ImportRulesTests
 
 
             """, Report(plan));
+    }
+
+    [Theory]
+    [InlineData("whenScaled")]
+    [InlineData("whenDeleted")]
+    public void Report_keeps_the_claims_of_a_StatefulSet_before_it_says_to_stop_the_pods(string rule)
+    {
+        string policy = $"persistentVolumeClaimRetentionPolicy: {{{rule}: Delete}}";
+        string report = Report(Plan(LocalPath.Replace("volumeClaimTemplates", $"{policy}, volumeClaimTemplates", StringComparison.Ordinal)
+            .Replace("local: {", "persistentVolumeReclaimPolicy: Delete, local: {", StringComparison.Ordinal)));
+
+        string before = report[..report.IndexOf("stop its pods", StringComparison.Ordinal)];
+        Assert.Matches($"kubectl patch statefulset db -n shop -p .*\"{rule}\":\"Retain\"", before);
+        Assert.Matches("kubectl patch pv pvc-1 -p .*Retain", before);
+    }
+
+    [Fact]
+    public void Released_volume_is_reported_and_not_given_to_a_claim_that_only_names_it()
+    {
+        ImportPlan plan = Plan(LocalPath.Replace("uid: data-db-0", "uid: former", StringComparison.Ordinal));
+
+        Assert.Empty(plan.Awaited);
+        Assert.Equal(["shop/data-db-0", "volume pvc-1"], plan.Account.LeftOut.Select(entry => entry.Subject));
+        Assert.Contains("Save /var/lib/rancher/k3s/storage/pvc-1 on old-1", Report(plan), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -18,6 +18,10 @@ internal static class ImportReport
         Remarks(output, "Will not work", plan, RemarkKind.WillNotWork);
         Remarks(output, "Changed in the copy", plan, RemarkKind.Changed);
         Remarks(output, "To check", plan, RemarkKind.Check);
+        Section(output, "Data that is left out",
+            plan.Account.LeftOut.Where(entry => !entry.IsProblem).Select(entry => $"{entry.Subject}: {entry.Reason}"));
+        Section(output, "Stopping pods in the old cluster can delete their data. Run these commands first",
+            plan.Safeguards.Distinct().SelectMany(guard => Entry(guard.Danger, [guard.Command])));
         Section(output, "Waits for data. For each claim, stop its pods in the old cluster, and then run its command",
             plan.Awaited.SelectMany(data => Entry($"{data.Claim}{(data.Advice.Length > 0 ? ": " : "")}{data.Advice}", [data.Command])));
     }
@@ -63,8 +67,7 @@ internal static class ImportReport
 
     private static bool Uses(SavedObject workload, string claim) =>
         workload.PodSpec.Items("volumes").Any(volume => $"{volume["persistentVolumeClaim"]?["claimName"]}" == claim)
-        || workload.Spec.Items("volumeClaimTemplates").Any(template =>
-            claim[..Math.Max(0, claim.LastIndexOf('-'))] == $"{template["metadata"]?["name"]}-{workload.Name}");
+        || OldData.IsMadeBy(workload, claim);
 
     private static void Remarks(TextWriter output, string title, ImportPlan plan, RemarkKind kind) => Section(output, title, plan.Remarks
         .Where(remark => remark.Kind == kind).GroupBy(remark => remark.Text, remark => remark.Subject)
