@@ -12,12 +12,17 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
     private readonly VolumeObjects _objects = new(client, cancellation);
     private readonly MovingPods _pods = new(client, reporter, cancellation);
 
+    /// <summary>Null unless this command has verified the copy.</summary>
+    private ClaimEntry? _moved;
+
     public async Task RunAsync(string node)
     {
         while (await StepAsync(node))
         {
             // Each step reads the objects again.
         }
+        _moved ??= new(space, name, ClaimOutcome.LeftOut, Reason: $"its data was on {node} already");
+        new ClaimAccount([_moved]).Tell(reporter);
         reporter.Say($"{name} is on {node}");
         await TellOfOtherVolumesAsync(node);
     }
@@ -64,8 +69,22 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
         return (claim, await _objects.VolumeOfAsync(claim) ?? throw new VolumeFailure($"the claim {name} has no volume yet"));
     }
 
-    /// <summary>Checks all that it can before a pod is stopped.</summary>
     private async Task BeginAsync(PersistentVolumeClaim claim, PersistentVolume volume, string node)
+    {
+        try
+        {
+            await CheckAsync(claim, volume, node);
+            await _objects.TryAnnotateUnchangedAsync(volume, (VolumeMove.To, node));
+        }
+        catch (VolumeFailure)
+        {
+            // Otherwise the check may have seen the work of another command, and the next step looks again.
+            if ((await ReadAsync()).Volume.Metadata.ResourceVersion == volume.Metadata.ResourceVersion) throw;
+        }
+    }
+
+    /// <summary>Checks all that it can before a pod is stopped.</summary>
+    private async Task CheckAsync(PersistentVolumeClaim claim, PersistentVolume volume, string node)
     {
         if (claim.Metadata.DeletionTimestamp is not null || claim.Metadata.OwnerReferences.Any(owner => owner.Kind == "Pod"))
         {
@@ -82,11 +101,11 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
         }
         FolderFacts original = await DescribeSourceAsync(volume), present = await (source with { Node = node }).DescribeAsync(cancellation);
         if (!present.IsEmpty) throw InTheWay(source.Name, node, "");
+        // The copy has holes where the original has them, so it needs the used blocks.
         if (original.Bytes > present.FreeBytes)
         {
             throw new VolumeFailure($"{name} needs {original.Bytes >> 20} MiB, and {node} has only {present.FreeBytes >> 20} MiB free");
         }
-        await _objects.TryAnnotateUnchangedAsync(volume, (VolumeMove.To, node));
     }
 
     private async Task CopyAsync(PersistentVolumeClaim claim, PersistentVolume volume, string node)
@@ -102,12 +121,35 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
             if (facts.Exists) await CopyAsync(source, copy, facts.Bytes);
             // If the volume has changed, the move may have been cancelled, and a pod may have written. The next step compares again.
             await _objects.TryAnnotateUnchangedAsync(volume, (VolumeMove.Verified, node),
-                (LocalStorage.UsedAnnotation, facts.Exists ? "true" : null));
+                (LocalStorage.UsedAnnotation, facts.Exists ? "true" : "false"));
+            _moved = facts.IsEmpty ? ClaimEntry.Empty(claim) : ClaimEntry.Copied(claim, facts.Bytes);
         }
         catch (VolumeFailure failure)
         {
-            throw new VolumeFailure(
-                $"{failure.Message}. The original is unchanged, and its pods wait: repeat this command, or end the move with --cancel");
+            if (await ExplainAsync(failure, node) is { } problem) throw new VolumeFailure(problem);
+        }
+    }
+
+    /// <summary>Says what a failed copy means for the claim. Returns null if another command has made the copy meanwhile.</summary>
+    private async Task<string?> ExplainAsync(VolumeFailure failure, string node)
+    {
+        string waits =
+            $"{failure.Message}. The original is unchanged, and its pods wait: repeat this command, or end the move with --cancel";
+        try
+        {
+            PersistentVolume now = (await ReadAsync()).Volume;
+            bool hasArrived = LocalStorage.NodeOf(now) == node && VolumeMove.TargetOf(now) is null;
+            if (hasArrived || now.Metadata.Annotations.Get(VolumeMove.Verified) == node) return null;
+            if (VolumeMove.TargetOf(now) != node) return $"another command has ended the move of {name} to {node}";
+            if (failure.Code == 409) return $"{failure.Message}. If that command does not finish the move, repeat this one";
+            if (!failure.Message.Contains("no space left", StringComparison.OrdinalIgnoreCase)) return waits;
+            // A repetition would fail too, so the pods must not wait for it.
+            await CancelAsync();
+            return $"{node} has too little room for {name}. The move is cancelled, and its pods start where they were";
+        }
+        catch (VolumeFailure)
+        {
+            return waits;
         }
     }
 
@@ -120,7 +162,15 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
             reporter.Say($"copying them to {copy.Node}");
             using var progress = reporter.Progress("copied");
             void Tell(long sent) => progress.Tell(sent, Math.Max(0, bytes - sent));
-            await source.ReadAsync(archive => copy.FillAsync(archive, digest, Tell, cancellation), cancellation);
+            try
+            {
+                await source.ReadAsync(archive => copy.FillAsync(archive, digest, Tell, cancellation), cancellation);
+            }
+            catch (VolumeFailure failure) when (failure.Code == 422)
+            {
+                // Another command may have filled the folder first.
+                if ((await copy.DescribeAsync(cancellation)).IsEmpty || await copy.DigestAsync(cancellation) != digest) throw;
+            }
         }
         else if (await copy.DigestAsync(cancellation) != digest) throw InTheWay(copy.Name, copy.Node, "after --cancel, ");
         reporter.Say($"the copy on {copy.Node} is verified");
@@ -156,7 +206,7 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
         NodeFolder source = NodeFolder.Of(client, volume);
         FolderFacts facts = await source.DescribeAsync(cancellation);
         if (facts.Exists) return facts;
-        if (LocalStorage.HasData(volume))
+        if (!LocalStorage.IsNew(volume))
         {
             throw new VolumeFailure($"the folder {source.Name} is missing on {source.Node}. If `hive volume list` shows it on another "
                 + $"node, `hive volume restore {source.Name} --as NAME` gives it a claim");

@@ -63,7 +63,7 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
     {
         var upload = new Upload(archive, sent);
         ApiAnswer answer = await Client.UploadAsync($"{Path}?digest={digest}", () => new UploadContent(upload), cancellation);
-        if (!answer.Ok) throw new VolumeFailure(upload.Problem ?? answer.Message);
+        if (!answer.Ok) throw new VolumeFailure(upload.Problem ?? answer.Message) { Code = answer.Code };
     }
 
     /// <summary>Copies a stream, and tells the bytes so far.</summary>

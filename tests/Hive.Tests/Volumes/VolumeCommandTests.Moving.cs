@@ -66,6 +66,20 @@ public sealed partial class VolumeCommandTests
     }
 
     [Fact]
+    public async Task Two_moves_at_once_move_the_claim_and_blame_no_drone()
+    {
+        await LoadAsync("twice");
+        await File.WriteAllBytesAsync(Path.Combine(await FolderAsync("twice", "drone-1"), "large"), new byte[32 << 20]);
+
+        Exception?[] failures = await Task.WhenAll(
+            Record.ExceptionAsync(() => Move("twice").RunAsync("drone-2")), Record.ExceptionAsync(() => Move("twice").RunAsync("drone-2")));
+
+        Assert.Contains(null, failures);
+        Assert.All(failures.OfType<Exception>(), failure => Assert.Contains("another command", failure.Message));
+        await UntilLogAsync("twice", "drone-2", "first\n");
+    }
+
+    [Fact]
     public async Task Drone_drops_a_copy_with_another_digest()
     {
         var folder = new NodeFolder(two.Client, "drone-2", "unverified");
