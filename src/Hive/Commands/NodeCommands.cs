@@ -3,6 +3,8 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Context;
+using Hive.Terminal;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands;
 
@@ -44,6 +46,7 @@ internal static class NodeCommands
             {
                 await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
             }
+            string[] volumes = await NodeData.DescribeAsync(context.Client, node, isReady, cancellation);
             // Invalidate the certificate first. Otherwise the drone would register its node again.
             answer = await context.Client.SendAsync(HttpMethod.Post, RemovalOf(node), null,
                 KubernetesClient.Json, KubernetesClient.Json, cancellation);
@@ -53,25 +56,10 @@ internal static class NodeCommands
             Console.WriteLine(isReady
                 ? $"{node} was removed. Stop Hive on that machine."
                 : $"{node} was removed. It did not answer, so its pods may still run: switch it off, or run `hive uninstall` there.");
-            Console.WriteLine(DescribeVolumes(node, await context.Client.GetAsync("/api/v1/persistentvolumes", cancellation)));
+            Array.ForEach(volumes, ConsoleReporter.Instance.Say);
             return 0;
         }));
         return command;
-    }
-
-    /// <summary>Local volumes lie in the node's data folder, so they decide whether it can be deleted.</summary>
-    private static string DescribeVolumes(string node, ApiAnswer volumes)
-    {
-        static IEnumerable<JsonNode> Each(JsonNode? list) => (list as JsonArray ?? []).OfType<JsonNode>();
-        bool IsHere(JsonNode volume) => Each(volume["spec"]?["nodeAffinity"]?["required"]?["nodeSelectorTerms"])
-            .SelectMany(term => Each(term["matchExpressions"])).SelectMany(rule => Each(rule["values"])).Any(name => $"{name}" == node);
-        if (!volumes.Ok) return "Its data folder may hold volumes. Look at `hive get pv` before you delete it.";
-        string[] claims = [.. Each(volumes.Body?["items"]).Where(IsHere).Select(volume => volume["spec"]!["claimRef"]).OfType<JsonNode>()
-            .Select(claim => $"{claim["namespace"]}/{claim["name"]}")];
-        return claims.Length == 0
-            ? "Its data folder holds no volume, and can be deleted."
-            : $"That machine has the data of these claims: {string.Join(", ", claims)}. "
-                + "Their pods wait until it joins again, or until you delete the claims.";
     }
 
     private static string RemovalOf(string node) => $"/hive/v1/drones/{Uri.EscapeDataString(node)}/remove";

@@ -1,0 +1,71 @@
+using Hive.Client.Kubernetes;
+using Hive.Objects;
+
+namespace Hive.Transfer.Volumes;
+
+/// <summary>Says which volumes a machine takes with it when its node is removed.</summary>
+internal static class NodeData
+{
+    private const string Unknown = "Its data folder may hold volumes. Look into claims/ there before you delete it.";
+
+    /// <summary>How long a drone may take to measure its folders. A hanging one must not hold up its own removal.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+
+    /// <param name="asksDrone">False if the drone is known not to answer.</param>
+    public static async Task<string[]> DescribeAsync(KubernetesClient client, string node, bool asksDrone, CancellationToken cancellation)
+    {
+        FolderFacts[]? folders = asksDrone ? await TryListAsync(client, node, cancellation) : null;
+        try
+        {
+            PersistentVolume[] volumes = await new VolumeObjects(client, cancellation).ListAsync<PersistentVolume>();
+            return Describe(node, volumes, await new DeletedVolumes(client, cancellation).ListAsync(), folders);
+        }
+        catch (VolumeFailure)
+        {
+            return [Unknown];
+        }
+    }
+
+    /// <param name="folders">What its drone has seen. Null if it did not answer.</param>
+    public static string[] Describe(
+        string node, IEnumerable<PersistentVolume> volumes, IEnumerable<DeletedVolume> deleted, FolderFacts[]? folders)
+    {
+        PersistentVolume[] here = [.. volumes.Where(volume => IsOn(volume, node))];
+        DeletedVolume[] kept = [.. deleted.Where(one => one.Node == node)];
+        IEnumerable<string?> known = here.Select(LocalStorage.FolderOf).Concat(kept.Select(one => one.Folder));
+        List<string> lines = [];
+        void Add(string what, IEnumerable<string?> names, string consequence)
+        {
+            if (string.Join(", ", names) is { Length: > 0 } all) lines.Add($"That machine has {what}: {all}. {consequence}");
+        }
+        Add("the data of these claims", here.Select(ClaimOf).OfType<string>(),
+            "Their pods wait until it joins again, or until you delete the claims.");
+        Add("the data of these deleted claims", kept.Select(one => ClaimOf(one.ReadVolume()) ?? one.Folder),
+            "If you bring one back, its pods wait until the machine joins again.");
+        IEnumerable<string?> leftBehind = (folders ?? []).Select(string? (folder) => folder.Name).Except(known);
+        Add("these volumes without a claim", leftBehind.Concat(here.Where(volume => ClaimOf(volume) is null).Select(volume => volume.Name)),
+            "Save what you need before you delete its data folder.");
+        if (folders is null) lines.Add(Unknown);
+        return lines.Count > 0 ? [.. lines] : ["Its data folder holds no volume, and can be deleted."];
+    }
+
+    private static async Task<FolderFacts[]?> TryListAsync(KubernetesClient client, string node, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(Patience);
+        try
+        {
+            return await NodeFolder.ListAsync(client, node, limit.Token);
+        }
+        catch (Exception failure) when (failure is VolumeFailure or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private static string? ClaimOf(PersistentVolume? volume) =>
+        volume?.Spec.ClaimRef is { } claim ? $"{claim.Namespace}/{claim.Name}" : null;
+
+    private static bool IsOn(PersistentVolume volume, string node) => volume.Spec.NodeAffinity?.Required is { } required
+        && required.NodeSelectorTerms.SelectMany(term => term.MatchExpressions).Any(rule => rule.Values.Contains(node));
+}
