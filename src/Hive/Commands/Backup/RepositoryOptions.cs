@@ -89,7 +89,7 @@ internal static class RepositoryOptions
     public static Restic Open(RepositoryAccess access) =>
         access.Address.Kind == RepositoryKind.Folder && !Path.Exists(access.Address.Text)
             ? throw new UsageException($"there is no folder {access} on this machine; run this where the repository is, or mount it")
-            : new Restic(access, Directory.CreateTempSubdirectory("hive-backup-").FullName) { Retrying = ConsoleReporter.Instance.Warn };
+            : new Restic(access, WorkFolders.Create()) { Retrying = ConsoleReporter.Instance.Warn };
 
     /// <exception cref="UsageException">The cluster has no repository.</exception>
     public static async Task<RepositoryAddress> OfClusterAsync(KubernetesClient client, CancellationToken cancellation)
