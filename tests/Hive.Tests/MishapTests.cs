@@ -98,7 +98,7 @@ public sealed class MishapTests
         await JoinAndStopAsync();
         string removed = (await cluster.HiveAsync("node", "remove", "far")).Must().Output;
         Assert.Contains("its pods may still run", removed, StringComparison.Ordinal);
-        Assert.Contains("holds no volume", removed, StringComparison.Ordinal);
+        Assert.Contains("may hold volumes", removed, StringComparison.Ordinal);
         await File.WriteAllTextAsync(kept + ".yaml", """
             apiVersion: v1
             kind: PersistentVolume
