@@ -90,6 +90,7 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
         {
             throw new VolumeFailure($"the claim {name} would be deleted with its pod; `hive volume save` can keep its data");
         }
+        await _pods.CheckOwnedClaimsAsync(claim);
         if (NodeFit.Obstacle(await _objects.GetAsync<Node>("", node), await _objects.UsersAsync(claim)) is { } obstacle)
         {
             throw new VolumeFailure($"{obstacle}; change that, or choose another node");

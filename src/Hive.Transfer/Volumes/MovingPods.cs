@@ -13,6 +13,21 @@ internal sealed class MovingPods(KubernetesClient client, IReporter reporter, Ca
 {
     private readonly VolumeObjects _objects = new(client, cancellation);
 
+    /// <exception cref="VolumeFailure">A claim with lasting data would be collected with one of this claim's pods.</exception>
+    public async Task CheckOwnedClaimsAsync(PersistentVolumeClaim claim)
+    {
+        PersistentVolumeClaim[] claims = await _objects.ListAsync<PersistentVolumeClaim>(claim.Namespace);
+        foreach (Pod pod in await _objects.UsersAsync(claim))
+        {
+            string?[] scratch =
+                [.. pod.Spec.Volumes.Where(one => one.Ephemeral is not null).Select(one => PodClaims.NameOf(pod.Name, one))];
+            PersistentVolumeClaim? owned = claims.FirstOrDefault(
+                other => other.Metadata.OwnerReferences.Any(owner => owner.Uid == pod.Metadata.Uid) && !scratch.Contains(other.Name));
+            if (owned is null) continue;
+            throw new VolumeFailure($"the claim {owned.Name} would be deleted with the pod {pod.Name}; remove its owner reference first");
+        }
+    }
+
     /// <summary>Returns the volume as it is afterwards.</summary>
     public async Task<PersistentVolume> StopAsync(PersistentVolumeClaim claim, PersistentVolume volume, string node)
     {

@@ -90,22 +90,24 @@ public sealed class RestoredDataTests : IAsyncLifetime
         Needs.Installed("restic");
         _cluster = await TestCluster.StartAsync(queens: 1, drones: 2);
         string folder = await CreateClaimAsync("data"), small = Directory.CreateDirectory(In("drone-2/claims")).FullName;
-        await File.WriteAllBytesAsync($"{folder}/rows", RandomNumberGenerator.GetBytes(2 << 20));
+        await File.WriteAllBytesAsync($"{folder}/rows", RandomNumberGenerator.GetBytes(12 << 20));
         await BackUpAsync();
-        (await Tool.RunAsync("mount", ["-t", "tmpfs", "-o", "size=1m", "small", small])).Must();
+        // A load leaves 64 MiB free.
+        (await Tool.RunAsync("mount", ["-t", "tmpfs", "-o", "size=65m", "small", small])).Must();
         try
         {
             (await _cluster.HiveAsync("backup", "restore", "claim", "data", "--replace", "--node", "drone-2")).MustFail("no space left");
             Assert.Equal(folder, await FolderAsync("data"));
 
+            (await _cluster.HiveAsync("volume", "move", "data", "--to", "drone-2")).MustFail("has only 1 MiB free");
             // As if the disk had become full after the move's check.
             await Api.AnnotateAsync(await VolumeAsync("data"), (VolumeMove.To, "drone-2"));
             (await _cluster.HiveAsync("volume", "move", "data", "--to", "drone-2")).MustFail("too little room");
             Assert.Null(VolumeMove.TargetOf(await VolumeAsync("data")));
 
-            await using (FileStream sparse = File.Create($"{folder}/rows")) sparse.SetLength(16 << 20);
+            await using (FileStream sparse = File.Create($"{folder}/rows")) sparse.SetLength(80 << 20);
             Assert.Contains("default/data: copied", await HiveAsync("volume", "move", "data", "--to", "drone-2"), StringComparison.Ordinal);
-            Assert.Equal(16 << 20, new FileInfo($"{await FolderAsync("data")}/rows").Length);
+            Assert.Equal(80 << 20, new FileInfo($"{await FolderAsync("data")}/rows").Length);
         }
         finally
         {

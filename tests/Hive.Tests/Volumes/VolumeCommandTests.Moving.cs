@@ -80,6 +80,24 @@ public sealed partial class VolumeCommandTests
     }
 
     [Fact]
+    public async Task Move_stops_no_pod_that_owns_another_claim()
+    {
+        await LoadAsync("owner");
+        Pod pod = await CreatePodAsync("owner");
+        var owner = new OwnerReference { ApiVersion = "v1", Kind = "Pod", Name = pod.Name, Uid = pod.Metadata.Uid };
+        await _objects.CreateAsync(new PersistentVolumeClaim
+        {
+            Metadata = new() { Namespace = "default", Name = "owned", OwnerReferences = [owner] },
+            Spec = (await ClaimAsync("owner")).Spec with { VolumeName = "" },
+        });
+
+        VolumeFailure failure = await Assert.ThrowsAsync<VolumeFailure>(() => Move("owner").RunAsync("drone-2"));
+
+        Assert.Contains("owned would be deleted with the pod", failure.Message);
+        Assert.Equal(pod.Metadata.Uid, (await _objects.GetAsync<Pod>("default", "owner")).Metadata.Uid);
+    }
+
+    [Fact]
     public async Task Drone_drops_a_copy_with_another_digest()
     {
         var folder = new NodeFolder(two.Client, "drone-2", "unverified");

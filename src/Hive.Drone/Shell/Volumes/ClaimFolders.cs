@@ -1,3 +1,4 @@
+using Hive.Images;
 using Hive.Objects;
 using Hive.Platform;
 using Microsoft.Extensions.Logging;
@@ -19,7 +20,9 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
     public static VolumeException Missing(string folder, string claim) =>
         new($"{folder} of persistentvolumeclaim \"{claim}\" is missing; mount its disk, or create it to start without data");
 
-    public long FreeBytes => (DiskCalls.SpaceAt(_root) ?? DiskCalls.SpaceAt(dataDirectory))?.AvailableBytes ?? 0;
+    /// <summary>The room for a load, which leaves a reserve free.</summary>
+    public long FreeBytes =>
+        Math.Max(0, ((DiskCalls.SpaceAt(_root) ?? DiskCalls.SpaceAt(dataDirectory))?.AvailableBytes ?? 0) - ImageLimits.ReservedBytes);
 
     public string FolderOf(string handle) => Path.Combine(_root, Path.GetFileName(handle));
 
