@@ -136,6 +136,7 @@ public sealed class RestoredDataTests : IAsyncLifetime
     private async Task BackUpAsync()
     {
         await File.WriteAllTextAsync(In("password"), "open sesame");
+        await BackedUpCluster.QuickRepositoryAtAsync(In("repository"));
         await HiveAsync("backup", "enable", In("repository"), "--password-file", In("password"));
     }
 
