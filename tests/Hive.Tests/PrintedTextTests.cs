@@ -25,5 +25,5 @@ public sealed class PrintedTextTests
     [InlineData(3, 2, "Restore 3 objects and delete 2?")]
     [InlineData(0, 2, "Delete 2 objects?")]
     public void Rollback_says_how_many_objects_it_deletes(int restorations, int deletions, string expected) =>
-        Assert.Equal(expected, Restoration.Question(restorations, deletions));
+        Assert.Equal(expected, UndoDialog.Question(restorations, deletions));
 }

@@ -63,8 +63,9 @@ internal sealed class UndoEndpoint(
         }
         HiveObject? present = storage.Find(now, kind, name.Namespace, name.Name)?.Value;
         if (present?.Metadata.DeletionTimestamp is not null) return Refusal($"{name} is still being deleted; try again later");
-        bool IsGone(string claim) => old.Find<PersistentVolumeClaim>(past.Store.Snapshot(), name.Namespace, claim) is not null
-            && storage.Find<PersistentVolumeClaim>(now, name.Namespace, claim) is not { Value.Metadata.DeletionTimestamp: null };
+        (JsonObject former, JsonObject? current) = (Json(kind, then), present is null ? null : Json(kind, present));
+        bool IsGone(PersistentVolumeClaim claim) => StatefulClaims.Uses(former, claim.Name, orIdle: present is null)
+            && storage.Find<PersistentVolumeClaim>(now, name.Namespace, claim.Name) is not { Value.Metadata.DeletionTimestamp: null };
         bool Owned<T>() where T : HiveObject =>
             authorizer.Decide(request.User, new("list", "", KindOf<T>.Definition.Plural, "", name.Namespace, "")).Allowed
             && old.Scan<T>(past.Store.Snapshot(), name.Namespace)
@@ -74,13 +75,19 @@ internal sealed class UndoEndpoint(
             (null, Namespace or CustomResourceDefinition) => "its objects",
             (null, PersistentVolumeClaim) => "its volume",
             (null, CustomObject) when Owned<Secret>() || Owned<PersistentVolumeClaim>() => "the Secrets and claims that it owned",
-            _ => StatefulClaims.Of(Json(kind, then)).Any(IsGone) ? "its claims" : null,
+            (null, Secret { Type: "kubernetes.io/service-account-token" }) => "a new token",
+            (_, StatefulSet) when old.Scan<PersistentVolumeClaim>(past.Store.Snapshot(), name.Namespace).Any(IsGone) => "its claims",
+            _ => null,
         };
         if (rest is not null)
         {
             return Refusal($"{name} must come back with {rest}; run `{new Undo(name, revision.Value, present is null).Command}`");
         }
-        return Describe(name, Json(kind, then), present is null ? null : Json(kind, present));
+        bool HasPod(string pod) => storage.Find<Pod>(now, name.Namespace, pod) is not null;
+        string[] dropped = then is not StatefulSet ? [] : [.. storage.Scan<PersistentVolumeClaim>(now, name.Namespace)
+            .Select(claim => claim.Name).Where(claim => StatefulClaims.Drops(current, former, claim, HasPod))];
+        if (dropped.Length > 0) return Refusal($"{name} cannot go back: {StatefulClaims.Refusal(dropped)}");
+        return Describe(name, former, current);
     }
 
     private static JsonObject Describe(ObjectName name, JsonObject then, JsonObject? now)

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Objects;
 
 namespace Hive.Timeline;
 
@@ -14,6 +15,10 @@ public static class ObjectContent
     /// <summary>Annotations that controllers write.</summary>
     private static readonly string[] AssignedAnnotations = ["deployment.kubernetes.io/", "pv.kubernetes.io/", "volume.kubernetes.io/",
         "volume.beta.kubernetes.io/", "deprecated.daemonset.template.generation"];
+
+    /// <summary>Annotations that describe the files of a volume. The files do not go back, so these do not either.</summary>
+    private static readonly string[] MarksOfData =
+        [LocalStorage.AwaitingData, LocalStorage.UsedAnnotation, VolumeMove.To, VolumeMove.Verified, VolumeMove.From, VolumeMove.StoppedPods];
 
     /// <summary>Finalizers that a deletion adds.</summary>
     private static readonly string[] DeletionFinalizers = ["foregroundDeletion", "orphan"];
@@ -70,6 +75,11 @@ public static class ObjectContent
         var annotations = new JsonObject();
         Copy(then["metadata"]?["annotations"] as JsonObject, assigned: false, annotations);
         Copy(now["metadata"]?["annotations"] as JsonObject, assigned: true, annotations);
+        foreach (string mark in MarksOfData)
+        {
+            annotations.Remove(mark);
+            if (now["metadata"]?["annotations"]?[mark] is { } value) annotations[mark] = value.DeepClone();
+        }
         metadata.Remove("annotations");
         if (annotations.Count > 0) metadata["annotations"] = annotations;
         made["metadata"] = metadata;

@@ -48,6 +48,16 @@ internal static class CopyForms
         return item;
     }
 
+    /// <summary>The object without the marks of a deletion that had begun. A claim keeps its data for as long as a pod uses it.</summary>
+    public static SavedObject BeforeDeletion(SavedObject saved)
+    {
+        if (!saved.IsLeaving) return saved;
+        SavedObject item = saved.Clone();
+        item.Metadata.Drop("deletionTimestamp", "deletionGracePeriodSeconds");
+        (item.Metadata["finalizers"] as JsonArray)?.RemoveAll(name => $"{name}" is "foregroundDeletion" or "orphan");
+        return item;
+    }
+
     /// <summary>The object to create. A finished Job cannot start, and a webhook without pods blocks nothing, until its release.</summary>
     public static SavedObject Held(SavedObject saved)
     {
@@ -87,6 +97,14 @@ internal static class CopyForms
     /// <param name="present">The copy, with its owners.</param>
     public static JsonObject FieldOwners(SavedObject saved, SavedObject present)
     {
+        JsonArray entries = Managers(saved, present);
+        if (entries.Count == 0) entries.Add((JsonNode)new JsonObject());
+        return new() { ["metadata"] = new JsonObject { ["managedFields"] = entries } };
+    }
+
+    /// <summary>The saved field managers, with the UIDs that the copy's owners have.</summary>
+    public static JsonArray Managers(SavedObject saved, SavedObject present)
+    {
         JsonArray entries = [.. saved.Metadata.Items("managedFields").Where(entry => !IsOwn(entry)).Select(entry => entry.DeepClone())];
         foreach (JsonObject owned in entries.Select(entry => entry?["fieldsV1"]?["f:metadata"]?["f:ownerReferences"]).OfType<JsonObject>())
         {
@@ -96,39 +114,32 @@ internal static class CopyForms
                 if (owned.Remove(FieldOf(old), out JsonNode? fields) && next is not null) owned[FieldOf(next)] = fields;
             }
         }
-        if (entries.Count == 0) entries.Add((JsonNode)new JsonObject());
-        return new() { ["metadata"] = new JsonObject { ["managedFields"] = entries } };
+        return entries;
     }
 
-    /// <summary>
-    /// The manager that creates the copy. Most objects are plain data that one client has written. Under that client's name, one
-    /// request copies them whole.
-    /// </summary>
-    public static string Creator(SavedObject saved) =>
-        saved.Type is "Secret" or "ConfigMap" && !saved.IsTokenSecret && !saved.Owners.Any() && SoleEntry(saved) is { } only
-        && $"{only["operation"]}" == "Update" && $"{only["manager"]}" is { Length: > 0 } manager ? manager : Manager;
-
-    /// <summary>True if both have one manager, with the same fields.</summary>
-    public static bool HaveSameManager(SavedObject saved, SavedObject present) => SoleEntry(saved) is { } old && !IsOwn(old)
-        && SoleEntry(present) is { } next && old.All(field => field.Key == "time" || JsonNode.DeepEquals(field.Value, next[field.Key]));
-
     /// <summary>True if an interrupted copy may have left this object. A copy without fields has no manager at all.</summary>
-    public static bool IsUnfinished(SavedObject saved, SavedObject present) => present.Metadata.Items("managedFields").Any(IsOwn)
-        || (!present.Metadata.Items("managedFields").Any() && !present.Owners.Any() && saved.Owners.Any() && !saved.IsRevision);
+    public static bool IsUnfinished(SavedObject saved, SavedObject present)
+    {
+        if (saved.Uid == present.Uid) return false;
+        JsonObject[] managers = [.. present.Metadata.Items("managedFields")];
+        // A claim has fields. One without managers is a controller's, and must not get an owner that could take it along.
+        bool lacksOwners = !present.Owners.Any() && saved.Owners.Any() && !saved.IsRevision && !saved.IsClaim;
+        return managers.Any(IsOwn) || (managers.Length == 0 && lacksOwners);
+    }
 
     /// <summary>True for a namespace or account that the cluster has made itself, and that no client has changed.</summary>
     public static bool IsPlaceholder(SavedObject present) =>
         present.Type is "Namespace" or "ServiceAccount" && !present.Metadata.Items("managedFields").Any();
 
     /// <summary>The present object with the saved content. Null if it is immutable, or a controller has taken it over.</summary>
-    public static JsonObject? Replacement(SavedObject saved, SavedObject present)
+    /// <param name="isUndo">True if this cluster has stored the saved object, so that its assigned values hold here.</param>
+    public static JsonObject? Replacement(SavedObject saved, SavedObject present, bool isUndo)
     {
-        if (saved.IsRevision || saved.IsTokenSecret || saved.Type is "Pod" or "Job.batch" or "PersistentVolume" or "PersistentVolumeClaim")
-        {
-            return null;
-        }
-        var next = new SavedObject(ObjectContent.ToReplace(Portable(saved).Json, present.Json));
+        bool isTied = saved.IsRevision || saved.IsTokenSecret || saved.Type is "Pod" or "Job.batch" or "PersistentVolume";
+        if (isUndo ? isTied && saved.Uid != present.Uid : isTied || saved.IsClaim) return null;
+        var next = new SavedObject(ObjectContent.ToReplace(isUndo ? saved.Json : Portable(saved).Json, present.Json));
         if (present.Json["status"] is { } status) next.Json["status"] = status.DeepClone();
+        if (isUndo) return next.Json;
         // Admission gave the copy the default class.
         if (saved.Type == "Ingress.networking.k8s.io" && present.Spec["ingressClassName"] is { } standard)
         {
@@ -150,6 +161,7 @@ internal static class CopyForms
     /// <returns>What the Service loses. Null if the refusal has another reason.</returns>
     public static string? GiveUpAllocation(SavedObject service, JsonObject? refusal)
     {
+        if (service.Type != "Service") return null;
         string field = $"{refusal?["details"].Items("causes").FirstOrDefault()?["field"]}";
         if (field.StartsWith("spec.clusterIP", StringComparison.Ordinal) || field.StartsWith("spec.ipFamilies", StringComparison.Ordinal))
         {
@@ -171,9 +183,6 @@ internal static class CopyForms
     public static bool IsFinishedJob(SavedObject item) => item.Type == "Job.batch" && ObjectContent.IsDone(item.Json);
 
     private static bool IsOwn(JsonObject entry) => $"{entry["manager"]}" == Manager;
-
-    private static JsonObject? SoleEntry(SavedObject item) =>
-        item.Metadata["managedFields"] is JsonArray and [JsonObject only] ? only : null;
 
     private static string FieldOf(JsonObject owner) => $"k:{{\"uid\":\"{owner["uid"]}\"}}";
 

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Hive.Objects;
 
 namespace Hive.Transfer.Copying;
 
@@ -7,6 +6,9 @@ namespace Hive.Transfer.Copying;
 internal enum CopyStage
 {
     Definitions,
+
+    /// <summary>Newer quotas and limits, and the addresses of later Services, would be in the way of the saved objects.</summary>
+    Obstacles,
 
     /// <summary>Accounts, roles, classes, volumes, ConfigMaps and Secrets.</summary>
     Basics,
@@ -30,6 +32,9 @@ internal enum CopyStage
 
     /// <summary>Quotas and policies might refuse objects that are older than they are. An API needs its running server.</summary>
     Guards,
+
+    /// <summary>A later object goes only after the saved ones are back.</summary>
+    Deletions,
 }
 
 /// <summary>A Service that must answer before an object can work.</summary>
@@ -43,7 +48,16 @@ internal static class CopyOrder
 {
     public const string Definition = "CustomResourceDefinition.apiextensions.k8s.io", ApiService = "APIService.apiregistration.k8s.io";
 
+    public const string Rbac = "rbac.authorization.k8s.io";
+
     private const string Admission = "admissionregistration.k8s.io";
+
+    public static CopyStage StageOf(CopyStep step) => (step.Action, step.Object.Type) switch
+    {
+        (CopyAction.Delete or CopyAction.Replace, "ResourceQuota" or "LimitRange") or (CopyAction.Delete, "Service") => CopyStage.Obstacles,
+        (CopyAction.Delete, _) => CopyStage.Deletions,
+        _ => StageOf(step.Object),
+    };
 
     public static CopyStage StageOf(SavedObject item) => item switch
     {
@@ -51,9 +65,10 @@ internal static class CopyOrder
         { IsRevision: true } => CopyStage.Revisions,
         { IsWorkload: true } => item.Owners.Any() ? CopyStage.OwnedWorkloads : CopyStage.Workloads,
         { IsTokenSecret: true } or { Type: "PersistentVolumeClaim" or "Ingress.networking.k8s.io" } => CopyStage.Dependents,
+        { Group: Rbac, Kind: "RoleBinding" or "ClusterRoleBinding" } => CopyStage.Dependents,
         _ when item.Type == "LimitRange" || IsWebhook(item) => CopyStage.PodRules,
         { Type: "ResourceQuota" or ApiService } or { Group: Admission } => CopyStage.Guards,
-        _ => KindCatalog.BuiltIn.TryFindKind(item.ApiVersion, item.Kind, out _) ? CopyStage.Basics : CopyStage.CustomResources,
+        _ => item.IsCustom ? CopyStage.CustomResources : CopyStage.Basics,
     };
 
     /// <summary>The <see cref="SavedObject.Type"/> of the objects of a definition.</summary>

@@ -4,13 +4,15 @@ internal enum CopyOutcome
 {
     Copied,
 
+    Deleted,
+
     /// <summary>The cluster had the object already.</summary>
     Present,
 
     /// <summary>The cluster had the object with other content, which stays.</summary>
     Differs,
 
-    /// <summary>The cluster makes such objects itself.</summary>
+    /// <summary>The cluster makes such objects itself, or the plan leaves it out.</summary>
     Derived,
 
     /// <summary>It needs something that is not there yet. Another copy finishes it.</summary>
@@ -24,9 +26,6 @@ internal sealed record CopyResult(SavedObject Object, CopyOutcome Outcome, strin
 
 internal sealed record CopyOptions
 {
-    /// <summary>Whether existing objects get the saved content.</summary>
-    public bool Overwrites { get; init; }
-
     /// <summary>How long the copy waits in all for the pods of webhooks and aggregated APIs.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(2);
 

@@ -20,16 +20,16 @@ internal sealed class DerivedObjects(IReadOnlyList<SavedObject> all)
     /// <summary>True if no object of this type is ever copied, so that it need not be read.</summary>
     public static bool IsDerived(string type) => Types.Contains(type);
 
-    public bool Contains(SavedObject item) => IsDerived(item.Type) || IsLeaving(item)
-        || (_byKey.TryGetValue(("Namespace", "", item.Namespace), out SavedObject? space) && IsLeaving(space))
+    public bool Contains(SavedObject item) => IsDerived(item.Type) || item.IsLeaving
+        || (_byKey.TryGetValue(("Namespace", "", item.Namespace), out SavedObject? space) && space.IsLeaving)
         || (item.IsRevision && !_uids.Contains($"{item.Controller!["uid"]}"))
         || item.Type switch
         {
             "Pod" => item.Controller is not null || ObjectContent.IsDone(item.Json),
-            "PersistentVolumeClaim" => item.Controller is { } owner && SavedObject.TypeOf(owner) == "Pod",
+            "PersistentVolumeClaim" => IsEphemeral(item),
             "ConfigMap" => item.Name == "kube-root-ca.crt" || item.Label("hive.io/deleted-volume") is not null,
             // Such a token would let machines of the old cluster join.
-            "Secret" => $"{item.Json["type"]}" == "bootstrap.kubernetes.io/token" || (item.IsTokenSecret
+            "Secret" => item.IsJoinToken || (item.IsTokenSecret
                 && !_byKey.ContainsKey(("ServiceAccount", item.Namespace, item.Annotation("kubernetes.io/service-account.name") ?? ""))),
             "Service" => item is { Namespace: "default", Name: "kubernetes" },
             "Endpoints" => !HasManualEndpoints(item.Namespace, item.Name),
@@ -39,8 +39,15 @@ internal sealed class DerivedObjects(IReadOnlyList<SavedObject> all)
             _ => false,
         };
 
-    private static bool IsLeaving(SavedObject item) => item.Metadata["deletionTimestamp"] is not null;
-
     private bool HasManualEndpoints(string space, string name) => _byKey.TryGetValue(("Service", space, name), out SavedObject? service)
         && !Contains(service) && service.Spec["selector"] is not JsonObject { Count: > 0 };
+
+    /// <summary>True for the claim of a pod's <c>ephemeral</c> volume. A pod may also own a claim with lasting data.</summary>
+    private bool IsEphemeral(SavedObject claim)
+    {
+        if (claim.Controller is not { } owner || SavedObject.TypeOf(owner) != "Pod") return false;
+        return _byKey.TryGetValue(("Pod", claim.Namespace, $"{owner["name"]}"), out SavedObject? pod)
+            ? pod.Spec.Items("volumes").Any(volume => volume["ephemeral"] is not null && claim.Name == $"{pod.Name}-{volume["name"]}")
+            : claim.Name.StartsWith($"{owner["name"]}-", StringComparison.Ordinal);
+    }
 }

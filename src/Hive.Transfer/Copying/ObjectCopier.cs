@@ -1,69 +1,78 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 
 namespace Hive.Transfer.Copying;
 
 /// <summary>
-/// Creates saved objects in a cluster. They get new UIDs, and keep their owners and field managers. A reference is written only when
-/// its owner exists, so the garbage collector never sees a missing one. A copy can be repeated at any point: it finishes what an
-/// earlier one began, and leaves other existing objects alone.
+/// Carries out a plan. Created objects get new UIDs, and keep their owners and field managers. A reference is written only when
+/// its owner exists, so the garbage collector never sees a missing one. A copy can be interrupted at any point,
+/// because the next plan finishes what it began.
 /// </summary>
 internal sealed class ObjectCopier
 {
-    /// <summary>Requests at the same time. The store commits those that arrive together with one write to the disk.</summary>
-    private const int Parallelism = 32;
-
     /// <summary>
     /// Services that are created at the same time. The server repeats an allocation if any Service was written meanwhile, so they are
     /// also finished only after the last one was created.
     /// </summary>
     private const int Allocations = 2;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250), DefinitionTimeout = TimeSpan.FromSeconds(30);
-
-    private readonly KubernetesClient _client;
+    private readonly CopyTarget _target;
     private readonly CopyOptions _options;
-    private readonly CancellationToken _cancellation;
     private readonly SingleCopy[] _copies;
-    private readonly Dictionary<string, SingleCopy> _byOldUid;
 
     /// <summary>The UID in the target for each saved UID. Null for an owner that is neither saved nor in the target.</summary>
     private readonly ConcurrentDictionary<string, string?> _uids = new(StringComparer.Ordinal);
     private readonly HashSet<NeededService> _serving = [];
-    private ResourceCatalog _catalog = new([]);
+    private readonly int _changes;
     private TimeSpan _patience;
-    private volatile ApiAnswer? _unreachable;
     private int _sent;
 
-    private ObjectCopier(KubernetesClient client, IEnumerable<SavedObject> objects, CopyOptions options, CancellationToken cancellation)
+    private ObjectCopier(CopyTarget target, CopyPlan plan, CopyOptions options)
     {
-        (_client, _options, _cancellation, _patience) = (client, options, cancellation, options.Patience);
-        _copies = [.. objects.Select(item => new SingleCopy(item, SendAsync))];
-        _byOldUid = _copies.DistinctBy(copy => copy.Saved.Uid).ToDictionary(copy => copy.Saved.Uid, StringComparer.Ordinal);
+        (_target, _options, _patience, _changes) = (target, options, options.Patience, plan.Changes.Count());
+        _copies = [.. plan.Steps.Select(step => new SingleCopy(step, plan.Choices, target))];
+        foreach (CopyStep step in plan.Steps.Where(step => step.Present is { IsLeaving: false })) _uids[step.Object.Uid] = step.Present!.Uid;
     }
 
-    /// <param name="saved">Objects as an API server returned them, in any order.</param>
-    /// <returns>One result for each object.</returns>
-    public static async Task<IReadOnlyList<CopyResult>> CopyAsync(
-        KubernetesClient client, IReadOnlyList<SavedObject> saved, CopyOptions options, CancellationToken cancellation)
+    /// <returns>One result for each step, in their order.</returns>
+    /// <exception cref="ReadFailure">The cluster cannot be read, or has claims that the plan has not seen.</exception>
+    public static async Task<IReadOnlyList<CopyResult>> RunAsync(
+        KubernetesClient client, CopyPlan plan, CopyOptions options, CancellationToken cancellation)
     {
-        ILookup<bool, SavedObject> derived = saved.ToLookup(new DerivedObjects(saved).Contains);
-        var copier = new ObjectCopier(client, derived[false], options, cancellation);
-        await copier.RunAsync();
-        return [.. copier._copies.Select(copy => copy.Result!), .. derived[true].Select(item => new CopyResult(item, CopyOutcome.Derived))];
+        var target = new CopyTarget(client, cancellation);
+        await target.LearnKindsAsync([]);
+        if (plan.Cluster.KnowsClaims) await RefuseOutdatedAsync(target, plan);
+        var copier = new ObjectCopier(target, plan, options);
+        await copier.RunAsync(plan);
+        return [.. copier._copies.Select(copy => copy.Result!)];
+    }
+
+    /// <summary>A claim may have got an owner while the user read the preview.</summary>
+    private static async Task RefuseOutdatedAsync(CopyTarget target, CopyPlan plan)
+    {
+        static string Ownership(SavedObject claim) => $"{claim.Uid} {string.Join(' ', claim.Owners.Select(owner => owner["uid"]))}";
+        HashSet<string> seen = [.. plan.Cluster.Objects.Where(item => item.IsClaim).Select(Ownership)];
+        foreach (string space in plan.Steps.Where(step => step.TouchesClaims).Select(step => step.Object.Namespace).Distinct())
+        {
+            List<SavedObject> claims = await target.ListAsync(target.Catalog.FindKind("v1", "PersistentVolumeClaim")!, space);
+            var derived = new DerivedObjects(claims);
+            if (claims.Find(claim => !derived.Contains(claim) && !seen.Contains(Ownership(claim))) is not { } unseen) continue;
+            throw new ReadFailure($"{unseen} is newer than the preview. Nothing was changed; run the command again");
+        }
     }
 
     private static bool IsService(SingleCopy copy) => copy.Saved.Type == "Service";
 
-    private async Task RunAsync()
+    private async Task RunAsync(CopyPlan plan)
     {
-        await SurveyAsync([.. _copies.Where(copy => copy.Stage == CopyStage.Definitions)]);
+        await FindOtherOwnersAsync(plan);
         await RunStagesAsync(CopyStage.Definitions, CopyStage.Definitions, _ => true);
-        await SurveyAsync([.. _copies.Where(copy => copy.Stage != CopyStage.Definitions)]);
-        await FindOtherOwnersAsync();
-        await RunStagesAsync(CopyStage.Basics, CopyStage.Dependents, _ => true);
+        HashSet<string> defined = [.. _copies.Where(copy => copy is { Saved.Type: CopyOrder.Definition, Present: not null })
+            .Select(copy => CopyOrder.DefinedType(copy.Saved))];
+        SavedObject[] custom = [.. plan.Changes.Select(step => step.Object).IntersectBy(defined, item => item.Type)];
+        if (custom.Length > 0) await _target.LearnKindsAsync(custom);
+        await RunStagesAsync(CopyStage.Obstacles, CopyStage.Dependents, _ => true);
         HoldBackIncompleteNamespaces();
         await RunStagesAsync(CopyStage.CustomResources, CopyStage.PodRules, _ => true);
 
@@ -73,8 +82,9 @@ internal sealed class ObjectCopier
         await AwaitServicesAsync(mutators);
         await RunStagesAsync(CopyStage.Revisions, CopyStage.Workloads, copy => !IsEarly(copy));
 
-        await AwaitServicesAsync([.. _copies.Where(copy => copy.Result is null).SelectMany(copy => CopyOrder.Needs(copy.Saved))]);
+        await AwaitServicesAsync([.. _copies.Where(copy => copy.Result is null).SelectMany(copy => copy.Needs)]);
         await RunStagesAsync(CopyStage.Guards, CopyStage.Guards, copy => !MissingServices(copy).Any());
+        await RunStagesAsync(CopyStage.Deletions, CopyStage.Deletions, _ => true);
         foreach (SingleCopy copy in _copies.Where(copy => copy.Result is null)) copy.End(CopyOutcome.Waits, WhyItWaits(copy));
     }
 
@@ -85,15 +95,15 @@ internal sealed class ObjectCopier
             + (CopyOrder.IsWebhook(copy.Saved) ? ", so requests pass without the webhook" : "");
     }
 
-    private IEnumerable<NeededService> MissingServices(SingleCopy copy) => CopyOrder.Needs(copy.Saved).Except(_serving);
+    private IEnumerable<NeededService> MissingServices(SingleCopy copy) => copy.Needs.Except(_serving);
 
-    /// <summary>A StatefulSet would start on a new, empty claim, and an operator would make new passwords.</summary>
+    /// <inheritdoc cref="CopyPlan.NeedsData"/>
     private void HoldBackIncompleteNamespaces()
     {
         Dictionary<string, SavedObject> missing = _copies
-            .Where(copy => copy is { Present: null, Saved.Type: "PersistentVolumeClaim" or "Secret" })
+            .Where(copy => copy is { Step.Action: CopyAction.Create, Saved.HoldsData: true, Result.Outcome: CopyOutcome.Failed })
             .Select(copy => copy.Saved).DistinctBy(item => item.Namespace).ToDictionary(item => item.Namespace, StringComparer.Ordinal);
-        foreach (SingleCopy copy in _copies.Where(copy => copy is { Result: null, Present: null, Stage: >= CopyStage.CustomResources }))
+        foreach (SingleCopy copy in _copies.Where(copy => copy.Result is null && CopyPlan.NeedsData(copy.Step)))
         {
             if (missing.TryGetValue(copy.Saved.Namespace, out SavedObject? item)) copy.End(CopyOutcome.Waits, $"{item} was not copied");
         }
@@ -103,44 +113,26 @@ internal sealed class ObjectCopier
     {
         for (CopyStage stage = first; stage <= last; stage++)
         {
-            SingleCopy[] left = [.. _copies.Where(copy => copy.Stage == stage && takesPart(copy))];
+            SingleCopy[] left = [.. _copies.Where(copy => copy.Result is null && copy.Stage == stage && takesPart(copy))];
             // A Service gets another address only after all others have taken theirs.
             for (; left.Length > 0; left = [.. left.Where(copy => copy is { Result: null, Present: null })])
             {
                 ILookup<bool, SingleCopy> allocating = left.ToLookup(IsService);
-                await Task.WhenAll(ForEachAsync(allocating[false], BeginAsync), ForEachAsync(allocating[true], BeginAsync, Allocations));
+                await Task.WhenAll(
+                    _target.ForEachAsync(allocating[false], BeginAsync), _target.ForEachAsync(allocating[true], BeginAsync, Allocations));
             }
-            await ForEachAsync(_copies.Where(copy => copy.IsOpen), TryFinishAsync);
+            await _target.ForEachAsync(_copies.Where(copy => copy.IsOpen), TryFinishAsync);
         }
     }
 
     private async Task BeginAsync(SingleCopy copy)
     {
-        if (copy.Result is null && copy.Present is null) await CreateAsync(copy);
-        else if (copy.Result is null) await copy.MeetAsync(_options.Overwrites);
+        await copy.BeginAsync(OwnersOf(copy));
         if (copy is { Result: null, Present: null }) return;
-        if (copy.Present is { } present) _uids[copy.Saved.Uid] = present.Uid;
+        if (copy.Present is { IsLeaving: false } present) _uids[copy.Saved.Uid] = present.Uid;
         copy.IsBegun = true;
         if (!IsService(copy)) await TryFinishAsync(copy);
-        _options.Progress?.Invoke(Interlocked.Increment(ref _sent), _copies.Length);
-    }
-
-    private async Task CreateAsync(SingleCopy copy)
-    {
-        // The existing workload has a history of its own.
-        if (copy.Saved.IsRevision && _byOldUid.GetValueOrDefault($"{copy.Saved.Controller!["uid"]}") is not { Present: null }
-            && !_options.Overwrites)
-        {
-            copy.End(CopyOutcome.Derived);
-            return;
-        }
-        if (await copy.CreateAsync(OwnersOf(copy)) is not { } exists) return;
-        if (await _client.GetAsync(copy.Path, _cancellation) is { Ok: true, Body: { } body })
-        {
-            copy.Present = new SavedObject(body);
-            await copy.MeetAsync(_options.Overwrites);
-        }
-        else copy.End(CopyOutcome.Failed, exists.Message);
+        _options.Progress?.Invoke(Interlocked.Increment(ref _sent), _changes);
     }
 
     private Task TryFinishAsync(SingleCopy copy) =>
@@ -161,64 +153,33 @@ internal sealed class ObjectCopier
         return owners;
     }
 
-    /// <summary>Finds the resource of each object, and the objects that the target has.</summary>
-    private async Task SurveyAsync(SingleCopy[] copies)
+    /// <summary>An owner that the plan does not bring counts if the target has one with its name, which stays.</summary>
+    private async Task FindOtherOwnersAsync(CopyPlan plan)
     {
-        await LearnKindsAsync(copies);
-        foreach (SingleCopy copy in copies.Where(copy => copy.Result is null))
+        HashSet<string> brought = [.. plan.Steps.Where(step => step is { Saved: not null, Action: not (CopyAction.Derive or CopyAction.Leave) })
+            .Select(step => step.Object.Uid)];
+        HashSet<string> going = [.. plan.Steps.SelectMany(step => step.Ends).Select(item => item.Uid)];
+        var links = _copies.Where(copy => copy.Step is { Changes: true, Saved: not null })
+            .SelectMany(copy => copy.Saved.Owners.Select(owner => (Uid: $"{owner["uid"]}", Owner: owner, Copy: copy)))
+            .Where(link => !brought.Contains(link.Uid)).ToArray();
+        await _target.ForEachAsync(links.DistinctBy(link => link.Uid), async link =>
         {
-            copy.Resource = _catalog.FindKind(copy.Saved.ApiVersion, copy.Saved.Kind);
-            if (copy.Resource is null) copy.End(CopyOutcome.Failed, $"the cluster does not serve this kind in {copy.Saved.ApiVersion}");
-        }
-        await ForEachAsync(copies.Where(copy => copy.Result is null).GroupBy(copy => copy.Resource!), async same =>
-        {
-            string? space = same.Select(copy => copy.Saved.Namespace).Distinct().ToArray() is [var only] ? only : null;
-            var (objects, failure) = await PagedList.ReadAsync(PagedList.ReaderOf(_client), same.Key, space, _cancellation);
-            var present = objects.ToDictionary(item => item.Key);
-            foreach (SingleCopy copy in same)
-            {
-                if (failure is not null) copy.End(CopyOutcome.Failed, failure.Message);
-                else if ((copy.Present = present.GetValueOrDefault(copy.Saved.Key)) is { } found) _uids[copy.Saved.Uid] = found.Uid;
-            }
+            ApiResource? kind = _target.Catalog.FindKind($"{link.Owner["apiVersion"]}", $"{link.Owner["kind"]}");
+            ApiAnswer? answer = kind is null ? null : await _target.GetAsync(kind.ObjectPath(link.Copy.Saved.Namespace, $"{link.Owner["name"]}"));
+            if (answer is { Ok: false, Code: not (403 or 404) }) throw new ReadFailure($"an owner of {link.Copy.Saved}: {answer.Message}");
+            SavedObject? owner = answer is { Ok: true, Body: { } body } ? new(body) : null;
+            _uids[link.Uid] = owner is { IsLeaving: false } && !going.Contains(owner.Uid) ? owner.Uid : null;
         });
-    }
-
-    /// <summary>Waits until the kinds of the copied definitions are served.</summary>
-    private async Task LearnKindsAsync(SingleCopy[] copies)
-    {
-        HashSet<string> defined = [.. _copies.Where(copy => copy is { Saved.Type: CopyOrder.Definition, Present: not null })
-            .Select(copy => CopyOrder.DefinedType(copy.Saved))];
-        SavedObject[] custom =
-            [.. copies.Select(copy => copy.Saved).Where(item => defined.Contains(item.Type)).DistinctBy(item => item.Type)];
-        for (long start = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, _cancellation))
+        foreach (var (_, owner, copy) in links.Where(link => plan.Choices.IsUndo && link.Copy.Present is null && _uids[link.Uid] is null))
         {
-            var (catalog, failure) = await ResourceCatalog.LearnAsync(_client, _cancellation);
-            if (catalog is null)
-            {
-                foreach (SingleCopy copy in copies) copy.End(CopyOutcome.Failed, failure!.Message);
-                return;
-            }
-            _catalog = catalog;
-            if (custom.All(item => catalog.FindKind(item.ApiVersion, item.Kind) is not null)) return;
-            if (TimeProvider.System.GetElapsedTime(start) > DefinitionTimeout) return;
+            copy.Lose($"is back without its owner {owner["kind"]} {owner["name"]}, which is missing");
         }
     }
-
-    /// <summary>An owner that is not among the saved objects counts if the target has one with its name.</summary>
-    private Task FindOtherOwnersAsync() => ForEachAsync(_copies
-        .SelectMany(copy => copy.Saved.Owners.Select(owner => (Uid: $"{owner["uid"]}", Owner: owner, copy.Saved.Namespace)))
-        .Where(found => !_byOldUid.ContainsKey(found.Uid)).DistinctBy(found => found.Uid), async found =>
-        {
-            ApiResource? resource = _catalog.FindKind($"{found.Owner["apiVersion"]}", $"{found.Owner["kind"]}");
-            ApiAnswer? answer = resource is null || _unreachable is not null ? null
-                : await _client.GetAsync(resource.ObjectPath(found.Namespace, $"{found.Owner["name"]}"), _cancellation);
-            if (answer is null or { Ok: true } or { Code: 404 }) _uids[found.Uid] = (string?)answer?.Body?["metadata"]?["uid"];
-        });
 
     private async Task AwaitServicesAsync(NeededService[] services)
     {
         long start = TimeProvider.System.GetTimestamp();
-        for (bool isFirst = true; _unreachable is null; isFirst = false)
+        for (bool isFirst = true; !_target.IsUnreachable; isFirst = false)
         {
             foreach (NeededService service in services.Except(_serving).ToArray())
             {
@@ -226,7 +187,7 @@ internal sealed class ObjectCopier
             }
             if (services.All(_serving.Contains) || TimeProvider.System.GetElapsedTime(start) >= _patience) break;
             if (isFirst) _options.Waiting?.Invoke($"Waiting for the pods of {string.Join(", ", services.Except(_serving))}");
-            await Task.Delay(Pause, _cancellation);
+            await _target.PauseAsync();
         }
         _patience -= TimeProvider.System.GetElapsedTime(start);
     }
@@ -234,22 +195,10 @@ internal sealed class ObjectCopier
     private async Task<bool> ServesAsync(NeededService service)
     {
         string space = $"namespaces/{Uri.EscapeDataString(service.Namespace)}", name = Uri.EscapeDataString(service.Name);
-        ApiAnswer slices = await _client.GetAsync(
-            $"/apis/discovery.k8s.io/v1/{space}/endpointslices?labelSelector=kubernetes.io/service-name%3D{name}", _cancellation);
+        ApiAnswer slices = await _target.GetAsync(
+            $"/apis/discovery.k8s.io/v1/{space}/endpointslices?labelSelector=kubernetes.io/service-name%3D{name}");
         return slices.Body.Items("items").SelectMany(slice => slice.Items("endpoints"))
             .Any(end => $"{end["conditions"]?["ready"]}" != "false")
-            || $"{(await _client.GetAsync($"/api/v1/{space}/services/{name}", _cancellation)).Body?["spec"]?["type"]}" == "ExternalName";
+            || $"{(await _target.GetAsync($"/api/v1/{space}/services/{name}")).Body?["spec"]?["type"]}" == "ExternalName";
     }
-
-    /// <summary>Once no queen could be reached, all further requests fail at once.</summary>
-    private async Task<ApiAnswer> SendAsync(HttpMethod method, string path, JsonNode body, string type)
-    {
-        ApiAnswer answer = _unreachable ?? await _client.SendAsync(method, path, body, type, KubernetesClient.Json, _cancellation);
-        if (answer.Fate == Fate.NotDone) _unreachable = answer;
-        return answer;
-    }
-
-    private Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> step, int atOnce = Parallelism) => Parallel.ForEachAsync(
-        items.ToArray(), new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = _cancellation },
-        (item, _) => new ValueTask(step(item)));
 }

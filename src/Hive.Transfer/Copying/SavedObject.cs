@@ -41,6 +41,25 @@ internal sealed class SavedObject(JsonObject json)
 
     public bool IsTokenSecret => Type == "Secret" && $"{Json["type"]}" == "kubernetes.io/service-account-token";
 
+    public bool IsJoinToken => Type == "Secret" && $"{Json["type"]}" == "bootstrap.kubernetes.io/token";
+
+    public bool IsClaim => Type == "PersistentVolumeClaim";
+
+    public bool IsCustom => !Objects.KindCatalog.BuiltIn.TryFindKind(ApiVersion, Kind, out _);
+
+    /// <summary>A controller would create such an object again, but not with the same password or data.</summary>
+    public bool HoldsData => IsClaim || Type == "Secret";
+
+    public bool MayManageClaims => Type == "StatefulSet.apps" || IsCustom;
+
+    public bool IsLeaving => Metadata["deletionTimestamp"] is not null;
+
+    /// <summary>The volume that a claim names. Otherwise empty.</summary>
+    public string VolumeName => IsClaim ? $"{Spec["volumeName"]}" : "";
+
+    /// <summary><c>deployment.apps/web</c>, as commands take it.</summary>
+    public string Title => $"{Type.ToLowerInvariant()}/{Name}";
+
     /// <summary>Null if this is no workload.</summary>
     public JsonObject? PodSpec => !IsWorkload ? null
         : (Type == "Pod" ? Json : Type == "CronJob.batch" ? Spec["jobTemplate"]?["spec"]?["template"] : Spec["template"])?["spec"]

@@ -5,9 +5,6 @@ using Hive.Transfer.Copying;
 
 namespace Hive.Transfer.Moving;
 
-/// <summary>A cluster could not be read. The message says why.</summary>
-internal sealed class ReadFailure(string message) : Exception(message);
-
 /// <summary>The objects of a cluster.</summary>
 /// <param name="Unread">The custom resources that the server could not list, each with its error.</param>
 internal sealed record ClusterContent(IReadOnlyList<SavedObject> Objects, IReadOnlyList<(string Resource, string Error)> Unread)

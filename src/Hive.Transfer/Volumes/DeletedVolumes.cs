@@ -84,51 +84,17 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         await _objects.DeleteAsync(deleted.Record);
     }
 
-    /// <summary>
-    /// Each undelete gives a claim a new UID. So a volume also belongs to an earlier claim of the same
-    /// name that was bound to it. Only the controller writes that phase.
-    /// </summary>
-    private static bool BelongsTo(PersistentVolume volume, PersistentVolumeClaim former)
-    {
-        bool hasName = volume.Spec.ClaimRef is { } held && held.Namespace == former.Namespace && held.Name == former.Name;
-        return ClaimReference.Names(volume, former) || (hasName && former.Status.Phase == PersistentVolumeClaimPhase.Bound);
-    }
-
     private async Task<string?> TryReserveAsync(PersistentVolumeClaim former, bool dryRun)
     {
         string name = former.Spec.VolumeName;
-        if (await _objects.FindAsync<PersistentVolume>("", name) is { } volume)
-        {
-            if (!LocalStorage.Owns(volume) && volume.Spec.PersistentVolumeReclaimPolicy != "Retain")
-            {
-                return $"its former volume, {name}, is being deleted, because its reclaim policy is not Retain";
-            }
-            if (volume.Metadata.DeletionTimestamp is not null) throw new VolumeFailure($"{name} is still being deleted; try again later");
-            if (volume.Spec.ClaimRef is { } held && (held.Namespace != former.Namespace || held.Name != former.Name))
-            {
-                return $"its former volume belongs to the claim {held.Name} in {held.Namespace} now";
-            }
-            if (volume.Spec.ClaimRef is not null && !BelongsTo(volume, former))
-            {
-                return $"the volume {name} belongs to another claim of that name";
-            }
-            if (!dryRun) await _objects.ReplaceAsync(Reserved(volume, former));
-            return null;
-        }
-        string lack = $"its former volume, {name}, is not kept";
-        foreach (DeletedVolume deleted in (await ListAsync()).Where(deleted => !deleted.IsExpired))
-        {
-            if (deleted.ReadVolume() is not { } kept || kept.Name != name) continue;
-            if (!BelongsTo(kept, former))
-            {
-                lack = $"the deleted volume {name} belongs to another claim; "
-                    + "`hive volume list` shows which, and `hive volume restore` brings it back";
-                continue;
-            }
-            if (!dryRun) await BringBackAsync(deleted, kept, former);
-            return null;
-        }
-        return lack;
+        PersistentVolume? existing = await _objects.FindAsync<PersistentVolume>("", name);
+        FormerVolume found = existing is null ? FormerVolume.Of(former, await ListAsync()) : FormerVolume.Of(former, existing);
+        if (found.Volume is not { } volume) return found.Lack;
+        if (existing?.Metadata.DeletionTimestamp is not null) throw new VolumeFailure($"{name} is still being deleted; try again later");
+        if (dryRun) return null;
+        if (existing is null) await BringBackAsync(found.Deleted, volume, former);
+        else await _objects.ReplaceAsync(FormerVolume.Reserved(volume, former));
+        return null;
     }
 
     private async Task<(DeletedVolume?, PersistentVolume)> FindAsync(string name, string space, string? node, IReporter reporter)
@@ -153,16 +119,8 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
     {
         // This fails if the record has expired meanwhile. Otherwise its time begins again, so it does not expire before the next step.
         if (deleted is not null) await _objects.ReplaceAsync(deleted.Counted(0, Time.From(TimeProvider.System.GetUtcNow())));
-        await _objects.CreateAsync(Reserved(volume, claim));
+        await _objects.CreateAsync(FormerVolume.Reserved(volume, claim));
     }
-
-    private static PersistentVolume Reserved(PersistentVolume volume, PersistentVolumeClaim claim) => volume with
-    {
-        Spec = volume.Spec with
-        {
-            ClaimRef = new() { ApiVersion = "v1", Kind = "PersistentVolumeClaim", Namespace = claim.Namespace, Name = claim.Name },
-        },
-    };
 
     private static PersistentVolumeClaim ClaimFor(PersistentVolume volume, string space, string name) => new()
     {

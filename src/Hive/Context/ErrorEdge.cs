@@ -2,7 +2,7 @@ using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Configuration;
 using Hive.Platform;
-using Hive.Transfer.Moving;
+using Hive.Transfer;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Context;

@@ -46,8 +46,14 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
 
     private static readonly CopyOptions Impatient = new() { Patience = TimeSpan.Zero };
 
-    private async Task<CopyOutcome[]> CopyAsync(string lines, CopyOptions? options = null) =>
-        [.. (await ObjectCopier.CopyAsync(queen.Client, Read(lines), options ?? Impatient, default)).Select(result => result.Outcome)];
+    internal static async Task<IReadOnlyList<CopyResult>> CopyAsync(KubernetesClient client, SavedObject[] saved, bool overwrites = false)
+    {
+        CopyPlan plan = await PlanCheck.PlanAsync(client, saved, null, new() { Overwrites = overwrites }, default);
+        return await ObjectCopier.RunAsync(client, plan, Impatient, default);
+    }
+
+    private async Task<CopyOutcome[]> CopyAsync(string lines, bool overwrites = false) =>
+        [.. (await CopyAsync(queen.Client, Read(lines), overwrites)).Select(result => result.Outcome)];
 
     [Fact]
     public async Task Copy_that_is_interrupted_after_any_request_is_finished_by_the_next()
@@ -67,7 +73,7 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
             using var breaking = new KubernetesClient(new QueenPool([queen.Cluster.Api("queen-1")], cut));
             try
             {
-                await ObjectCopier.CopyAsync(breaking, saved, Impatient, default);
+                await CopyAsync(breaking, saved);
                 Assert.True(allowed > 10, "the copy has ended too early");
                 return;
             }
@@ -76,7 +82,7 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
                 // The requests that had passed are answered by now.
             }
 
-            Assert.All(await ObjectCopier.CopyAsync(queen.Client, saved, Impatient, default),
+            Assert.All(await CopyAsync(queen.Client, saved),
                 result => Assert.True(result.Outcome is CopyOutcome.Copied or CopyOutcome.Present, $"{allowed}: {result}"));
 
             string core = $"/api/v1/namespaces/{space}", apps = $"/apis/apps/v1/namespaces/{space}";
@@ -105,7 +111,7 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
         Assert.Equal([CopyOutcome.Present, CopyOutcome.Present], await CopyAsync(Objects(80)));
         Assert.Equal([CopyOutcome.Differs, CopyOutcome.Differs], await CopyAsync(Objects(81)));
         Assert.Equal($"{first.Json}", $"{(await queen.GetAsync(Path)).Json}");
-        Assert.Equal([CopyOutcome.Copied, CopyOutcome.Copied], await CopyAsync(Objects(81), Impatient with { Overwrites = true }));
+        Assert.Equal([CopyOutcome.Copied, CopyOutcome.Copied], await CopyAsync(Objects(81), overwrites: true));
 
         JsonObject expected = first.Spec;
         (expected["ports"]![0]!["port"], expected["ports"]![0]!["targetPort"]) = (81, 81);

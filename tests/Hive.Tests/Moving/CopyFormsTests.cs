@@ -31,7 +31,7 @@ public sealed class CopyFormsTests
             v1 ResourceQuota shop/quota
             """);
 
-        Assert.Equal(Enum.GetValues<CopyStage>(), ordered.Select(CopyOrder.StageOf));
+        Assert.Equal(Enum.GetValues<CopyStage>().Except([CopyStage.Obstacles, CopyStage.Deletions]), ordered.Select(CopyOrder.StageOf));
     }
 
     [Fact]
@@ -75,13 +75,6 @@ public sealed class CopyFormsTests
 
         Assert.Equal("""k:{"uid":"new"}""", Assert.Single(entry["fieldsV1"]!["f:metadata"]!["f:ownerReferences"]!.AsObject()).Key);
     }
-
-    [Theory]
-    [InlineData("ConfigMap", "Update", "helm")]
-    [InlineData("ConfigMap", "Apply", "hive-copy")]
-    [InlineData("Service", "Update", "hive-copy")]
-    public void Only_plain_data_is_created_under_the_name_of_its_manager(string kind, string operation, string creator) => Assert.Equal(
-        creator, CopyForms.Creator(Read($"v1 {kind} shop/s | managedFields: [{{manager: helm, operation: {operation}}}]")[0]));
 
     [Fact]
     public void Finalizer_of_a_cloud_load_balancer_is_dropped() => Assert.Equal("""["a.test/keep"]""",

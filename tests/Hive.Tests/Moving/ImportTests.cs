@@ -49,7 +49,7 @@ public sealed class ImportTests(LoneQueen next) : IClassFixture<LoneQueen>, IAsy
     [Fact]
     public async Task One_hive_moves_into_another()
     {
-        Assert.All(await ObjectCopier.CopyAsync(_old.Client, Read(Objects), new CopyOptions(), default),
+        Assert.All(await CopierTests.CopyAsync(_old.Client, Read(Objects)),
             result => Assert.True(result.Outcome == CopyOutcome.Copied, $"{result}"));
         await Poll.UntilAsync(async () => (await _old.ListAsync($"{Apps}/replicasets")).Length == 1, "the first revision exists");
         await _old.Client.PatchAsync($"{Apps}/deployments/web?fieldManager=person",

@@ -5,6 +5,7 @@ using Hive.Client.Kubernetes;
 using Hive.Commands.Moving;
 using Hive.Configuration;
 using Hive.EndToEnd.World;
+using Hive.Transfer;
 using Hive.Transfer.Moving;
 using Xunit;
 

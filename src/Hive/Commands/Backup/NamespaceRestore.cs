@@ -1,17 +1,11 @@
 using System.CommandLine;
-using System.Text;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Hive.Backups;
 using Hive.Backups.Restores;
-using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
-using Hive.Store;
 using Hive.Terminal;
 using Hive.Transfer.Copying;
 using Hive.Transfer.Volumes;
-using Command = System.CommandLine.Command;
 
 namespace Hive.Commands.Backup;
 
@@ -23,12 +17,14 @@ internal static class NamespaceRestore
     {
         Description = "Give existing objects their saved content too. Claims keep their data",
     };
+    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show what would change" };
+    private static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Restore roles and bindings without asking" };
 
     public static Command Create()
     {
-        Command command = RepositoryOptions.WithRepository(new Command("namespace", "Restore the objects and volumes that a namespace lacks")
+        Command command = RepositoryOptions.WithRepository(new("namespace", "Restore the objects and volumes that a namespace lacks")
         {
-            Name, RepositoryOptions.Backup, Overwrite,
+            Name, RepositoryOptions.Backup, Overwrite, DryRun, Yes,
         });
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, context => RunAsync(parsed, context, cancellation)));
         return command;
@@ -42,13 +38,23 @@ internal static class NamespaceRestore
             restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
         var state = new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec);
         RestoredClaim[] claims = backup.ClaimsOf(state, space);
-        SavedObject[] saved = [.. ObjectsOf(space, state, claims).Select(json => new SavedObject(json))];
+        SavedObject[] saved = [.. SavedNamespace.ObjectsOf(space, state, claims).Select(json => new SavedObject(json))];
+        var choices = new CopyChoices { Overwrites = parsed.GetValue(Overwrite) };
+        CopyPlan plan = await PlanCheck.PlanAsync(context.Client, saved, null, choices, cancellation);
         Console.WriteLine($"Restoring the objects of {space}");
-        IReadOnlyList<CopyResult> results = await ObjectCopier.CopyAsync(
-            context.Client, saved, new CopyOptions { Overwrites = parsed.GetValue(Overwrite), Waiting = Console.WriteLine }, cancellation);
-        foreach (CopyResult result in results)
+        PlanPreview.Write(Console.Out, plan);
+        TellClaims(plan, claims);
+        if (parsed.GetValue(DryRun))
         {
-            if (Describe(result, backup) is { } text) Console.WriteLine(TerminalText.Escape($"{result.Object}: {text}"));
+            Console.WriteLine($"Objects: {plan.Changes.Count()} would be restored. Nothing was changed.");
+            return plan.Steps.Any(step => step.Action == CopyAction.Refuse) ? CommandContext.Failed : 0;
+        }
+        if (!parsed.GetValue(Yes)) plan = PlanPreview.AskForRights(plan);
+        IReadOnlyList<CopyResult> results =
+            await ObjectCopier.RunAsync(context.Client, plan, new CopyOptions { Waiting = Console.WriteLine }, cancellation);
+        foreach (CopyResult result in results.Where(result => result is { Note.Length: > 0, Outcome: not CopyOutcome.Derived }))
+        {
+            Console.WriteLine(PlanPreview.OneLine($"{result.Object}: {result.Note}"));
         }
         int Count(params CopyOutcome[] outcomes) => results.Count(result => outcomes.Contains(result.Outcome));
         Console.WriteLine(
@@ -59,56 +65,22 @@ internal static class NamespaceRestore
             : 0;
     }
 
-    /// <summary>Null if there is nothing to say.</summary>
-    private static string? Describe(CopyResult result, ChosenBackup backup) => result switch
+    /// <summary>Names beforehand each claim that will not get its data from the backup.</summary>
+    private static void TellClaims(CopyPlan plan, RestoredClaim[] claims)
     {
-        { Note.Length: > 0 } => result.Note,
-        { Outcome: CopyOutcome.Differs } => "has other content now, which stays; --overwrite replaces it",
-        { Outcome: CopyOutcome.Present, Object: { Type: "PersistentVolumeClaim" } claim }
-            when backup.Manifest.Find(claim.Namespace, claim.Name) is not null =>
-            "exists, and keeps any data that it has; `hive backup restore claim` can replace it",
-        _ => null,
-    };
-
-    /// <summary>The store has a custom resource as the JSON of one of its versions.</summary>
-    private static JsonObject Custom(RegistryKey key, KeyValue pair)
-    {
-        try
+        var named = claims.ToDictionary(one => one.Claim.Name, StringComparer.Ordinal);
+        foreach (CopyStep step in plan.Steps.Where(step => step.Object.IsClaim))
         {
-            return HiveJson.ParseNode(pair.Value.Span) as JsonObject ?? throw new JsonException("it is no object");
-        }
-        catch (JsonException damaged)
-        {
-            throw new BackupException($"{key} cannot be read: {damaged.Message}");
-        }
-    }
-
-    /// <summary>The namespace, its objects, and the volumes of its claims whose data is not in the backup.</summary>
-    private static IEnumerable<JsonObject> ObjectsOf(string space, SavedState state, RestoredClaim[] claims)
-    {
-        yield return HiveJson.ToNode(state.Find<Namespace>("", space)
-            ?? throw new UsageException($"this backup has no namespace {space}; --backup chooses another one from `hive backup list`"));
-        foreach (KeyValue pair in state.Pairs(RegistryKeys.Root))
-        {
-            if (!RegistryKeys.TryParse(Encoding.UTF8.GetString(pair.Key.Span), out RegistryKey? parsed) || parsed is not { } key
-                || key.Namespace != space)
+            RestoredClaim claim = named[step.Object.Name];
+            bool isFilled = step.Action == CopyAction.Keep && step.Present!.Annotation(LocalStorage.AwaitingData) is null;
+            if (isFilled && claim.Copy is not null)
             {
-                continue;
+                Console.WriteLine($"{step.Object}: exists, and keeps any data that it has; `hive backup restore claim` can replace it");
             }
-            if (!KindCatalog.BuiltIn.TryFindStored(key.Resource, out KindDefinition? kind))
+            if (step.Action == CopyAction.Create && claim.Entry.IsProblem)
             {
-                yield return Custom(key, pair);
-                continue;
+                Console.WriteLine(PlanPreview.OneLine($"! {step.Object.Title}: gets no data, so its pods will wait: {claim.Entry.Reason}"));
             }
-            HiveObject value = state.Read(kind, pair);
-            if (value is ConfigMap && value.Metadata.Labels.ContainsKey(DeletedVolume.Label)) continue;
-            if (value is PersistentVolumeClaim claim)
-            {
-                RestoredClaim restored = claims.First(one => one.Claim.Name == claim.Name);
-                if (restored.Volume is { } volume) yield return HiveJson.ToNode(volume);
-                value = restored.Claim;
-            }
-            yield return HiveJson.ToNode(value);
         }
     }
 }

@@ -5,6 +5,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Terminal;
+using Hive.Transfer;
 using Hive.Transfer.Copying;
 using Hive.Transfer.Moving;
 
@@ -70,6 +71,9 @@ internal static class ImportCommand
         {
             Console.WriteLine($"--node names {node}, which is no node of Hive yet. Its pods wait until it joins.");
         }
+        CopyPlan steps = await PlanCheck.PlanAsync(client, plan.Objects, null, new() { Overwrites = parsed.GetValue(Overwrite) }, cancellation);
+        // The report has summed up the objects that are only created.
+        PlanPreview.Write(Console.Out, steps, step => parsed.GetValue(DryRun) || step.Action != CopyAction.Create || step.Grant is not null);
         string objects = ImportReport.Count(plan.Objects.Count, "object");
         if (parsed.GetValue(DryRun))
         {
@@ -82,9 +86,8 @@ internal static class ImportCommand
         IReadOnlyList<CopyResult> results;
         using (var progress = new CountProgress("copied", "objects"))
         {
-            results = await ObjectCopier.CopyAsync(client, plan.Objects, new CopyOptions
+            results = await ObjectCopier.RunAsync(client, steps, new CopyOptions
             {
-                Overwrites = parsed.GetValue(Overwrite),
                 Patience = target.Nodes.Count == 0 ? TimeSpan.Zero : patience,
                 Progress = progress.Tell,
                 Waiting = progress.Say,

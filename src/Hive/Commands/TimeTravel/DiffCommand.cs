@@ -65,7 +65,7 @@ internal static class DiffCommand
             : AllKinds(await older.CatalogAsync(cancellation), await newer.CatalogAsync(cancellation), @namespace is null);
         ApiResource[] compared = [.. targets.Select(target => target.Resource).Distinct()];
         var content = new NamespaceContent(compared, @namespace) { IsEmptyBeforeCreation = true };
-        RestoreStep[] objects = await content.CompareAsync(older, newer, cancellation);
+        var objects = await content.CompareAsync(older, newer, cancellation);
         if (content.Forbidden is { } kinds) await Console.Error.WriteLineAsync($"Not compared, because you may not list them: {kinds}");
         foreach ((ApiResource resource, string? name) in targets)
         {

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
-using Hive.Timeline;
+using Hive.Transfer.Copying;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -13,11 +13,6 @@ internal sealed record ObjectKey(ApiResource Resource, string Namespace, string 
 
     public bool IsNamespace => Resource is { Group: "", Plural: "namespaces" };
 
-    public bool IsClaim => Resource is { Group: "", Plural: "persistentvolumeclaims" };
-
-    /// <summary>A controller would create such an object again, but not with the same password or data.</summary>
-    public bool HoldsData => IsClaim || Resource is { Group: "", Plural: "secrets" };
-
     public bool IsDefinition => Resource is { Group: "apiextensions.k8s.io", Plural: "customresourcedefinitions" };
 
     /// <summary>The words that name it in a command.</summary>
@@ -27,22 +22,16 @@ internal sealed record ObjectKey(ApiResource Resource, string Namespace, string 
     public override string ToString() => $"{Resource.QualifiedSingular}/{Name}";
 }
 
-/// <summary>
-/// Reads the objects that users have created. Leaves out those that controllers create and will
-/// create again.
-/// </summary>
+/// <summary>Reads the objects of some kinds, at any time.</summary>
 /// <param name="namespace">Null: all namespaces.</param>
 internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @namespace)
 {
-    private const int PageSize = 500;
-
     /// <summary>Kinds that only the cluster writes, and often.</summary>
     private static readonly string[] Records = ["events", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
         "controllerrevisions.apps", "certificatesigningrequests.certificates.k8s.io", "volumeattachments.storage.k8s.io",
         "csinodes.storage.k8s.io", "csistoragecapacities.storage.k8s.io", "ipaddresses.networking.k8s.io"];
 
     private readonly SortedSet<string> _forbidden = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _derived = new(StringComparer.Ordinal);
 
     /// <summary>The kinds that were skipped because the user may not list them. Null if there are none.</summary>
     public string? Forbidden => _forbidden.Count == 0 ? null : string.Join(", ", _forbidden);
@@ -53,70 +42,70 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
     /// <summary>False: it is an error if the user may list none of the kinds.</summary>
     public bool MayAllBeForbidden { get; init; }
 
-    /// <summary>All kinds, inside or outside namespaces, that can be read and created.</summary>
+    /// <summary>The kinds, inside or outside namespaces, that a comparison shows.</summary>
     public static IReadOnlyList<ApiResource> Kinds(ResourceCatalog catalog, bool isNamespaced) =>
-    [
-        .. catalog.Resources.Where(resource => resource.Namespaced == isNamespaced && resource.Verbs.Contains("list")
-                && resource.Verbs.Contains("create") && !IsRecord(resource))
-            .DistinctBy(resource => (resource.Group, resource.Plural)),
-    ];
+        [.. Writable(catalog).Where(kind => kind.Namespaced == isNamespaced && !IsRecord(kind))];
+
+    /// <summary>The kinds in namespaces that an undo restores.</summary>
+    public static IReadOnlyList<ApiResource> Copied(ResourceCatalog catalog) =>
+        [.. Writable(catalog).Where(kind => kind.Namespaced && !DerivedObjects.IsDerived(TypeOf(kind)))];
+
+    /// <inheritdoc cref="SavedObject.Type"/>
+    public static string TypeOf(ApiResource kind) => kind.Group.Length == 0 ? kind.Kind : $"{kind.Kind}.{kind.Group}";
+
+    public bool IsForbidden(string resource) => _forbidden.Contains(resource);
 
     /// <summary>
     /// Each object with its two states, sorted by path. One that was a controller's at either time is
     /// left out, because it would seem to be new or deleted.
     /// </summary>
-    /// <exception cref="UsageException">A kind could not be listed, or the user may list none.</exception>
-    public async Task<RestoreStep[]> CompareAsync(CommandContext older, CommandContext newer, CancellationToken cancellation)
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public async Task<(ObjectKey Key, JsonObject? Then, JsonObject? Now)[]> CompareAsync(
+        CommandContext older, CommandContext newer, CancellationToken cancellation)
     {
-        var then = await ReadAsync(older, cancellation);
-        var now = await ReadAsync(newer, cancellation);
-        return [.. then.Keys.Union(now.Keys).Except(_derived).Order(StringComparer.Ordinal).Select(path => new RestoreStep(
-            (then.TryGetValue(path, out var old) ? old : now[path]).Key, old.Value, now.GetValueOrDefault(path).Value))];
+        var byType = kinds.DistinctBy(TypeOf).ToDictionary(TypeOf);
+        ObjectKey KeyOf(SavedObject item) => new(byType[item.Type], item.Namespace, item.Name);
+        ILookup<ObjectKey, SavedObject> then = (await ReadAsync(older, cancellation)).ToLookup(KeyOf);
+        ILookup<ObjectKey, SavedObject> now = (await ReadAsync(newer, cancellation)).ToLookup(KeyOf);
+        return [.. then.Concat(now).Select(same => same.Key).Distinct().Where(key => !then[key].Concat(now[key]).Any(IsOfController))
+            .OrderBy(key => key.Path, StringComparer.Ordinal)
+            .Select(key => (key, then[key].FirstOrDefault()?.Json, now[key].FirstOrDefault()?.Json))];
     }
 
-    private async Task<SortedDictionary<string, (ObjectKey Key, JsonObject Value)>> ReadAsync(
-        CommandContext context, CancellationToken cancellation)
+    /// <exception cref="UsageException">A kind could not be listed, or the user may list none.</exception>
+    public async Task<List<SavedObject>> ReadAsync(CommandContext context, CancellationToken cancellation)
     {
-        var found = new SortedDictionary<string, (ObjectKey, JsonObject)>(StringComparer.Ordinal);
-        foreach (ApiResource kind in kinds)
+        async Task<ApiAnswer> GetAsync(string path, CancellationToken token)
         {
-            string next = "";
-            do
-            {
-                string path =
-                    $"{kind.CollectionPath(@namespace)}?limit={PageSize}{(next.Length > 0 ? $"&continue={Uri.EscapeDataString(next)}" : "")}";
-                ApiAnswer answer = await context.Client.GetAsync(path, cancellation);
-                // The kind may not have existed at that time.
-                if (answer.Code == 404 || (answer.Code == 403 && Skips(kind))) break;
-                if (answer.Code == 410 && IsEmptyBeforeCreation
-                    && answer.Message.EndsWith(Api.Http.ApiRequest.BeforeNamespace, StringComparison.Ordinal))
-                {
-                    break;
-                }
-                PastCluster.Warn(answer);
-                if (!answer.Ok || answer.Body is null) throw new UsageException($"{kind.Plural} cannot be listed: {answer.Message}");
-                foreach (JsonObject item in (answer.Body["items"] as JsonArray ?? []).OfType<JsonObject>())
-                {
-                    var key = new ObjectKey(kind, (string?)item["metadata"]?["namespace"] ?? "", (string?)item["metadata"]?["name"] ?? "");
-                    if (IsDerived(key, item))
-                    {
-                        _derived.Add(key.Path);
-                        continue;
-                    }
-                    item["apiVersion"] = kind.GroupVersion;
-                    item["kind"] = kind.Kind;
-                    found[key.Path] = (key, item);
-                }
-                next = (string?)answer.Body["metadata"]?["continue"] ?? "";
-            }
-            while (next.Length > 0);
+            ApiAnswer answer = await context.Client.GetAsync(path, token);
+            PastCluster.Warn(answer);
+            return answer;
+        }
+        var found = new List<SavedObject>();
+        foreach (ApiResource kind in kinds.Where(kind => !IsForbidden(NameOf(kind))))
+        {
+            var (objects, failure) = await PagedList.ReadAsync(GetAsync, kind, @namespace, cancellation);
+            if (failure is not null && !MeansNone(kind, failure)) throw new UsageException($"{kind.Plural} cannot be listed: {failure.Message}");
+            found.AddRange(objects);
         }
         return found;
     }
 
+    private bool MeansNone(ApiResource kind, ApiAnswer failure) => failure.Code switch
+    {
+        // The kind may not have existed at that time.
+        404 => true,
+        403 => Skips(kind),
+        410 => IsEmptyBeforeCreation && failure.Message.EndsWith(Api.Http.ApiRequest.BeforeNamespace, StringComparison.Ordinal),
+        _ => false,
+    };
+
+    private static IEnumerable<ApiResource> Writable(ResourceCatalog catalog) => catalog.Resources
+        .Where(kind => kind.Verbs.Contains("list") && kind.Verbs.Contains("create")).DistinctBy(kind => (kind.Group, kind.Plural));
+
     /// <summary>What belongs to one pod may start anew with the next one.</summary>
-    private static bool IsDerived(ObjectKey key, JsonObject item) => ObjectContent.HasController(item)
-        && (!key.HoldsData || item["metadata"]!["ownerReferences"]!.AsArray().Any(owner => (string?)owner?["kind"] == "Pod"));
+    private static bool IsOfController(SavedObject item) =>
+        item.Controller is not null && (!item.HoldsData || item.Owners.Any(owner => SavedObject.TypeOf(owner) == "Pod"));
 
     private static bool IsRecord(ApiResource resource) => resource.Plural == "events" || Records.Contains(NameOf(resource));
 

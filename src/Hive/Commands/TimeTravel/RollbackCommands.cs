@@ -4,6 +4,7 @@ using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Terminal;
+using Hive.Transfer.Copying;
 
 namespace Hive.Commands.TimeTravel;
 
@@ -55,11 +56,10 @@ internal static class RollbackCommands
             {
                 await Console.Error.WriteLineAsync("Warning: nothing is pruned, because no namespace/NAME is given");
             }
-            var finder = new RestoreSteps(context, past, pruning, cancellation) { WithContent = !parsed.GetValue(alone) };
-            var steps = new List<RestoreStep>();
-            foreach (ObjectKey key in keys) steps.AddRange(await finder.OfAsync(key));
-            return await new Restoration(context, steps, parsed.GetValue(NewVolumes))
-                .RunAsync(parsed.GetValue(DryRun), parsed.GetValue(Yes), cancellation);
+            var source = new UndoSource(context, pruning, cancellation) { WithContent = !parsed.GetValue(alone) };
+            foreach (ObjectKey key in keys) await source.AddAsync(key, past);
+            var dialog = new UndoDialog(parsed.GetValue(DryRun), parsed.GetValue(Yes), parsed.GetValue(NewVolumes));
+            return await dialog.RunAsync(context, await source.PlanAsync(), cancellation);
         }));
         return command;
     }
@@ -72,17 +72,20 @@ internal static class RollbackCommands
             CommandContext.Namespace,
             NewVolumes,
             DryRun,
+            Yes,
         };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
-            var steps = new List<RestoreStep>();
+            var source = new UndoSource(context, Pruning.None, cancellation);
             foreach (ObjectKey key in await HistoryCommand.KeysAsync(context, parsed, parsed.GetValue(What) ?? [], cancellation))
             {
                 CommandContext past = PastCluster.Open(context, await LastRevisionAsync(context, key, cancellation));
-                steps.AddRange(await new RestoreSteps(context, past, Pruning.None, cancellation).OfAsync(key));
+                await source.AddAsync(key, past);
             }
-            return await new Restoration(context, steps, parsed.GetValue(NewVolumes))
-                .RunAsync(parsed.GetValue(DryRun), yes: true, cancellation);
+            // The rights were in force until this very deletion, so a script gives its consent by naming it.
+            bool yes = parsed.GetValue(Yes) || Console.IsInputRedirected;
+            var dialog = new UndoDialog(parsed.GetValue(DryRun), yes, parsed.GetValue(NewVolumes));
+            return await dialog.RunAsync(context, await source.PlanAsync(), cancellation);
         }));
         return command;
     }

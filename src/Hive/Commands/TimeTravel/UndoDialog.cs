@@ -1,0 +1,89 @@
+using Hive.Context;
+using Hive.Terminal;
+using Hive.Timeline;
+using Hive.Transfer.Copying;
+
+namespace Hive.Commands.TimeTravel;
+
+/// <summary>Shows the plan of an undo, asks the user, and reports what could not be restored.</summary>
+/// <param name="Yes">Does not ask. A plan that only adds objects without rights needs no answer.</param>
+/// <param name="NewVolumes">A claim whose former volume is gone may get an empty one.</param>
+internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
+{
+    public static string Question(int restorations, int deletions) =>
+        deletions == 0 ? $"Restore {Count(restorations)}?"
+        : restorations == 0 ? $"Delete {Count(deletions)}?"
+        : $"Restore {Count(restorations)} and delete {deletions}?";
+
+    public async Task<int> RunAsync(CommandContext context, CopyPlan plan, CancellationToken cancellation)
+    {
+        PlanPreview.Write(Console.Out, plan);
+        int verdict = plan.Steps.Any(step => step.Action == CopyAction.Refuse) ? CommandContext.Failed : 0;
+        CopyStep[] changes = [.. plan.Changes];
+        if (changes.Length == 0)
+        {
+            bool isSame = plan.Steps.All(step => step.Action is CopyAction.Keep or CopyAction.Derive);
+            Console.WriteLine(isSame ? "Nothing to restore: there are no differences." : "Nothing was changed.");
+            return verdict;
+        }
+        if (!AcceptsLostVolumes(changes)) return CommandContext.Failed;
+        MentionHelm(plan);
+        int deletions = changes.Count(step => step.Action == CopyAction.Delete), restorations = changes.Length - deletions;
+        if (IsDryRun)
+        {
+            Console.WriteLine($"{Count(restorations)} would be restored{Further(deletions, "deleted")}. Nothing was changed.");
+            return verdict;
+        }
+        if (!Yes)
+        {
+            if (changes.All(step => step.Action is CopyAction.Create or CopyAction.Finish)) plan = PlanPreview.AskForRights(plan);
+            else if (!Confirmation.Ask(Question(restorations, deletions), "nothing was restored")) return CommandContext.Misused;
+        }
+        IReadOnlyList<CopyResult> results;
+        using (var progress = new CountProgress("restored", "objects"))
+        {
+            results = await ObjectCopier.RunAsync(context.Client, plan, new() { Progress = progress.Tell }, cancellation);
+        }
+        return Report([.. results.IntersectBy(changes.Select(step => step.Object.Key), result => result.Object.Key)])
+            ? verdict
+            : CommandContext.Failed;
+    }
+
+    /// <summary>Returns true if all steps were done.</summary>
+    private static bool Report(CopyResult[] results)
+    {
+        static bool HasFailed(CopyResult result) => result.Outcome is CopyOutcome.Differs or CopyOutcome.Waits or CopyOutcome.Failed;
+        foreach (CopyResult result in results.Where(result => result.Note.Length > 0))
+        {
+            Console.WriteLine(PlanPreview.OneLine($"! {result.Object.Title}: {(HasFailed(result) ? "not restored: " : "")}{result.Note}"));
+        }
+        int deleted = results.Count(result => result.Outcome == CopyOutcome.Deleted), failed = results.Count(HasFailed);
+        Console.WriteLine($"{Count(results.Length - deleted - failed)} restored{Further(deleted, "deleted")}{Further(failed, "not changed")}.");
+        return failed == 0;
+    }
+
+    /// <summary>Helm does not know of a rollback that leaves its records alone.</summary>
+    private static void MentionHelm(CopyPlan plan)
+    {
+        IEnumerable<string?> changed = plan.Changes.Where(step => step.Saved is not null).Select(step => HelmRelease.Installing(step.Object.Json));
+        foreach (string release in changed.Except(plan.Steps.Select(step => HelmRelease.Recorded(step.Object.Json))).OfType<string>())
+        {
+            Console.WriteLine(PlanPreview.OneLine(HelmRelease.Reminder(release)));
+        }
+    }
+
+    private static string Count(int objects) => $"{objects} object{(objects == 1 ? "" : "s")}";
+
+    private static string Further(int count, string what) => count > 0 ? $", {count} {what}" : "";
+
+    /// <summary>Names each claim whose data cannot be had back.</summary>
+    private bool AcceptsLostVolumes(CopyStep[] changes)
+    {
+        CopyStep[] lost = [.. changes.Where(step => step.LostVolume is not null)];
+        string fate = NewVolumes ? "gets a new, empty volume" : "cannot get its data back";
+        foreach (CopyStep step in lost) Console.WriteLine(PlanPreview.OneLine($"! {step.Object.Title}: {fate}: {step.LostVolume}"));
+        if (NewVolumes || lost.Length == 0) return true;
+        Console.WriteLine("Nothing was changed, so that no program starts on an empty volume. --new-volumes goes on without the data.");
+        return false;
+    }
+}

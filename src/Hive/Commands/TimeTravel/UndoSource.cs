@@ -1,0 +1,103 @@
+using Hive.Client.Kubernetes;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Transfer.Copying;
+
+namespace Hive.Commands.TimeTravel;
+
+/// <summary>Reads the input of an undo's plan: the named objects with all that belongs to them, at their time and now.</summary>
+internal sealed class UndoSource(CommandContext context, Pruning pruning, CancellationToken cancellation)
+{
+    private readonly CopyChoices _choices = new() { IsUndo = true, Overwrites = true, Pruning = pruning };
+    private readonly List<SavedObject> _saved = [], _present = [];
+    private bool _knowsClaims = true;
+
+    /// <summary>False: of a namespace, only the object itself is restored.</summary>
+    public bool WithContent { get; init; } = true;
+
+    public Task<CopyPlan> PlanAsync() => PlanCheck.PlanAsync(context.Client, [.. _saved.Select(CopyForms.BeforeDeletion)],
+        new PresentCluster(_present) { KnowsClaims = _knowsClaims }, _choices, cancellation);
+
+    /// <exception cref="UsageException">The object did not exist then, is being deleted, or cannot be read.</exception>
+    public async Task AddAsync(ObjectKey key, CommandContext past)
+    {
+        ApiAnswer answer = await past.Client.GetAsync(key.Path, cancellation);
+        PastCluster.Warn(answer);
+        if (key.IsNamespace && WithContent && answer.Code == 403)
+        {
+            Console.WriteLine($"! {key}: you may not read its labels and annotations, so they are not restored");
+            await AddNamespaceAsync(key.Name, past);
+            return;
+        }
+        SavedObject? then = ObjectOf(key, answer), now = ObjectOf(key, await context.Client.GetAsync(key.Path, cancellation));
+        if (now is { IsLeaving: true }) throw StillLeaving(now);
+        if (then is null)
+        {
+            throw new UsageException($"{key} did not exist then; `hive history {key.Words}` shows its versions"
+                + (now is null ? "" : $", and `hive delete {key.Words}` removes it"));
+        }
+        _choices.Named.Add(then.Key);
+        _saved.Add(then);
+        if (now is not null) _present.Add(now);
+        if (key.IsNamespace && WithContent) await AddNamespaceAsync(key.Name, past);
+        else if (key.IsDefinition && now is null) await AddDefinedAsync(then, past);
+        else if (now is null || then.IsWorkload) await AddCompanionsAsync([then], key.Resource.Namespaced ? key.Namespace : null, past);
+    }
+
+    private static SavedObject? ObjectOf(ObjectKey key, ApiAnswer answer) => answer.Ok ? new SavedObject(answer.Body!)
+        : answer.Code == 404 ? null : throw new UsageException($"{key} cannot be read: {answer.Message}");
+
+    private static UsageException StillLeaving(SavedObject item) => new($"{item.Title} is still being deleted; try again later");
+
+    private async Task AddNamespaceAsync(string space, CommandContext past)
+    {
+        var content = new NamespaceContent(await KindsAsync(past), space);
+        _saved.AddRange(await ReadAsync(content, past));
+        _choices.WholeNamespaces.Add(space);
+        if (content.Forbidden is { } kinds) Console.WriteLine($"! not restored, because you may not list them: {kinds}");
+    }
+
+    /// <summary>The deletion of a definition has deleted its objects too.</summary>
+    private async Task AddDefinedAsync(SavedObject definition, CommandContext past)
+    {
+        IEnumerable<ApiResource> kind = (await past.CatalogAsync(cancellation)).Resources
+            .Where(resource => NamespaceContent.TypeOf(resource) == CopyOrder.DefinedType(definition)).Take(1);
+        List<SavedObject> defined = await new NamespaceContent(kind, null).ReadAsync(past, cancellation);
+        _saved.AddRange(defined);
+        await AddCompanionsAsync(defined, null, past);
+    }
+
+    private async Task AddCompanionsAsync(List<SavedObject> roots, string? space, CommandContext past)
+    {
+        bool isCustom = roots.Any(root => root.IsCustom);
+        ApiResource[] kinds = [.. (await KindsAsync(past))
+            .Where(kind => isCustom || CopyTarget.LeadsToClaims(kind) || kind is { Group: "", Plural: "secrets" })];
+        var content = new NamespaceContent(kinds, space) { MayAllBeForbidden = true };
+        List<SavedObject> then = await ReadAsync(content, past);
+        SavedObject[] companions = Companions.Of(roots, then, _present);
+        IEnumerable<SavedObject> data = _present.IntersectBy(companions.Where(item => item.HoldsData).Select(item => item.Key), item => item.Key);
+        if (data.FirstOrDefault(item => item.IsLeaving) is { } leaving) throw StillLeaving(leaving);
+        _saved.AddRange(companions);
+        if (content.Forbidden is { } skipped && roots.Any(root => root.MayManageClaims))
+        {
+            Console.WriteLine($"! not restored with it, because you may not list them: {skipped}");
+        }
+    }
+
+    /// <summary>Adds the present objects, and returns those of the past.</summary>
+    private async Task<List<SavedObject>> ReadAsync(NamespaceContent content, CommandContext past)
+    {
+        List<SavedObject> then = await content.ReadAsync(past, cancellation);
+        _present.AddRange(await content.ReadAsync(context, cancellation));
+        _knowsClaims &= !content.IsForbidden("persistentvolumeclaims");
+        return then;
+    }
+
+    /// <summary>Prefers a version that was served at both times, and then the older one, so that no object seems to be new.</summary>
+    private async Task<IEnumerable<ApiResource>> KindsAsync(CommandContext past)
+    {
+        ResourceCatalog then = await past.CatalogAsync(cancellation), now = await context.CatalogAsync(cancellation);
+        IEnumerable<ApiResource> common = now.Resources.Where(kind => then.FindKind(kind.GroupVersion, kind.Kind) is not null);
+        return NamespaceContent.Copied(new ResourceCatalog([.. common, .. then.Resources, .. now.Resources]));
+    }
+}
