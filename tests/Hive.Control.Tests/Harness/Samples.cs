@@ -206,7 +206,8 @@ internal sealed class Drones(Cluster cluster)
 
     /// <summary>Opens a session for a registered node.</summary>
     public void Return(string node) =>
-        cluster.PutRaw(HiveKeys.Session(node), $$"""{"nodeUid":"{{cluster.NodeOf(node).Metadata.Uid}}","bootId":"b","lease":"1"}""");
+        cluster.PutRaw(HiveKeys.Session(node),
+            $$"""{"nodeUid":"{{cluster.Get<Node>("", node).Metadata.Uid}}","bootId":"b","lease":"1"}""");
 
     public void Lose(string node) => cluster.DeleteRaw(HiveKeys.Session(node));
 

@@ -46,6 +46,13 @@ public sealed class Running : IAsyncDisposable
         return Process.ExitCode;
     }
 
+    /// <summary>Waits until the program ends and all its output is read.</summary>
+    public async Task<string> AllTextAsync()
+    {
+        await _pump.WaitAsync(Tool.Timeout);
+        return string.Join('\n', _lines);
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (!Process.HasExited) Process.Kill(entireProcessTree: true);
