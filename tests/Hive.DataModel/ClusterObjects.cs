@@ -12,7 +12,8 @@ internal static class ClusterObjects
     private static readonly KindDefinition[] Kinds =
     [
         KindOf<Namespace>.Definition, KindOf<ConfigMap>.Definition, KindOf<Deployment>.Definition, KindOf<ReplicaSet>.Definition,
-        KindOf<StatefulSet>.Definition, KindOf<Pod>.Definition, KindOf<PersistentVolumeClaim>.Definition, KindOf<PersistentVolume>.Definition,
+        KindOf<StatefulSet>.Definition, KindOf<Pod>.Definition, KindOf<PersistentVolumeClaim>.Definition,
+        KindOf<PersistentVolume>.Definition,
     ];
 
     public static string CollectionOf(HiveObject value) => PathOf(SimulatedCluster.KindOf(value.ApiVersion, value.Kind), value.Namespace);
@@ -32,19 +33,27 @@ internal static class ClusterObjects
         return objects;
     }
 
-    public static Task ChangeAsync<T>(KubernetesClient client, T value, Func<T, T> change) where T : HiveObject => Poll.UntilAsync(async () =>
+    public static Task ChangeAsync<T>(KubernetesClient client, T value, Func<T, T> change) where T : HiveObject =>
+        Poll.UntilAsync(() => TryChangeAsync(client, value, change), $"{PathOf(value)} is changed");
+
+    private static async Task<bool> TryChangeAsync<T>(KubernetesClient client, T value, Func<T, T> change) where T : HiveObject
     {
         ApiAnswer answer = await client.GetAsync(PathOf(value), default);
-        if (answer.Ok) answer = await client.ReplaceAsync(PathOf(value), HiveJson.ToNode(change((T)SimulatedCluster.Typed(new(answer.Body!)))), default);
+        if (answer.Ok)
+        {
+            answer =
+                await client.ReplaceAsync(PathOf(value), HiveJson.ToNode(change((T)SimulatedCluster.Typed(new(answer.Body!)))), default);
+        }
         if (answer.Code is not (404 or 409)) VolumeObjects.Demand(answer);
         return answer.Code != 409;
-    }, $"{PathOf(value)} is changed");
+    }
 
     /// <summary>True if a controller or a drone still has work with the object.</summary>
     public static bool IsBusy(HiveObject value, Scene scene)
     {
         bool Exists(string uid) => scene.Objects.Any(other => other.Metadata.Uid == uid);
-        int Pods() => scene.Objects.OfType<Pod>().Count(pod => pod.Namespace == value.Namespace && pod.Metadata.Labels.Get("app") == value.Name);
+        int Pods() =>
+            scene.Objects.OfType<Pod>().Count(pod => pod.Namespace == value.Namespace && pod.Metadata.Labels.Get("app") == value.Name);
         if (value.Metadata.DeletionTimestamp is not null)
         {
             return value is not PersistentVolumeClaim used || scene.PodsOf(used).All(pod => pod.Spec.NodeName.Length == 0);

@@ -42,7 +42,8 @@ internal sealed class Ledger
     /// <summary>The user has agreed to the deletion of this claim.</summary>
     public void Release(string key, Scene before)
     {
-        ImmutableHashSet<string> rows = before.Claims.Where(claim => Scene.KeyOf(claim) == key).Select(before.RowsOf).FirstOrDefault() ?? [];
+        ImmutableHashSet<string> rows =
+            before.Claims.Where(claim => Scene.KeyOf(claim) == key).Select(before.RowsOf).FirstOrDefault() ?? [];
         _kept.ExceptWith(rows);
         _deleted.UnionWith(rows);
         Promises = Promises.Remove(key);

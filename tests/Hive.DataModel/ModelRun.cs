@@ -127,7 +127,10 @@ internal sealed class ModelRun(IWorld world)
         {
             await world.UpgradeAsync();
             // Release 3b485d8f stores its volumes without this mark.
-            foreach (HiveObject volume in _scene.Objects.OfType<PersistentVolume>()) await _user.AnnotateAsync(volume, LocalStorage.UsedAnnotation, null);
+            foreach (HiveObject volume in _scene.Objects.OfType<PersistentVolume>())
+            {
+                await _user.AnnotateAsync(volume, LocalStorage.UsedAnnotation, null);
+            }
         }
         if (_scene.Claims.FirstOrDefault(step.App.Has) is not { } claim || _scene.RowsOf(claim) is not { } rows) return;
         if (step.Op == Op.LoseVolume) await _user.RemoveByForceAsync(_scene.VolumeOf(claim)!);
@@ -170,7 +173,8 @@ internal sealed class ModelRun(IWorld world)
         if (answer.IsOk) _lastGoodBackup = id;
         Ledger.Demand(_lastGoodBackup is null || ids.Contains(_lastGoodBackup), "the last complete backup has expired");
         _backups.RemoveAll(backup => !ids.Contains(backup.Id));
-        _backups.Add(new Past(id!, [.. _ledger.Promises.Values.Select(promise => promise with { MayWait = Says(answer, promise, "left out") })]));
+        _backups.Add(
+            new Past(id!, [.. _ledger.Promises.Values.Select(promise => promise with { MayWait = Says(answer, promise, "left out") })]));
         return answer;
     }
 
@@ -189,12 +193,27 @@ internal sealed class ModelRun(IWorld world)
             return answer;
         }
         Ledger.Demand(answer.IsOk, "the cluster was not restored");
-        // A folder that was moved or deleted since the backup is not where the old state looks for it.
-        bool HasFolder(Promise promise) => _scene.Claims.Any(claim => Scene.KeyOf(claim) == Scene.KeyOf(promise.Claim) && _scene.RowsOf(claim) is not null);
-        bool keepsDisks = step.Op == Op.RestoreQueens;
-        LeaveCluster(keepsDisks ? null : before, keepsDisks ? backup.Promises.Select(one => one with { MayWait = !HasFolder(one) }) : promises);
+        if (step.Op == Op.RestoreQueens) LeaveCluster(null, backup.Promises.Where(IsOnTheseMachines).Select(OnNewerDisks));
+        else
+        {
+            _lostFolders.UnionWith(before.Folders.Keys.Where(place => place.Node.Length == 0).Select(place => place.Name));
+            LeaveCluster(before, promises);
+        }
         return answer;
     }
+
+    /// <summary>
+    /// With <c>--keep-volumes</c> the user says that the machines are the backup's. No drone can check that for a hostPath.
+    /// </summary>
+    private bool IsOnTheseMachines(Promise promise) =>
+        _scene.VolumeOf(promise.Claim)?.Spec.HostPath is null || !_lostFolders.Contains(promise.Claim.Spec.VolumeName);
+
+    /// <summary>A folder that was moved or removed since the backup is not where the old state looks for it.</summary>
+    private Promise OnNewerDisks(Promise promise) => promise with
+    {
+        MayWait = _scene.Find<PersistentVolumeClaim>(promise.Claim.Namespace, promise.Claim.Name) is not { } claim
+            || _scene.RowsOf(claim) is null,
+    };
 
     private async Task<Answer> ImportAsync()
     {
@@ -258,7 +277,8 @@ internal sealed class ModelRun(IWorld world)
 
     private void ReleaseDeleted(Scene before, Func<PersistentVolumeClaim, bool> hasConsent)
     {
-        IEnumerable<PersistentVolumeClaim> gone = before.Claims.ExceptBy(_scene.Claims.Select(claim => claim.Metadata.Uid), claim => claim.Metadata.Uid);
+        IEnumerable<PersistentVolumeClaim> gone =
+            before.Claims.ExceptBy(_scene.Claims.Select(claim => claim.Metadata.Uid), claim => claim.Metadata.Uid);
         foreach (PersistentVolumeClaim claim in gone.Where(hasConsent)) _ledger.Release(Scene.KeyOf(claim), before);
     }
 

@@ -32,7 +32,8 @@ public sealed class PlanModelTests
         List<Op> successes = [];
         for (int seed = 1; seed <= 150; seed++) successes.AddRange(await Program.RunSeedAsync(new PlannedWorld(), seed));
 
-        Assert.All(Enum.GetValues<Op>().Where(op => op >= Op.Backup), op => Assert.True(successes.Count(done => done == op) >= 20, $"{op}"));
+        Assert.All(Enum.GetValues<Op>().Where(op => op >= Op.Backup),
+            op => Assert.True(successes.Count(done => done == op) >= 20, $"{op}"));
     }
 }
 

@@ -61,13 +61,17 @@ internal sealed class PlannedWorld : IWorld
             var seen = new FolderFacts(claim.Spec.VolumeName, rows is not null, rows?.IsEmpty ?? true, rows?.Count ?? 0, null);
             BackupChoice choice = BackupChoice.ByObjects(facts) ?? BackupChoice.ByFolder(facts, seen);
             entries.Add(choice.Entry);
-            if (choice.KeepsEarlierCopy && _backups.LastOrDefault().Manifest?.Find(claim.Namespace, claim.Name) is { } earlier) copies.Add(earlier);
+            if (choice.KeepsEarlierCopy && _backups.LastOrDefault().Manifest?.Find(claim.Namespace, claim.Name) is { } earlier)
+            {
+                copies.Add(earlier);
+            }
             if (!choice.Copies) continue;
             _parts[$"{++_ids}"] = rows!;
             copies.Add(new(claim.Namespace, claim.Name, scene.PlaceOf(claim)!.Node, $"{_ids}", seen.Bytes, now, "Delete", seen.IsEmpty));
         }
         var account = new ClaimAccount(entries);
-        var manifest = new BackupManifest(1, new BackupTime(now, 0), [], null, new Dictionary<string, string>(), copies, [.. account.Problems], entries);
+        var manifest = new BackupManifest(1, new BackupTime(now, 0), [], null,
+            new Dictionary<string, string>(), copies, [.. account.Problems], entries);
         CopyFacts[] sizes = [.. entries.Select(one => new CopyFacts(one.Namespace, one.Claim, one.Bytes, one.IsProblem))];
         _backups.Add((new BackupFacts($"{++_ids}", account.IsComplete, sizes), manifest, state, scene));
         string[] expired = BackupExpiry.Expired([.. _backups.Select(backup => backup.Facts)], count: 2, isDamaged: false);
@@ -89,7 +93,8 @@ internal sealed class PlannedWorld : IWorld
     public Task<Answer> RestoreClusterAsync(string id, bool keepsVolumes)
     {
         static HiveObject[] Apply(IEnumerable<HiveObject> state, StateChange[] changes) =>
-            [.. state.Select(item => Array.Find(changes, one => ReferenceEquals(one.Before, item)) is { } change ? change.After : item).OfType<HiveObject>()];
+            [.. state.Select(item => Array.Find(changes, one => ReferenceEquals(one.Before, item)) is { } change ? change.After : item)
+                .OfType<HiveObject>()];
         var (_, manifest, state, scene) = _backups.Single(backup => backup.Facts.Id == id);
         HiveObject[] objects = Apply(scene.Objects, keepsVolumes ? [] : [.. RestoredObjects.ForNewMachines(scene.Objects, manifest, id)]);
         objects = Apply(objects, [.. RestoredObjects.ForNewerDisks(objects)]);
@@ -187,7 +192,10 @@ internal sealed class PlannedWorld : IWorld
     {
         _cluster.Annotate(claim, VolumeAnnotations.SelectedNode, node);
         Scene scene = _cluster.Settle();
-        if (_cluster.Current(claim) is not { } bound || scene.PlaceOf(bound) is not { } place || scene.RowsOf(bound) is { Count: > 0 }) return;
+        if (_cluster.Current(claim) is not { } bound || scene.PlaceOf(bound) is not { } place || scene.RowsOf(bound) is { Count: > 0 })
+        {
+            return;
+        }
         _cluster.Folders = _cluster.Folders.SetItem(place, rows);
         _cluster.Annotate(scene.VolumeOf(bound)!, LocalStorage.UsedAnnotation, "true");
         _cluster.Annotate(claim, LocalStorage.AwaitingData, null);

@@ -37,7 +37,8 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
     public async Task CreateAsync(HiveObject value) =>
         VolumeObjects.Demand(await _cluster.Client.CreateAsync(ClusterObjects.CollectionOf(value), HiveJson.ToNode(value), default));
 
-    public Task ChangeAsync<T>(T value, Func<T, T> change) where T : HiveObject => ClusterObjects.ChangeAsync(_cluster.Client, value, change);
+    public Task ChangeAsync<T>(T value, Func<T, T> change) where T : HiveObject =>
+        ClusterObjects.ChangeAsync(_cluster.Client, value, change);
 
     public async Task DeleteAsync(HiveObject value) =>
         VolumeObjects.Demand(await _cluster.Client.DeleteAsync(ClusterObjects.PathOf(value), new JsonObject(), default));
@@ -86,7 +87,13 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
     {
         bool isFirst = !Directory.Exists(Repository);
         await File.WriteAllTextAsync(Password, "open sesame");
-        if (isFirst) (await _cluster.HiveAsync("config", "set", "backupsKept", "2")).Must();
+        if (isFirst)
+        {
+            // Its key takes restic almost no time.
+            string empty = Path.Combine(Tool.Repository, "tests/Hive.Tests/Backups/empty-repository.tar.gz");
+            (await Tool.RunAsync("tar", ["-xf", empty, "-C", Directory.CreateDirectory(Repository).FullName])).Must();
+            (await _cluster.HiveAsync("config", "set", "backupsKept", "2")).Must();
+        }
         Answer answer = await HiveAsync(isFirst ? ["backup", "enable", Repository, "--password-file", Password] : ["backup", "now"]);
         JsonNode list = JsonNode.Parse((await _cluster.HiveAsync("backup", "list", "-o", "json")).Must().Output)!;
         return (answer, [.. list["backups"]!.AsArray().Select(backup => $"{backup!["id"]}")]);
@@ -129,7 +136,8 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
     {
         Scene old = await SettleAsync();
         PersistentVolumeClaim[] filled = [.. old.Claims.Where(claim => old.RowsOf(claim) is not null)];
-        string ArchiveOf(PersistentVolumeClaim claim) => old.PlaceOf(claim)!.Node.Length > 0 ? Path.Combine(_scratch, claim.Metadata.Uid) : "--empty";
+        string ArchiveOf(PersistentVolumeClaim claim) =>
+            old.PlaceOf(claim)!.Node.Length > 0 ? Path.Combine(_scratch, claim.Metadata.Uid) : "--empty";
         foreach (PersistentVolumeClaim claim in filled.Where(claim => Path.IsPathRooted(ArchiveOf(claim))))
         {
             (await _cluster.HiveAsync("volume", "save", claim.Name, "-n", claim.Namespace, ArchiveOf(claim))).Must();

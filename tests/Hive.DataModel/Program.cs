@@ -30,7 +30,7 @@ internal static class Program
         var count = new Option<int>("--seeds") { Description = "How many seeds at most", DefaultValueFactory = _ => 10_000 };
         var minutes = new Option<double>("--minutes") { Description = "Begin no seed after this time", DefaultValueFactory = _ => 60 };
         var processes = new Option<bool>("--processes") { Description = "Use real processes. Needs root and restic" };
-        var from = new Option<string?>("--from") { Description = "With --processes: the program of an earlier release, which starts odd seeds" };
+        var from = new Option<string?>("--from") { Description = "An earlier release's program, which begins the odd seeds" };
         var command = new RootCommand("Runs the model test of users' data") { first, count, minutes, processes, from };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -42,7 +42,8 @@ internal static class Program
                 if (isReal || seed % 1000 == 0) Console.WriteLine($"== seed {seed} begins");
                 try
                 {
-                    IWorld world = isReal ? await ProcessWorld.StartAsync(seed % 2 == 1 ? parsed.GetValue(from) : null) : new PlannedWorld();
+                    IWorld world =
+                        isReal ? await ProcessWorld.StartAsync(seed % 2 == 1 ? parsed.GetValue(from) : null) : new PlannedWorld();
                     successes.AddRange(await RunSeedAsync(world, seed));
                     passed++;
                 }
@@ -52,7 +53,8 @@ internal static class Program
                     failed++;
                 }
             }
-            Console.WriteLine($"succeeded: {string.Join(", ", successes.Order().CountBy(op => op).Select(one => $"{one.Value} {one.Key}"))}");
+            IEnumerable<string> counts = successes.Order().CountBy(op => op).Select(one => $"{one.Value} {one.Key}");
+            Console.WriteLine($"succeeded: {string.Join(", ", counts)}");
             Console.WriteLine($"{passed} passed, {failed} failed, 0 skipped");
             return failed == 0 && passed > 0 ? 0 : 1;
         });

@@ -26,7 +26,8 @@ internal sealed record Scene(IReadOnlyList<HiveObject> Objects, ImmutableDiction
     };
 
     /// <summary>Null if the claim has no folder.</summary>
-    public ImmutableHashSet<string>? RowsOf(PersistentVolumeClaim claim) => PlaceOf(claim) is { } place ? Folders.GetValueOrDefault(place) : null;
+    public ImmutableHashSet<string>? RowsOf(PersistentVolumeClaim claim) =>
+        PlaceOf(claim) is { } place ? Folders.GetValueOrDefault(place) : null;
 
     public IEnumerable<Pod> PodsOf(PersistentVolumeClaim claim) =>
         Objects.OfType<Pod>().Where(pod => pod.Namespace == claim.Namespace && PodClaims.Of(pod).Contains(claim.Name));
@@ -40,7 +41,10 @@ internal sealed record Scene(IReadOnlyList<HiveObject> Objects, ImmutableDiction
         PersistentVolumeClaim? claim = Find<PersistentVolumeClaim>(pod.Namespace, PodClaims.Of(pod).Single());
         if (claim is not { Metadata.DeletionTimestamp: null } || LocalStorage.LackOfData(claim) is not null) return true;
         if (claim.Spec.VolumeName.Length == 0) return false;
-        if (VolumeOf(claim) is not { } volume || !ClaimReference.Names(volume, claim) || VolumeMove.Obstacle(volume) is not null) return true;
+        if (VolumeOf(claim) is not { } volume || !ClaimReference.Names(volume, claim) || VolumeMove.Obstacle(volume) is not null)
+        {
+            return true;
+        }
         return RowsOf(claim) is null && LocalStorage.Owns(volume) && !LocalStorage.MayCreateFolder(volume, pod);
     }
 }

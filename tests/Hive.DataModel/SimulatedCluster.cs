@@ -36,7 +36,8 @@ internal sealed class SimulatedCluster
     public Scene Scene => new(
         [
             .. All<Namespace>(), .. All<StorageClass>(), .. All<PersistentVolume>(), .. All<PersistentVolumeClaim>(), .. All<ConfigMap>(),
-            .. All<ServiceAccount>(), .. All<Deployment>(), .. All<ReplicaSet>(), .. All<StatefulSet>(), .. All<ControllerRevision>(), .. All<Pod>(),
+            .. All<ServiceAccount>(), .. All<Deployment>(), .. All<ReplicaSet>(), .. All<StatefulSet>(),
+            .. All<ControllerRevision>(), .. All<Pod>(),
         ], Folders);
 
     public static KindDefinition KindOf(string apiVersion, string kind) =>

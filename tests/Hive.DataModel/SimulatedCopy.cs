@@ -8,7 +8,8 @@ namespace Hive.DataModel;
 /// <summary>Carries out a real plan in a simulated cluster. The controllers run after each step.</summary>
 internal sealed class SimulatedCopy(SimulatedCluster cluster)
 {
-    public static SavedObject[] Saved(IEnumerable<HiveObject> objects) => [.. objects.Select(item => new SavedObject(HiveJson.ToNode(item)))];
+    public static SavedObject[] Saved(IEnumerable<HiveObject> objects) =>
+        [.. objects.Select(item => new SavedObject(HiveJson.ToNode(item)))];
 
     /// <param name="interruption">The copy first ends after this many steps, and is then planned again.</param>
     public Answer Run(IReadOnlyList<SavedObject> saved, CopyChoices choices, int? interruption = null)
@@ -72,5 +73,6 @@ internal sealed class SimulatedCopy(SimulatedCluster cluster)
     }
 
     private void SetOwners(HiveObject value, Func<IEnumerable<OwnerReference>, IEnumerable<OwnerReference>> change) =>
-        cluster.Change(value, now => now with { Metadata = now.Metadata with { OwnerReferences = [.. change(now.Metadata.OwnerReferences)] } });
+        cluster.Change(value,
+            now => now with { Metadata = now.Metadata with { OwnerReferences = [.. change(now.Metadata.OwnerReferences)] } });
 }

@@ -22,6 +22,7 @@ internal sealed record Step(Op Op, App App, int Number = 0)
         [Op.DeleteApp, Op.Undelete], [Op.DeleteClaim, Op.Undelete], [Op.DeleteNamespace, Op.Undelete],
         [Op.DeleteNamespace, Op.Backup, Op.Undelete], [Op.Backup, Op.DeleteNamespace, Op.RestoreNamespace],
         [Op.Backup, Op.RestoreCluster], [Op.RestoreQueens, Op.Retention], [Op.Import, Op.ImportAgain],
+        [Op.Deploy, Op.Move], [Op.Backup, Op.Move],
         .. Enum.GetValues<Op>().Select(op => new[] { op }),
     ];
 

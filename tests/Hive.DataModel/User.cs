@@ -35,7 +35,10 @@ internal sealed class User(IWorld world)
         scene = await world.SettleAsync();
         if (scene.Claims.FirstOrDefault(app.Has) is not { } claim) return;
         if (app.Kind == AppKind.Owned) await GiveAsync(claim, scene.Find<ConfigMap>(app.Namespace, app.Name)!, isController: true);
-        if (app.Kind == AppKind.PodOwned && scene.PodsOf(claim).FirstOrDefault() is { } pod) await GiveAsync(claim, pod, isController: false);
+        if (app.Kind == AppKind.PodOwned && scene.PodsOf(claim).FirstOrDefault() is { } pod)
+        {
+            await GiveAsync(claim, pod, isController: false);
+        }
         if (app.Kind == AppKind.Retained && scene.VolumeOf(claim) is { } volume)
         {
             await world.ChangeAsync(volume, now => now with { Spec = now.Spec with { PersistentVolumeReclaimPolicy = "Retain" } });
@@ -51,7 +54,8 @@ internal sealed class User(IWorld world)
 
     /// <param name="value">Null removes the annotation.</param>
     public Task AnnotateAsync(HiveObject item, string key, string? value) => ChangeMetadataAsync(item,
-        metadata => metadata with { Annotations = value is null ? metadata.Annotations.Without(key) : metadata.Annotations.With(key, value) });
+        metadata =>
+            metadata with { Annotations = value is null ? metadata.Annotations.Without(key) : metadata.Annotations.With(key, value) });
 
     public async Task RemoveByForceAsync(HiveObject item)
     {
@@ -59,10 +63,11 @@ internal sealed class User(IWorld world)
         await ChangeMetadataAsync(item, metadata => metadata with { Finalizers = [] });
     }
 
-    private Task GiveAsync(PersistentVolumeClaim claim, HiveObject owner, bool isController) => ChangeMetadataAsync(claim, metadata => metadata with
+    private Task GiveAsync(PersistentVolumeClaim claim, HiveObject owner, bool isController)
     {
-        OwnerReferences = [new() { ApiVersion = "v1", Kind = owner.Kind, Name = owner.Name, Uid = owner.Metadata.Uid, Controller = isController }],
-    });
+        var reference = new OwnerReference { ApiVersion = "v1", Kind = owner.Kind, Name = owner.Name, Uid = owner.Metadata.Uid };
+        return ChangeMetadataAsync(claim, metadata => metadata with { OwnerReferences = [reference with { Controller = isController }] });
+    }
 
     private Task ChangeMetadataAsync(HiveObject item, Func<ObjectMeta, ObjectMeta> change) =>
         world.ChangeAsync(item, now => now with { Metadata = change(now.Metadata) });

@@ -18,7 +18,10 @@ public static class ObjectContent
 
     /// <summary>Annotations that describe the files of a volume. The files do not go back, so these do not either.</summary>
     private static readonly string[] MarksOfData =
-        [LocalStorage.AwaitingData, LocalStorage.UsedAnnotation, VolumeMove.To, VolumeMove.Verified, VolumeMove.From, VolumeMove.StoppedPods];
+    [
+        LocalStorage.AwaitingData, LocalStorage.UsedAnnotation,
+        VolumeMove.To, VolumeMove.Verified, VolumeMove.From, VolumeMove.StoppedPods,
+    ];
 
     /// <summary>Finalizers that a deletion adds.</summary>
     private static readonly string[] DeletionFinalizers = ["foregroundDeletion", "orphan"];

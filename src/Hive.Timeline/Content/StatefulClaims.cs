@@ -25,7 +25,8 @@ public static class StatefulClaims
     public static bool Drops(JsonObject? now, JsonObject next, string claim, Func<string, bool> hasPod)
     {
         if (!DeletesWhenScaled(next) || OrdinalOf(next, claim) is not { } at || Runs(next, at)) return false;
-        return (now is not null && Runs(now, at)) || hasPod(string.Create(CultureInfo.InvariantCulture, $"{next["metadata"]?["name"]}-{at}"));
+        return (now is not null && Runs(now, at))
+            || hasPod(string.Create(CultureInfo.InvariantCulture, $"{next["metadata"]?["name"]}-{at}"));
     }
 
     /// <summary>Why a change is refused that drops these claims.</summary>

@@ -88,7 +88,10 @@ internal sealed class Consequences
     {
         List<SavedObject> found = [root];
         HashSet<string> seen = [root.Uid];
-        for (int at = 0; at < found.Count; at++) found.AddRange(_dependents[found[at].Uid].Where(item => filter(item) && seen.Add(item.Uid)));
+        for (int at = 0; at < found.Count; at++)
+        {
+            found.AddRange(_dependents[found[at].Uid].Where(item => filter(item) && seen.Add(item.Uid)));
+        }
         return found[1..];
     }
 }

@@ -92,13 +92,17 @@ internal sealed class CopyPlanner
     private CopyStep? LeftToController(SavedObject saved)
     {
         if (saved.HoldsData || saved.Controller is not { } owner) return null;
-        if (!_present.TryGetValue((SavedObject.TypeOf(owner), saved.Namespace, $"{owner["name"]}"), out SavedObject? controller)) return null;
+        if (!_present.TryGetValue((SavedObject.TypeOf(owner), saved.Namespace, $"{owner["name"]}"), out SavedObject? controller))
+        {
+            return null;
+        }
         var derived = new CopyStep(CopyAction.Derive, saved, null);
         // The existing workload has a history of its own.
         if (saved.IsRevision) return _choices.Overwrites && !_choices.IsUndo ? null : derived;
         if (!_choices.IsUndo) return null;
         if (controller.IsWorkload && saved.IsWorkload) return derived;
-        return controller.Uid == $"{owner["uid"]}" ? derived.Stopped(CopyAction.Leave, $"is left to its controller {controller.Title}") : null;
+        return controller.Uid == $"{owner["uid"]}"
+            ? derived.Stopped(CopyAction.Leave, $"is left to its controller {controller.Title}") : null;
     }
 
     private CopyStep OfLater(SavedObject present)

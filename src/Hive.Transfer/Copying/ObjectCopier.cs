@@ -32,7 +32,10 @@ internal sealed class ObjectCopier
     {
         (_target, _options, _patience, _changes) = (target, options, options.Patience, plan.Changes.Count());
         _copies = [.. plan.Steps.Select(step => new SingleCopy(step, plan.Choices, target))];
-        foreach (CopyStep step in plan.Steps.Where(step => step.Present is { IsLeaving: false })) _uids[step.Object.Uid] = step.Present!.Uid;
+        foreach (CopyStep step in plan.Steps.Where(step => step.Present is { IsLeaving: false }))
+        {
+            _uids[step.Object.Uid] = step.Present!.Uid;
+        }
     }
 
     /// <returns>One result for each step, in their order.</returns>
@@ -156,8 +159,9 @@ internal sealed class ObjectCopier
     /// <summary>An owner that the plan does not bring counts if the target has one with its name, which stays.</summary>
     private async Task FindOtherOwnersAsync(CopyPlan plan)
     {
-        HashSet<string> brought = [.. plan.Steps.Where(step => step is { Saved: not null, Action: not (CopyAction.Derive or CopyAction.Leave) })
-            .Select(step => step.Object.Uid)];
+        HashSet<string> brought = [.. plan.Steps
+            .Where(step => step is { Saved: not null, Action: not (CopyAction.Derive or CopyAction.Leave) })
+                .Select(step => step.Object.Uid)];
         HashSet<string> going = [.. plan.Steps.SelectMany(step => step.Ends).Select(item => item.Uid)];
         var links = _copies.Where(copy => copy.Step is { Changes: true, Saved: not null })
             .SelectMany(copy => copy.Saved.Owners.Select(owner => (Uid: $"{owner["uid"]}", Owner: owner, Copy: copy)))
@@ -165,7 +169,8 @@ internal sealed class ObjectCopier
         await _target.ForEachAsync(links.DistinctBy(link => link.Uid), async link =>
         {
             ApiResource? kind = _target.Catalog.FindKind($"{link.Owner["apiVersion"]}", $"{link.Owner["kind"]}");
-            ApiAnswer? answer = kind is null ? null : await _target.GetAsync(kind.ObjectPath(link.Copy.Saved.Namespace, $"{link.Owner["name"]}"));
+            ApiAnswer? answer =
+                kind is null ? null : await _target.GetAsync(kind.ObjectPath(link.Copy.Saved.Namespace, $"{link.Owner["name"]}"));
             if (answer is { Ok: false, Code: not (403 or 404) }) throw new ReadFailure($"an owner of {link.Copy.Saved}: {answer.Message}");
             SavedObject? owner = answer is { Ok: true, Body: { } body } ? new(body) : null;
             _uids[link.Uid] = owner is { IsLeaving: false } && !going.Contains(owner.Uid) ? owner.Uid : null;

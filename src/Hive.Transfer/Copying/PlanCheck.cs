@@ -15,14 +15,16 @@ internal sealed class PlanCheck
         (_target, _choices) = (target, plan.Choices);
         _firstStage = plan.Changes.Select(CopyOrder.StageOf).FirstOrDefault();
         _newSpaces = [.. plan.Changes.Where(step => step is { Object.Type: "Namespace", Present: null }).Select(step => step.Object.Name)];
-        _newTypes = [.. plan.Changes.Select(step => step.Object).Where(item => item.Type == CopyOrder.Definition).Select(CopyOrder.DefinedType)];
+        _newTypes =
+            [.. plan.Changes.Select(step => step.Object).Where(item => item.Type == CopyOrder.Definition).Select(CopyOrder.DefinedType)];
     }
 
     /// <summary>Makes the plan for saved objects, and checks it.</summary>
     /// <param name="present">Null: it is read here.</param>
     /// <exception cref="ReadFailure">The cluster cannot be read.</exception>
     public static async Task<CopyPlan> PlanAsync(
-        KubernetesClient client, IReadOnlyList<SavedObject> saved, PresentCluster? present, CopyChoices choices, CancellationToken cancellation)
+        KubernetesClient client, IReadOnlyList<SavedObject> saved, PresentCluster? present, CopyChoices choices,
+        CancellationToken cancellation)
     {
         var target = new CopyTarget(client, cancellation);
         await target.LearnKindsAsync([]);

@@ -121,7 +121,9 @@ internal sealed class SingleCopy(CopyStep step, CopyChoices choices, CopyTarget 
         else if (Result is null) await WriteStatusAsync();
     }
 
-    /// <summary>The object has appeared since the plan, as the account of a new namespace does. The plan did not allow to overwrite it.</summary>
+    /// <summary>
+    /// The object has appeared since the plan, as the account of a new namespace does. The plan did not allow to overwrite it.
+    /// </summary>
     private async Task MeetAsync()
     {
         _losses.Clear();

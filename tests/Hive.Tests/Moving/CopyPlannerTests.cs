@@ -8,7 +8,8 @@ namespace Hive.Tests.Moving;
 /// <summary>Plans, as their previews show them.</summary>
 public sealed class CopyPlannerTests
 {
-    private const string Space = "v1 Namespace a", Binding = "rbac.authorization.k8s.io/v1 RoleBinding a/b | | roleRef: {kind: Role, name: r}";
+    private const string Space = "v1 Namespace a", Binding =
+        "rbac.authorization.k8s.io/v1 RoleBinding a/b | | roleRef: {kind: Role, name: r}";
 
     private static readonly CopyChoices Rollback = new() { IsUndo = true, Overwrites = true, WholeNamespaces = ["a"] };
 
@@ -74,22 +75,26 @@ public sealed class CopyPlannerTests
         const string Token = "v1 Secret a/t | | type: bootstrap.kubernetes.io/token";
 
         Assert.Equal("! secret/t: is a token that lets machines join, and is left out", Preview(Token, Space, Rollback));
-        Assert.Equal("+ secret/t\n    lets machines join the cluster", Preview(Token, Space, Rollback with { Named = [("Secret", "a", "t")] }));
+        Assert.Equal("+ secret/t\n    lets machines join the cluster",
+            Preview(Token, Space, Rollback with { Named = [("Secret", "a", "t")] }));
     }
 
     [Fact]
     public void Workloads_wait_for_a_claim_that_is_still_being_deleted() => Assert.Equal([CopyAction.Refuse, CopyAction.Wait],
-        Plan($"v1 PersistentVolumeClaim a/c\n{Set("replicas: 1", "Retain")}", "v1 PersistentVolumeClaim a/c | deletionTimestamp: '2024-01-01T00:00:00Z'", new())
+        Plan($"v1 PersistentVolumeClaim a/c\n{Set("replicas: 1", "Retain")}",
+            "v1 PersistentVolumeClaim a/c | deletionTimestamp: '2024-01-01T00:00:00Z'", new())
             .Steps.Select(step => step.Action));
 
     [Fact]
     public void Rollback_does_not_repeat_the_run_of_a_CronJob() => Assert.Empty(Plan(
-        $"batch/v1 CronJob a/cron\nbatch/v1 Job a/run | {OwnedBy("batch/v1", "CronJob", "cron")}", "batch/v1 CronJob a/cron", Rollback).Changes);
+        $"batch/v1 CronJob a/cron\nbatch/v1 Job a/run | {OwnedBy("batch/v1", "CronJob", "cron")}", "batch/v1 CronJob a/cron", Rollback)
+            .Changes);
 
     private static string Set(string size, string policy) => $"apps/v1 StatefulSet a/db | | spec: {{{size}, "
         + $"persistentVolumeClaimRetentionPolicy: {{whenScaled: {policy}}}, volumeClaimTemplates: [{{metadata: {{name: data}}}}]}}";
 
-    private static CopyPlan Plan(string saved, string present, CopyChoices choices) => CopyPlanner.Plan(Read(saved), new(Read(present)), choices);
+    private static CopyPlan Plan(string saved, string present, CopyChoices choices) =>
+        CopyPlanner.Plan(Read(saved), new(Read(present)), choices);
 
     private static string Preview(string saved, string present, CopyChoices choices)
     {

@@ -29,7 +29,8 @@ public sealed class OneEngineTests(LoneQueen queen) : IClassFixture<LoneQueen>
         v1 Endpoints shop/by-endpoints | | subsets: [{addresses: [{ip: 192.0.2.1}], ports: [{port: 80}]}]
         discovery.k8s.io/v1 EndpointSlice shop/written | labels: {kubernetes.io/service-name: by-slice}
           | addressType: IPv4, endpoints: [{addresses: [192.0.2.2]}]
-        v1 PersistentVolumeClaim shop/small | | spec: {accessModes: [ReadWriteOnce], storageClassName: '', resources: {requests: {storage: 1Mi}} }
+        v1 PersistentVolumeClaim shop/small | | spec: {accessModes: [ReadWriteOnce],
+            storageClassName: '', resources: {requests: {storage: 1Mi}} }
         v1 LimitRange shop/newer | | spec: {limits: [{type: PersistentVolumeClaim, min: {storage: 1Gi}}]}
         v1 ResourceQuota shop/tight | | spec: {hard: {secrets: 1, services: 1}}
         apps/v1 Deployment shop/web | | spec: {replicas: 0, {{{Pods}}} }
@@ -99,7 +100,8 @@ public sealed class OneEngineTests(LoneQueen queen) : IClassFixture<LoneQueen>
         const string Set = "/apis/apps/v1/namespaces/default/statefulsets/db";
         await CreateAsync($$$"""
             apps/v1 StatefulSet default/db | | spec: {replicas: 0, {{{Pods}}}, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete},
-              volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}} }}]}
+              volumeClaimTemplates: [{metadata: {name: data},
+                  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}} }}]}
             """);
         string then = await Cluster.RevisionAsync();
         (await Cluster.HiveAsync("scale", "statefulset/db", "--replicas", "1")).Must();
@@ -114,15 +116,18 @@ public sealed class OneEngineTests(LoneQueen queen) : IClassFixture<LoneQueen>
     private static async Task<string[]> DescribeAsync(TestCluster cluster)
     {
         KubernetesClient client = cluster.Client;
-        await client.UntilAsync("/apis/apps/v1/namespaces/shop/deployments/web", web => web.Condition("Available") is not null, "it is rolled out");
+        await client.UntilAsync("/apis/apps/v1/namespaces/shop/deployments/web",
+            web => web.Condition("Available") is not null, "it is rolled out");
         await client.UntilExistsAsync($"{Shop}/serviceaccounts/default");
         JsonNode secret = await client.UntilAsync($"{Shop}/secrets/token", found => found["data"]?["token"] is not null, "it has a token");
         var review = new JsonObject { ["token"] = Encoding.UTF8.GetString(Convert.FromBase64String($"{secret["data"]!["token"]}")) };
-        ApiAnswer login = await client.CreateAsync("/apis/authentication.k8s.io/v1/tokenreviews", new JsonObject { ["spec"] = review }, default);
+        ApiAnswer login =
+            await client.CreateAsync("/apis/authentication.k8s.io/v1/tokenreviews", new JsonObject { ["spec"] = review }, default);
         Assert.Equal("system:serviceaccount:shop:robot", $"{login.Body?["status"]?["user"]?["username"]}");
 
         List<SavedObject> all = [];
-        foreach (ApiResource kind in Commands.TimeTravel.NamespaceContent.Copied((await ResourceCatalog.LearnAsync(client, default)).Catalog!))
+        foreach (
+            ApiResource kind in Commands.TimeTravel.NamespaceContent.Copied((await ResourceCatalog.LearnAsync(client, default)).Catalog!))
         {
             all.AddRange((await PagedList.ReadAsync(PagedList.ReaderOf(client), kind, "shop", default)).Objects);
         }
@@ -139,7 +144,8 @@ public sealed class OneEngineTests(LoneQueen queen) : IClassFixture<LoneQueen>
     private async Task CreateAsync(string lines)
     {
         CopyPlan plan = await PlanCheck.PlanAsync(queen.Client, Read(lines), null, new(), default);
-        Assert.All(await ObjectCopier.RunAsync(queen.Client, plan, new(), default), result => Assert.Equal(CopyOutcome.Copied, result.Outcome));
+        Assert.All(await ObjectCopier.RunAsync(queen.Client, plan, new(), default),
+            result => Assert.Equal(CopyOutcome.Copied, result.Outcome));
     }
 
     private async Task DeleteAsync(string path)

@@ -71,9 +71,11 @@ internal static class ImportCommand
         {
             Console.WriteLine($"--node names {node}, which is no node of Hive yet. Its pods wait until it joins.");
         }
-        CopyPlan steps = await PlanCheck.PlanAsync(client, plan.Objects, null, new() { Overwrites = parsed.GetValue(Overwrite) }, cancellation);
+        CopyPlan steps =
+            await PlanCheck.PlanAsync(client, plan.Objects, null, new() { Overwrites = parsed.GetValue(Overwrite) }, cancellation);
         // The report has summed up the objects that are only created.
-        PlanPreview.Write(Console.Out, steps, step => parsed.GetValue(DryRun) || step.Action != CopyAction.Create || step.Grant is not null);
+        PlanPreview.Write(Console.Out, steps, step => parsed.GetValue(DryRun)
+            || step.Action != CopyAction.Create || step.Grant is not null);
         string objects = ImportReport.Count(plan.Objects.Count, "object");
         if (parsed.GetValue(DryRun))
         {

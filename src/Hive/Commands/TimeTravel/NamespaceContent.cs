@@ -85,7 +85,10 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
         foreach (ApiResource kind in kinds.Where(kind => !IsForbidden(NameOf(kind))))
         {
             var (objects, failure) = await PagedList.ReadAsync(GetAsync, kind, @namespace, cancellation);
-            if (failure is not null && !MeansNone(kind, failure)) throw new UsageException($"{kind.Plural} cannot be listed: {failure.Message}");
+            if (failure is not null && !MeansNone(kind, failure))
+            {
+                throw new UsageException($"{kind.Plural} cannot be listed: {failure.Message}");
+            }
             found.AddRange(objects);
         }
         return found;

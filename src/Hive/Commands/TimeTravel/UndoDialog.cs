@@ -58,14 +58,16 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
             Console.WriteLine(PlanPreview.OneLine($"! {result.Object.Title}: {(HasFailed(result) ? "not restored: " : "")}{result.Note}"));
         }
         int deleted = results.Count(result => result.Outcome == CopyOutcome.Deleted), failed = results.Count(HasFailed);
-        Console.WriteLine($"{Count(results.Length - deleted - failed)} restored{Further(deleted, "deleted")}{Further(failed, "not changed")}.");
+        Console.WriteLine(
+            $"{Count(results.Length - deleted - failed)} restored{Further(deleted, "deleted")}{Further(failed, "not changed")}.");
         return failed == 0;
     }
 
     /// <summary>Helm does not know of a rollback that leaves its records alone.</summary>
     private static void MentionHelm(CopyPlan plan)
     {
-        IEnumerable<string?> changed = plan.Changes.Where(step => step.Saved is not null).Select(step => HelmRelease.Installing(step.Object.Json));
+        IEnumerable<string?> changed =
+            plan.Changes.Where(step => step.Saved is not null).Select(step => HelmRelease.Installing(step.Object.Json));
         foreach (string release in changed.Except(plan.Steps.Select(step => HelmRelease.Recorded(step.Object.Json))).OfType<string>())
         {
             Console.WriteLine(PlanPreview.OneLine(HelmRelease.Reminder(release)));

@@ -75,7 +75,8 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
         var content = new NamespaceContent(kinds, space) { MayAllBeForbidden = true };
         List<SavedObject> then = await ReadAsync(content, past);
         SavedObject[] companions = Companions.Of(roots, then, _present);
-        IEnumerable<SavedObject> data = _present.IntersectBy(companions.Where(item => item.HoldsData).Select(item => item.Key), item => item.Key);
+        IEnumerable<SavedObject> data =
+            _present.IntersectBy(companions.Where(item => item.HoldsData).Select(item => item.Key), item => item.Key);
         if (data.FirstOrDefault(item => item.IsLeaving) is { } leaving) throw StillLeaving(leaving);
         _saved.AddRange(companions);
         if (content.Forbidden is { } skipped && roots.Any(root => root.MayManageClaims))
