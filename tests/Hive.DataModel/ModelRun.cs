@@ -193,7 +193,10 @@ internal sealed class ModelRun(IWorld world)
             return answer;
         }
         Ledger.Demand(answer.IsOk, "the cluster was not restored");
-        if (step.Op == Op.RestoreQueens) LeaveCluster(null, backup.Promises.Where(IsOnTheseMachines).Select(OnNewerDisks));
+        if (step.Op == Op.RestoreQueens)
+        {
+            LeaveCluster(null, backup.Promises.Where(IsOnTheseMachines).Select(one => OnNewerDisks(one, before)));
+        }
         else
         {
             _lostFolders.UnionWith(before.Folders.Keys.Where(place => place.Node.Length == 0).Select(place => place.Name));
@@ -208,12 +211,11 @@ internal sealed class ModelRun(IWorld world)
     private bool IsOnTheseMachines(Promise promise) =>
         _scene.VolumeOf(promise.Claim)?.Spec.HostPath is null || !_lostFolders.Contains(promise.Claim.Spec.VolumeName);
 
-    /// <summary>A folder that was moved or removed since the backup is not where the old state looks for it.</summary>
-    private Promise OnNewerDisks(Promise promise) => promise with
-    {
-        MayWait = _scene.Find<PersistentVolumeClaim>(promise.Claim.Namespace, promise.Claim.Name) is not { } claim
-            || _scene.RowsOf(claim) is null,
-    };
+    /// <summary>A folder keeps the rows that it has. One that was moved or removed is not where the old state looks for it.</summary>
+    private Promise OnNewerDisks(Promise promise, Scene before) =>
+        (_scene with { Folders = before.Folders }).RowsOf(promise.Claim) is { } rows
+            ? new Promise(promise.Claim, rows)
+            : promise with { MayWait = true };
 
     private async Task<Answer> ImportAsync()
     {

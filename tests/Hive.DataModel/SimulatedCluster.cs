@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text;
 using Hive.Backups;
+using Hive.Control.Controllers;
+using Hive.Control.Scheduling;
 using Hive.Control.Tests;
 using Hive.Objects;
 using Hive.Store;
@@ -13,7 +15,13 @@ internal sealed class SimulatedCluster
 {
     public static readonly StorageCodec Codec = new(EncryptionKeys.None);
 
-    private readonly Cluster _cluster = new();
+    /// <summary>The controllers of the kinds that the model uses. The others would only make each new cluster slow.</summary>
+    private readonly Cluster _cluster = new(null,
+        new NamespaceController(), new NamespaceContentsController(), new DeploymentController(), new ReplicaSetController(),
+        new StatefulSetController(), new StorageClassController(), new ClaimController(), new ClaimProtectionController(),
+        new SchedulerController(Control.ControlLimits.Default), new GarbageCollector(), new PodGcController(), new VolumeController(),
+        new DeletedVolumeController());
+
     private int _uids;
 
     /// <param name="former">The new cluster begins after that one's last moment, so that it repeats no UID.</param>
