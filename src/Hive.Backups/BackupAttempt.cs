@@ -38,7 +38,8 @@ internal sealed class BackupAttempt(
             .Select(copy => $"{copy}: another program has deleted its copy {copy.Part} from the repository"));
         if (Problems.Count + run.Problems.Count == 0) Status = Status with { Good = _now, Id = id };
 
-        await ExpireAsync(catalog, run.Owner, verification.Failed is null ? null : verification.Passed, cancellation);
+        bool isScheduled = live().SpanOf(SettingTable.BackupVerifyEvery) > TimeSpan.Zero;
+        await ExpireAsync(catalog, run.Owner, isScheduled || verification.Failed is not null ? verification.Passed : null, cancellation);
     }
 
     private bool IsDamaged(BackupCatalog catalog) => catalog.DamageMarks.Count > 0 || live().Records.Damage is not null;

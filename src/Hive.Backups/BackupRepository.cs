@@ -109,7 +109,7 @@ internal sealed class BackupRepository(Restic restic)
         restic.RunAsync(["forget", "--quiet", "--prune", .. ids], BackupLimits.LongStep, cancellation);
 
     /// <summary>With <c>--force</c>, restic does not trust the times of files, which a wrong clock may repeat.</summary>
-    private static string[] Backup(string[] tags) => ["backup", "--json", "--quiet", "--force", "--tag", string.Join(',', tags)];
+    private static string[] Backup(string[] tags) => ["backup", "--json", "--quiet", "--force", .. tags.Select(tag => $"--tag={tag}")];
 
     private static (string Id, long Bytes) Summary(string output)
     {

@@ -55,13 +55,5 @@ public sealed class BackupTests : IAsyncLifetime
             Hive.Variables["AWS_SECRET_ACCESS_KEY"] = hasRightKey ? Key : "a-wrong-key";
             return Hive.RunAsync("backup", "enable", $"s3:http://127.0.0.1:{Port}/fresh");
         }
-
-        /// <summary>restic repeats its requests to S3 for many minutes. The user sees why, and can end that.</summary>
-        protected override async Task AwaitFailureAsync(Task<ToolResult> backup)
-        {
-            await Hive.UntilStepAsync("connection refused");
-            await Hive.MustAsync("backup", "cancel");
-            await base.AwaitFailureAsync(backup);
-        }
     }
 }

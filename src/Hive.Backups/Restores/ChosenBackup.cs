@@ -39,6 +39,7 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
             throw new UsageException(
                 $"{repository.Address} has backups of several clusters; choose one from `hive backup list` with --backup");
         }
+        if (catalog.Damage is { } damage) reporter.Warn(RepositoryDamage.Describe(damage));
         return new ChosenBackup(repository, fitting[^1].Id, await repository.ReadManifestAsync(fitting[^1].Id, cancellation), reporter);
     }
 

@@ -110,9 +110,11 @@ public sealed class BackedUpCluster : IAsyncLifetime
         [.. JsonNode.Parse(await MustAsync(["backup", "list", "-o", "json", .. options]))!["backups"]!.AsArray()
             .Select(backup => $"{backup![column]}")];
 
-    public Task UntilStepAsync(string words) => Poll.UntilAsync(async () =>
+    public Task UntilStepAsync(string words) => Poll.UntilAsync(() => IsAtStepAsync(words), $"the backup is at \"{words}\"");
+
+    public async Task<bool> IsAtStepAsync(string words)
     {
         EtcdAnswer running = await Cluster.Store.GetAsync("/hive/backup/running"u8.ToArray(), false, 0, 0, default);
         return running.Pairs.Any(pair => Encoding.UTF8.GetString(pair.Value).Contains(words, StringComparison.Ordinal));
-    }, $"the backup is at \"{words}\"");
+    }
 }

@@ -9,9 +9,16 @@ namespace Hive.Tests.Backups;
 /// <summary>A backup is good only while it can be restored. The tests share a cluster, and each has its own repository.</summary>
 public sealed partial class GoodBackupTests(BackedUpCluster hive) : IClassFixture<BackedUpCluster>, IAsyncLifetime
 {
-    public Task InitializeAsync() => PatchAsync("/hive/v1/settings", """
-        {"backupRepository": null, "backupsKept": "1", "backupVerifyEvery": null, "backupVerifyFolder": null, "backupNamespaceTime": null}
-        """);
+    public async Task InitializeAsync()
+    {
+        ApiAnswer settings = await hive.Cluster.Client.GetAsync("/hive/v1/settings", default);
+        var defaults = new JsonObject(settings.Body!["chosen"]!.AsObject().Select(setting => setting.Key)
+            .Where(name => name.StartsWith("backup", StringComparison.Ordinal)).Select(name => KeyValuePair.Create(name, (JsonNode?)null)))
+        {
+            ["backupsKept"] = "1",
+        };
+        await PatchAsync("/hive/v1/settings", defaults.ToJsonString());
+    }
 
     public Task DisposeAsync() => Task.CompletedTask;
 
@@ -51,11 +58,12 @@ public sealed partial class GoodBackupTests(BackedUpCluster hive) : IClassFixtur
         await hive.WriteRowsAsync();
         await DamageAsync(await EnableAsync("unreadable"));
 
+        ToolResult verify = await hive.RunAsync("backup", "verify", "--scratch", hive.Cluster.Folder);
         ToolResult restore = await hive.RunAsync("backup", "restore", "claim", "data", "-n", "shop", "--as", "unreadable");
         await hive.RunAsync("delete", "pvc", "unreadable", "-n", "shop");
-        restore.MustFail("ciphertext verification failed");
-        ToolResult verify = await hive.RunAsync("backup", "verify", "--scratch", hive.Cluster.Folder);
 
+        restore.MustFail("ciphertext verification failed");
+        restore.MustFail("any backup may be damaged");
         verify.MustFail("have failed: shop/data.");
         Assert.Contains("ciphertext verification failed", verify.Output, StringComparison.Ordinal);
         Assert.Equal(1, await MetricAsync("damaged"));
@@ -74,6 +82,10 @@ public sealed partial class GoodBackupTests(BackedUpCluster hive) : IClassFixtur
         await hive.MustAsync("backup", "verify", "--scratch", hive.Cluster.Folder);
         Assert.Equal(["none"], await hive.ListAsync("trouble"));
         Assert.InRange(await MetricAsync("verified_age_seconds") ?? -1, 0, 3600);
+
+        // No verification is due now, and the verified backup outlives its turn.
+        await hive.MustAsync("backup", "now");
+        Assert.Equal(["1", "2"], await hive.ListAsync("number"));
     }
 
     [Fact]

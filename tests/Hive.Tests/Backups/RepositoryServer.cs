@@ -46,7 +46,10 @@ internal abstract class RepositoryServer(BackedUpCluster hive) : IAsyncDisposabl
         Task<ToolResult> backup = hive.RunAsync("backup", "now");
         await hive.UntilStepAsync(" MiB");
         await DisposeAsync();
-        await AwaitFailureAsync(backup);
+        // restic may repeat its requests for many minutes. The user sees that, and can end it.
+        await Poll.UntilAsync(async () => backup.IsCompleted || await hive.IsAtStepAsync("restic tries again"), "the loss is noticed");
+        await hive.RunAsync("backup", "cancel");
+        (await backup).MustFail("the backup has failed");
         File.Delete(large);
         await StartAsync();
 
@@ -54,8 +57,6 @@ internal abstract class RepositoryServer(BackedUpCluster hive) : IAsyncDisposabl
         Assert.Equal(["none", "none"], await hive.ListAsync("trouble"));
         Assert.Equal(rows, await hive.RestoreRowsAsync());
     }
-
-    protected virtual async Task AwaitFailureAsync(Task<ToolResult> backup) => (await backup).MustFail("the backup has failed");
 
     protected abstract Task<Running> LaunchAsync();
 
