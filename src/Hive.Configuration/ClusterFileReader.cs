@@ -9,7 +9,7 @@ internal static class ClusterFileReader
 {
     /// <exception cref="UsageException">The file cannot be read or is invalid. The message names the
     /// field and its allowed values.</exception>
-    /// <param name="warn">Receives the mistakes with which a cluster that exists keeps working.</param>
+    /// <param name="warn">Receives the mistakes that earlier releases have accepted.</param>
     /// <param name="isFounded">True if the cluster exists although this machine has none of its files yet.</param>
     /// <param name="lookUp">Returns the addresses of a host name. Default: the machine's resolver.</param>
     public static ClusterFile Load(string file, Action<string> warn, bool isFounded = false, Func<string, IPAddress[]>? lookUp = null)
@@ -36,11 +36,9 @@ internal static class ClusterFileReader
             Drones = [.. (cluster.Drones ?? []).Select(drone => drone with { Labels = drone.Labels ?? new(StringComparer.Ordinal) })],
         });
         if ((names.Problem ?? ClusterFileRules.Problem(cluster)) is { } problem) throw new UsageException(syntax.Locate(problem));
-        foreach (string mistake in syntax.Ignored.Concat(FoundingRules.Broken(cluster).Select(syntax.Locate)))
-        {
-            if (!isFounded && !File.Exists(ClusterCertificates.FolderOf(cluster).AuthorityFile)) throw new UsageException(mistake);
-            warn(mistake);
-        }
+        bool isNew = !isFounded && !File.Exists(ClusterCertificates.FolderOf(cluster).AuthorityFile);
+        if (isNew && FoundingRules.Refusal(cluster) is { } refusal) throw new UsageException(syntax.Locate(refusal));
+        foreach (string mistake in syntax.Ignored.Concat(FoundingRules.Broken(cluster).Select(syntax.Locate))) warn(mistake);
         return cluster;
     }
 }

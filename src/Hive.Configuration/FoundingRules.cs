@@ -4,18 +4,23 @@ using Hive.Objects;
 namespace Hive.Configuration;
 
 /// <summary>
-/// Mistakes in a cluster file that earlier releases have accepted. A new cluster is not founded with
-/// them. A cluster that exists keeps working, with a warning.
+/// Mistakes in a cluster file that earlier releases have accepted. They get a warning, so that
+/// the same file still founds, runs and restores a cluster.
 /// </summary>
 internal static class FoundingRules
 {
-    /// <summary>Names of members become names of files and folders beside these.</summary>
-    private static readonly string[] Reserved =
-        [ClusterCertificates.Admin, ClusterCertificates.ServiceAccounts, "ca", "pki", "audit", "kubeconfig"];
+    /// <summary>Names of members become names of files and folders beside these, which hold keys.</summary>
+    private static readonly string[] NamesOfKeys =
+        [ClusterCertificates.Admin, ClusterCertificates.ServiceAccounts, "ca", "pki", "kubeconfig"];
+
+    private static readonly string[] Reserved = [.. NamesOfKeys, "audit"];
+
+    /// <summary>The one mistake that stops a new cluster: a member would get or overwrite the keys of others. Null if none would.</summary>
+    public static string? Refusal(ClusterFile cluster) => NamesOf(cluster).Intersect(NamesOfKeys).Select(NameProblem).FirstOrDefault();
 
     public static IEnumerable<string> Broken(ClusterFile cluster)
     {
-        foreach (string name in cluster.Queens.Select(queen => queen.Name).Concat(cluster.Drones.Select(drone => drone.Name)))
+        foreach (string name in NamesOf(cluster))
         {
             if (NameProblem(name) is { } problem) yield return problem;
         }
@@ -40,6 +45,9 @@ internal static class FoundingRules
     public static string? NameProblem(string name) =>
         Reserved.Contains(name) ? $"the name \"{name}\" is that of one of Hive's own files; choose another"
         : Names.Subdomain(name) is not null ? $"the name \"{name}\" needs lower-case letters, digits, '-' and '.'" : null;
+
+    private static IEnumerable<string> NamesOf(ClusterFile cluster) =>
+        cluster.Queens.Select(queen => queen.Name).Concat(cluster.Drones.Select(drone => drone.Name));
 
     private static IEnumerable<string> RangesWithMachines(ClusterFile cluster)
     {

@@ -37,14 +37,25 @@ public sealed class ClusterFileTests : IDisposable
     [InlineData("\"ingress\": {\"http\": 8080}", "did you mean \"ingressHttpPort\"?")]
     [InlineData("\"podRanges\": \"10.9.0.0/16\"", "did you mean \"podRange\"?")]
     [InlineData("\"drones\": [], \"drones\": []", "\"drones\" is given twice")]
-    [InlineData("\"drones\": [{\"name\": \"admin\", \"listen\": \"10.0.0.1:1\"}]", "one of Hive's own files")]
+    [InlineData("\"drones\": [{\"name\": \"audit\", \"listen\": \"10.0.0.1:1\"}]", "one of Hive's own files")]
     [InlineData("\"drones\": [{\"name\": \"Pi_1\", \"listen\": \"10.0.0.1:1\"}]", "needs lower-case letters")]
     [InlineData("\"podRange\": \"10.43.0.0/16\"", "overlap")]
     [InlineData("\"podRange\": \"10.0.0.0/16\"", "\"podRange\" contains 10.0.0.")]
     [InlineData("\"serviceRange\": \"10.0.0.0/16\"", "\"serviceRange\" contains 10.0.0.")]
     [InlineData("\"loadBalancerRange\": \"10.0.0.0/24\"", "\"loadBalancerRange\" contains 10.0.0.")]
-    public void Mistake_that_earlier_releases_accepted_stops_only_a_new_cluster(string line, string problem)
+    public void Mistake_that_earlier_releases_accepted_gets_a_warning(string line, string problem)
     {
+        Assert.Equal("t", Load(line).Name);
+        Assert.Contains("cluster.json, line 4: ", Assert.Single(_warnings), StringComparison.Ordinal);
+        Assert.Contains(problem, _warnings[0], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("admin")]
+    [InlineData("ca")]
+    public void Member_with_the_name_of_a_key_stops_only_a_new_cluster(string name)
+    {
+        string line = $$"""  "drones": [{"name": "{{name}}", "listen": "10.0.0.1:1"}]""", problem = "one of Hive's own files";
         AssertRefused(line, problem);
 
         File.WriteAllText(Path.Combine(_folder.CreateSubdirectory(".hive/pki").FullName, "ca.crt"), "");

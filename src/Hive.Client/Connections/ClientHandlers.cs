@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using Hive.Platform.Certificates;
 
@@ -29,7 +30,7 @@ public static class ClientHandlers
     {
         ConnectCallback = async (context, cancellation) =>
         {
-            Stream connection = await Hive.Dialing.ConnectAsync(context, cancellation);
+            Stream connection = await Hive.Dialing.ConnectAsync(Reachable(context.DnsEndPoint), cancellation);
             HttpRequestMessage request = context.InitialRequestMessage;
             return request.RequestUri?.Scheme != Uri.UriSchemeHttps
                 ? connection
@@ -43,6 +44,14 @@ public static class ClientHandlers
         EnableMultipleHttp2Connections = true,
         UseProxy = false,
         AllowAutoRedirect = false,
+    };
+
+    /// <summary>A queen that listens on all addresses is called on loopback, as kubectl does. The framework would refuse.</summary>
+    private static EndPoint Reachable(DnsEndPoint queen) => queen.Host switch
+    {
+        "0.0.0.0" => new IPEndPoint(IPAddress.Loopback, queen.Port),
+        "::" or "[::]" => new IPEndPoint(IPAddress.IPv6Loopback, queen.Port),
+        _ => queen,
     };
 
     /// <summary>The protocols that the handler itself would offer for the request.</summary>
