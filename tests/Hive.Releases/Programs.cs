@@ -5,13 +5,13 @@ namespace Hive.Releases;
 /// <summary>The programs of the earlier releases.</summary>
 internal static class Programs
 {
-    /// <summary>The newest release, from which <see cref="Upgrades.UpgradeTests"/> upgrades. It has no stored sample.</summary>
+    /// <summary>The newest release, from which <see cref="Upgrades.UpgradeTests"/> upgrades.</summary>
     public const string Last = "f884134a";
 
     private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(30);
 
     /// <summary>The commits of the releases with a stored sample, oldest first.</summary>
-    public static IReadOnlyList<string> Releases { get; } = ["e9952d6", "3b485d8f"];
+    public static IReadOnlyList<string> Releases { get; } = ["e9952d6", "3b485d8f", Last];
 
     public static string Project { get; } = Path.Combine(Tool.Repository, "tests", "Hive.Releases");
 

@@ -9,6 +9,9 @@ internal static class Sample
 {
     public const string Queen = "queen-1", Drone = "drone-1", Snapshot = "backup.snap", Archive = "archive", AnswersFile = "answers.json";
 
+    /// <summary>The folder with a backup, if the program had backups.</summary>
+    public const string Repository = "repository";
+
     /// <summary>Names a stored revision in the middle of the archive's log.</summary>
     public const string InLog = "in the log";
 
@@ -38,8 +41,9 @@ internal static class Sample
     public static async Task<string> PackAsync(TestCluster cluster, string name)
     {
         string file = Path.Combine(Folder, name + Extension);
+        string[] backups = Directory.Exists(Path.Combine(cluster.Folder, Repository)) ? [Repository] : [];
         (await Tool.RunAsync("tar", ["-cJf", file, "--sort=name", "--numeric-owner", .. LeftOut.Select(name => "--exclude=" + name),
-            "-C", cluster.Folder, AnswersFile, Queen, Drone, Snapshot, Archive, "pki"])).Must();
+            "-C", cluster.Folder, AnswersFile, Queen, Drone, Snapshot, Archive, "pki", .. backups])).Must();
         return file;
     }
 

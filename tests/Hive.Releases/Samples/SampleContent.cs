@@ -91,7 +91,7 @@ internal sealed class SampleContent(TestCluster cluster, QueenClient queen, stri
 
     private async Task WriteObjectsAsync()
     {
-        await ApplyAsync("objects.yaml");
+        await ApplyAsync(cluster, "objects.yaml", part);
         string deployment = Item("/apis/apps/v1", "deployments").Path;
         await queen.UntilAsync(deployment, it => Number(it["status"]?["readyReplicas"]) == 1, "the Deployment is ready");
         await queen.UntilAsync(Pod(part, "once"), pod => $"{pod["status"]?["phase"]}" == "Failed", "once has ended");
@@ -100,7 +100,7 @@ internal sealed class SampleContent(TestCluster cluster, QueenClient queen, stri
 
     private async Task WriteLaterKindsAsync()
     {
-        await ApplyAsync("later-kinds.yaml");
+        await ApplyAsync(cluster, "later-kinds.yaml", part);
         string combs = $"/apis/{part}.example.com/v1/namespaces/{part}/combs";
         await queen.UntilAsync(combs, _ => true, "the custom kind is served");
         await queen.AskAsync(combs, JsonNode.Parse($$$"""
@@ -108,7 +108,7 @@ internal sealed class SampleContent(TestCluster cluster, QueenClient queen, stri
             """));
     }
 
-    private async Task ApplyAsync(string template)
+    public static async Task ApplyAsync(TestCluster cluster, string template, string part)
     {
         string manifest = Path.Combine(cluster.Folder, template);
         string objects = await File.ReadAllTextAsync(Path.Combine(Programs.Project, "Samples", template));

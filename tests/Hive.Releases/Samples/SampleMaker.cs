@@ -65,6 +65,7 @@ internal static class SampleMaker
         await UntilSnapshotAsync(cluster);
         (await cluster.HiveAsync("archive", "--to", archive, "--once")).Must();
         await late.WriteAsync();
+        await SampleVolumes.WriteAsync(cluster, queen);
         (await cluster.HiveAsync("snapshot", "save", snapshot)).Must();
         (await cluster.HiveAsync("archive", "--to", archive, "--once")).Must();
         ToolResult verified = await cluster.HiveAsync("snapshot", "verify", snapshot, "-o", "json");

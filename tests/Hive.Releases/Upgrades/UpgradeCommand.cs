@@ -14,7 +14,7 @@ internal static class UpgradeCommand
 
     public static IReadOnlyDictionary<string, Scene> Scenes { get; } = Programs.Releases
         .Select(release => (Name: release, Scene: new Scene(release, 0, RollingUpgrade.RunAsync)))
-        .Append((Name: "service", Scene: new Scene(Programs.Releases[^1], 1, ServiceScene.RunAsync)))
+        .Append((Name: "service", Scene: new Scene(Programs.Last, 1, ServiceScene.RunAsync)))
         .ToDictionary(entry => entry.Name, entry => entry.Scene);
 
     /// <param name="chosen">Names of scenes; none for all.</param>

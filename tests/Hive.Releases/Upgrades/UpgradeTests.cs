@@ -10,7 +10,7 @@ public sealed class UpgradeTests
     {
         Needs.Root();
 
-        string? failure = await UpgradeCommand.TryAsync(UpgradeCommand.Scenes["service"] with { Release = Programs.Last });
+        string? failure = await UpgradeCommand.TryAsync(UpgradeCommand.Scenes["service"]);
 
         Assert.True(failure is null, failure);
     }
