@@ -121,6 +121,10 @@ public sealed class SampleTests
     {
         long first = Number((await queen.AskAsync("/v3/maintenance/hashkv", new JsonObject()))["compact_revision"]);
         JsonObject expected = stored["states"]![$"{stored["revisions"]![moment]}"]!.AsObject();
+        // A restore must drop these records, because an old state must not order a deletion on a newer disk.
+        const string DeletedVolumes = "/registry/configmaps/kube-system/deleted-volume-";
+        string[] dropped = [.. expected.Select(pair => pair.Key).Where(key => key.StartsWith(DeletedVolumes, StringComparison.Ordinal))];
+        foreach (string key in dropped) expected.Remove(key);
         MustBeNone(Answers.DifferentPair(expected, await PairsAsync(queen, first)), "after the restore");
     }
 
