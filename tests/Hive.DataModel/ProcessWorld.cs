@@ -45,9 +45,12 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
 
     public async Task<Scene> SettleAsync()
     {
-        (Scene scene, HiveObject? busy) = (null!, null);
+        (Scene scene, HiveObject? busy, string seen) = (null!, null, "");
         await Poll.UntilAsync(async () =>
         {
+            string revision = await MarkAsync();
+            if (revision == seen) return false;
+            seen = revision;
             scene = new Scene(await ClusterObjects.ReadAsync(_cluster.Client), ReadFolders());
             return (busy = scene.Objects.FirstOrDefault(value => ClusterObjects.IsBusy(value, scene))) is null;
         }, () => $"the cluster is done with {HiveJson.ToNode(busy!).ToJsonString()}");
