@@ -179,6 +179,20 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
     }
 
     [Fact]
+    public async Task A_pod_keeps_the_node_that_its_user_has_chosen()
+    {
+        await SpaceAsync("pinned");
+        // No scheduler has this name, so only the undo can give the pod its node.
+        await Cluster.ApplyAsync("pinned", "{apiVersion: v1, kind: Pod, metadata: {name: p}, "
+            + "spec: {nodeName: drone-1, schedulerName: none, containers: [{name: c, image: 'hive.io/sample-web:1'}]}}");
+        (await Cluster.KubectlAsync("delete", "pod/p", "-n", "pinned", "--grace-period=1")).Must();
+
+        (await Cluster.HiveAsync("undelete", "pod/p", "-n", "pinned")).Must();
+
+        Assert.Equal("drone-1", await FieldAsync("pinned", "pod/p", "{.spec.nodeName}"));
+    }
+
+    [Fact]
     public async Task Diff_of_all_namespaces_shows_objects_outside_namespaces()
     {
         await SpaceAsync("labelled");

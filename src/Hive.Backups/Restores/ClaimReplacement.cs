@@ -27,6 +27,16 @@ internal sealed class ClaimReplacement(KubernetesClient client, ChosenBackup bac
         .FirstOrDefault(volume => volume.Name.StartsWith(Prefix, StringComparison.Ordinal)
             && volume.Spec.ClaimRef is { Uid.Length: 0 } held && held.Namespace == space && held.Name == name);
 
+    /// <summary>Lets the server try the new claim. A quota does not count, because it still has the present claim.</summary>
+    /// <exception cref="BackupException">The new claim would be refused.</exception>
+    public async Task CheckAdmittedAsync(PersistentVolumeClaim next)
+    {
+        string path = VolumeObjects.PathOf<PersistentVolumeClaim>(next.Namespace) + "?dryRun=All";
+        ApiAnswer answer = await client.CreateAsync(path, HiveJson.ToNode(next), cancellation);
+        if (answer.Ok || answer.Reason == "AlreadyExists" || answer.Message.Contains("exceeded quota", StringComparison.Ordinal)) return;
+        throw new BackupException($"the claim could not be created again: {answer.Message}. Nothing was changed");
+    }
+
     /// <summary>Loads the copy, deletes the claim, and returns the new volume.</summary>
     /// <param name="node">Null: the node of the present volume if that can take it, or else another one.</param>
     public async Task<PersistentVolume> LoadAndDeleteAsync(ClaimFacts present, string? node)
@@ -38,6 +48,7 @@ internal sealed class ClaimReplacement(KubernetesClient client, ChosenBackup bac
             async () => (await _objects.FindAsync<PersistentVolumeClaim>(claim.Namespace, claim.Name))?.Metadata.Uid != claim.Metadata.Uid,
             VolumeObjects.Patience, $"the claim {claim.Name} is still being deleted; delete the pods that name it, and run this again");
         backup.Reporter.Say($"{claim.Namespace}/{claim.Name}: deleted, with the volume {claim.Spec.VolumeName}");
+        backup.Reporter.Say($"The copy is in the volume {volume.Name}. If the next step fails, repeating this command finishes it.");
         return volume;
     }
 

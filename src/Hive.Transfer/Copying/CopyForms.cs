@@ -11,6 +11,8 @@ internal static class CopyForms
     /// <summary>The field manager of an unfinished copy. The last request restores the original managers.</summary>
     public const string Manager = "hive-copy";
 
+    private const string AccountUid = "kubernetes.io/service-account.uid";
+
     /// <summary>The controllers of cloud load balancers and of attachments remove these only from objects that they have served.</summary>
     private static readonly string[] ForeignFinalizers = ["service.kubernetes.io/load-balancer-cleanup", "external-attacher/"];
 
@@ -26,7 +28,7 @@ internal static class CopyForms
         if (item.IsTokenSecret)
         {
             item.Json["data"].Drop("token", "ca.crt", "namespace");
-            item.Metadata["annotations"].Drop("kubernetes.io/service-account.uid");
+            item.Metadata["annotations"].Drop(AccountUid);
         }
         switch (item.Type)
         {
@@ -136,10 +138,12 @@ internal static class CopyForms
     public static JsonObject? Replacement(SavedObject saved, SavedObject present, bool isUndo)
     {
         bool isTied = saved.IsRevision || saved.IsTokenSecret || saved.Type is "Pod" or "Job.batch" or "PersistentVolume";
-        if (isUndo ? isTied && saved.Uid != present.Uid : isTied || saved.IsClaim) return null;
+        if (!isUndo && (isTied || saved.IsClaim)) return null;
+        // An earlier undelete has given the object another identity, and nothing else.
+        if (isTied && HaveSameContent(Portable(saved).Json, Portable(present).Json)) return null;
         var next = new SavedObject(ObjectContent.ToReplace(isUndo ? saved.Json : Portable(saved).Json, present.Json));
         if (present.Json["status"] is { } status) next.Json["status"] = status.DeepClone();
-        if (isUndo) return next.Json;
+        if (isUndo) return WithIdentityOf(present, next).Json;
         // Admission gave the copy the default class.
         if (saved.Type == "Ingress.networking.k8s.io" && present.Spec["ingressClassName"] is { } standard)
         {
@@ -153,6 +157,12 @@ internal static class CopyForms
         }
         return next.Json;
     }
+
+    /// <summary>The node that a client has written into a pod. Null if the scheduler has chosen it.</summary>
+    public static string? ChosenNode(SavedObject item) => item.Type == "Pod" && item.Metadata.Items("managedFields")
+        .Any(entry => entry["subresource"] is null && entry["fieldsV1"]?["f:spec"]?["f:nodeName"] is not null)
+        ? item.Spec["nodeName"]?.ToString()
+        : null;
 
     public static bool HaveSameContent(JsonObject left, JsonObject right) =>
         JsonNode.DeepEquals(ObjectContent.Of(left), ObjectContent.Of(right));
@@ -181,6 +191,21 @@ internal static class CopyForms
         | ($"{service.Spec["clusterIP"]}" != "None" && (service.Spec.Remove("clusterIP") | service.Spec.Remove("clusterIPs")));
 
     public static bool IsFinishedJob(SavedObject item) => item.Type == "Job.batch" && ObjectContent.IsDone(item.Json);
+
+    /// <summary>An earlier token would not log in, and an earlier reference would release a bound volume.</summary>
+    private static SavedObject WithIdentityOf(SavedObject present, SavedObject next)
+    {
+        if (present.IsTokenSecret && present.Json["data"]?["token"] is { } token)
+        {
+            next.Json.Part("data")["token"] = token.DeepClone();
+            next.Metadata.Part("annotations")[AccountUid] = present.Annotation(AccountUid);
+        }
+        if (present.Type == "PersistentVolume" && $"{present.Json["status"]?["phase"]}" == "Bound")
+        {
+            next.Spec["claimRef"] = present.Spec["claimRef"]?.DeepClone();
+        }
+        return next;
+    }
 
     private static bool IsOwn(JsonObject entry) => $"{entry["manager"]}" == Manager;
 

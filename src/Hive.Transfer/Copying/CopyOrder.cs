@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Objects;
 
 namespace Hive.Transfer.Copying;
 
@@ -54,6 +55,7 @@ internal static class CopyOrder
 
     public static CopyStage StageOf(CopyStep step) => (step.Action, step.Object.Type) switch
     {
+        (CopyAction.Replace, "ResourceQuota") when IsStricter(step.Object, step.Present!) => CopyStage.Guards,
         (CopyAction.Delete or CopyAction.Replace, "ResourceQuota" or "LimitRange") or (CopyAction.Delete, "Service") => CopyStage.Obstacles,
         (CopyAction.Delete, _) => CopyStage.Deletions,
         _ => StageOf(step.Object),
@@ -90,6 +92,13 @@ internal static class CopyOrder
         .Where(hook => item.Kind == "MutatingWebhookConfiguration"
             && hook.Items("rules").Any(rule => Names(rule, "apiGroups", "", "*") && Names(rule, "resources", "pods", "*", "*/*")))
         .Select(hook => hook["clientConfig"]));
+
+    private static bool IsStricter(SavedObject quota, SavedObject present)
+    {
+        static Quantity? Amount(JsonNode? text) => Quantity.TryParse($"{text}", out Quantity amount) ? amount : null;
+        return (quota.Spec["hard"] as JsonObject ?? [])
+            .Any(limit => Amount(present.Spec["hard"]?[limit.Key]) is not { } now || Amount(limit.Value) < now);
+    }
 
     private static IEnumerable<JsonObject> Webhooks(SavedObject item) => IsWebhook(item) ? item.Json.Items("webhooks") : [];
 

@@ -12,12 +12,17 @@ internal sealed class CopyPlanner
     /// <summary>The saved Helm releases. Their later records must go, or Helm would show newer values.</summary>
     private readonly HashSet<(string Namespace, string? Release)> _releases;
 
+    /// <summary>The UIDs of finished Jobs with a time to live. Such a Job may be deleted as soon as it is back.</summary>
+    private readonly HashSet<string> _expiring;
+
     private CopyPlanner(IReadOnlyList<SavedObject> saved, PresentCluster cluster, CopyChoices choices)
     {
         _choices = choices;
         _present = cluster.Objects.DistinctBy(item => item.Key).ToDictionary(item => item.Key);
         _derivedThen = new DerivedObjects([.. saved, .. cluster.Objects.Where(item => item.Type is "Service" or "ServiceAccount")]);
         _derivedNow = new DerivedObjects(cluster.Objects);
+        _expiring = [.. saved.Where(item => CopyForms.IsFinishedJob(item) && item.Spec["ttlSecondsAfterFinished"] is not null)
+            .Select(item => item.Uid)];
         _releases = [.. saved.Select(ReleaseOf).Where(record => record.Release is not null)];
     }
 
@@ -43,11 +48,14 @@ internal sealed class CopyPlanner
                 + $"`hive volume restore {saved.VolumeName} --as NAME` brings the former data back");
         }
         if (CopyForms.IsUnfinished(saved, present)) return keep with { Action = CopyAction.Finish };
-        // A controller knows best what its objects must hold now.
-        bool isControlled = !saved.IsClaim && (saved.Controller ?? present.Controller) is not null;
-        if (choices.IsUndo && isControlled && !choices.Named.Contains(saved.Key)) return keep;
         if (CopyForms.Replacement(saved, present, choices.IsUndo) is not { } next) return keep;
         if (CopyForms.HaveSameContent(next, present.Json)) return keep;
+        // A controller knows best what its objects must hold now.
+        bool yields = choices.IsUndo && !saved.IsClaim && !choices.Named.Contains(saved.Key);
+        if (yields && (present.Controller ?? saved.Controller) is { } owner)
+        {
+            return saved.IsRevision ? keep : keep.Stopped(CopyAction.Leave, $"differs, and is left to its controller {owner["name"]}");
+        }
         bool replaces = choices.Overwrites || CopyForms.IsPlaceholder(present);
         return keep with { Action = replaces ? CopyAction.Replace : CopyAction.KeepOther, Next = next };
     }
@@ -77,7 +85,21 @@ internal sealed class CopyPlanner
             saved = saved.Clone();
             saved.Json.Remove("status");
         }
-        return new CopyStep(CopyAction.Create, saved, null) { TakesFormerVolume = _choices.IsUndo && saved.VolumeName.Length > 0 };
+        return Creation(saved) with { TakesFormerVolume = _choices.IsUndo && saved.VolumeName.Length > 0 };
+    }
+
+    private CopyStep Creation(SavedObject saved)
+    {
+        if (saved.Owners.FirstOrDefault(owner => _expiring.Contains($"{owner["uid"]}")) is { } job)
+        {
+            SavedObject freed = saved.Clone();
+            freed.Metadata["ownerReferences"]!.AsArray().RemoveAll(owner => _expiring.Contains($"{owner?["uid"]}"));
+            return new(CopyAction.Create, freed, null, $"comes without its owner, the Job {job["name"]}, whose expiry would delete it");
+        }
+        bool usesNode = saved.Type == "Pod" && saved.Spec.Items("volumes").Any(volume => volume["hostPath"] is not null);
+        bool keepsNode = _choices.IsUndo && CopyForms.ChosenNode(saved) is not null;
+        return new(CopyAction.Create, saved, null,
+            usesNode && !keepsNode && saved.Spec["nodeName"] is { } node ? $"had its hostPath on {node}, and may get another node" : "");
     }
 
     /// <summary>Names those missing objects that a user has written.</summary>

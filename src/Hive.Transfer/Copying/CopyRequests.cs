@@ -20,6 +20,7 @@ internal sealed class CopyRequests(ApiResource resource, SavedObject item, CopyC
     /// <param name="isWhole">True if no further request follows.</param>
     public CopyRequest Create(SavedObject sent, bool isWhole)
     {
+        if (choices.IsUndo && CopyForms.ChosenNode(item) is { } node) sent.Spec["nodeName"] = node;
         if (isWhole) sent.Metadata["managedFields"] = CopyForms.Managers(item, sent);
         return new(HttpMethod.Post, resource.CollectionPath(item.Namespace) + (isWhole ? Whole : Unfinished), sent.Json);
     }

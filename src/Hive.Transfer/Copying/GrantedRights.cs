@@ -18,7 +18,13 @@ internal static class GrantedRights
     }
 
     private static IEnumerable<string> PartsOf(SavedObject item) =>
-        item.Json.Items("subjects").Select(Subject).Concat(item.Json.Items("rules").Select(Rule));
+    [
+        .. item.Json.Items("subjects").Select(Subject),
+        .. item.Json.Items("rules").Select(Rule),
+        .. item.Json["aggregationRule"].Items("clusterRoleSelectors").Select(selector => $"what the roles {selector.ToJsonString()} allow"),
+        .. (item.Metadata["labels"] as JsonObject ?? []).Where(label => label.Key.Contains("aggregate-to-", StringComparison.Ordinal))
+            .Select(label => $"its rules also by {label.Key}={label.Value}"),
+    ];
 
     private static string Subject(JsonObject subject) =>
         $"{subject["kind"]} {(subject["namespace"] is { } space ? $"{space}/" : "")}{subject["name"]}";

@@ -24,6 +24,8 @@ internal sealed record FolderFacts(string Name, bool Exists, bool IsEmpty, long 
 /// <summary>The folder of a volume on one node, through the API server. Each method may throw <see cref="VolumeFailure"/>.</summary>
 internal sealed record NodeFolder(KubernetesClient Client, string Node, string Name)
 {
+    private const string BrokeOff = "the archive broke off";
+
     private const int BufferBytes = 128 << 10;
 
     private string Path => $"{PathOf(Node)}/{Uri.EscapeDataString(Name)}";
@@ -54,7 +56,14 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
             Decoded<Status> status = HiveJson.Read<Status>(await response.Content.ReadAsByteArrayAsync(cancellation));
             throw new VolumeFailure(status.Value?.Message ?? $"the server answered {(int)response.StatusCode}");
         }
-        await read(await response.Content.ReadAsStreamAsync(cancellation));
+        try
+        {
+            await read(await response.Content.ReadAsStreamAsync(cancellation));
+        }
+        catch (VolumeFailure failure) when (failure.Message.StartsWith(BrokeOff, StringComparison.Ordinal))
+        {
+            throw new VolumeFailure($"{failure.Message}. If a file cannot be packed, the log of {Node} names it");
+        }
     }
 
     /// <summary>Fills the folder, wholly or not at all.</summary>
@@ -80,7 +89,7 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
             }
             catch (Exception failure) when (failure is IOException or InvalidDataException or HttpRequestException)
             {
-                throw new VolumeFailure($"the archive broke off after {total} bytes ({failure.Message.TrimEnd('.')})");
+                throw new VolumeFailure($"{BrokeOff} after {total} bytes ({failure.Message.TrimEnd('.')})");
             }
             if (read == 0) return;
             await to.WriteAsync(buffer.AsMemory(0, read), cancellation);

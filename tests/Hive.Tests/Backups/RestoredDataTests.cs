@@ -97,6 +97,11 @@ public sealed class RestoredDataTests : IAsyncLifetime
         try
         {
             (await _cluster.HiveAsync("backup", "restore", "claim", "data", "--replace", "--node", "drone-2")).MustFail("no space left");
+            await _cluster.ApplyAsync("default",
+                "{apiVersion: v1, kind: LimitRange, metadata: {name: l}, "
+                + "spec: {limits: [{type: PersistentVolumeClaim, max: {storage: 1}}]}}");
+            (await _cluster.HiveAsync("backup", "restore", "claim", "data", "--replace")).MustFail("could not be created again");
+            (await _cluster.HiveAsync("delete", "limitrange", "l")).Must();
             Assert.Equal(folder, await FolderAsync("data"));
 
             (await _cluster.HiveAsync("volume", "move", "data", "--to", "drone-2")).MustFail("has only 1 MiB free");

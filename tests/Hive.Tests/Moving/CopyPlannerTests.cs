@@ -90,6 +90,39 @@ public sealed class CopyPlannerTests
         $"batch/v1 CronJob a/cron\nbatch/v1 Job a/run | {OwnedBy("batch/v1", "CronJob", "cron")}", "batch/v1 CronJob a/cron", Rollback)
             .Changes);
 
+    [Fact]
+    public void Claim_does_not_get_an_owner_that_expires() => Assert.Empty(Plan($$"""
+        v1 PersistentVolumeClaim a/out | {{OwnedBy("batch/v1", "Job", "j")}}
+        batch/v1 Job a/j | | spec: {ttlSecondsAfterFinished: 20}, {{Finished}}
+        """, Space, new()).Changes.First().Object.Owners);
+
+    [Theory]
+    [InlineData("v1 Pod")]
+    [InlineData("batch/v1 Job")]
+    [InlineData("v1 PersistentVolume")]
+    public void Object_that_was_created_again_is_compared_by_its_content(string kind)
+    {
+        SavedObject again = Read($"{kind} a/x | labels: {{v: new}}")[0];
+        again.Metadata["uid"] = "another";
+
+        Assert.Equal(CopyAction.Replace, CopyPlanner.Meet(Read($"{kind} a/x | labels: {{v: old}}")[0], again.Clone(), Rollback).Action);
+        Assert.Equal(CopyAction.Keep, CopyPlanner.Meet(Read($"{kind} a/x | labels: {{v: new}}")[0], again.Clone(), Rollback).Action);
+    }
+
+    [Fact]
+    public void Object_that_a_controller_has_changed_is_named() => Assert.Equal("! secret/s: differs, and is left to its controller db",
+        Preview("v1 Secret a/s", $"v1 Secret a/s | {OwnedBy("db.test/v1", "Database", "db")} | data: {{k: b2xk}}", Rollback));
+
+    [Theory]
+    [InlineData(1, "Secret")]
+    [InlineData(9, "ResourceQuota")]
+    public void Looser_quota_comes_first_and_a_stricter_one_last(int saved, string first)
+    {
+        static string Quota(int secrets) => $"v1 ResourceQuota a/q | | spec: {{hard: {{secrets: {secrets}}}}}";
+
+        Assert.Equal(first, Plan($"v1 Secret a/s\n{Quota(saved)}", Quota(5), Rollback).Steps[0].Object.Kind);
+    }
+
     private static string Set(string size, string policy) => $"apps/v1 StatefulSet a/db | | spec: {{{size}, "
         + $"persistentVolumeClaimRetentionPolicy: {{whenScaled: {policy}}}, volumeClaimTemplates: [{{metadata: {{name: data}}}}]}}";
 

@@ -58,7 +58,7 @@ internal static class BackupCommands
             if (name is not null) await new VolumeObjects(context.Client, cancellation).GetAsync<Namespace>("", name);
             using EtcdClient store = EtcdClient.Connect(context.Settings);
             BackupRecords running = await BackupRecords.ReadAsync(store, null, cancellation)
-                ?? throw new BackupException("the store cannot be read; check the queens with `hive status`");
+                ?? throw new BackupException("the store cannot be read; use an administrator's --profile, and check `hive status`");
             if (running.Step is null) throw new BackupException("no backup is running");
             var queens = new BackupFollower(store, cancellation);
             await queens.PutAsync(BackupStatus.CancelKey(name ?? ""), []);

@@ -65,8 +65,13 @@ internal static class ClaimRestore
         else if (replaces)
         {
             var present = new ClaimFacts(claim, volume, IsScratch: false);
-            loaded = await replacement.LoadAndDeleteAsync(present, parsed.GetValue(OnNode));
+            if (claim.Metadata.OwnerReferences.Count > 0)
+            {
+                backup.Reporter.Warn($"the new claim {name} has no owner, unlike the present one");
+            }
             claim = NewClaim(present, name, backup);
+            await replacement.CheckAdmittedAsync(claim);
+            loaded = await replacement.LoadAndDeleteAsync(present, parsed.GetValue(OnNode));
         }
         if (loaded is null) await backup.LoadAsync(context.Client, copy, claim, parsed.GetValue(OnNode), cancellation);
         else await replacement.BindAsync(claim, loaded);

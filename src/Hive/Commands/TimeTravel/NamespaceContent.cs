@@ -78,7 +78,9 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
         async Task<ApiAnswer> GetAsync(string path, CancellationToken token)
         {
             ApiAnswer answer = await context.Client.GetAsync(path, token);
-            PastCluster.Warn(answer);
+            // The user has not asked for this kind, so its deprecation is no news.
+            string[] warnings = [.. answer.Warnings.Where(text => !text.Contains("is deprecated", StringComparison.Ordinal))];
+            PastCluster.Warn(answer with { Warnings = warnings });
             return answer;
         }
         var found = new List<SavedObject>();
