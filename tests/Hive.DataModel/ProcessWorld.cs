@@ -41,7 +41,7 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
         ClusterObjects.ChangeAsync(_cluster.Client, value, change);
 
     public async Task DeleteAsync(HiveObject value) =>
-        VolumeObjects.Demand(await _cluster.Client.DeleteAsync(ClusterObjects.PathOf(value), new JsonObject(), default));
+        VolumeObjects.Demand(await _cluster.Client.DeleteAsync(ClusterObjects.PathOf(value), [], default));
 
     public async Task<Scene> SettleAsync()
     {

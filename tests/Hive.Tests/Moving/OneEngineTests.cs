@@ -150,7 +150,7 @@ public sealed class OneEngineTests(LoneQueen queen) : IClassFixture<LoneQueen>
 
     private async Task DeleteAsync(string path)
     {
-        Assert.True((await queen.Client.DeleteAsync(path, new JsonObject(), default)).Ok);
+        Assert.True((await queen.Client.DeleteAsync(path, [], default)).Ok);
         await queen.Client.UntilGoneAsync(path);
     }
 }
