@@ -31,8 +31,13 @@ internal sealed record BackupPart(string Id, DateTime Time, IReadOnlyList<string
     /// <summary>True if it was made after a failed check. The many attempts of a repair must not push out older backups.</summary>
     public bool IsOfRepair => Tags.Contains(RepairTag);
 
-    /// <summary>True if restic has given the part a new id, which no manifest knows.</summary>
-    public bool IsRewritten { get; init; }
+    /// <summary>The id that manifests know, if <c>restic tag</c> or <c>restic copy</c> has given the part a new one.</summary>
+    public string? FormerId { get; init; }
+
+    /// <summary>True if restic has changed the part's content.</summary>
+    public bool IsRewritten => Tags.Contains("repaired") || Tags.Contains("rewrite");
+
+    public string[] Ids => FormerId is null || IsRewritten ? [Id] : [Id, FormerId];
 
     public static string[] TagsOf(string cluster, long number, string attempt) =>
         [Mark, $"cluster={cluster}", $"backup={number}", $"attempt={attempt}"];
@@ -50,7 +55,9 @@ internal sealed record BackupPart(string Id, DateTime Time, IReadOnlyList<string
 /// <summary>What Hive has written to a repository. A backup exists once its state is there, which is written last.</summary>
 internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
 {
-    private readonly HashSet<string> _ids = [.. parts.Select(part => part.Id)];
+    private readonly ILookup<string, string> _ids =
+        parts.SelectMany(part => part.Ids, (part, known) => (Known: known, part.Id)).ToLookup(one => one.Known, one => one.Id);
+
     private readonly ILookup<string, BackupPart> _attempts = parts.ToLookup(part => part.Attempt);
 
     /// <summary>The backups of all clusters. Those of one cluster come oldest first.</summary>
@@ -70,13 +77,16 @@ internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
         .Select(part => new BackupPart($"{part["short_id"]}",
             DateTimeOffset.Parse($"{part["time"]}", CultureInfo.InvariantCulture).UtcDateTime,
             [.. (part["tags"] as JsonArray ?? []).Select(tag => $"{tag}")])
-        { IsRewritten = part.ContainsKey("original") })
+        { FormerId = part["original"]?.ToString()[..8] })
         .Where(part => part.Tags.Contains(BackupPart.Mark))
         .Where(part => part is { Cluster.Length: > 0, Number: > 0 } || part.Tags.Contains(BackupPart.DamageTag))]);
 
     public BackupPart[] Of(string cluster) => [.. Backups.Where(backup => backup.Cluster == cluster)];
 
     public bool Contains(string id) => _ids.Contains(id);
+
+    /// <summary>The id that a part has now.</summary>
+    public string PresentId(string known) => _ids[known].FirstOrDefault(known);
 
     /// <summary>True if the copy of one of its volumes is no longer in the repository.</summary>
     public bool LacksParts(BackupPart backup) => backup.Volumes > backup.Uses.Count(Contains)
@@ -90,6 +100,6 @@ internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
         HashSet<string> attempts = [.. kept.Select(backup => backup.Attempt)], used = [.. kept.SelectMany(backup => backup.Uses)];
         // Parts with a higher number belong to a backup that is being written.
         return [.. parts.Where(part => part.Cluster == cluster && part.Number <= all.LastOrDefault()?.Number
-            && !attempts.Contains(part.Attempt) && !used.Contains(part.Id)).Select(part => part.Id)];
+            && !attempts.Contains(part.Attempt) && !used.Overlaps(part.Ids)).Select(part => part.Id)];
     }
 }

@@ -10,10 +10,17 @@ namespace Hive.Backups;
 /// <param name="Time">When the copy began. It is before that of the backup if a later copy has failed.</param>
 /// <param name="ReclaimPolicy">That of the volume, which a user may have changed from that of its class.</param>
 /// <param name="IsEmpty">True if the drone saw no file in the folder. Earlier releases did not note that.</param>
+/// <param name="HadDataIn">For an empty copy, the last backup in which the claim had files. Its disk may not be mounted.</param>
 internal sealed record VolumeCopy(
-    string Namespace, string Claim, string Node, string Part, long Bytes, DateTime Time, string ReclaimPolicy, bool IsEmpty = false)
+    string Namespace, string Claim, string Node, string Part, long Bytes, DateTime Time, string ReclaimPolicy, bool IsEmpty = false,
+    string? HadDataIn = null)
 {
     public static string FileOf(string @namespace, string claim) => $"{@namespace}.{claim}.tar";
+
+    /// <summary>Notes whether the claim has become empty since its copy in an earlier backup.</summary>
+    public VolumeCopy After(VolumeCopy? earlier, string backupId) => !IsEmpty || earlier is null
+        ? this
+        : this with { HadDataIn = !earlier.IsEmpty && earlier.Bytes > Bytes ? backupId : earlier.HadDataIn };
 
     public override string ToString() => $"{Namespace}/{Claim}";
 }

@@ -10,6 +10,9 @@ namespace Hive.Backups;
 /// <summary>Hive's backups in a restic repository. Reading takes no lock, so it needs no right to write.</summary>
 internal sealed class BackupRepository(Restic restic)
 {
+    /// <summary>The last list.</summary>
+    private BackupCatalog _catalog = new([]);
+
     public RepositoryAddress Address => restic.Address;
 
     /// <summary>A private folder, which is deleted after the work. The state of a backup lies there.</summary>
@@ -25,7 +28,7 @@ internal sealed class BackupRepository(Restic restic)
     }
 
     public async Task<BackupCatalog> ListAsync(CancellationToken cancellation) =>
-        BackupCatalog.Read(await restic.RunAsync(["snapshots", "--json", "--no-lock"], BackupLimits.Silence, cancellation));
+        _catalog = BackupCatalog.Read(await restic.RunAsync(["snapshots", "--json", "--no-lock"], BackupLimits.Silence, cancellation));
 
     /// <summary>Returns a warning if restic is too old, or null.</summary>
     public async Task<string?> JudgeResticAsync(CancellationToken cancellation) =>
@@ -60,7 +63,8 @@ internal sealed class BackupRepository(Restic restic)
     public Task ReadVolumeAsync(
         VolumeCopy copy, Func<Stream, CancellationToken, Task> read, Action<long> moved, CancellationToken cancellation) =>
         restic.ReadAsync(
-            ["dump", "--no-lock", copy.Part, "/" + VolumeCopy.FileOf(copy.Namespace, copy.Claim)], copy.Bytes, read, moved, cancellation);
+            ["dump", "--no-lock", _catalog.PresentId(copy.Part), "/" + VolumeCopy.FileOf(copy.Namespace, copy.Claim)],
+            copy.Bytes, read, moved, cancellation);
 
     /// <summary>Stores a stream, and returns the id of the new part with its length.</summary>
     public async Task<(string Id, long Bytes)> WriteVolumeAsync(

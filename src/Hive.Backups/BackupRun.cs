@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
-using Hive.Objects;
 using Hive.Platform.Certificates;
 
 namespace Hive.Backups;
@@ -43,11 +42,16 @@ internal sealed class BackupRun(
         Problems.AddRange(volumes.Problems);
 
         tell("sending the state and the keys");
-        VolumeCopy[] earlier = await EarlierCopiesAsync(catalog, last, volumes.Missing, cancellation);
+        bool looksBack = volumes.Missing.Count > 0 || volumes.Copies.Exists(copy => copy.IsEmpty);
+        BackupManifest? before = looksBack && last is not null ? await TryReadAsync(last, cancellation) : null;
+        // Without them, the last copy of a volume would expire while its node is broken.
+        VolumeCopy[] earlier = [.. volumes.Missing.Select(claim => before?.Find(claim.Namespace, claim.Name)).OfType<VolumeCopy>()
+            .Where(copy => catalog.Contains(copy.Part))];
+        VolumeCopy[] fresh = [.. volumes.Copies.Select(copy => copy.After(before?.Find(copy.Namespace, copy.Claim), last?.Id ?? ""))];
         var manifest = new BackupManifest(BackupManifest.NewestLevel, now,
             JsonNode.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
             cluster.AuditPolicyFile is { } policy ? await File.ReadAllTextAsync(policy, cancellation) : null, keys,
-            [.. volumes.Copies, .. earlier], [.. Problems], volumes.Account.Entries);
+            [.. fresh, .. earlier], [.. Problems], volumes.Account.Entries);
         Id = await repository.WriteStateAsync(manifest,
             [.. tags, .. BackupPart.StateTagsOf(manifest.Volumes.Count, Problems.Count == 0, earlier.Select(copy => copy.Part))],
             cancellation);
@@ -64,22 +68,17 @@ internal sealed class BackupRun(
             .ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
     }
 
-    /// <summary>Without them, the last copy of a volume would expire while its node is broken.</summary>
-    private async Task<VolumeCopy[]> EarlierCopiesAsync(
-        BackupCatalog catalog, BackupPart? last, List<PersistentVolumeClaim> claims, CancellationToken cancellation)
+    private async Task<BackupManifest?> TryReadAsync(BackupPart last, CancellationToken cancellation)
     {
-        if (last is null || claims.Count == 0) return [];
         try
         {
-            BackupManifest before = await repository.ReadManifestAsync(last.Id, cancellation);
-            return [.. claims.Select(claim => before.Find(claim.Namespace, claim.Name)).OfType<VolumeCopy>()
-                .Where(copy => catalog.Contains(copy.Part))];
+            return await repository.ReadManifestAsync(last.Id, cancellation);
         }
         catch (BackupException unreadable) when (unreadable.IsOfData)
         {
             // A damaged backup must not prevent the next one.
             Problems.Add($"no copies were taken over from the backup {last.Id}: {unreadable.Message}");
-            return [];
+            return null;
         }
     }
 }

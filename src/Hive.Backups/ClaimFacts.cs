@@ -7,6 +7,9 @@ namespace Hive.Backups;
 /// <param name="IsScratch">True for the claim of an ephemeral volume, whose data is not meant to outlive its pod.</param>
 internal sealed record ClaimFacts(PersistentVolumeClaim Claim, PersistentVolume? Volume, bool IsScratch)
 {
+    /// <summary>True if its deletion waits for a pod that goes on using it.</summary>
+    public bool IsHeldByPod { get; init; }
+
     /// <summary>Its volume, if that is a folder of a drone.</summary>
     public PersistentVolume? LocalVolume => Volume is not null && LocalStorage.Owns(Volume) ? Volume : null;
 
@@ -30,8 +33,18 @@ internal sealed record ClaimFacts(PersistentVolumeClaim Claim, PersistentVolume?
                where volume.Ephemeral is not null
                select (pod.Namespace, pod.Metadata.Uid, PodClaims.NameOf(pod.Name, volume)),
         ];
+        HashSet<(string, string)> used =
+        [
+            .. from pod in pods
+               where pod.Metadata.DeletionTimestamp is null && pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed)
+               from name in PodClaims.Of(pod)
+               select (pod.Namespace, name),
+        ];
         return [.. claims.Select(claim => new ClaimFacts(claim,
             named[claim.Spec.VolumeName].FirstOrDefault(volume => ClaimReference.Names(volume, claim)),
-            claim.Metadata.OwnerReferences.Any(owner => ephemeral.Contains((claim.Namespace, owner.Uid, claim.Name)))))];
+            claim.Metadata.OwnerReferences.Any(owner => ephemeral.Contains((claim.Namespace, owner.Uid, claim.Name))))
+        {
+            IsHeldByPod = claim.Metadata.DeletionTimestamp is not null && used.Contains((claim.Namespace, claim.Name)),
+        })];
     }
 }

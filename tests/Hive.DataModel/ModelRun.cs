@@ -164,6 +164,9 @@ internal sealed class ModelRun(IWorld world)
         return answer;
     }
 
+    private IEnumerable<Promise> ToCopy(Scene scene) =>
+        _ledger.Promises.Values.Concat(scene.HeldClaims.Select(claim => new Promise(claim, scene.RowsOf(claim)!)));
+
     private async Task<Answer> BackupAsync()
     {
         (Answer answer, string[] ids) = await world.BackupAsync();
@@ -174,7 +177,7 @@ internal sealed class ModelRun(IWorld world)
         Ledger.Demand(_lastGoodBackup is null || ids.Contains(_lastGoodBackup), "the last complete backup has expired");
         _backups.RemoveAll(backup => !ids.Contains(backup.Id));
         _backups.Add(
-            new Past(id!, [.. _ledger.Promises.Values.Select(promise => promise with { MayWait = Says(answer, promise, "left out") })]));
+            new Past(id!, [.. ToCopy(_scene).Select(promise => promise with { MayWait = Says(answer, promise, "left out") })]));
         return answer;
     }
 
@@ -193,9 +196,10 @@ internal sealed class ModelRun(IWorld world)
             return answer;
         }
         Ledger.Demand(answer.IsOk, "the cluster was not restored");
+        IEnumerable<Promise> lasting = backup.Promises.Where(promise => promise.Claim.Metadata.DeletionTimestamp is null);
         if (step.Op == Op.RestoreQueens)
         {
-            LeaveCluster(null, backup.Promises.Where(IsOnTheseMachines).Select(one => OnNewerDisks(one, before)));
+            LeaveCluster(null, lasting.Where(IsOnTheseMachines).Select(one => OnNewerDisks(one, before)));
         }
         else
         {
@@ -222,7 +226,7 @@ internal sealed class ModelRun(IWorld world)
         Scene before = _scene;
         Answer answer = await SettleAsync(world.ImportAsync());
         Ledger.Demand(answer.IsOk, "the cluster was not imported");
-        LeaveCluster(before, _ledger.Promises.Values);
+        LeaveCluster(before, ToCopy(before));
         (_hasOldCluster, _lastGoodBackup) = (true, null);
         _backups.Clear();
         return answer;

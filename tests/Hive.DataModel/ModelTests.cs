@@ -6,12 +6,13 @@ namespace Hive.DataModel;
 
 public sealed class PlanModelTests
 {
-    /// <summary>Release f884134a loses data in each of these.</summary>
+    /// <summary>Short ways in which data was lost once.</summary>
     public static TheoryData<string, string> Stories => new()
     {
         { "Plain", "Deploy Scale:0 Upgrade Backup DeleteNamespace RestoreNamespace Scale:1" },
         { "Plain", "Deploy Backup AwaitAgain Backup RestoreCluster" },
         { "PodOwned", "Deploy Backup RestoreCluster" },
+        { "Set", "Deploy DeleteClaim:3 Backup RestoreCluster DeleteClaim:3 Import" },
         { "HostPath", "Deploy Backup RestoreCluster" },
         { "SetWhenScaled", "Deploy Import ImportAgain" },
         { "SetWhenDeleted", "Mark Deploy Rollback:1" },

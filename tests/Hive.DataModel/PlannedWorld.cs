@@ -146,7 +146,7 @@ internal sealed class PlannedWorld : IWorld
         _cluster.Settle();
         _backups.Clear();
         Answer answer = Import(overwrites: false);
-        foreach (PersistentVolumeClaim claim in old.Claims.Where(claim => old.RowsOf(claim) is not null))
+        foreach (PersistentVolumeClaim claim in old.Claims.Concat(old.HeldClaims).Where(claim => old.RowsOf(claim) is not null))
         {
             if (old.PlaceOf(claim)!.Node is { Length: > 0 } node) Load(claim, node, old.RowsOf(claim)!);
             else _cluster.Annotate(claim, LocalStorage.AwaitingData, null);

@@ -138,7 +138,7 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
     public async Task<Answer> ImportAsync()
     {
         Scene old = await SettleAsync();
-        PersistentVolumeClaim[] filled = [.. old.Claims.Where(claim => old.RowsOf(claim) is not null)];
+        PersistentVolumeClaim[] filled = [.. old.Claims.Concat(old.HeldClaims).Where(claim => old.RowsOf(claim) is not null)];
         string ArchiveOf(PersistentVolumeClaim claim) =>
             old.PlaceOf(claim)!.Node.Length > 0 ? Path.Combine(_scratch, claim.Metadata.Uid) : "--empty";
         foreach (PersistentVolumeClaim claim in filled.Where(claim => Path.IsPathRooted(ArchiveOf(claim))))

@@ -10,6 +10,10 @@ internal sealed record Scene(IReadOnlyList<HiveObject> Objects, ImmutableDiction
     public IEnumerable<PersistentVolumeClaim> Claims =>
         Objects.OfType<PersistentVolumeClaim>().Where(claim => claim.Metadata.DeletionTimestamp is null);
 
+    /// <summary>The claims whose deletion waits for a running pod. Backups and imports must still bring their rows.</summary>
+    public IEnumerable<PersistentVolumeClaim> HeldClaims =>
+        Objects.OfType<PersistentVolumeClaim>().Where(claim => claim.Metadata.DeletionTimestamp is not null && IsInUse(claim));
+
     public static string KeyOf(HiveObject claim) => $"{claim.Namespace}/{claim.Name}";
 
     public T? Find<T>(string space, string name) where T : HiveObject =>

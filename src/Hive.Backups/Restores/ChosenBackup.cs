@@ -27,7 +27,7 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
     {
         BackupCatalog catalog = await repository.ListAsync(cancellation);
         BackupPart[] own = authorityPem is null ? [] : catalog.Of(BackupRepository.ClusterOf(authorityPem));
-        BackupPart[] fitting = id is not null ? [.. catalog.Backups.Where(backup => backup.Id == id)]
+        BackupPart[] fitting = id is not null ? [.. catalog.Backups.Where(backup => backup.Ids.Contains(id))]
             : own.Length > 0 ? own : [.. catalog.Backups];
         if (fitting.Length == 0)
         {

@@ -27,13 +27,17 @@ internal sealed class ClaimReplacement(KubernetesClient client, ChosenBackup bac
         .FirstOrDefault(volume => volume.Name.StartsWith(Prefix, StringComparison.Ordinal)
             && volume.Spec.ClaimRef is { Uid.Length: 0 } held && held.Namespace == space && held.Name == name);
 
-    /// <summary>Lets the server try the new claim. A quota does not count, because it still has the present claim.</summary>
+    /// <summary>Lets the server try the new claim. A quota still has the present claim, so only an overdrawn one counts.</summary>
     /// <exception cref="BackupException">The new claim would be refused.</exception>
     public async Task CheckAdmittedAsync(PersistentVolumeClaim next)
     {
         string path = VolumeObjects.PathOf<PersistentVolumeClaim>(next.Namespace) + "?dryRun=All";
         ApiAnswer answer = await client.CreateAsync(path, HiveJson.ToNode(next), cancellation);
-        if (answer.Ok || answer.Reason == "AlreadyExists" || answer.Message.Contains("exceeded quota", StringComparison.Ordinal)) return;
+        if (answer.Ok || answer.Reason == "AlreadyExists") return;
+        bool Names(string words) => answer.Message.Contains(words, StringComparison.Ordinal);
+        bool IsOverdrawn(ResourceQuota quota) =>
+            quota.Spec.Hard.Any(limit => Names($"{limit.Key}=") && quota.Status.Used.GetValueOrDefault(limit.Key) > limit.Value);
+        if (Names("exceeded quota") && !(await _objects.ListAsync<ResourceQuota>(next.Namespace)).Any(IsOverdrawn)) return;
         throw new BackupException($"the claim could not be created again: {answer.Message}. Nothing was changed");
     }
 

@@ -22,6 +22,7 @@ internal sealed record RestoredClaim(
     public static RestoredClaim Of(ClaimFacts saved, BackupManifest manifest, string backupId)
     {
         PersistentVolumeClaim claim = saved.Claim;
+        if (saved is { IsHeldByPod: true, IsScratch: false }) return Undeleted(saved, manifest, backupId);
         if (saved.Volume is { } foreign && !LocalStorage.Owns(foreign)) return WithVolume(saved, foreign);
         ClaimEntry? then = manifest.Claims?.FirstOrDefault(entry => entry.Namespace == claim.Namespace && entry.Claim == claim.Name);
         if (manifest.Find(claim.Namespace, claim.Name) is { } copy)
@@ -68,13 +69,30 @@ internal sealed record RestoredClaim(
     public static ClaimEntry Kept(ClaimFacts saved) => ClaimEntry.LeftOut(saved.Claim, saved.Volume switch
     {
         null => "it had no volume; check whether `hive volume list` shows a later one as LeftBehind",
-        var own when LocalStorage.Owns(own) => $"it keeps its folder on {LocalStorage.NodeOf(own) ?? "its node"}",
+        var own when LocalStorage.Owns(own) => $"it keeps its folder on {LocalStorage.NodeOf(own) ?? "its node"}, unless that was moved",
         var foreign => $"its data stays {BackupChoice.PlaceOf(foreign)}",
     });
+
+    /// <summary>The claim would go at once without its former pod, and a StatefulSet would make an empty one.</summary>
+    private static RestoredClaim Undeleted(ClaimFacts saved, BackupManifest manifest, string backupId)
+    {
+        const string Remark = "it was being deleted while a pod used it, and stays now";
+        ObjectMeta lasting =
+            saved.Claim.Metadata with { DeletionTimestamp = null, DeletionGracePeriodSeconds = null, OwnerReferences = [] };
+        RestoredClaim restored =
+            Of(saved with { Claim = saved.Claim with { Metadata = lasting }, IsHeldByPod = false }, manifest, backupId);
+        string reason = restored.Entry.Reason.Length > 0 ? $"{restored.Entry.Reason}; {Remark}" : Remark;
+        return restored with { Entry = restored.Entry with { Reason = reason } };
+    }
 
     private static RestoredClaim WithCopy(ClaimFacts saved, VolumeCopy copy, bool isEarlier, string backupId)
     {
         PersistentVolumeClaim claim = saved.Claim;
+        if (copy.HadDataIn is { } former)
+        {
+            return new(Unbound(saved, NoCopy), ClaimEntry.Failed(claim, "its volume had become empty; "
+                + $"`hive backup restore claim {claim.Name} -n {claim.Namespace} --backup {former}` loads its last data"));
+        }
         string remark = isEarlier ? $"the backup has only an earlier copy, of {BackupTime.Text(copy.Time)}" : "";
         if (!isEarlier || CanStandIn(saved, copy))
         {

@@ -40,6 +40,9 @@ internal sealed class ImportPlan
 
     public List<(Component Component, SavedObject Object)> Replaced { get; } = [];
 
+    /// <summary>The claims that the old cluster deletes as soon as their pods stop.</summary>
+    public HashSet<SavedObject> Doomed { get; } = [];
+
     public List<Remark> Remarks { get; } = [];
 
     public List<AwaitedData> Awaited { get; } = [];

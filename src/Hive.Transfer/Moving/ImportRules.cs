@@ -13,7 +13,7 @@ internal static class ImportRules
         plan.Remarks.AddRange(old.Unread.Select(unread =>
             new Remark(RemarkKind.WillNotWork, unread.Resource,
                 $"The old cluster cannot list them, so they are not copied: {unread.Error}")));
-        Select(plan, old.Objects, choices);
+        Select(plan, OldData.WithHeldClaims(plan, old.Objects), choices);
         VolumeRules.Apply(plan, target, choices);
         NetworkRules.Apply(plan, target);
         WorkloadRules.Apply(plan, target, choices);

@@ -14,6 +14,27 @@ internal static class OldData
         || ($"{held["namespace"]}" == claim.Namespace && $"{held["name"]}" == claim.Name
             && ($"{held["uid"]}".Length == 0 || $"{held["uid"]}" == claim.Uid));
 
+    /// <summary>A claim whose deletion waits for a running pod still has that pod's data. So it is copied like any other.</summary>
+    public static SavedObject[] WithHeldClaims(ImportPlan plan, IReadOnlyList<SavedObject> all)
+    {
+        HashSet<(string, string)> used =
+        [
+            .. from pod in all
+               where pod is { Type: "Pod", IsLeaving: false } && !Timeline.ObjectContent.IsDone(pod.Json)
+               from volume in pod.Spec.Items("volumes")
+               select (pod.Namespace, $"{volume["persistentVolumeClaim"]?["claimName"]}"),
+        ];
+        SavedObject Keep(SavedObject claim)
+        {
+            SavedObject lasting = CopyForms.BeforeDeletion(claim);
+            plan.Doomed.Add(lasting);
+            plan.Note(RemarkKind.Check, claim, "The old cluster deletes this claim as soon as its pods stop. In Hive it stays.");
+            return lasting;
+        }
+        bool IsHeld(SavedObject item) => item is { IsClaim: true, IsLeaving: true } && used.Contains((item.Namespace, item.Name));
+        return [.. all.Select(item => IsHeld(item) ? Keep(item) : item)];
+    }
+
     /// <summary>Notes the claims and volumes for which no data will come.</summary>
     /// <param name="bound">The volume of each claim that is copied and has one.</param>
     public static void NoteLeftOut(ImportPlan plan, IReadOnlyDictionary<SavedObject, SavedObject> bound)
@@ -51,7 +72,7 @@ internal static class OldData
                     $"{patch} statefulset {Word(owner.Name, "NAME")} -n {Word(owner.Namespace, "NAMESPACE")} -p "
                     + """'{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain","whenDeleted":"Retain"}}}'"""));
             }
-            else if (!claim.Owners.Any()) continue;
+            else if (!claim.Owners.Any() && !plan.Doomed.Contains(claim)) continue;
             if ($"{volume.Spec["persistentVolumeReclaimPolicy"]}" is "Retain" or "") continue;
             plan.Safeguards.Add(($"{claim} can be deleted with its workload, and its volume with it",
                 $"{patch} pv {Word(volume.Name, "NAME")} -p " + """'{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'"""));

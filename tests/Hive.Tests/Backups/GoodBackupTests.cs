@@ -101,6 +101,20 @@ public sealed partial class GoodBackupTests(BackedUpCluster hive) : IClassFixtur
         Assert.Equal(rows, await hive.RestoreRowsAsync("--backup", full));
         Assert.Matches($@"has become empty.*shop/data had \d+ KiB in the backup {full}", now.Error);
         Assert.Equal(["ok", "warning"], await DoctorAsync());
+        (await hive.RunAsync("backup", "restore", "claim", "data", "-n", "shop", "--as", "x")).MustFail($"--backup {full} restores");
+    }
+
+    [Fact]
+    public async Task Backup_whose_ids_restic_has_changed_is_kept_and_restored()
+    {
+        byte[] rows = await hive.WriteRowsAsync();
+        string repository = await EnableAsync("tagged"), full = (await hive.ListAsync("id")).Single();
+        (await hive.ResticAsync(repository, "tag", "--add", "keep")).Must();
+        File.Delete(await hive.FileAsync("rows"));
+
+        await hive.MustAsync("backup", "now");
+
+        Assert.Equal(rows, await hive.RestoreRowsAsync("--backup", full));
     }
 
     [Fact]

@@ -102,6 +102,11 @@ public sealed class RestoredDataTests : IAsyncLifetime
                 + "spec: {limits: [{type: PersistentVolumeClaim, max: {storage: 1}}]}}");
             (await _cluster.HiveAsync("backup", "restore", "claim", "data", "--replace")).MustFail("could not be created again");
             (await _cluster.HiveAsync("delete", "limitrange", "l")).Must();
+            await _cluster.ApplyAsync("default",
+                "{apiVersion: v1, kind: ResourceQuota, metadata: {name: q}, spec: {hard: {persistentvolumeclaims: 0}}}");
+            await _cluster.Client.UntilAsync($"{ClusterApi.Core}/resourcequotas/q", quota => quota["status"]?["used"] is not null, "usage");
+            (await _cluster.HiveAsync("backup", "restore", "claim", "data", "--replace")).MustFail("could not be created again");
+            (await _cluster.HiveAsync("delete", "resourcequota", "q")).Must();
             Assert.Equal(folder, await FolderAsync("data"));
 
             (await _cluster.HiveAsync("volume", "move", "data", "--to", "drone-2")).MustFail("has only 1 MiB free");

@@ -53,6 +53,11 @@ internal static class ClaimRestore
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
             restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
         VolumeCopy copy = backup.Manifest.Find(space, saved) ?? throw NoCopy(backup, space, saved);
+        if (copy.HadDataIn is { } former && parsed.GetValue(RepositoryOptions.Backup) is null)
+        {
+            throw new UsageException($"the volume of {saved} had become empty; --backup {former} restores its last data, "
+                + $"and --backup {backup.Id} the empty volume. Nothing was changed");
+        }
         var replacement = new ClaimReplacement(context.Client, backup, copy, cancellation);
         PersistentVolume? loaded = null;
         if (claim is null)
