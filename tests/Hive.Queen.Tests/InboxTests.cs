@@ -63,9 +63,9 @@ public class InboxTests
     public async Task Exception_on_a_caller_thread_stops_the_worker()
     {
         var inbox = new Inbox<int>();
-        Task owner = Task.Factory.StartNew(() => inbox.Take(Timeout.InfiniteTimeSpan, out _), TaskCreationOptions.LongRunning);
         Assert.True(inbox.Add(1));
         Assert.True(inbox.TryTake(out _));
+        Task owner = Task.Factory.StartNew(() => inbox.Take(Timeout.InfiniteTimeSpan, out _), TaskCreationOptions.LongRunning);
         inbox.Break(new InvalidOperationException("broken"));
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => owner.WaitAsync(Poll.Limit));
         Assert.Equal("broken", error.Message);
