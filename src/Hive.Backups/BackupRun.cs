@@ -47,7 +47,8 @@ internal sealed class BackupRun(
         // Without them, the last copy of a volume would expire while its node is broken.
         VolumeCopy[] earlier = [.. volumes.Missing.Select(claim => before?.Find(claim.Namespace, claim.Name)).OfType<VolumeCopy>()
             .Where(copy => catalog.Contains(copy.Part))];
-        VolumeCopy[] fresh = [.. volumes.Copies.Select(copy => copy.After(before?.Find(copy.Namespace, copy.Claim), last?.Id ?? ""))];
+        VolumeCopy[] fresh = [.. volumes.Copies.Select(copy => copy.After(before?.Find(copy.Namespace, copy.Claim), last?.Id ?? ""))
+            .Select(copy => copy.HadDataIn is { } id && !catalog.Contains(id) ? copy with { HadDataIn = null } : copy)];
         var manifest = new BackupManifest(BackupManifest.NewestLevel, now,
             JsonNode.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
             cluster.AuditPolicyFile is { } policy ? await File.ReadAllTextAsync(policy, cancellation) : null, keys,

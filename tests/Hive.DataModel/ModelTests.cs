@@ -28,6 +28,18 @@ public sealed class PlanModelTests
         new ModelRun(new PlannedWorld()).RunAsync(Step.Parse(Enum.Parse<AppKind>(kind), steps));
 
     [Fact]
+    public async Task A_namespace_that_was_being_deleted_is_not_called_restored()
+    {
+        await using var world = new PlannedWorld();
+        var space = new Objects.Namespace { Metadata = new() { Name = "a" } };
+        await world.CreateAsync(space);
+        await world.DeleteAsync(space);
+        string id = (await world.BackupAsync()).Ids.Single();
+
+        await Assert.ThrowsAsync<Configuration.UsageException>(() => world.RestoreNamespaceAsync(id, "a", overwrites: false));
+    }
+
+    [Fact]
     public async Task Seeds_lose_nothing_and_each_command_succeeds_often()
     {
         List<Op> successes = [];

@@ -116,6 +116,8 @@ internal sealed record RestoredClaim(
     private static RestoredClaim WithVolume(ClaimFacts saved, PersistentVolume volume)
     {
         (PersistentVolumeClaim claim, string place) = (saved.Claim, BackupChoice.PlaceOf(volume));
+        // A deleted volume stays for as long as its claim does.
+        volume = volume with { Metadata = volume.Metadata with { DeletionTimestamp = null, DeletionGracePeriodSeconds = null } };
         if (volume.Spec is { HostPath: null, Local: null } || saved.IsScratch)
         {
             return new(claim, ClaimEntry.LeftOut(claim, $"its data stays {place}"), volume);

@@ -13,8 +13,14 @@ internal static class SavedNamespace
     /// <summary>The namespace, its objects, and the volumes of its claims whose data is not in the backup.</summary>
     public static IEnumerable<JsonObject> ObjectsOf(string space, SavedState state, RestoredClaim[] claims)
     {
-        yield return HiveJson.ToNode(state.Find<Namespace>("", space)
-            ?? throw new UsageException($"this backup has no namespace {space}; --backup chooses another one from `hive backup list`"));
+        Namespace saved = state.Find<Namespace>("", space)
+            ?? throw new UsageException($"this backup has no namespace {space}; --backup chooses another one from `hive backup list`");
+        if (saved.Metadata.DeletionTimestamp is not null)
+        {
+            throw new UsageException($"{space} was being deleted at the time of this backup; --backup chooses an earlier one. "
+                + "`hive backup restore claim` loads any copy that this one still has");
+        }
+        yield return HiveJson.ToNode(saved);
         foreach (KeyValue pair in state.Pairs(RegistryKeys.Root))
         {
             if (!RegistryKeys.TryParse(Encoding.UTF8.GetString(pair.Key.Span), out RegistryKey? parsed) || parsed is not { } key

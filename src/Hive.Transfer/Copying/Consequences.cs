@@ -77,6 +77,9 @@ internal sealed class Consequences
     private CopyStep WithClaimsOfPods(CopyStep step)
     {
         List<SavedObject> replaced = Below(step.Present!, item => item.IsWorkload);
+        // A Job that gets another time to live may go at once.
+        JsonNode? life = step.Object.Spec["ttlSecondsAfterFinished"];
+        if (life is not null && !JsonNode.DeepEquals(life, step.Present!.Spec["ttlSecondsAfterFinished"])) replaced.Add(step.Present);
         return step with { Frees = [.. KeptOf(replaced).Where(freed => freed.Dependent.IsClaim)], Ends = replaced };
     }
 

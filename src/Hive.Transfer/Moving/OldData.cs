@@ -32,7 +32,10 @@ internal static class OldData
             return lasting;
         }
         bool IsHeld(SavedObject item) => item is { IsClaim: true, IsLeaving: true } && used.Contains((item.Namespace, item.Name));
-        return [.. all.Select(item => IsHeld(item) ? Keep(item) : item)];
+        // A deleted volume stays for as long as its claim does.
+        static SavedObject KeepIfBound(SavedObject item) =>
+            item.Type == Volume && $"{item.Json["status"]?["phase"]}" == "Bound" ? CopyForms.BeforeDeletion(item) : item;
+        return [.. all.Select(item => IsHeld(item) ? Keep(item) : KeepIfBound(item))];
     }
 
     /// <summary>Notes the claims and volumes for which no data will come.</summary>

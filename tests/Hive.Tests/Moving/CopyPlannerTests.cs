@@ -1,5 +1,6 @@
 using Hive.Terminal;
 using Hive.Transfer.Copying;
+using Hive.Transfer.Moving;
 using Xunit;
 using static Hive.Tests.Moving.Saved;
 
@@ -121,6 +122,29 @@ public sealed class CopyPlannerTests
         static string Quota(int secrets) => $"v1 ResourceQuota a/q | | spec: {{hard: {{secrets: {secrets}}}}}";
 
         Assert.Equal(first, Plan($"v1 Secret a/s\n{Quota(saved)}", Quota(5), Rollback).Steps[0].Object.Kind);
+    }
+
+    [Fact]
+    public void Job_that_gets_a_time_to_live_frees_its_claim()
+    {
+        CopyPlan plan = Plan("batch/v1 Job a/j | | spec: {ttlSecondsAfterFinished: 2}",
+            $"batch/v1 Job a/j | | spec: {{}}\nv1 PersistentVolumeClaim a/out | {OwnedBy("batch/v1", "Job", "j")}", Rollback);
+
+        Assert.Equal("out", Assert.Single(Assert.Single(plan.Changes).Frees).Dependent.Name);
+    }
+
+    [Fact]
+    public void Import_takes_and_protects_a_claim_and_volume_whose_deletion_waits_for_a_pod()
+    {
+        const string Ending = "deletionTimestamp: '2024-01-01T00:00:00Z'";
+        ImportPlan plan = ImportRules.Plan(new(Read($$$"""
+            v1 Pod a/p | | spec: {containers: [{name: c, image: i}], volumes: [{name: d, persistentVolumeClaim: {claimName: c}}]}
+            v1 PersistentVolumeClaim a/c | {{{Ending}}} | spec: {volumeName: v}
+            v1 PersistentVolume v | {{{Ending}}} | spec: {persistentVolumeReclaimPolicy: Delete, hostPath: {path: /d}},
+              status: {phase: Bound}
+            """), []), new(), new());
+
+        Assert.Equal((3, 1, 1), (plan.Objects.Count, plan.Awaited.Count, plan.Safeguards.Count));
     }
 
     private static string Set(string size, string policy) => $"apps/v1 StatefulSet a/db | | spec: {{{size}, "

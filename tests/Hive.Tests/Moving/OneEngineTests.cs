@@ -112,6 +112,25 @@ public sealed class OneEngineTests(LoneQueen queen) : IClassFixture<LoneQueen>
         Assert.Contains("it deletes the claims data-db-0", answer.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Custom_resource_comes_back_with_the_namespace_that_it_owned()
+    {
+        await CreateAsync($$$"""
+            apiextensions.k8s.io/v1 CustomResourceDefinition tenants.shop.test | | spec: {group: shop.test, scope: Cluster,
+              names: {plural: tenants, kind: Tenant}, versions: [{name: v1, served: true, storage: true,
+              schema: {openAPIV3Schema: {type: object}} }]}
+            shop.test/v1 Tenant tenant
+            v1 Namespace rented | {{{OwnedBy("shop.test/v1", "Tenant", "tenant")}}}
+            v1 Secret rented/key
+            """);
+        await DeleteAsync("/apis/shop.test/v1/tenants/tenant");
+        await queen.Client.UntilGoneAsync("/api/v1/namespaces/rented");
+
+        (await Cluster.HiveAsync("undelete", "tenant/tenant")).Must();
+
+        await queen.GetAsync("/api/v1/namespaces/rented/secrets/key");
+    }
+
     /// <summary>Each object without what a cluster assigns. The token must log in.</summary>
     private static async Task<string[]> DescribeAsync(TestCluster cluster)
     {

@@ -46,9 +46,10 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
     public static IReadOnlyList<ApiResource> Kinds(ResourceCatalog catalog, bool isNamespaced) =>
         [.. Writable(catalog).Where(kind => kind.Namespaced == isNamespaced && !IsRecord(kind))];
 
-    /// <summary>The kinds in namespaces that an undo restores.</summary>
-    public static IReadOnlyList<ApiResource> Copied(ResourceCatalog catalog) =>
-        [.. Writable(catalog).Where(kind => kind.Namespaced && !DerivedObjects.IsDerived(TypeOf(kind)))];
+    /// <summary>The kinds that an undo restores.</summary>
+    /// <param name="orOutside">Whether those outside namespaces count too.</param>
+    public static IReadOnlyList<ApiResource> Copied(ResourceCatalog catalog, bool orOutside = false) =>
+        [.. Writable(catalog).Where(kind => (kind.Namespaced || orOutside) && !DerivedObjects.IsDerived(TypeOf(kind)))];
 
     /// <inheritdoc cref="SavedObject.Type"/>
     public static string TypeOf(ApiResource kind) => kind.Group.Length == 0 ? kind.Kind : $"{kind.Kind}.{kind.Group}";

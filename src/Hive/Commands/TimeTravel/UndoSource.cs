@@ -70,7 +70,7 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
     private async Task AddCompanionsAsync(List<SavedObject> roots, string? space, CommandContext past)
     {
         bool isCustom = roots.Any(root => root.IsCustom);
-        ApiResource[] kinds = [.. (await KindsAsync(past))
+        ApiResource[] kinds = [.. (await KindsAsync(past, orOutside: roots.Any(root => root.Namespace.Length == 0)))
             .Where(kind => isCustom || CopyTarget.LeadsToClaims(kind) || kind is { Group: "", Plural: "secrets" })];
         var content = new NamespaceContent(kinds, space) { MayAllBeForbidden = true };
         List<SavedObject> then = await ReadAsync(content, past);
@@ -79,6 +79,7 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
             _present.IntersectBy(companions.Where(item => item.HoldsData).Select(item => item.Key), item => item.Key);
         if (data.FirstOrDefault(item => item.IsLeaving) is { } leaving) throw StillLeaving(leaving);
         _saved.AddRange(companions);
+        foreach (SavedObject owned in companions.Where(item => item.Type == "Namespace")) await AddNamespaceAsync(owned.Name, past);
         if (content.Forbidden is { } skipped && roots.Any(root => root.MayManageClaims))
         {
             Console.WriteLine($"! not restored with it, because you may not list them: {skipped}");
@@ -95,10 +96,10 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
     }
 
     /// <summary>Prefers a version that was served at both times, and then the older one, so that no object seems to be new.</summary>
-    private async Task<IEnumerable<ApiResource>> KindsAsync(CommandContext past)
+    private async Task<IEnumerable<ApiResource>> KindsAsync(CommandContext past, bool orOutside = false)
     {
         ResourceCatalog then = await past.CatalogAsync(cancellation), now = await context.CatalogAsync(cancellation);
         IEnumerable<ApiResource> common = now.Resources.Where(kind => then.FindKind(kind.GroupVersion, kind.Kind) is not null);
-        return NamespaceContent.Copied(new ResourceCatalog([.. common, .. then.Resources, .. now.Resources]));
+        return NamespaceContent.Copied(new ResourceCatalog([.. common, .. then.Resources, .. now.Resources]), orOutside);
     }
 }
