@@ -22,6 +22,9 @@ public abstract record DroneInput
     /// </summary>
     public sealed record Evicted(PodUid Pod, string Message) : DroneInput;
 
+    /// <summary>The node's conditions that keep new pods away have changed.</summary>
+    public sealed record Conditions(ImmutableArray<string> Types) : DroneInput;
+
     /// <summary>
     /// Everything that the runtime has for this node. The observation started at
     /// <paramref name="AsOf"/>.

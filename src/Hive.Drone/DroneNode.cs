@@ -16,7 +16,7 @@ namespace Hive.Drone;
 /// </summary>
 public sealed class DroneNode
 {
-    private readonly NodeFacts _node;
+    private NodeFacts _node;
     private readonly LeaseClock _clock = new();
     private readonly SortedDictionary<PodUid, PodState> _pods = [];
 
@@ -110,6 +110,7 @@ public sealed class DroneNode
             case DroneInput.Wanted { Message: DesiredMessage.Delta delta }: TakeDelta(delta); break;
             case DroneInput.Manifests manifests: _static.Take(manifests.Pods); break;
             case DroneInput.Evicted evicted: TakeEvicted(evicted); break;
+            case DroneInput.Conditions conditions: TakeConditions(conditions); break;
             case DroneInput.Seen seen: TakeSeen(seen); break;
             case DroneInput.Done done: TakeDone(done); break;
             case DroneInput.SessionOpened opened: TakeSession(opened); break;
@@ -318,6 +319,12 @@ public sealed class DroneNode
             || old.AsOf < state.Memory.TrustFrom;
         state.Observed = pod;
         state.Dirty |= changed;
+    }
+
+    private void TakeConditions(DroneInput.Conditions conditions)
+    {
+        _node = _node with { Conditions = conditions.Types };
+        foreach (PodState state in _pods.Values) state.Dirty = true;
     }
 
     private void TakeEvicted(DroneInput.Evicted evicted)

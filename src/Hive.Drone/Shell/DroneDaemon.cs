@@ -51,7 +51,7 @@ public sealed class DroneDaemon : IAsyncDisposable
     private DroneDaemon(
         DroneOptions options, IContainerRuntime runtime, IQueenLink link, ProbeRunner probes, DroneJournal journal,
         DroneServer server, DroneLoop loop,
-        EventSender events, NodeKeeper keeper, UsageMeter meter, PressureWatch pressure, LogLinker logs, DevicePlugins plugins,
+        EventSender events, NodeKeeper keeper, UsageMeter meter, HealthWatch health, LogLinker logs, DevicePlugins plugins,
         CsiVolumes csi, ClaimFolders claims, FileStream @lock)
     {
         (_runtime, _link, _probes, _journal, _server, _loop, _lock, _options) =
@@ -66,7 +66,7 @@ public sealed class DroneDaemon : IAsyncDisposable
             Guard("The drone's loop", loop.RunAsync(_stop.Token), options, _stop.Token),
             Guard("The node keeper", keeper.RunAsync(_stop.Token), options, _stop.Token),
             Guard("The usage meter", meter.RunAsync(_stop.Token), options, _stop.Token),
-            Guard("The pressure watch", pressure.RunAsync(_stop.Token), options, _stop.Token),
+            Guard("The health watch", health.RunAsync(_stop.Token), options, _stop.Token),
             Guard("The log linker", logs.RunAsync(_stop.Token), options, _stop.Token),
             Guard("The registry of device plugins", plugins.RunAsync(_stop.Token), options, _stop.Token),
             Guard("The registry of CSI drivers", csi.RunAsync(_stop.Token), options, _stop.Token),
@@ -152,6 +152,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         var paths = new KnownPaths(runtime);
         var meter = new UsageMeter(loop, options.Clock);
         var pressure = new PressureWatch(loop, meter, volumes, pulled, paths, options);
+        var health = new HealthWatch(loop, pressure, journal, sandboxes.Failures, options);
         options = options with
         {
             MetricsSources = [.. options.MetricsSources, figures, pressure, new VolumeFigures(() => loop.View, volumes)],
@@ -171,8 +172,8 @@ public sealed class DroneDaemon : IAsyncDisposable
         plugins.Changed += keeper.PostAgain;
         keeper.WithDevices = plugins.AddTo;
         server.Probes = figures.Probes;
-        keeper.Pressure = () => pressure.Current;
-        return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, pressure,
+        keeper.Health = () => health.Current;
+        return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, health,
             new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, own);
     }
 

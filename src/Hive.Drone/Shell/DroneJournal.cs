@@ -36,7 +36,10 @@ public sealed class DroneJournal : IDisposable
         _file = file;
         _length = _compactedLength = length;
         State = state;
+        Activity = new DiskActivity(Path.GetDirectoryName(path)!);
     }
+
+    internal DiskActivity Activity { get; }
 
     /// <summary>The state that results from all entries so far.</summary>
     public JournalState State { get; }
@@ -63,23 +66,15 @@ public sealed class DroneJournal : IDisposable
     public void Append(IReadOnlyCollection<JournalEntry> entries)
     {
         foreach (JournalEntry entry in entries) State.Apply(entry);
-        try
+        bool isBehind = _failedAt is not null;
+        bool isDue = _failedAt is { } at ? Stopwatch.GetElapsedTime(at) >= RetryAfter : entries.Count > 0;
+        if (!isDue) return;
+        string? problem = Activity.Try(isBehind ? Compact : () => Write(entries));
+        _failedAt = problem is null ? null : Stopwatch.GetTimestamp();
+        if (isBehind && problem is null) _log?.Notice("the drone's journal is written again");
+        if (!isBehind && problem is not null)
         {
-            if (_failedAt is not { } at)
-            {
-                if (entries.Count > 0) Write(entries);
-            }
-            else if (Stopwatch.GetElapsedTime(at) >= RetryAfter)
-            {
-                Compact();
-                _failedAt = null;
-                _log?.Notice("the drone's journal is written again");
-            }
-        }
-        catch (IOException failure)
-        {
-            if (_failedAt is null) _log?.Notice($"the drone's journal cannot be written, and its pods go on without it: {failure.Message}");
-            _failedAt = Stopwatch.GetTimestamp();
+            _log?.Notice($"the drone's journal cannot be written, and its pods go on without it: {problem}");
         }
     }
 

@@ -100,6 +100,9 @@ internal sealed class DroneLoop
     /// <summary>Requests that the node's status is sent again.</summary>
     public void TellNodeChanged() => NodeChanged?.Invoke();
 
+    /// <summary>Passes on the node's bad conditions. False if the loop has no room for an input now.</summary>
+    public bool TryTellConditions(ImmutableArray<string> types) => _inputs.Writer.TryWrite(new DroneInput.Conditions(types));
+
     public ValueTask EvictAsync(PodUid pod, string message, CancellationToken cancellation) =>
         _inputs.Writer.WriteAsync(new DroneInput.Evicted(pod, message), cancellation);
 

@@ -37,6 +37,13 @@ public static class SettingTable
         (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= 250)
     { IsForDrones = true };
 
+    public static readonly Setting<int> PodPidsLimit = new("podPidsLimit", "0", "0, or a number from 16 to 4194304",
+        "How many processes and threads a pod may have. With 0, a container may have half of those that its node has for pods. "
+        + "Running containers keep their limit.",
+        (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count)
+            && count is 0 or (>= 16 and <= 4_194_304))
+    { IsForDrones = true };
+
     public static readonly Setting<Quantity> ReservedMemory = new("reservedMemory", "100Mi", "a size from 1Mi to 1Ti, such as 512Mi",
         "The memory of each node that the scheduler does not give to pods.",
         (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.Parse("1Mi") && size <= Quantity.Parse("1Ti"))
@@ -125,7 +132,7 @@ public static class SettingTable
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies,
-        KeepDeletedVolumes,
+        KeepDeletedVolumes, PodPidsLimit,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
         KeepTimeline, TimelineSize,

@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Commands.Health;
-using Hive.Drone;
 
 namespace Hive.Doctor;
 
@@ -28,7 +27,7 @@ internal sealed class NetworkCheck : ICheck
         [
             .. from node in nodes
                from condition in node?["status"]?["conditions"] as JsonArray ?? []
-               where (string?)condition?["type"] == PodNetworkCondition.Type && (string?)condition["status"] == "True"
+               where (string?)condition?["type"] == Objects.DroneConditions.PodNetworkDegraded && (string?)condition["status"] == "True"
                let parts = $"{condition["message"]}".Split(". ", 2)
                select new Finding(Paths, Verdict.Bad, $"on {node["metadata"]?["name"]}, {parts[0]}", parts.ElementAtOrDefault(1) ?? ""),
         ];

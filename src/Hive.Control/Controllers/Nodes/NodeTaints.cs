@@ -13,12 +13,7 @@ public static class NodeTaints
     public const string OutOfService = "node.kubernetes.io/out-of-service";
 
     /// <summary>Node conditions that keep new pods away, with their taints.</summary>
-    public static readonly (string Condition, string Taint)[] Shortages =
-    [
-        (NodeConditionType.MemoryPressure, "node.kubernetes.io/memory-pressure"),
-        (NodeConditionType.DiskPressure, "node.kubernetes.io/disk-pressure"),
-        (NodeConditionType.PIDPressure, "node.kubernetes.io/pid-pressure"),
-    ];
+    public static readonly (string Condition, string Taint)[] Shortages = DroneConditions.Tainting;
 
     /// <summary>True for taints that only the control plane may set and remove.</summary>
     public static bool IsOwn(Taint taint) =>

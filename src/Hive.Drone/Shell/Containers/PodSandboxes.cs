@@ -10,7 +10,26 @@ namespace Hive.Drone.Shell;
 /// </summary>
 internal sealed class PodSandboxes(IContainerRuntime runtime, IPodNetwork? network)
 {
+    public SandboxFailures Failures { get; } = new();
+
     public async Task<OrderOutcome> StartAsync(SandboxSpec spec, CancellationToken cancellation)
+    {
+        try
+        {
+            OrderOutcome outcome = await MakeAsync(spec, cancellation);
+            // A network that is not ready, and a runtime that does not answer, make the whole node not ready.
+            if (outcome.Result == OrderResult.Done) Failures.Clear();
+            else if (outcome.Reason != "NetworkNotReady") Failures.Failed(spec, outcome.Message, HostClock.Now());
+            return outcome;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            Failures.Failed(spec, failure.Message, HostClock.Now());
+            throw;
+        }
+    }
+
+    private async Task<OrderOutcome> MakeAsync(SandboxSpec spec, CancellationToken cancellation)
     {
         if (network is null || spec.HostNetwork) return await runtime.StartSandboxAsync(spec, cancellation);
         OrderOutcome reserved = network.Reserve(spec);

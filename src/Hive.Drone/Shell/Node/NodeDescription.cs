@@ -41,8 +41,10 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
     }
 
     /// <param name="problem">The reason why the node is not ready. Empty if it is.</param>
-    public Node Describe(int port, Pressure pressure, string problem)
+    public Node Describe(int port, NodeHealth health, string problem)
     {
+        Pressure pressure = health.Pressure;
+        string diskUsers = health.DiskUsers.Length > 0 ? health.DiskUsers : "the drone has disk pressure";
         bool ready = problem.Length == 0;
         Time now = Time.From(options.Clock.GetUtcNow());
         (OrdinalMap<Quantity> capacity, OrdinalMap<Quantity> allocatable) = Measure();
@@ -70,14 +72,17 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
                         ? Condition("MemoryPressure", true, "KubeletHasInsufficientMemory", "the drone has insufficient memory available")
                         : Condition("MemoryPressure", false, "KubeletHasSufficientMemory", "the drone has sufficient memory available"),
                     pressure.HasFlag(Pressure.Disk) || pressure.HasFlag(Pressure.Inodes)
-                        ? Condition("DiskPressure", true, "KubeletHasDiskPressure", "the drone has disk pressure")
+                        ? Condition("DiskPressure", true, "KubeletHasDiskPressure", diskUsers)
                         : Condition("DiskPressure", false, "KubeletHasNoDiskPressure", "the drone has no disk pressure"),
                     pressure.HasFlag(Pressure.ProcessIds)
                         ? Condition("PIDPressure", true, "KubeletHasInsufficientPID", "the drone has insufficient PID available")
                         : Condition("PIDPressure", false, "KubeletHasSufficientPID", "the drone has sufficient PID available"),
                     options.Network?.BrokenPaths is { Length: > 0 } broken
-                        ? Condition(PodNetworkCondition.Type, true, "PathBroken", broken)
-                        : Condition(PodNetworkCondition.Type, false, "NoPathBroken", "no path to a ready node is known to fail"),
+                        ? Condition(DroneConditions.PodNetworkDegraded, true, "PathBroken", broken)
+                        : Condition(DroneConditions.PodNetworkDegraded, false, "NoPathBroken", "no path to a ready node is known to fail"),
+                    health.Fault is { } fault
+                        ? Condition(DroneConditions.CannotStartPods, true, fault.Reason, fault.Message)
+                        : Condition(DroneConditions.CannotStartPods, false, "NoFault", "no fault of the disk or the runtime is known"),
                 ],
                 Addresses =
                 [

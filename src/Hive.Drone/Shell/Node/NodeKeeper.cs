@@ -29,8 +29,8 @@ internal sealed class NodeKeeper
         if (options.Network is { } network) network.Changed += PostAgain;
     }
 
-    /// <summary>Returns the resources that are short.</summary>
-    public Func<Usage.Pressure> Pressure { get; set; } = () => Usage.Pressure.None;
+    /// <summary>Returns the resources that are short, and the fault that keeps pods from starting.</summary>
+    public Func<Usage.NodeHealth> Health { get; set; } = () => Usage.NodeHealth.Sound;
 
     /// <summary>Adds the resources of device plugins.</summary>
     public Func<NodeStatus, NodeStatus> WithDevices { get; set; } = status => status;
@@ -59,7 +59,7 @@ internal sealed class NodeKeeper
             {
                 problem = Problem();
                 ClusterSettings described = _options.Settings();
-                Node node = _description.Describe(_port, Pressure(), problem);
+                Node node = _description.Describe(_port, Health(), problem);
                 LinkAnswer<Node> answer = await _link.RegisterAsync(node with { Status = WithDevices(node.Status) }, cancellation);
                 if (!answer.Ok)
                 {

@@ -29,6 +29,9 @@ internal sealed class PressureWatch(
     /// <summary>The resources that are short now.</summary>
     public Pressure Current { get; private set; }
 
+    /// <summary>See <see cref="NodeHealth.DiskUsers"/>.</summary>
+    public string DiskUsers { get; private set; } = "";
+
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
