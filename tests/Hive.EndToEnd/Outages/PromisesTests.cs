@@ -33,6 +33,10 @@ public sealed class PromisesTests
     [InlineData("FirewallFlushed:2", HarmKind.OpenPolicy, 2, 210, true)]
     [InlineData("FirewallFlushed:2", HarmKind.OpenPolicy, 2, 230, false)]
     [InlineData("ClockAhead:1", HarmKind.FailedOrder, 1, 110, false)]
+    [InlineData("DiskStalled:1", HarmKind.FailedPage, 3, 110, false)]
+    [InlineData("DiskStalled:2", HarmKind.Restart, 2, 110, false)]
+    [InlineData("InboundCut:3", HarmKind.FailedPage, 1, 130, false)]
+    [InlineData("ShuttingDown:3", HarmKind.FailedPage, 1, 130, false)]
     public void Harm_is_allowed_only_if_a_fault_explains_it(string faults, HarmKind kind, int machine, int second, bool isAllowed)
     {
         Fault[] parsed =
@@ -62,6 +66,34 @@ public sealed class PromisesTests
         var harm = new Harm(HarmKind.FailedOrder, 1, Seconds(second, second), "");
 
         Assert.Equal(isAllowed, promises.AllowUntil(harm, healthy: TimeSpan.FromSeconds(300)));
+    }
+
+    [Theory]
+    [InlineData(Trouble.DiskStalled)]
+    [InlineData(Trouble.DiskReadOnly)]
+    [InlineData(Trouble.DiskFull)]
+    [InlineData(Trouble.Paused)]
+    [InlineData(Trouble.PortCut)]
+    public void Fault_of_a_queen_excuses_no_harm_to_pods(Trouble trouble)
+    {
+        var promises = new Promises([new Fault(trouble, 2, Seconds(100, 200), Parts.Queen)], Runtime.Process);
+
+        Assert.DoesNotContain(Enum.GetValues<HarmKind>(), kind => promises.Allow(new Harm(kind, 2, Seconds(101, 101), "")));
+    }
+
+    [Theory]
+    [InlineData(3, 117, 0)]
+    [InlineData(3, 118, 1)]
+    [InlineData(1, 118, 0)]
+    public void Requests_at_other_machines_may_fail_ten_seconds_longer_than_after_a_power_cut(int machine, int second, int broken)
+    {
+        var measured = new Measurement(Machine: 1, Seconds(100, 125), LastProblem: TimeSpan.FromSeconds(107), Command: TimeSpan.Zero);
+        var table = new CostTable();
+        table.Add(new Situations.PowerOff(), Role.Leader, Cost.Of(measured, []));
+
+        var cost = Cost.Of(measured, [new Harm(HarmKind.FailedPage, machine, Seconds(second, second + 5), "")]);
+
+        Assert.Equal(broken, table.Add(new Situations.Pause(), Role.Leader, cost).Count);
     }
 
     private static Period Seconds(int from, int until) => new(TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(until));

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Hive.EndToEnd.Outages;
 
-/// <summary>One short round of the outage suite, and the parts of its command that need no cluster.</summary>
+/// <summary>Short rounds of the outage suite, and the parts of its command that need no cluster.</summary>
 public sealed class SuiteTests(ITestOutputHelper output)
 {
     [Fact]
@@ -26,11 +26,26 @@ public sealed class SuiteTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Stalled_leader_and_copied_drone_stop_no_change_and_fail_no_request()
+    {
+        var options = new RackOptions(Runtime.Process, Tool.Hive, TestLogs.CreateFolder("half-faults"), ("nodeTimeout", "1m"));
+        await using var rounds = new Rounds(options, output.WriteLine) { IsIndependentOfSpeed = true };
+        TimeSpan length = TimeSpan.FromSeconds(8);
+
+        foreach (Act act in new[] { Act.Against(Role.Leader, new StalledDisk(), length), Act.Against(Role.Drone, new Copy(), length) })
+        {
+            string[] broken = await rounds.RunAsync([act], CancellationToken.None);
+            Assert.True(broken.Length == 0, $"{act}: {string.Join('\n', broken)}");
+        }
+    }
+
+    [Fact]
     public void Printed_arguments_repeat_a_round()
     {
         (Act[] Acts, string Repeat)[] rounds =
         [
             .. Invocation.Parse(["random", "--runtime", "docker"]).Rounds.Take(50),
+            .. Invocation.Parse(["pairs"]).Rounds.Take(50), .. Invocation.Parse(["table"]).Rounds,
             .. Invocation.Parse(["all", "--machine", "leader", "--seconds", "600"]).Rounds,
         ];
 

@@ -10,9 +10,10 @@ internal sealed class DamagedKeys() : Situation(
 
     public override Task RunAsync(Scene scene) => scene.Machine.SufferAsync(Trouble.PowerOff, async () =>
     {
-        foreach (string file in (string[])[$"queen-{scene.Machine.Number}.crt", $"{scene.Machine.Node}.key"])
+        Machine machine = scene.Machine;
+        foreach (string file in (string[])[$"{machine.QueenDisk}/pki/queen-{machine.Number}.crt", $"{machine.Disk}/pki/{machine.Node}.key"])
         {
-            await File.Open(Path.Combine(scene.Machine.Disk, "pki", file), FileMode.Truncate).DisposeAsync();
+            await File.Open(file, FileMode.Truncate).DisposeAsync();
         }
         await scene.LastAsync();
     });

@@ -2,9 +2,9 @@ using Hive.EndToEnd.Outages.Suite;
 
 namespace Hive.EndToEnd.Outages.Situations;
 
-internal sealed class FullDisk() : Situation(
-    "full-disk", 25, "the disk of a machine's queen, drone, engine and volumes is full")
+internal sealed class FullDisk() : MachineFault(
+    "full-disk", "the disk is full")
 {
-    public override Task RunAsync(Scene scene) => scene.Machine.SufferAsync(
-        Trouble.DiskFull, () => Task.WhenAll(scene.LastAsync(), scene.ExpectConditionAsync("DiskPressure", isTrue: true)));
+    protected override Task SufferAsync(Scene scene, Func<Task> meanwhile) => scene.SufferAsync(Trouble.DiskFull, () => Task.WhenAll(
+        meanwhile(), scene.ExpectConditionAsync("DiskPressure", isTrue: scene.Parts.HasFlag(Parts.Drone))));
 }

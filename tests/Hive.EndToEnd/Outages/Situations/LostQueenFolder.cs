@@ -10,7 +10,7 @@ internal sealed class LostQueenFolder() : Situation(
 
     public override Task RunAsync(Scene scene) => scene.Machine.SufferAsync(Trouble.QueenKilled, () =>
     {
-        Directory.Delete(Path.Combine(scene.Machine.Disk, $"queen-{scene.Machine.Number}"), recursive: true);
+        Directory.Delete(Path.Combine(scene.Machine.QueenDisk, $"queen-{scene.Machine.Number}"), recursive: true);
         return scene.LastAsync();
     });
 }

@@ -7,8 +7,8 @@ namespace Hive.EndToEnd.Outages.Suite;
 public sealed class Application(Rack rack) : IDisposable
 {
     public const int DatabaseMachine = 2;
-    public const string Web = "web", Job = "job", Db = "db";
-    private const int NodePort = 30_080, DatabasePort = 5432;
+    public const string Web = "web", Job = "job", Db = "db", Late = "late";
+    private const int NodePort = 30_080, LatePort = 30_081, DatabasePort = 5432;
     private static readonly (string App, int Count)[] Wanted = [(Web, 3), (Db, 1), ("files", 1), ("pinned", 1), ("patient", 1)];
     private readonly Caller _caller = new(rack.Site);
 
@@ -82,6 +82,26 @@ public sealed class Application(Rack rack) : IDisposable
         }
         return null;
     }
+
+    /// <summary>Null if the web tier and the late Deployment have all their pods, and these machines reach the late one.</summary>
+    public async Task<string?> WholeProblemAsync(IEnumerable<Machine> sound)
+    {
+        if (await rack.View.PodsAsync() is not { } pods) return "no queen lists the pods";
+        foreach (string app in (string[])[Web, Late])
+        {
+            int ready = pods.Count(pod => pod.App == app && pod.IsReady);
+            if (ready < Rack.Size) return $"{app} has {ready} of {Rack.Size} ready pods";
+        }
+        foreach (Machine machine in sound)
+        {
+            var port = new IPEndPoint(IPAddress.Parse(Site.Address(machine.Number)), LatePort);
+            if (!await ConnectsAsync(port)) return $"machine {machine.Number} does not reach the new pods";
+        }
+        return null;
+    }
+
+    public async Task ScaleLateAsync(int replicas) =>
+        (await rack.HiveAsync("scale", $"deployment/{Late}", "--replicas", $"{replicas}")).Must();
 
     /// <returns>The name of the pod that has answered.</returns>
     public Task<(bool Ok, string Text)> PageAsync(int machine) => _caller.AskAsync(Url(machine, ""));

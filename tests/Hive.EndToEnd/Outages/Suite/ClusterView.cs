@@ -46,12 +46,33 @@ public sealed class ClusterView : IDisposable
         [.. (item["status"]?["conditions"]?.AsArray() ?? []).Where(c => $"{c!["status"]}" == "True").Select(c => $"{c!["type"]}")];
 
     /// <summary>Null if the queen that was asked has not answered. The next call then asks another one.</summary>
-    public async Task<JsonNode?> GetAsync(string path)
+    public async Task<JsonNode?> GetAsync(string path) => await AskAsync(path) is (true, var text) ? JsonNode.Parse(text) : null;
+
+    /// <summary>Asks another queen than this machine's next.</summary>
+    public void Avoid(int machine) => _queen = machine % Rack.Size + 1;
+
+    /// <summary>An object exists while <paramref name="meanwhile"/> runs.</summary>
+    public async Task WithObjectAsync(string collection, string json, Func<Task> meanwhile, CancellationToken cancellation)
     {
-        int queen = _queen;
-        (bool ok, string text) = await _caller.AskAsync($"https://{Site.Address(queen)}:{Rack.ApiPort}{path}");
-        if (!ok) _queen = queen % Rack.Size + 1;
-        return ok ? JsonNode.Parse(text) : null;
+        static string? Problem((bool Ok, string Text) answer, string done) =>
+            answer.Ok || answer.Text.Contains(done, StringComparison.Ordinal) ? null : answer.Text;
+        string path = $"{collection}/{JsonNode.Parse(json)!["metadata"]!["name"]}";
+        await Wait.UntilAsync(async () => Problem(await AskAsync(collection, json), "AlreadyExists"), cancellation);
+        await meanwhile();
+        await Wait.UntilAsync(async () => Problem(await AskAsync(path, null, HttpMethod.Delete), "NotFound"), cancellation);
+    }
+
+    /// <summary>Null if this machine's queen leads. Otherwise it asks the leader to hand over.</summary>
+    public async Task<string?> MoveLeaderAsync(int machine)
+    {
+        int? leader = await LeaderAsync();
+        if (leader == machine) return null;
+        if (leader is not null && await AskStoreAsync(machine, "maintenance/status", "{}") is (true, var status))
+        {
+            string request = $$"""{"targetID": "{{JsonNode.Parse(status)!["header"]!["member_id"]}}"}""";
+            await AskStoreAsync(leader.Value, "maintenance/transfer-leadership", request);
+        }
+        return $"queen-{machine} does not lead";
     }
 
     /// <inheritdoc cref="GetAsync"/>
@@ -97,6 +118,14 @@ public sealed class ClusterView : IDisposable
     public void Dispose() => _caller.Dispose();
 
     private static JsonNode[]? Items(JsonNode? list) => list?["items"]!.AsArray().OfType<JsonNode>().ToArray();
+
+    private async Task<(bool Ok, string Text)> AskAsync(string path, string? post = null, HttpMethod? method = null)
+    {
+        int queen = _queen;
+        (bool ok, string text) = await _caller.AskAsync($"https://{Site.Address(queen)}:{Rack.ApiPort}{path}", post, method);
+        if (!ok) Avoid(queen);
+        return (ok, text);
+    }
 
     private Task<(bool Ok, string Text)> AskStoreAsync(int machine, string method, string request) =>
         _caller.AskAsync($"https://{Site.Address(machine)}:{Rack.EtcdPort}/v3/{method}", request);

@@ -44,8 +44,15 @@ internal static class Engines
         }
     }
 
-    /// <summary>The shell command that gives a machine the image that the script <c>image</c> has made in a folder.</summary>
-    public static string LoadImage(Machine machine, Runtime runtime, string folder) => runtime switch
+    /// <summary>Gives a machine the image that the script <c>image</c> has made in a folder.</summary>
+    public static async Task LoadImageAsync(Machine machine, Runtime runtime, string folder)
+    {
+        string socket = runtime == Runtime.Docker ? "/run/docker.sock" : "/run/containerd/containerd.sock";
+        await Poll.UntilAsync(() => runtime == Runtime.Process || File.Exists(machine.Root + socket), "the engine listens");
+        (await machine.RunAsync($"{LoadImage(machine, runtime, folder)}; sync -f {machine.Disk} {machine.QueenDisk}")).Must();
+    }
+
+    private static string LoadImage(Machine machine, Runtime runtime, string folder) => runtime switch
     {
         Runtime.Docker => $"docker load --input {folder}/image.tar",
         Runtime.Containerd => $"ctr --namespace k8s.io images import {folder}/image.tar",

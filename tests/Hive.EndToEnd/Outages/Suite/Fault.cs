@@ -19,10 +19,41 @@ public enum Trouble
     EngineFrozen,
     FirewallFlushed,
     DiskFull,
+
+    /// <summary>Each write waits until the trouble ends.</summary>
+    DiskStalled,
+
+    /// <summary>The file system refuses writes, as after an I/O error. It stays so until the machine starts again.</summary>
+    DiskReadOnly,
+
+    /// <summary>The other machines cannot connect to it or its pods. Its own connections work.</summary>
+    InboundCut,
+
+    /// <summary>It cannot connect to the other machines. Their connections to it work.</summary>
+    OutboundCut,
+
+    /// <summary>A queen loses the port of its peers, and a drone the port of the API.</summary>
+    PortCut,
+
+    /// <summary>The process is stopped, while its kernel goes on accepting connections.</summary>
+    Paused,
+
+    /// <summary>Its systemd says that the machine is stopping.</summary>
+    ShuttingDown,
+    QueenStopped,
     ClockAhead,
 
     /// <summary>The clock shows a time before the certificates were issued.</summary>
     ClockBehind,
+}
+
+/// <summary>The services of a machine that a trouble of a disk, a port or a process hits.</summary>
+[Flags]
+public enum Parts
+{
+    Queen = 1,
+    Drone = 2,
+    Both = Queen | Drone,
 }
 
 /// <summary>A stretch of time. Its ends are readings of <see cref="Now"/>.</summary>
@@ -38,4 +69,4 @@ public readonly record struct Period(TimeSpan From, TimeSpan Until)
 }
 
 /// <summary>A trouble that a machine has had.</summary>
-public sealed record Fault(Trouble Trouble, int Machine, Period During);
+public sealed record Fault(Trouble Trouble, int Machine, Period During, Parts Parts = Parts.Both);

@@ -6,13 +6,14 @@ namespace Hive.EndToEnd.Outages.Suite;
 /// <summary>The arguments of <c>./test outages</c>.</summary>
 public sealed record Invocation
 {
-    private const string All = "all", Drawn = "random";
-    private static readonly string[] OfNamed = ["--seconds", "--machine"], OfDrawn = ["--minutes", "--seed", "--round"];
+    private const string All = "all", Drawn = "random", Pairs = "pairs", Table = "table";
+    private static readonly string[] OfNamed = ["--seconds", "--machine", "--role"], OfDrawn = ["--minutes", "--seed", "--round"];
 
     public static string Usage => $"""
-        usage: ./test outages SITUATION...|all [--seconds N] [--machine 1|2|3|leader]
-               ./test outages random [--minutes N] [--seed N] [--round N]
-        Both take --runtime process|docker|containerd, and --program FILE to test another hive than this build.
+        usage: ./test outages SITUATION...|all [--seconds N] [--machine 1|2|3|leader] [--role leader|follower|drone]
+               ./test outages table [--seconds N] [--role leader|follower|drone]
+               ./test outages random|pairs [--minutes N] [--seed N] [--round N]
+        All take --runtime process|docker|containerd, and --program FILE to test another hive than this build.
 
         {string.Join('\n', Situation.All.Select(s => $"  {s.Name,-26}{s.UsualLength.TotalSeconds,3} s  {s.Description}"))}
         """;
@@ -35,7 +36,7 @@ public sealed record Invocation
     {
         string[] names = [.. words.TakeWhile(word => !word.StartsWith('-'))];
         if (names.Length == 0) throw new FormatException("name a situation");
-        string[] known = ["--runtime", "--program", .. names is [Drawn] ? OfDrawn : OfNamed];
+        string[] known = ["--runtime", "--program", .. names is [Drawn or Pairs] ? OfDrawn : OfNamed];
         var flags = new Dictionary<string, string>();
         foreach (string[] pair in words[names.Length..].Chunk(2))
         {
@@ -51,10 +52,10 @@ public sealed record Invocation
             Program = File.Exists(program) ? Path.GetFullPath(program) : throw new FormatException($"there is no program {program}"),
         };
         string common = $"--runtime {runtime}{(flags.ContainsKey("--program") ? $" --program {call.Program}" : "")}";
-        return names is [Drawn] ? call.WithDrawn(flags, common) : call.WithNamed(names, flags, common);
+        return names is [Drawn or Pairs] ? call.WithDrawn(names[0], flags, common) : call.WithNamed(names, flags, common);
     }
 
-    private Invocation WithDrawn(Dictionary<string, string> flags, string common)
+    private Invocation WithDrawn(string name, Dictionary<string, string> flags, string common)
     {
         const int UsualMinutes = 10;
         int seed = Number(flags, "--seed") ?? Random.Shared.Next(1, 1_000_000);
@@ -63,7 +64,8 @@ public sealed record Invocation
         {
             Seed = seed,
             Limit = TimeSpan.FromMinutes(Number(flags, "--minutes") ?? UsualMinutes),
-            Rounds = rounds.Select(round => (Plan.Draw(seed, round, Runtime), $"{Drawn} --seed {seed} --round {round} {common}")),
+            Rounds = rounds.Select(round =>
+                (Plan.Draw(seed, round, Runtime, name == Pairs), $"{name} --seed {seed} --round {round} {common}")),
         };
     }
 
@@ -72,14 +74,23 @@ public sealed record Invocation
         string place = flags.GetValueOrDefault("--machine", $"{Application.DatabaseMachine}");
         int machine = place == "leader" ? Plan.Leader : Number(flags, "--machine", Rack.Size) ?? Application.DatabaseMachine;
         TimeSpan? length = Number(flags, "--seconds") is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
-        IEnumerable<Situation> chosen = names is [All] ? Plan.Possible(Runtime) : names.Select(Find);
-        Act[] acts = [.. chosen.Select(situation => new Act(situation, machine, length ?? situation.UsualLength))];
+        IEnumerable<Situation> chosen = names is [All] ? Plan.Possible(Runtime) : names is [Table] ? Plan.Faults : names.Select(Find);
+        Role[] roles = flags.TryGetValue("--role", out string? named) ? [FindRole(named)] : names is [Table] ? Enum.GetValues<Role>() : [];
+        if (roles.Length > 0 && flags.ContainsKey("--machine")) throw new FormatException("a role decides about the machine");
+        Act[] acts = roles.Length == 0
+            ? [.. chosen.Select(situation => new Act(situation, machine, length ?? situation.UsualLength))]
+            : [.. chosen.SelectMany(situation => roles.Select(role => Act.Against(role, situation, length ?? situation.UsualLength)))];
+        string Target(Act act) => act.Role is { } role ? $"--role {Roles.Name(role)}" : $"--machine {place}";
         return this with
         {
             Rounds = acts.Select(act =>
-                ((Act[])[act], $"{act.Situation.Name} --seconds {act.Length.TotalSeconds} --machine {place} {common}")),
+                ((Act[])[act], $"{act.Situation.Name} --seconds {act.Length.TotalSeconds} {Target(act)} {common}")),
         };
     }
+
+    private static Role FindRole(string name) => Enum.GetValues<Role>().Where(role => Roles.Name(role) == name).ToArray() is [var found]
+        ? found
+        : throw new FormatException($"there is no role \"{name}\"");
 
     private Situation Find(string name) => Plan.Possible(Runtime).FirstOrDefault(situation => situation.Name == name)
         ?? throw new FormatException(Situation.All.Any(situation => situation.Name == name)

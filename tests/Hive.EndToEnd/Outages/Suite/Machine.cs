@@ -12,33 +12,49 @@ namespace Hive.EndToEnd.Outages.Suite;
 public sealed class Machine : IAsyncDisposable
 {
     public const string Queen = "queen", Drone = "drone", Engine = "engine";
-    private const int DiskMebibytes = 512;
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly List<Trouble> _troubles = [Trouble.PowerOff];
+    private readonly List<(Trouble Trouble, Parts Parts)> _troubles = [(Trouble.PowerOff, Parts.Both)];
+    private readonly Dictionary<Parts, Disk> _disks;
     private readonly Site _site;
     private readonly string _folder, _logs;
-    private readonly Action<Trouble, Period?> _tell;
+    private readonly Action<Trouble, Parts, Period?> _tell;
     private readonly FalseClock _clock;
     private Process? _boot;
 
     /// <param name="tell">Called when a trouble begins, and with its period when it has ended.</param>
-    public Machine(Site site, int number, string folder, string logs, Action<Trouble, Period?> tell)
+    public Machine(Site site, int number, string folder, string logs, Action<Trouble, Parts, Period?> tell)
     {
         (_site, Number, _folder, _logs, _tell) = (site, number, folder, logs, tell);
-        foreach (string part in (string[])["disk", "services", "held"]) Directory.CreateDirectory(Path.Combine(folder, part));
+        foreach (string part in (string[])["images", "services", "held"]) Directory.CreateDirectory(Path.Combine(folder, part));
         _clock = new FalseClock(Path.Combine(folder, "clock"));
+        _disks = new()
+        {
+            [Parts.Queen] = new(QueenDisk, Path.Combine(Images, Queen)),
+            [Parts.Drone] = new(Disk, Path.Combine(Images, Drone)),
+        };
     }
 
     public int Number { get; }
 
     public string Node => SiteCluster.Drone(Number);
 
+    /// <summary>The disk of the drone, the engine and the volumes.</summary>
     public string Disk => Path.Combine(_folder, "disk");
 
-    private string Ballast => Path.Combine(Disk, "ballast");
+    public string QueenDisk => Path.Combine(_folder, "queen-disk");
 
-    public async Task MountDiskAsync() =>
-        (await Tool.RunAsync("mount", ["-t", "tmpfs", "-o", $"size={DiskMebibytes}m", "tmpfs", Disk])).Must();
+    /// <summary>The root folder of the running machine, as this process sees it.</summary>
+    public string Root => $"/proc/{File.ReadAllText(Path.Combine(_folder, "init")).Trim()}/root";
+
+    private string Images => Path.Combine(_folder, "images");
+
+    public async Task MountDisksAsync()
+    {
+        (await Tool.RunAsync("mount", ["-t", "tmpfs", "tmpfs", Images])).Must();
+        foreach (Disk disk in _disks.Values) await disk.CreateAsync();
+    }
+
+    public Task CopyDiskAsync(Parts part, Machine to) => InTurnAsync(() => _disks[part].CopyToAsync(to._disks[part]));
 
     /// <summary>Adds a service, which starts with the machine. Programs in Go do not notice the machine's clock.</summary>
     public void Install(string service, params string[] command)
@@ -49,22 +65,22 @@ public sealed class Machine : IAsyncDisposable
     }
 
     /// <summary>Switches the machine on for the first time.</summary>
-    public Task StartAsync() => ChangeAsync(Trouble.PowerOff, begins: false);
+    public Task StartAsync() => ChangeAsync(Trouble.PowerOff, Parts.Both, begins: false);
 
     /// <summary>Has a trouble while <paramref name="meanwhile"/> runs.</summary>
-    public async Task SufferAsync(Trouble trouble, Func<Task> meanwhile)
+    public async Task SufferAsync(Trouble trouble, Func<Task> meanwhile, Parts parts = Parts.Both)
     {
         TimeSpan from = Period.Now;
-        _tell(trouble, null);
-        await ChangeAsync(trouble, begins: true);
+        _tell(trouble, parts, null);
+        await ChangeAsync(trouble, parts, begins: true);
         try
         {
             await meanwhile();
         }
         finally
         {
-            await ChangeAsync(trouble, begins: false);
-            _tell(trouble, Period.Since(from));
+            await ChangeAsync(trouble, parts, begins: false);
+            _tell(trouble, parts, Period.Since(from));
         }
     }
 
@@ -89,20 +105,40 @@ public sealed class Machine : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await SwitchOffAsync();
-        await Tool.RunAsync("umount", ["-l", Disk]);
+        foreach (Disk disk in _disks.Values) await disk.RemoveAsync();
+        await Tool.RunAsync("umount", ["-l", Images]);
         _turn.Dispose();
     }
 
-    private bool Has(params Trouble[] troubles) => _troubles.Any(troubles.Contains);
+    private bool Has(params Trouble[] troubles) => _troubles.Any(had => troubles.Contains(had.Trouble));
 
-    private async Task ChangeAsync(Trouble trouble, bool begins)
+    private bool HasAt(Trouble trouble, Parts parts) => _troubles.Any(had => had.Trouble == trouble && (had.Parts & parts) != 0);
+
+    private async Task ChangeAsync(Trouble trouble, Parts parts, bool begins)
+    {
+        await InTurnAsync(() =>
+        {
+            if (begins) _troubles.Add((trouble, parts));
+            else _troubles.Remove((trouble, parts));
+            return ApplyAsync(trouble);
+        });
+        // A service may end only after another trouble has, so this waits outside the turn.
+        string? ended = trouble switch
+        {
+            Trouble.QueenKilled or Trouble.QueenStopped => Queen,
+            Trouble.DroneKilled or Trouble.DroneStopped => Drone,
+            Trouble.EngineKilled => Engine,
+            _ => null,
+        };
+        if (begins && ended is not null) await Poll.UntilAsync(() => !IsRunning(ended), $"the {ended} has ended");
+    }
+
+    private async Task InTurnAsync(Func<Task> change)
     {
         await _turn.WaitAsync();
         try
         {
-            if (begins) _troubles.Add(trouble);
-            else _troubles.Remove(trouble);
-            await ApplyAsync(trouble);
+            await change();
         }
         finally
         {
@@ -126,8 +162,8 @@ public sealed class Machine : IAsyncDisposable
             case Trouble.LinkDown:
                 await _site.RunAsync(Number, $"ip link set eth0 {(Has(trouble) ? "down" : "up")}");
                 break;
-            case Trouble.QueenKilled:
-                await HoldAsync(Queen, Has(trouble), "KILL");
+            case Trouble.QueenKilled or Trouble.QueenStopped:
+                await HoldAsync(Queen, Has(Trouble.QueenKilled, Trouble.QueenStopped), Has(Trouble.QueenKilled) ? "KILL" : "TERM");
                 break;
             case Trouble.DroneKilled or Trouble.DroneStopped:
                 await HoldAsync(Drone, Has(Trouble.DroneKilled, Trouble.DroneStopped), Has(Trouble.DroneKilled) ? "KILL" : "TERM");
@@ -141,11 +177,22 @@ public sealed class Machine : IAsyncDisposable
             case Trouble.FirewallFlushed when Has(trouble):
                 await _site.RunAsync(Number, "nft flush ruleset");
                 break;
-            case Trouble.DiskFull:
-                // dd fails when the disk is full.
-                string[] filling = ["if=/dev/zero", $"of={Ballast}", "bs=1M", $"count={DiskMebibytes}", "oflag=append", "conv=notrunc"];
-                if (Has(trouble)) await Tool.RunAsync("dd", filling);
-                else File.Delete(Ballast);
+            case Trouble.DiskFull or Trouble.DiskStalled or Trouble.DiskReadOnly:
+                foreach ((Parts part, Disk disk) in _disks)
+                {
+                    await disk.SetAsync(HasAt(Trouble.DiskStalled, part), HasAt(Trouble.DiskReadOnly, part), HasAt(Trouble.DiskFull, part));
+                }
+                break;
+            case Trouble.InboundCut or Trouble.OutboundCut or Trouble.PortCut:
+                await _site.RunAsync(Number, CutLinks.Command(HasAt));
+                break;
+            case Trouble.Paused:
+                await SignalAsync(Queen, HasAt(trouble, Parts.Queen) ? "STOP" : "CONT");
+                await SignalAsync(Drone, HasAt(trouble, Parts.Drone) ? "STOP" : "CONT");
+                break;
+            case Trouble.ShuttingDown when Has(trouble) && _boot is not null:
+                (await RunAsync("mkdir -p /run/systemd/system /run/bin; cd /run/bin; "
+                    + @"printf '#!/bin/sh\necho stopping\n' >systemctl; chmod +x systemctl")).Must();
                 break;
             case Trouble.ClockAhead or Trouble.ClockBehind:
                 _clock.Set(TimeSpan.FromHours(Has(Trouble.ClockBehind) ? -48 : Has(Trouble.ClockAhead) ? 2 : 0));
@@ -165,12 +212,9 @@ public sealed class Machine : IAsyncDisposable
         }
         await File.WriteAllTextAsync(mark, "");
         await SignalAsync(service, signal);
-        await Poll.UntilAsync(() => _boot is null || !File.Exists(ServiceFile(service)), $"the {service} has ended");
     }
 
-    /// <summary>The file with the process id of a running service, as this process sees it.</summary>
-    private string ServiceFile(string service) =>
-        $"/proc/{File.ReadAllText(Path.Combine(_folder, "init")).Trim()}/root/run/service-{service}";
+    private bool IsRunning(string service) => _boot is not null && File.Exists($"{Root}/run/service-{service}");
 
     /// <summary>Does nothing if the service does not run. Its process id is valid only inside the machine.</summary>
     private Task SignalAsync(string service, string signal) =>
@@ -179,6 +223,8 @@ public sealed class Machine : IAsyncDisposable
     private async Task BootAsync()
     {
         if (_boot is not null) return;
+        foreach (Disk disk in _disks.Values) await disk.RepairAsync();
+        await ApplyAsync(Trouble.DiskStalled);
         _boot = Tool.Start(
             "nsenter", [$"--net={_site.Place(Number)}", Path.Combine(Rack.Files, "boot"), $"machine-{Number}", _folder, _logs]);
         if (await _boot.StandardOutput.ReadLineAsync() is not null) return;
@@ -190,12 +236,14 @@ public sealed class Machine : IAsyncDisposable
         await SwitchOffAsync();
         await _site.ResetAsync(Number);
         await ApplyAsync(Trouble.LinkDown);
+        await ApplyAsync(Trouble.PortCut);
     }
 
     private async Task SwitchOffAsync()
     {
+        _boot?.StandardInput.Close();
+        foreach (Disk disk in _disks.Values) await disk.ThawAsync();
         if (_boot is null) return;
-        _boot.StandardInput.Close();
         await _boot.WaitForExitAsync();
         _boot.Dispose();
         _boot = null;

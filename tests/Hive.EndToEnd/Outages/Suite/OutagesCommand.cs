@@ -10,6 +10,7 @@ internal sealed class OutagesCommand(Invocation call, string logs)
     private const int Misuse = 2, Interrupted = 130;
     private readonly Lock _output = new();
     private readonly List<string> _failed = [];
+    private readonly CostTable _table = new();
     private int _passed;
 
     public static async Task<int> Main(string[] arguments)
@@ -56,6 +57,7 @@ internal sealed class OutagesCommand(Invocation call, string logs)
                 if (!rounds.MoveNext()) break;
             }
         }
+        foreach (string line in _table.Lines()) Console.WriteLine(line);
         foreach (string repeat in _failed) Say($"to repeat a failure: ./test outages {repeat}");
         Say($"{(Period.Now - start).TotalMinutes:0.0} minutes");
         Console.WriteLine($"{_passed} passed, {_failed.Count} failed, 0 skipped");
@@ -66,6 +68,7 @@ internal sealed class OutagesCommand(Invocation call, string logs)
     {
         Say($"== round {_passed + _failed.Count + 1}: {string.Join<Act>(" + ", acts)}");
         string[] broken = await cluster.RunAsync(acts, cancellation);
+        if (acts is [{ Situation: MachineFault fault, Role: { } role }]) broken = [.. broken, .. _table.Add(fault, role, cluster.LastCost)];
         foreach (string promise in broken) Say($"   FAILED: {promise}");
         Say(broken.Length == 0 ? "   passed" : $"   to repeat it: ./test outages {repeat}");
         if (broken.Length == 0) _passed++;

@@ -3,7 +3,7 @@ using static Hive.EndToEnd.Outages.Suite.Trouble;
 namespace Hive.EndToEnd.Outages.Suite;
 
 /// <summary>Decides which harm the faults of a round explain. Any other harm breaks a promise of Hive. Pure.</summary>
-public sealed class Promises(IReadOnlyList<Fault> faults, Runtime runtime)
+public sealed class Promises(IReadOnlyList<Fault> suffered, Runtime runtime)
 {
     /// <summary>The time to react to the begin or the end of a fault. It is generous, because the test machine may be busy.</summary>
     public static readonly TimeSpan Reaction = TimeSpan.FromSeconds(20);
@@ -20,6 +20,9 @@ public sealed class Promises(IReadOnlyList<Fault> faults, Runtime runtime)
     private static readonly Trouble[] NotReady = [.. CutOff, .. NoDrone, .. NoEngine];
     private static readonly Trouble[] NeedStart = [PowerOff, QueenKilled, EngineKilled, DiskFull, .. NoDrone];
 
+    private readonly Fault[] _faults =
+        [.. suffered.SelectMany(fault => Equivalents(fault).Select(trouble => fault with { Trouble = trouble }))];
+
     public bool Allow(Harm harm) => harm.Kind switch
     {
         HarmKind.FailedPage => MayFailPage(harm),
@@ -28,6 +31,8 @@ public sealed class Promises(IReadOnlyList<Fault> faults, Runtime runtime)
         HarmKind.Restart => Has(harm, harm.Machine, [DiskFull, .. StopPods]),
         HarmKind.FailedJobPod => Has(harm, harm.Machine, StopPods) || MayEvict(harm),
         HarmKind.Replacement => MayEvict(harm),
+        HarmKind.Crash => Has(harm, harm.Machine, DiskReadOnly)
+            && harm.Detail.StartsWith($"its {Machine.Queen} ", StringComparison.Ordinal),
         _ => false,
     };
 
@@ -35,14 +40,30 @@ public sealed class Promises(IReadOnlyList<Fault> faults, Runtime runtime)
     public bool AllowUntil(Harm harm, TimeSpan healthy)
     {
         if (harm.Kind is not (HarmKind.FailedPage or HarmKind.FailedOrder)) return Allow(harm);
-        Fault[] lasting = [.. faults.Select(fault => fault with { During = fault.During with { Until = healthy } })];
+        Fault[] lasting = [.. suffered.Select(fault => fault with { During = fault.During with { Until = healthy } })];
         return harm.During.From <= healthy && new Promises(lasting, runtime).Allow(harm);
+    }
+
+    /// <summary>A part that half works excuses at most what its death does.</summary>
+    private static Trouble[] Equivalents(Fault fault)
+    {
+        Trouble[] At(Parts part, params Trouble[] troubles) => fault.Parts.HasFlag(part) ? troubles : [];
+        return fault.Trouble switch
+        {
+            DiskFull => [.. At(Parts.Queen, QueenKilled), .. At(Parts.Drone, DiskFull)],
+            DiskStalled or Paused or PortCut => [.. At(Parts.Queen, QueenKilled), .. At(Parts.Drone, DroneKilled)],
+            DiskReadOnly => [.. At(Parts.Queen, QueenKilled, DiskReadOnly), .. At(Parts.Drone, DroneKilled)],
+            InboundCut or OutboundCut => [Unplugged],
+            QueenStopped => [QueenKilled],
+            ShuttingDown => [ShuttingDown, PowerOff],
+            _ => [fault.Trouble],
+        };
     }
 
     /// <summary>Docker stops all containers when it starts after a crash.</summary>
     private Trouble[] StopPods => runtime == Runtime.Docker ? [PowerOff, EngineKilled] : [PowerOff];
 
-    private bool MayEvict(Harm harm) => Has(harm, harm.Machine, DiskFull)
+    private bool MayEvict(Harm harm) => Has(harm, harm.Machine, DiskFull, ShuttingDown)
         || Recent(harm, NotReady).Any(fault => fault.Machine == harm.Machine && fault.During.Until - fault.During.From > Toleration);
 
     private bool MayFailPage(Harm harm) =>
@@ -68,7 +89,7 @@ public sealed class Promises(IReadOnlyList<Fault> faults, Runtime runtime)
     private bool Has(Harm harm, int machine, params Trouble[] troubles) => Recent(harm, troubles).Any(fault => fault.Machine == machine);
 
     private IEnumerable<Fault> Recent(Harm harm, params Trouble[] troubles) =>
-        faults.Where(fault => troubles.Contains(fault.Trouble) && Effect(fault).Overlaps(harm.During));
+        _faults.Where(fault => troubles.Contains(fault.Trouble) && Effect(fault).Overlaps(harm.During));
 
     /// <summary>A fault has effects until the machine's drone and engine have had time to repair them.</summary>
     private Period Effect(Fault fault)
@@ -76,7 +97,7 @@ public sealed class Promises(IReadOnlyList<Fault> faults, Runtime runtime)
         Period effect = WithRecovery(fault);
         if (fault.Trouble is not (PowerOff or LinkDown or FirewallFlushed or EngineKilled)) return effect;
         Trouble[] delays = fault.Trouble is PowerOff or EngineKilled ? [.. NoDrone, .. NoEngine, DiskFull] : NoDrone;
-        foreach (Fault delay in faults.Where(other => other.Machine == fault.Machine && delays.Contains(other.Trouble))
+        foreach (Fault delay in _faults.Where(other => other.Machine == fault.Machine && delays.Contains(other.Trouble))
             .OrderBy(other => other.During.From))
         {
             Period later = WithRecovery(delay);

@@ -12,7 +12,10 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
 /// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
 public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDisposable
 {
-    public const int Size = 3, ApiPort = 6443, EtcdPort = 2379;
+    public const int Size = 3, ApiPort = 6443, EtcdPort = 2379, PeerPort = 2380;
+
+    /// <summary>The place of a machine that is a copy of another.</summary>
+    public const int Spare = Size + 1;
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-outages-").FullName;
     private readonly List<Machine> _machines = [];
     private readonly List<Fault> _faults = [];
@@ -36,8 +39,8 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     /// <summary>Returns when the drones are starting.</summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
-        Needs.Installed("/bin/busybox", "kubectl", "nft", FalseClock.FindLibrary() ?? "libfaketime");
-        Site = await Site.StartAsync(machines: Size);
+        Needs.Installed("/bin/busybox", "kubectl", "nft", "mkfs.ext4", FalseClock.FindLibrary() ?? "libfaketime");
+        Site = await Site.StartAsync(machines: Spare);
         Directory.CreateDirectory(options.Logs);
         string first = Directory.CreateDirectory(Path.GetDirectoryName(Profile)!).FullName;
         await File.WriteAllTextAsync(Path.Combine(first, "cluster.json"), Describe().ToJsonString(), cancellation);
@@ -48,7 +51,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         await AllSufferAsync(Trouble.DroneKilled, async () =>
         {
             await Task.WhenAll(_machines.Select(machine => machine.StartAsync()));
-            await Task.WhenAll(_machines.Select(machine => Rerun.ProgramUntilAsync(() => LoadImageAsync(machine), cancellation)));
+            await Task.WhenAll(_machines.Select(machine => Engines.LoadImageAsync(machine, options.Runtime, Image)));
             await Wait.UntilAsync(View.QueensProblemAsync, cancellation);
             foreach ((string name, string value) in options.Settings) (await HiveAsync("config", "set", name, value)).Must();
         });
@@ -81,6 +84,33 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         }
     }
 
+    /// <summary>Copies a machine's queen or drone to another address, with the same paths and certificates, and starts it.</summary>
+    public async Task RunCopyAsync(Machine original, Parts parts, Func<Machine, Task> meanwhile)
+    {
+        string folder = Path.Combine(_folder, $"copy-{Guid.NewGuid():N}");
+        await Site.ResetAsync(Spare);
+        await using var copy = new Machine(Site, Spare, folder, options.Logs, (_, _, _) => { });
+        await copy.MountDisksAsync();
+        async Task CopyAsync(Parts part, string service, string from, string to)
+        {
+            if (!parts.HasFlag(part)) return;
+            await original.CopyDiskAsync(part, copy);
+            JsonObject cluster = Describe();
+            JsonNode members = cluster[service + "s"]!;
+            members[original.Number - 1] = JsonNode.Parse(members[original.Number - 1]!.ToJsonString()
+                .Replace(Site.Address(original.Number), Site.Address(Spare), StringComparison.Ordinal));
+            await File.WriteAllTextAsync(Path.Combine(to, "cluster.json"), cluster.ToJsonString());
+            copy.Install(service, ["sh", "-c", $"mount --bind '{to}' '{from}' && exec \"$@\"", "sh", .. Service(service, original, from)]);
+        }
+        await CopyAsync(Parts.Queen, Machine.Queen, original.QueenDisk, copy.QueenDisk);
+        await CopyAsync(Parts.Drone, Machine.Drone, original.Disk, copy.Disk);
+        Engines.Install(copy, options.Runtime);
+        await copy.StartAsync();
+        say($"a copy of machine {original.Number} runs");
+        await meanwhile(copy);
+        await Site.PlugAsync(Spare, isPlugged: false);
+    }
+
     /// <summary>The faults that have ended since the last call.</summary>
     public Fault[] TakeFaults()
     {
@@ -92,8 +122,8 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         }
     }
 
-    public Task<ToolResult> HiveAsync(params string[] arguments) =>
-        Tool.RunAsync("nsenter", [$"--net={Site.Place(Site.Client)}", options.Program, .. arguments, "--profile", Profile]);
+    public Task<ToolResult> HiveAsync(params string[] arguments) => Tool.RunAsync(
+        "nsenter", [$"--net={Site.Place(Site.Client)}", options.Program, .. arguments, "--profile", Profile], timeout: Promises.Start);
 
     public Task<ToolResult> KubectlAsync(string? input, params string[] arguments) => Tool.RunAsync("nsenter",
         [$"--net={Site.Place(Site.Client)}", "kubectl", "--kubeconfig", Path.Combine(_folder, "first", "kubeconfig"),
@@ -110,25 +140,25 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
 
     private async Task AddMachineAsync(int number, string firstFiles)
     {
-        var machine = new Machine(Site, number, Path.Combine(_folder, $"machine-{number}"), options.Logs, (trouble, during) =>
+        var machine = new Machine(Site, number, Path.Combine(_folder, $"machine-{number}"), options.Logs, (trouble, parts, during) =>
         {
             if (!_hasStarted) return;
-            say($"machine {number}: {trouble} {(during is null ? "begins" : "ends")}");
+            say($"machine {number}: {trouble}{(parts == Parts.Both ? "" : $" ({parts})")} {(during is null ? "begins" : "ends")}");
             if (during is null) return;
-            lock (_faults) _faults.Add(new Fault(trouble, number, during.Value));
+            lock (_faults) _faults.Add(new Fault(trouble, number, during.Value, parts));
         });
         _machines.Add(machine);
-        await machine.MountDiskAsync();
-        (await Tool.RunAsync("cp", ["-a", firstFiles + "/.", machine.Disk])).Must();
-        string file = Path.Combine(machine.Disk, "cluster.json");
-        machine.Install(Machine.Queen, options.Program, "queen", "--cluster", file, "--name", $"queen-{number}");
-        machine.Install(Machine.Drone, options.Program, "drone", "--cluster", file, "--name", machine.Node);
+        await machine.MountDisksAsync();
+        foreach ((string service, string disk) in new[] { (Machine.Queen, machine.QueenDisk), (Machine.Drone, machine.Disk) })
+        {
+            (await Tool.RunAsync("cp", ["-a", firstFiles + "/.", disk])).Must();
+            machine.Install(service, Service(service, machine, disk));
+        }
         Engines.Install(machine, options.Runtime);
     }
 
-    /// <returns>The problem, for example while the engine is starting.</returns>
-    private async Task<string?> LoadImageAsync(Machine machine) =>
-        await machine.RunAsync(Engines.LoadImage(machine, options.Runtime, Image)) is { ExitCode: not 0 } failed ? failed.All : null;
+    private string[] Service(string service, Machine machine, string disk) =>
+        [options.Program, service, "--cluster", Path.Combine(disk, "cluster.json"), "--name", $"{service}-{machine.Number}"];
 
     private JsonObject Describe() => new()
     {
@@ -137,7 +167,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         ["queens"] = ForEach((number, address) => new JsonObject
         {
             ["name"] = $"queen-{number}",
-            ["peer"] = $"{address}:2380",
+            ["peer"] = $"{address}:{PeerPort}",
             ["etcd"] = $"{address}:{EtcdPort}",
             ["api"] = $"{address}:{ApiPort}",
         }),

@@ -19,6 +19,9 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
     /// </summary>
     public bool IsIndependentOfSpeed { get; init; }
 
+    /// <summary>Null unless the last round had one <see cref="MachineFault"/>, and came to its end.</summary>
+    public Cost? LastCost { get; private set; }
+
     private Application Application => _application!;
 
     /// <summary>Starts the cluster first, if this is its first round.</summary>
@@ -26,6 +29,7 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
     public async Task<string[]> RunAsync(IReadOnlyList<Act> acts, CancellationToken cancellation)
     {
         string[] broken;
+        LastCost = null;
         try
         {
             if (_application is null) await StartAsync(cancellation);
@@ -55,6 +59,7 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
 
     private async Task<string[]> PlayAsync(IReadOnlyList<Act> acts, string job, CancellationToken cancellation)
     {
+        if (acts is [{ Role: { } role } only]) acts = [only with { Machine = await Roles.CastAsync(_rack, role, cancellation) }];
         PodState[] before = await Application.PrepareAsync(job, cancellation);
         string[] rowsBefore = await Application.RowsAsync(cancellation);
         int? leader = null;
@@ -63,13 +68,17 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
 
         TimeSpan start = Period.Now;
         await using var traffic = new Traffic(Application, job);
-        await Task.WhenAll(acts.Select(async act =>
+        Measurement?[] measured = await Task.WhenAll(acts.Select(async act =>
         {
             await Task.Delay(act.Delay, cancellation);
             Machine leading = _rack.Machines[leader!.Value - 1];
             Machine hit = act.Machine == Plan.Leader ? leading : _rack.Machines[act.Machine - 1];
-            await act.Situation.RunAsync(
-                new Scene(_rack, Application, traffic, hit, leading, act.Length, acts.Count == 1, say, cancellation));
+            var scene = new Scene(_rack, Application, traffic, hit, leading, act.Length, acts.Count == 1, say, cancellation)
+            {
+                Parts = act.Parts,
+            };
+            await act.Situation.RunAsync(scene);
+            return scene.Measurement;
         }));
         TimeSpan end = Period.Now, recovery = await RecoverAsync(cancellation);
         await traffic.StopAsync();
@@ -82,6 +91,8 @@ public sealed class Rounds(RackOptions options, Action<string> say) : IAsyncDisp
             .. Changes(before, await Application.PodsAsync(cancellation), round),
             .. Losses(rowsBefore, await Application.RowsAsync(cancellation), round),
         ];
+        if (measured is [{ } one]) LastCost = Cost.Of(one, harms);
+        if (LastCost is { } cost) say($"whole after {cost.Whole.TotalSeconds:0.0} s; the command took {cost.Command.TotalSeconds:0.0} s");
         await Application.FinishAsync(job, cancellation);
         await Wait.UntilAsync(_rack.View.StatesProblemAsync, cancellation);
 

@@ -8,16 +8,40 @@ public sealed record Scene(
     Rack Rack, Application Application, Traffic Traffic, Machine Machine, Machine Leader, TimeSpan Length, bool IsAlone, Action<string> Say,
     CancellationToken Cancellation)
 {
+    public Parts Parts { get; init; } = Parts.Both;
+
+    /// <summary>Set by a <see cref="MachineFault"/> that runs alone.</summary>
+    public Measurement? Measurement { get; set; }
+
     public Machine[] Others => [.. Rack.Machines.Where(other => other != Machine)];
 
     /// <summary>Lets the situation's length pass.</summary>
     public Task LastAsync() => Task.Delay(Length, Cancellation);
 
-    public Task PauseAsync(int seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Cancellation);
+    public Task PauseAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Cancellation);
+
+    /// <summary>The machine has a trouble while <paramref name="meanwhile"/> runs.</summary>
+    public Task SufferAsync(Trouble trouble, Func<Task> meanwhile) => Machine.SufferAsync(trouble, meanwhile, Parts);
+
+    /// <summary>The machine has a trouble again and again while <paramref name="meanwhile"/> runs.</summary>
+    public async Task FlickerAsync(Trouble trouble, double secondsWith, double secondsWithout, Func<Task> meanwhile)
+    {
+        Task lasting = meanwhile();
+        while (!lasting.IsCompleted)
+        {
+            await SufferAsync(trouble, () => PauseAsync(secondsWith));
+            await PauseAsync(secondsWithout);
+        }
+        await lasting;
+    }
+
+    /// <summary>Stops the drone and then the queen in order, and keeps the machine off while <paramref name="meanwhile"/> runs.</summary>
+    public Task StopInOrderAsync(Func<Task> meanwhile) => Machine.SufferAsync(
+        Trouble.DroneStopped, () => Machine.SufferAsync(Trouble.QueenStopped, () => Machine.SufferAsync(Trouble.PowerOff, meanwhile)));
 
     /// <summary>Waits until there is no problem. Does nothing beside other situations, because they may prevent that.</summary>
-    public Task ExpectAsync(Func<Task<string?>> findProblem) =>
-        IsAlone ? Wait.UntilAsync(findProblem, Cancellation, Promises.Start * 2) : Task.CompletedTask;
+    public Task ExpectAsync(Func<Task<string?>> findProblem, TimeSpan after = default) =>
+        IsAlone ? Wait.UntilAsync(findProblem, Cancellation, after + Promises.Start * 2) : Task.CompletedTask;
 
     /// <summary>Expects that orders succeed at all machines.</summary>
     public Task ExpectServingAsync() => ExpectAsync(Application.ServingProblemAsync);

@@ -6,7 +6,7 @@ public abstract class Situation(string name, int seconds, string description)
 {
     public static IReadOnlyList<Situation> All { get; } =
     [
-        .. typeof(Situation).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Situation)))
+        .. typeof(Situation).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Situation)) && !type.IsAbstract)
             .Select(type => (Situation)Activator.CreateInstance(type)!).OrderBy(situation => situation.Name, StringComparer.Ordinal),
     ];
 
@@ -21,6 +21,6 @@ public abstract class Situation(string name, int seconds, string description)
     /// <summary>False if it may do lasting harm together with another situation.</summary>
     public virtual bool MayBeCombined => true;
 
-    /// <summary>Causes the troubles, and ends them. It gives the cluster no command.</summary>
+    /// <summary>Causes the troubles, and ends them. It gives the cluster no command that repairs anything.</summary>
     public abstract Task RunAsync(Scene scene);
 }

@@ -25,3 +25,25 @@ apiVersion: v1
 kind: Service
 metadata: {name: web}
 spec: {type: NodePort, selector: {app: web}, ports: [{port: 80, targetPort: 8080, nodePort: 30080}]}
+---
+# Gets its pods while a machine is in trouble, which shows whether changes still reach the other machines.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: late}
+spec:
+  replicas: 0
+  selector: {matchLabels: {app: late}}
+  template:
+    metadata: {labels: {app: late}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - {weight: 100, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: late}}}}
+      containers: [{name: web, image: "local/shop:1", command: [shop, web]}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: late}
+spec: {type: NodePort, selector: {app: late}, ports: [{port: 80, targetPort: 8080, nodePort: 30081}]}

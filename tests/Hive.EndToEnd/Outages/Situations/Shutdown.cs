@@ -1,0 +1,10 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Outages.Situations;
+
+internal sealed class Shutdown() : MachineFault(
+    "shutdown", "a machine is shut down in order")
+{
+    protected override Task SufferAsync(Scene scene, Func<Task> meanwhile) =>
+        scene.SufferAsync(Trouble.ShuttingDown, () => scene.StopInOrderAsync(meanwhile));
+}

@@ -1,0 +1,9 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Outages.Situations;
+
+internal sealed class StalledDisk() : MachineFault(
+    "stalled-disk", "no write to the disk returns")
+{
+    protected override Task SufferAsync(Scene scene, Func<Task> meanwhile) => scene.SufferAsync(Trouble.DiskStalled, meanwhile);
+}
