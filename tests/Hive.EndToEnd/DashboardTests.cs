@@ -8,13 +8,15 @@ namespace Hive.EndToEnd;
 public sealed class DashboardTests
 {
     private const int Machines = 3;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+
+    /// <summary>The tour has hundreds of steps, and each has its own deadline.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
 
     [Fact]
     public async Task Pages_tell_the_truth_from_a_healthy_cluster_to_one_without_a_majority()
     {
         Needs.Root();
-        Needs.Installed("chromium", "kubectl", Path.Combine(Tool.Installed, "node_modules", "playwright-core"));
+        Needs.Installed("chromium-headless-shell", "gcc", "kubectl", Path.Combine(Tool.Installed, "node_modules", "playwright-core"));
         string clients = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Clients");
         string pictures = Directory.CreateDirectory(Path.Combine(Tool.Repository, "artifacts", "dashboard")).FullName;
         await using Site site = await Site.StartAsync(machines: Machines);

@@ -88,23 +88,15 @@ public sealed class ForecastTests(ForecastTests.World world) : IClassFixture<For
     [Fact]
     public async Task Every_dashboard_page_works_in_a_real_browser()
     {
-        Needs.Installed("chromium", Path.Combine(Tool.Installed, "node_modules", "playwright-core"));
+        Needs.Installed("chromium-headless-shell", "gcc", Path.Combine(Tool.Installed, "node_modules", "playwright-core"));
         string pictures = Path.Combine(Tool.Repository, "artifacts", "dashboard");
         Directory.CreateDirectory(pictures);
         var environment = new Dictionary<string, string> { ["NODE_PATH"] = Path.Combine(Tool.Installed, "node_modules") };
         string viewer =
             (await Tool.RunAsync("kubectl", ["--kubeconfig", world.Cluster.Kubeconfig, "create", "token", "viewer"])).Must().Output.Trim();
-        ToolResult result;
-        int visits = 0;
-        // The browser cancels page loads when the network of the machine changes, and other tests create networks at the same
-        // time.
-        do
-        {
-            string link = (await world.Cluster.HiveAsync("ui")).Output.Trim();
-            result = await Tool.RunAsync("node", [Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Clients", "dashboard.js"), link,
-                pictures, viewer], environment);
-        }
-        while (result.All.Contains("ERR_NETWORK_CHANGED", StringComparison.Ordinal) && ++visits < 20);
+        string link = (await world.Cluster.HiveAsync("ui")).Output.Trim();
+        string script = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Clients", "dashboard.js");
+        ToolResult result = await Tool.RunAsync("node", [script, link, pictures, viewer], environment);
         Assert.True(result.ExitCode == 0 && result.Output.EndsWith("ok\n", StringComparison.Ordinal), result.All);
     }
 }

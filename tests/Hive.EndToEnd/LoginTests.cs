@@ -41,7 +41,8 @@ public sealed class LoginTests : IAsyncLifetime
     [Fact]
     public async Task Person_logs_in_at_a_real_provider_with_kubectl_hive_and_the_dashboard()
     {
-        Needs.Installed("chromium", "curl", Path.Combine(Modules, "oidc-provider"), Path.Combine(Modules, "playwright-core"));
+        Needs.Installed("chromium-headless-shell", "gcc", "curl",
+            Path.Combine(Modules, "oidc-provider"), Path.Combine(Modules, "playwright-core"));
         (await _cluster.HiveAsync("kubeconfig", "--oidc")).MustFail("no login provider");
         await using Running provider = await StartProviderAsync();
         ProgramFile.Write(InFolder("home/browser"), Encoding.UTF8.GetBytes("#!/bin/sh\nexec curl -skL --noproxy '*' -b '' \"$1\"\n"));
@@ -65,12 +66,7 @@ public sealed class LoginTests : IAsyncLifetime
         Assert.Contains("Log in at", anew.Error, StringComparison.Ordinal);
 
         string pictures = Directory.CreateDirectory(Path.Combine(Tool.Repository, "artifacts", "dashboard")).FullName;
-        ToolResult visit;
-        int visits = 0;
-        // The browser cancels page loads when a network of the machine changes.
-        do visit = await Tool.RunAsync("node", [Script("login.js"), Dashboard, $"{pictures}/dashboard-login.png"], Shell);
-        while (visit.ExitCode != 0 && visit.All.Contains("ERR_NETWORK_CHANGED", StringComparison.Ordinal) && ++visits < 5);
-        visit.Must();
+        (await Tool.RunAsync("node", [Script("login.js"), Dashboard, $"{pictures}/dashboard-login.png"], Shell)).Must();
     }
 
     [Fact]

@@ -3,16 +3,24 @@
 const assert = require('node:assert/strict');
 const { execFileSync, spawnSync } = require('node:child_process');
 const { writeFileSync } = require('node:fs');
-const { chromium } = require('playwright-core');
+const { launch } = require('./browser');
 
 const [program, folder, pictures, ...queens] = process.argv.slice(2);
 const WIDE = { width: 1280, height: 800 }, NARROW = { width: 390, height: 800 };
 const ADMIN = ['--profile', `${folder}/client.json`], DEPLOYER = ['--kubeconfig', `${folder}/deployer.yaml`];
 const PATIENCE = 90000;
+const PROGRAM = { encoding: 'utf8', timeout: PATIENCE, killSignal: 'SIGKILL' };
 const problems = [];
-let browser, latest;
+let browser, latest, watchdog;
 
-const hive = (user, ...words) => spawnSync(program, [...words, ...user], { encoding: 'utf8' });
+/** Some calls of Playwright have no time-out. This ends a tour that stands still, and says where. */
+function progress(step) {
+  const stall = new Error(`the tour stands still after it began to wait for ${step}, at second ${Math.round(process.uptime())}`);
+  clearTimeout(watchdog);
+  watchdog = setTimeout(() => { throw stall; }, 3 * PATIENCE).unref();
+}
+
+const hive = (user, ...words) => spawnSync(program, [...words, ...user], PROGRAM);
 
 function must(user, ...words) {
   const { status, stdout, stderr } = hive(user, ...words);
@@ -30,7 +38,7 @@ function statusBecomes(user, pattern) {
 }
 
 const kubectl = (...words) =>
-  execFileSync('kubectl', ['--kubeconfig', `${folder}/kubeconfig`, '--cache-dir', folder, '-n', 'shop', ...words], { encoding: 'utf8' });
+  execFileSync('kubectl', ['--kubeconfig', `${folder}/kubeconfig`, '--cache-dir', folder, '-n', 'shop', ...words], PROGRAM);
 
 /** Each page, and a text that it has when it is complete. */
 const PAGES = [
@@ -59,6 +67,7 @@ class Visitor {
   /** Waits for an element with all the texts. */
   async sees(selector, ...texts) {
     latest = this.page;
+    progress(`${selector} with ${texts}`);
     await texts.reduce((found, hasText) => found.filter({ hasText }), this.page.locator(selector)).first().waitFor();
   }
 
@@ -207,7 +216,7 @@ async function withFewRights(deployer) {
 }
 
 async function broken(admin, deployer) {
-  execFileSync('kubectl', [...DEPLOYER, '--cache-dir', folder, 'set', 'env', 'deployment/api', '-c', 'api', 'DATABASE=postgres']);
+  execFileSync('kubectl', [...DEPLOYER, '--cache-dir', folder, 'set', 'env', 'deployment/api', '-c', 'api', 'DATABASE=postgres'], PROGRAM);
   for (const visitor of [admin, deployer]) {
     await visitor.open('#/');
     await visitor.sees('.diagnosis:has(.undo)', 'shop/api', 'deployer');
@@ -311,9 +320,8 @@ async function losingQueens(first) {
 }
 
 async function main() {
-  const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim();
-  browser = await chromium.launch({ executablePath,
-    args: ['--disable-gpu', '--disable-background-networking', '--disable-component-update'] });
+  progress('the browser');
+  browser = await launch();
   try {
     writeFileSync(DEPLOYER[1], must(ADMIN, 'kubeconfig', '--user', 'deployer', '--role', 'edit', '-n', 'shop'));
     const admin = await Visitor.of(ADMIN);
@@ -327,8 +335,9 @@ async function main() {
     assert.deepEqual(problems, []);
     console.log('ok');
   } catch (problem) {
-    console.error(problem, problems, latest?.isClosed() === false ? await latest.locator('body').innerText() : '');
+    console.error(problem, problems);
     process.exitCode = 1;
+    if (latest?.isClosed() === false) console.error(await latest.locator('body').innerText());
   } finally {
     await browser.close();
   }

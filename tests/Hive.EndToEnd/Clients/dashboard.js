@@ -1,14 +1,12 @@
 // Opens each page of the dashboard as a person would, checks what must be there, and takes a picture of it.
 // Arguments: the link that `hive ui` prints, a folder for the pictures, and a token that may only view the namespace "default".
-const { chromium } = require('playwright-core');
-const { execFileSync } = require('node:child_process');
+const { launch } = require('./browser');
 
 const [link, folder, viewer] = process.argv.slice(2);
 const problems = [];
 
 async function main() {
-  const executablePath = execFileSync('sh', ['-c', 'command -v chromium || command -v chromium-browser || command -v google-chrome'], { encoding: 'utf8' }).trim();
-  const browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-background-networking', '--disable-sync', '--disable-component-update'] });
+  const browser = await launch();
   const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1180, height: 720 } });
   const page = await context.newPage();
   page.setDefaultTimeout(20000);

@@ -1,13 +1,11 @@
 // Logs in to the dashboard at the provider, as a person who may work only in the namespace "shop".
 // Arguments: the address of the dashboard, and a file for a picture.
-const { chromium } = require('playwright-core');
-const { execFileSync } = require('node:child_process');
+const { launch } = require('./browser');
 
 const [dashboard, picture] = process.argv.slice(2);
 
 async function main() {
-  const executablePath = execFileSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).trim();
-  const browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-background-networking', '--disable-component-update'] });
+  const browser = await launch();
   try {
     const page = await (await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1180, height: 400 } })).newPage();
     page.setDefaultTimeout(60000);

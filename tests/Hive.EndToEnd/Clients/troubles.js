@@ -1,7 +1,6 @@
 // Checks that the dashboard names the cause of each trouble, for an administrator and for a user with `edit`.
 // Arguments: the link that `hive ui` prints, and the user's token. Input: JSON with the patterns of the causes in each namespace.
-const { chromium } = require('playwright-core');
-const { execFileSync } = require('node:child_process');
+const { launch } = require('./browser');
 const { readFileSync } = require('node:fs');
 
 const [link, token] = process.argv.slice(2);
@@ -26,12 +25,7 @@ async function visitTab(page, who) {
 }
 
 async function main() {
-  const executablePath = execFileSync('sh', ['-c', 'command -v chromium || command -v chromium-browser || command -v google-chrome'],
-    { encoding: 'utf8' }).trim();
-  const browser = await chromium.launch({
-    executablePath,
-    args: ['--disable-gpu', '--disable-background-networking', '--disable-sync', '--disable-component-update'],
-  });
+  const browser = await launch();
   try {
     const open = async address => {
       const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();

@@ -203,13 +203,7 @@ public sealed class TroubleTests(ITestOutputHelper output)
         }
         var environment = new Dictionary<string, string> { ["NODE_PATH"] = Path.Combine(Tool.Installed, "node_modules") };
         string script = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Clients", "troubles.js");
-        ToolResult result;
-        int visits = 0;
-        // The browser cancels page loads when the network of the machine changes, as it does when a pod starts.
-        do result = await Tool.RunAsync("node", [script, (await HiveAsync(false, "ui")).Trim(), _token], environment,
-            causes.ToJsonString());
-        while (result.All.Contains("ERR_NETWORK_CHANGED", StringComparison.Ordinal) && ++visits < 20);
-        result.Must();
+        (await Tool.RunAsync("node", [script, (await HiveAsync(false, "ui")).Trim(), _token], environment, causes.ToJsonString())).Must();
     }
 
     private async Task UndoAllAsync(Trouble[] troubles, JsonObject[] ofAdmin, JsonObject[] ofEditor)
