@@ -116,6 +116,8 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
         Assert.EndsWith("1 would start, 1 would end, 0 would stay pending. Nothing was changed.", plan, StringComparison.Ordinal);
 
         (await world.Cluster.HiveAsync("apply", "-f", manifest)).Must();
+        await world.Cluster.Client.UntilSaysAsync($"{ClusterApi.Core}/pods/urgent", "nominatedNodeName");
+        await world.Cluster.Client.UntilSaysAsync($"{ClusterApi.Core}/pods/common", "deletionTimestamp");
         await TellsAsync("urgent",
             "pod/urgent waits: no node is suitable.|It starts on drone-2 when these pods of lower priority have ended: default/common.|drone-1 node(s) didn't match Pod's node affinity/selector|drone-2 Insufficient cpu");
         await TellsAsync("common", "It is being stopped. default-scheduler: preempting to accommodate a higher priority pod.",
@@ -158,13 +160,15 @@ public sealed partial class SituationTests(SituationTests.World world) : IClassF
         return await world.Cluster.HiveAsync("plan", "-n", space, "-f", manifest);
     }
 
-    /// <summary>Waits until <c>hive why</c> says this; lines are parted by bars.</summary>
-    private Task TellsAsync(string pod, string told, bool begins = true) => Rerun.ProgramUntilAsync(async () =>
+    /// <summary>Asserts what <c>hive why</c> says once the scheduler has decided. Lines are parted by bars.</summary>
+    private async Task TellsAsync(string pod, string told, bool begins = true)
     {
+        await world.Cluster.Client.UntilAsync(
+            $"{ClusterApi.Core}/pods/{pod}", found => found.Condition("PodScheduled") is not null, "the scheduler has decided");
         string said = await PlacementAsync(pod);
-        bool isTold = begins ? said == told : said.Contains(told, StringComparison.Ordinal);
-        return isTold ? null : $"hive why says\n{said}\nand not\n{told}";
-    });
+        if (begins) Assert.Equal(told, said);
+        else Assert.Contains(told, said, StringComparison.Ordinal);
+    }
 
     /// <summary>The scheduler's part of the answer. After a grace period, a diagnosis and an empty line stand before it.</summary>
     private async Task<string> PlacementAsync(string pod) =>

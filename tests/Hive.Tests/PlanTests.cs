@@ -82,20 +82,18 @@ public sealed class PlanTests(PlanTests.World world) : IClassFixture<PlanTests.W
     public async Task A_template_that_fails_now_goes_on_failing_on_another_node()
     {
         (await Cluster.KubectlAsync("create", "namespace", "stuck")).Must();
-        await Cluster.ApplyAsync("stuck", Deployment("bad", replicas: 1, image: "hive.io/host:1", container: "command: ['false'],"));
+        // Without a probe, the container would be ready for a moment at each restart.
+        const string Crashing = "command: ['false'], readinessProbe: {tcpSocket: {port: 80}, initialDelaySeconds: 600},";
+        await Cluster.ApplyAsync("stuck", Deployment("bad", replicas: 1, image: "hive.io/host:1", container: Crashing));
         JsonNode pods = await Cluster.Client.UntilAsync("/api/v1/namespaces/stuck/pods",
             list => list.Items().Any(pod => $"{pod.FirstContainer()?["state"]?["waiting"]?["reason"]}" == "CrashLoopBackOff"),
             "it crashes");
         string node = $"{pods.Items().Single()["spec"]!["nodeName"]}";
 
-        // The plan's verdict changes for the moment in which the container runs again.
-        await Rerun.ProgramUntilAsync(async () =>
-        {
-            ToolResult plan = await Cluster.HiveAsync("plan", "--lose-node", node, "-o", "json");
-            IEnumerable<string?> fates = JsonNode.Parse(plan.Output)!["pods"]!.AsArray()
-                .Where(pod => (string?)pod!["namespace"] == "stuck").Select(pod => (string?)pod!["fate"]);
-            return fates.SequenceEqual(["ends", "fails"]) ? null : $"the plan does not say that the next pod fails too: {plan.All}";
-        });
+        ToolResult plan = await Cluster.HiveAsync("plan", "--lose-node", node, "-o", "json");
+
+        Assert.Equal(["ends", "fails"], JsonNode.Parse(plan.Output)!["pods"]!.AsArray()
+            .Where(pod => (string?)pod!["namespace"] == "stuck").Select(pod => (string?)pod!["fate"]));
     }
 
     [Fact]

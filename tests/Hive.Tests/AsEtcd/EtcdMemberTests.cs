@@ -60,9 +60,14 @@ public sealed class EtcdMemberTests : IAsyncLifetime, IDisposable
 
         _running.Add(new Running(Tool.Start(_scratch["etcd"], Flags(1, "http"), variables)));
         await second.UntilAsync("/version", log: Logs);
-        // Only the attempt tells whether the leader takes the learner for in sync.
-        await Rerun.ProgramUntilAsync(async () =>
-            await first.RunAsync(["member", "promote", id]) is { ExitCode: not 0 } refused ? $"{refused.All}\n{Logs()}" : null);
+        // The learner gets the second write after the leader has its answer to the first.
+        foreach (string version in (string[])["2", "3"])
+        {
+            await first.MustAsync("put", "k", "v");
+            await second.UntilAsync("/v3/kv/range", new() { ["key"] = "aw==", ["serializable"] = true },
+                answer => $"{JsonNode.Parse(answer)!["kvs"]?[0]?["version"]}" == version, Logs);
+        }
+        await first.MustAsync("member", "promote", id);
         await _running[1].InterruptAsync();
         _running.Add(new Running(Tool.Start(_scratch["etcd"], Flags(1, "http"), variables)));
         await OnceServingAsync(second, "get", "k");
