@@ -16,10 +16,8 @@ internal sealed class ApiAddressKeeper(IQueen queen, SharedAddress? address, ILo
 {
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The former holder may answer ARP requests for some seconds, so a new one announces itself in each of its first turns.</summary>
-    private const int FirstTurns = 25, TurnsBetweenAnnouncements = 10;
-
-    private long _turnsHeld;
+    private readonly AnnouncementRhythm _rhythm = new(firstTurns: 25, turnsBetween: 10);
+    private bool _isHeld;
     private string? _lastProblem;
 
     /// <summary>Null if the cluster has no such address.</summary>
@@ -59,7 +57,7 @@ internal sealed class ApiAddressKeeper(IQueen queen, SharedAddress? address, ILo
         try
         {
             if (leads) Hold(shared);
-            else if (_turnsHeld > 0) Release(shared);
+            else if (_isHeld) Release(shared);
         }
         catch (IOException failure)
         {
@@ -71,14 +69,16 @@ internal sealed class ApiAddressKeeper(IQueen queen, SharedAddress? address, ILo
     private void Hold(SharedAddress shared)
     {
         shared.Hold();
-        if (_turnsHeld++ == 0) log.ApiAddressTaken(shared.Address);
-        if (_turnsHeld <= FirstTurns || _turnsHeld % TurnsBetweenAnnouncements == 0) shared.Announce();
+        if (!_isHeld) log.ApiAddressTaken(shared.Address);
+        _isHeld = true;
+        if (_rhythm.NextTurn()) shared.Announce();
     }
 
     private void Release(SharedAddress shared)
     {
         shared.Release();
-        (_turnsHeld, _lastProblem) = (0, null);
+        _rhythm.Restart();
+        (_isHeld, _lastProblem) = (false, null);
         log.ApiAddressReleased(shared.Address);
     }
 }

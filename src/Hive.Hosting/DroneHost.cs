@@ -81,6 +81,7 @@ internal sealed class DroneHost : IAsyncDisposable
                 Obstacle = network.Obstacle,
                 KnownServices = network.ServicesOf
             }, new HttpQueenLink(client, options.Clock, ownsClient: false), cancellation);
+            network.HasSession = () => drone.IsReady;
             var renewal = new CertificateRenewal(options.Certificate,
                 new DroneCertificate(ClusterCertificates.FolderOf(cluster), self.Name, client), TimeProvider.System,
                 options.Log.CertificateNotRenewed);

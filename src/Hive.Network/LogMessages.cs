@@ -96,4 +96,10 @@ internal static partial class LogMessages
     [LoggerMessage(Level = LogLevel.Error,
         Message = "DNS: the node's server cannot listen on {Address}, so pods cannot resolve names: {Problem}")]
     public static partial void DnsNotStarted(this ILogger log, string address, string problem);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Network: the drone cannot enlarge the conntrack table: {Problem}")]
+    public static partial void FlowTableSmall(this ILogger log, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Network: {Problem}")]
+    public static partial void FlowTableCrowded(this ILogger log, string problem);
 }

@@ -133,6 +133,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             pods is null
                 ? Task.CompletedTask
                 : RepeatAsync(PathWatch.RoundEvery, new PathWatch(pods, _nodes.All, options.Clock).ProbeAsync),
+            pods is null ? Task.CompletedTask : RepeatAsync(FlowGuard.RoundEvery, new FlowGuard(pods, _events, options.Log).LookAsync),
             RunAsync());
     }
 
@@ -141,6 +142,9 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// the runtime's own network.
     /// </summary>
     public IPodNetwork? Pods { get; }
+
+    /// <summary>Returns true while the queens count this node as alive.</summary>
+    public Func<bool> HasSession { get; set; } = () => false;
 
     /// <summary>
     /// The DNS server address for pods: that of the Service <c>kube-dns</c>. Null if pods cannot
@@ -284,6 +288,8 @@ public sealed class NodeNetwork : IAsyncDisposable
             if (await proxy.RepairAsync(cancellation) is { } problem) _options.Log.ProxyRefused(proxy.Name, problem);
         }
         if (_announcer?.Repair() is { } refused) _options.Log.AddressNotAnnounced(refused);
+        string? unsent = _announcer?.Repeat(HasSession(), AnnouncementRule.Candidates(_nodes.All()));
+        if (unsent is not null) _options.Log.AddressNotAnnounced(unsent);
         if (_options.Repairs.Take() is not { } restored) return;
         _options.Log.Repaired(restored);
         _events.Warn("NetworkRepaired", $"Restored what another program had removed or changed: {restored}");

@@ -121,11 +121,28 @@ public sealed class LoadBalancerTests
             Assert.Equal("a", Ask(machines[0]));
             Assert.Equal("", Announce(machines[2], 3));
             Assert.Equal("b", Ask(machines[0]));
+
+            // The first machine was cut off, and has kept the address.
+            Assert.Equal("", Announce(machines[1], 2));
+            Assert.Equal("b", Ask(machines[0]));
+            Assert.Equal("", Announce(machines[1], 2, hasSession: true));
+            Assert.Equal("a", Ask(machines[0]));
         }
         finally
         {
             foreach (string machine in machines) await Tool.RunAsync("ip", ["netns", "del", machine]);
         }
+    }
+
+    [Fact]
+    public void Address_is_announced_in_the_first_turns_after_a_change_and_then_regularly()
+    {
+        var rhythm = new Platform.AnnouncementRhythm(firstTurns: 2, turnsBetween: 4);
+        string Turns(int count) => string.Concat(Enumerable.Range(0, count).Select(_ => rhythm.NextTurn() ? 'x' : '.'));
+
+        Assert.Equal("xx.x...x.", Turns(9));
+        rhythm.Restart();
+        Assert.Equal("xx.", Turns(3));
     }
 
     /// <summary>Such a call has the load balancer's address as its source, so the answer is addressed to it.</summary>
@@ -178,10 +195,10 @@ public sealed class LoadBalancerTests
 
     private static async Task IpAsync(string arguments) => (await Tool.RunAsync("ip", arguments.Split(' '))).Must();
 
-    private static string Announce(string machine, int node) => Inside.Run($"/run/netns/{machine}", () =>
+    private static string Announce(string machine, int node, bool hasSession = false) => Inside.Run($"/run/netns/{machine}", () =>
     {
         using var announcer = new AddressAnnouncer(new NodeNames("test", machine), IPAddress.Parse($"10.217.6.{node}"));
-        return announcer.Apply([Address]) ?? "";
+        return announcer.Apply([Address]) ?? announcer.Repeat(hasSession, ["a", "b"]) ?? "";
     });
 
     private static string Ask(string machine) => Inside.Run($"/run/netns/{machine}", () =>

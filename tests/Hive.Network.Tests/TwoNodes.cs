@@ -142,7 +142,7 @@ internal sealed class TwoNodes : IAsyncDisposable
 
     private string Name(string place) => $"{_id}-{place}";
 
-    private string Place(string name) => $"/run/netns/{Name(name)}";
+    public string Place(string name) => $"/run/netns/{Name(name)}";
 
     private void Serve(Pod pod)
     {

@@ -59,7 +59,8 @@ internal sealed class DroneServer : IAsyncDisposable
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxRequestBodySize = DroneLimits.RequestBytes;
-            kestrel.Limits.MaxConcurrentConnections = kestrel.Limits.MaxConcurrentUpgradedConnections = DroneLimits.Connections;
+            kestrel.Limits.MaxConcurrentConnections = kestrel.Limits.MaxConcurrentUpgradedConnections =
+                Math.Min(DroneLimits.Connections, Platform.DescriptorBudget.Claim().Api / 2);
             kestrel.Listen(options.Listen, listen =>
             {
                 listen.Protocols = Microsoft.AspNetCore.Server.Kestrel.Core.HttpProtocols.Http1;

@@ -6,6 +6,7 @@ using Hive.Network.Feed;
 using Hive.Network.Ingresses.Guards;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -34,6 +35,8 @@ internal sealed class IngressProxy : IAsyncDisposable
         (_address, _ports, _certificates) = (address, ports, certificates);
         _routes = new RouteHandler(passwords, isLocal: IPAddress.IsLoopback(address));
     }
+
+    public ClientSockets Sockets { get; init; } = ClientSockets.OfProcess;
 
     /// <summary>The ports that are currently open.</summary>
     public ImmutableArray<int> Open => [.. _open.Keys];
@@ -98,6 +101,8 @@ internal sealed class IngressProxy : IAsyncDisposable
             kestrel.Listen(_address, port, listen =>
             {
                 listen.Protocols = isTls ? HttpProtocols.Http1AndHttp2 : HttpProtocols.Http1;
+                // One socket is the client's, and one leads to the pod.
+                listen.Use(next => connection => Sockets.TryRunAsync(2, () => next(connection)));
                 if (isTls)
                 {
                     listen.UseHttps(new TlsHandshakeCallbackOptions
@@ -109,9 +114,18 @@ internal sealed class IngressProxy : IAsyncDisposable
         });
         WebApplication server = builder.Build();
         var forwarder = server.Services.GetRequiredService<IHttpForwarder>();
-        server.Run(context => _routes.ServeAsync(
-            context, Volatile.Read(ref _table), forwarder, _open.ContainsKey(_ports.Https) ? _ports.Https : null));
+        server.Run(context => HttpProtocol.IsHttp2(context.Request.Protocol) ? ServeStreamAsync(context) : ServeAsync(context));
         return server;
+
+        Task ServeAsync(HttpContext context) =>
+            _routes.ServeAsync(context, Volatile.Read(ref _table), forwarder, _open.ContainsKey(_ports.Https) ? _ports.Https : null);
+
+        // Each stream of a connection may need its own socket to a pod.
+        async Task ServeStreamAsync(HttpContext context)
+        {
+            bool isServed = await Sockets.TryRunAsync(1, () => ServeAsync(context));
+            if (!isServed) context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        }
     }
 
     private SslServerAuthenticationOptions TlsFor(string host) => new()

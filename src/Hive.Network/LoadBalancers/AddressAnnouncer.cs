@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.NetworkInformation;
 using Hive.Network.Kernel;
+using Hive.Platform;
 using Hive.Platform.Netlink;
 
 namespace Hive.Network.LoadBalancers;
@@ -17,6 +18,8 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
     private const int LoopbackIndex = 1;
     private readonly NetlinkSocket _kernel = NetlinkSocket.Open();
     private readonly Lock _gate = new();
+    private readonly AnnouncementRhythm _rhythm = new(firstTurns: 5, turnsBetween: 5);
+    private HashSet<string> _candidates = [];
     private ImmutableArray<IPAddress> _wanted = [];
 
     /// <summary>Answers for exactly these addresses. Returns null, or what failed and why.</summary>
@@ -35,6 +38,30 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
         lock (_gate) return _wanted.IsEmpty ? null : Write(_wanted, isRepair: true);
     }
 
+    /// <summary>Announces the addresses again, if that is due in this turn. Returns null, or what failed and why.</summary>
+    /// <param name="hasSession">Without a session the node is silent, because another node may have taken over.</param>
+    /// <param name="candidates">The nodes that may hold addresses.</param>
+    public string? Repeat(bool hasSession, IEnumerable<string> candidates)
+    {
+        lock (_gate)
+        {
+            if (_wanted.IsEmpty) return null;
+            HashSet<string> present = [.. candidates];
+            if (!hasSession || !present.SetEquals(_candidates)) _rhythm.Restart();
+            _candidates = present;
+            if (!hasSession || !_rhythm.NextTurn()) return null;
+            try
+            {
+                Tell(_wanted);
+                return null;
+            }
+            catch (IOException failure)
+            {
+                return failure.Message;
+            }
+        }
+    }
+
     private string? Write(ImmutableArray<IPAddress> wanted, bool isRepair)
     {
         try
@@ -45,7 +72,8 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
             foreach (IPAddress taken in wanted.Except(present))
             {
                 _kernel.Send(RouteRequests.AddAddress(LoopbackIndex, taken, names.BalancerLabel));
-                Tell(taken);
+                _rhythm.Restart();
+                Tell([taken]);
                 if (isRepair) repairs?.Add($"the address {taken}");
             }
             return null;
@@ -59,20 +87,20 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
     public void Dispose() => _kernel.Dispose();
 
     /// <summary>
-    /// Announces an address on the segment of the node's own address and on each segment to which
+    /// Announces each address on the segment of the node's own address and on each segment to which
     /// the address belongs.
     /// </summary>
-    private void Tell(IPAddress address)
+    private void Tell(ImmutableArray<IPAddress> addresses)
     {
         foreach (NetworkInterface card in NetworkInterface.GetAllNetworkInterfaces())
         {
             UnicastIPAddressInformation[] own = [.. card.GetIPProperties().UnicastAddresses.Where(
                 a => a.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork && !IPAddress.IsLoopback(a.Address))];
-            if (card.GetPhysicalAddress().GetAddressBytes().Length != 6 || !own.Any(a => a.Address.Equals(node) || IsOnSegment(a, address)))
+            if (card.GetPhysicalAddress().GetAddressBytes().Length != 6) continue;
+            foreach (IPAddress address in addresses.Where(address => own.Any(a => a.Address.Equals(node) || IsOnSegment(a, address))))
             {
-                continue;
+                ArpAnnouncement.Send(card.GetIPProperties().GetIPv4Properties().Index, card.GetPhysicalAddress(), address);
             }
-            ArpAnnouncement.Send(card.GetIPProperties().GetIPv4Properties().Index, card.GetPhysicalAddress(), address);
         }
     }
 

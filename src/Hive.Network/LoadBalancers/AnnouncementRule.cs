@@ -25,7 +25,7 @@ public static class AnnouncementRule
     {
         Service[] balanced = [.. services.Where(s => s.Spec.Type == ServiceType.LoadBalancer && s.Status.LoadBalancer.Ingress.Count > 0)];
         if (balanced.Length == 0) return [];
-        string[] ready = [.. nodes.Where(IsCandidate).Select(node => node.Metadata.Name)];
+        string[] ready = [.. Candidates(nodes)];
         HashSet<IPAddress> ofNodes = [.. nodes.SelectMany(Routes.NodeRange.AddressesOf)];
         ILookup<string, EndpointSlice> byService = slices.ToLookup(ServiceKeys.Of, StringComparer.Ordinal);
         var own = ImmutableArray.CreateBuilder<IPAddress>();
@@ -51,6 +51,8 @@ public static class AnnouncementRule
         }
         return own.ToImmutable();
     }
+
+    public static IEnumerable<string> Candidates(IEnumerable<Node> nodes) => nodes.Where(IsCandidate).Select(node => node.Metadata.Name);
 
     private static bool IsCandidate(Node node) =>
         node.Status.Conditions.Any(c => c is { Type: "Ready", Status: "True" }) && !node.Metadata.Labels.ContainsKey(Excluded);

@@ -93,10 +93,13 @@ internal sealed class PortForwarder : IAsyncDisposable
         try
         {
             using Socket _ = client;
-            using Socket? backend = await ConnectAsync();
-            if (backend is null) return;
-            client.NoDelay = backend.NoDelay = true;
-            await Task.WhenAll(CopyAsync(client, backend), CopyAsync(backend, client));
+            await ClientSockets.OfProcess.TryRunAsync(2, async () =>
+            {
+                using Socket? backend = await ConnectAsync();
+                if (backend is null) return;
+                client.NoDelay = backend.NoDelay = true;
+                await Task.WhenAll(CopyAsync(client, backend), CopyAsync(backend, client));
+            });
         }
         catch (Exception ended) when (ended is OperationCanceledException or SocketException or IOException or ObjectDisposedException)
         {

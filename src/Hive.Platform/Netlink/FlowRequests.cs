@@ -65,6 +65,21 @@ internal static class FlowRequests
                 NetlinkAttributes.Find(NetlinkAttributes.Find(tuple, Ports), (ushort)(SourcePort + side))));
     }
 
+    /// <summary>Counts the tracked flows of all protocols that each of these clients has begun.</summary>
+    public static Dictionary<IPAddress, long> CountByClient(NetlinkSocket socket, IEnumerable<IPAddress> clients)
+    {
+        Dictionary<IPAddress, long> counts = clients.Distinct().ToDictionary(client => client, _ => 0L);
+        // Without a family, the kernel lists all.
+        socket.Ask(new NetlinkMessage(List, Dump, [0, 0, 0, 0]), (_, body) =>
+        {
+            ReadOnlySpan<byte> ends = NetlinkAttributes.Find(NetlinkAttributes.Find(body.Span[4..], Original), Addresses);
+            ReadOnlySpan<byte> source = NetlinkAttributes.Find(ends, SourceAddress);
+            var client = new IPAddress(source.IsEmpty ? NetlinkAttributes.Find(ends, SourceAddressIPv6) : source);
+            if (counts.TryGetValue(client, out long count)) counts[client] = count + 1;
+        });
+        return counts;
+    }
+
     private static bool IsAnswered(ReadOnlySpan<byte> entry) =>
         (BinaryPrimitives.ReadUInt32BigEndian(NetlinkAttributes.Find(entry[4..], Status)) & SeenReply) != 0;
 }
