@@ -20,6 +20,12 @@ public sealed class RuleTests
     [Theory]
     [InlineData("node-pressure", "disk is full", "{kind: Node, metadata: {name: n1}, status: {conditions: [{type: Ready, status: 'True'}, "
         + "{type: DiskPressure, status: 'True', message: disk is full}]}}")]
+    [InlineData("node-fault", "read-only", "{kind: Node, metadata: {name: n1}, status: {conditions: [{type: Ready, status: 'True'}, "
+        + "{type: CannotStartPods, status: 'True', message: read-only}]}}")]
+    [InlineData("node-fault", "no way to n2", "{kind: Node, metadata: {name: n1}, status: {conditions: [{type: Ready, status: 'True'}, "
+        + "{type: PodNetworkDegraded, status: 'True', message: no way to n2}]}}")]
+    [InlineData("node-not-ready", "last reported that the disk hangs", "{kind: Node, metadata: {name: n1}, status: {conditions: ["
+        + "{type: Ready, status: Unknown}, {type: CannotStartPods, status: 'True', message: the disk hangs}]}}")]
     [InlineData("node-missing", "node n9 does not exist", Pod + "nodeName: n9}}")]
     [InlineData("evicted", "low on memory", Pod + "}, status: {phase: Failed, reason: Evicted, message: low on memory}}")]
     [InlineData("pod-rejected", "OutOfcpu", Pod + "}, status: {phase: Failed, reason: OutOfcpu}}")]

@@ -27,6 +27,24 @@ public sealed class DoctorTests(SmallCluster small) : IClassFixture<SmallCluster
     }
 
     [Fact]
+    public async Task Doctor_finds_a_full_and_read_only_disk_at_the_folder_of_a_drone()
+    {
+        Needs.Root();
+        await using TestCluster cluster = await TestCluster.CreateAsync(Tool.Hive, [], queens: 1, drones: 1, "process");
+        string folder = Directory.CreateDirectory($"{cluster.Folder}/drone-1").FullName;
+
+        ToolResult result = await Tool.RunAsync("unshare",
+        [
+            "--mount", "sh", "-c", "mount -t tmpfs -o ro,size=4k tmpfs \"$0\" && exec \"$@\"", folder, Tool.Hive,
+            "doctor", "--cluster", $"{cluster.Folder}/cluster.json", "-o", "json", "--profile", $"{small.Cluster.Folder}/client.json",
+        ]);
+
+        string[] found = [.. JsonNode.Parse(result.Output)!["findings"]!.AsArray().Select(f => $"{f!["verdict"]}: {f["found"]}")];
+        Assert.Contains($"bad: 0 MiB are free in {folder}", found);
+        Assert.Contains(found, line => line.StartsWith($"bad: {folder} cannot be written to: Read-only", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Doctor_names_the_runtime_of_each_drone_and_leaves_nothing_behind()
     {
         Needs.Root();

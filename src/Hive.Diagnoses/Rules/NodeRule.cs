@@ -1,9 +1,12 @@
 namespace Hive.Diagnoses;
 
-/// <summary>A node is not ready, or is short of something.</summary>
+/// <summary>A node is not ready, is short of something, or has a fault.</summary>
 internal static class NodeRule
 {
     public const string NotReady = "node-not-ready";
+
+    /// <summary>Enough for the largest users of a disk.</summary>
+    private const int LongestMessage = 600;
 
     public static IEnumerable<Trouble> Examine(ClusterView cluster) =>
         cluster.All<Node>().SelectMany(node => Lost(cluster, node) is { } lost ? [lost] : Pressures(cluster, node));
@@ -17,10 +20,14 @@ internal static class NodeRule
         NodeCondition? ready = node.Status.Conditions.Find("Ready");
         bool isSilent = ready?.Status == ConditionStatus.Unknown;
         if (!isSilent && !cluster.HasLasted(node.Metadata.CreationTimestamp, DiagnosisLimits.Grace)) return null;
+        // A drone that hangs on its disk says so before it falls silent.
+        string lastWords = node.Status.Conditions.Find(DroneConditions.CannotStartPods) is { Status: ConditionStatus.True } fault
+            ? $", and last reported that {Words.Quote(fault.Message)}"
+            : "";
         ObjectName name = cluster.NameOf(node);
         return new Trouble(name, $"not ready for {Words.Span(cluster.Age(ready?.LastTransitionTime ?? node.Metadata.CreationTimestamp))}",
             new Finding(NotReady,
-                isSilent ? $"node {node.Name} does not answer"
+                isSilent ? $"node {node.Name} does not answer{lastWords}"
                     : $"node {node.Name} is not ready: {Words.Quote(ready?.Message ?? "it has no status")}",
                 "Check the machine and its network, and run `hive doctor` there.")
             {
@@ -33,11 +40,22 @@ internal static class NodeRule
             });
     }
 
-    private static IEnumerable<Trouble> Pressures(ClusterView cluster, Node node) => node.Status.Conditions
-        .Where(one =>
-            one is { Status: ConditionStatus.True, Type: "MemoryPressure" or "DiskPressure" or "PIDPressure" or "NetworkUnavailable" })
-        .Select(one => new Trouble(cluster.NameOf(node), $"{one.Type} for {Words.Span(cluster.Age(one.LastTransitionTime))}",
-            new Finding("node-pressure", Words.Quote(one.Message.Length > 0 ? one.Message : one.Reason),
-                "Run `hive doctor` on the machine, and free what it lacks.")
-            { Key = one.Type }));
+    private static IEnumerable<Trouble> Pressures(ClusterView cluster, Node node) =>
+        from one in node.Status.Conditions
+        where one.Status == ConditionStatus.True
+        let finding = FindingOf(one.Type, Words.Quote(one.Message.Length > 0 ? one.Message : one.Reason, LongestMessage))
+        where finding is not null
+        select new Trouble(cluster.NameOf(node), $"{one.Type} for {Words.Span(cluster.Age(one.LastTransitionTime))}",
+            finding with { Key = one.Type });
+
+    private static Finding? FindingOf(string condition, string message) => condition switch
+    {
+        "MemoryPressure" or "DiskPressure" or "PIDPressure" or "NetworkUnavailable" =>
+            new Finding("node-pressure", message, "Run `hive doctor` on the machine, and free what it lacks."),
+        DroneConditions.CannotStartPods =>
+            new Finding("node-fault", message, "Run `hive doctor` and `dmesg` on the machine. It takes pods again when the fault ends."),
+        DroneConditions.PodNetworkDegraded =>
+            new Finding("node-fault", message, "Run `hive doctor` on the machine, and check the firewalls between the nodes."),
+        _ => null,
+    };
 }
