@@ -57,6 +57,9 @@ public interface IContainerRuntime : IImageSource, IFeatureSource, IAsyncDisposa
     /// </summary>
     bool SharesFiles => false;
 
+    /// <summary>The control group above all containers: a path, or a slice of systemd. Null if they have none.</summary>
+    string? ControlGroup { get; }
+
     /// <summary>Pulls an image from its registry. Returns null on success, otherwise the error.</summary>
     Task<string?> PullImageAsync(string reference, RegistryCredential? credential, CancellationToken cancellation);
 
@@ -238,6 +241,9 @@ public sealed record ContainerSpec
     public bool StdinOnce { get; init; }
 
     public ContainerAmounts Amounts { get; init; }
+
+    /// <summary>The container has at most this number of processes and threads. Null: no limit.</summary>
+    public long? ProcessLimit { get; init; }
 
     /// <summary>The value for <c>oom_score_adj</c>. Negative only if the drone has the privilege to set that.</summary>
     public int OutOfMemoryScore { get; init; }

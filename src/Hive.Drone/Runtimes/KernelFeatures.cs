@@ -26,6 +26,8 @@ internal static class KernelFeatures
             ? null
             : "this machine has no control groups for huge pages";
 
+    public static bool HasUnifiedProcessLimits { get; } = Read("/sys/fs/cgroup/cgroup.controllers").Split().Contains("pids");
+
     public static bool HasUnifiedControlGroups { get; } = File.Exists("/sys/fs/cgroup/cgroup.controllers");
 
     /// <summary>A negative out-of-memory score needs CAP_SYS_RESOURCE in the machine's first user namespace.</summary>

@@ -135,7 +135,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         var mounts = new ContainerMounts(volumes, new SubPathMounts(volumes, runtime.SharesFiles), options.ClusterDns, options.Settings);
         var specs = new ContainerSpecs(
             runtime, mounts, sources, new RuntimeHandlers(link), deadline.Path, Path.Combine(options.DataDirectory, "seccomp"),
-            description.MemoryBytes);
+            description.MemoryBytes, options.Settings);
         var probes = new ProbeRunner(runtime);
         var pulled = new PulledImages(Path.Combine(options.DataDirectory, "images"), runtime);
         var sandboxes = new PodSandboxes(runtime, options.Network);
@@ -151,7 +151,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         volumes.Holders.Pods = () => loop.View;
         var paths = new KnownPaths(runtime);
         var meter = new UsageMeter(loop, options.Clock);
-        var pressure = new PressureWatch(loop, meter, volumes, pulled, paths, options);
+        var pressure = new PressureWatch(loop, meter, volumes, pulled, paths, runtime, options);
         var health = new HealthWatch(loop, pressure, journal, sandboxes.Failures, options);
         options = options with
         {

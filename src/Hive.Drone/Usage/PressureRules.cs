@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Drone.Desired;
+using Hive.Drone.Pods;
 using Hive.Objects;
 
 namespace Hive.Drone.Usage;
@@ -51,9 +52,6 @@ public static class PressureRules
     /// </summary>
     private const int EndPercent = 120;
 
-    /// <summary>Pods with this priority belong to the system and are never evicted.</summary>
-    private const int SystemPriority = 2_000_000_000;
-
     /// <summary>Missing memory kills processes within seconds, a full disk does not.</summary>
     public static IReadOnlyList<Pressure> ByUrgency { get; } = [Pressure.Memory, Pressure.ProcessIds, Pressure.Disk, Pressure.Inodes];
 
@@ -63,29 +61,36 @@ public static class PressureRules
     /// </summary>
     public static long LeastDisk(long total) => Math.Min(total / DiskShare, MaxDisk);
 
-    /// <summary>Below this value, unused images are removed.</summary>
-    public static bool NeedsImageRoom(NodeCapacity room) =>
-        room.DiskAvailable < Math.Min(room.DiskTotal * ImageDiskPercent / 100, MaxImageDisk)
-        || IsShort(room, Pressure.Inodes, before: true);
+    /// <summary>The bytes that are missing until unused images may stay. That is long before a shortage.</summary>
+    public static long MissingImageRoom(NodeCapacity room) =>
+        Math.Min(room.DiskTotal * ImageDiskPercent / 100, MaxImageDisk) - room.DiskAvailable;
+
+    /// <summary>How much must be freed until a shortage ends, and until the node is back at its threshold.</summary>
+    public static (long ToEnd, long ToThreshold) Missing(NodeCapacity room, Pressure shortage)
+    {
+        (_, _, long least, long left) = Describe(room, shortage);
+        return (least * EndPercent / 100 - left, least - left);
+    }
 
     public static Pressure Of(NodeCapacity room, Pressure before) =>
         ByUrgency.Where(shortage => IsShort(room, shortage, before.HasFlag(shortage))).Aggregate(Pressure.None, (all, one) => all | one);
 
-    public static bool MayEvict(DesiredPod pod) => !pod.IsStatic && !pod.Deleting && (pod.Pod.Spec.Priority ?? 0) < SystemPriority
+    public static bool MayEvict(DesiredPod pod) => !pod.IsStatic && !pod.Deleting
+        && (pod.Pod.Spec.Priority ?? 0) < UnfitNodeRules.SystemPriority
         && pod.Pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed);
 
     /// <summary>The kubelet's name for a shortage.</summary>
     public static string SignalOf(Pressure shortage) => Describe(default, shortage).Signal;
 
     /// <summary>
-    /// Selects the pod to evict. Pods that use more than they requested come first, then those with
-    /// lower priority, then those that exceed their request the most. Null if no candidate uses the
-    /// resource.
+    /// Orders pods for eviction. Pods that use more than they requested come first, then those with
+    /// lower priority, then those that exceed their request the most. Leaves out pods that do not use
+    /// the resource.
     /// </summary>
-    public static EvictionCandidate? Victim(IEnumerable<EvictionCandidate> candidates, Pressure pressure) =>
+    public static IEnumerable<EvictionCandidate> Ranked(IEnumerable<EvictionCandidate> candidates, Pressure pressure) =>
         candidates.Where(c => c.Used > 0 && MayEvict(c.Pod))
             .OrderByDescending(c => c.Used > Requested(c.Pod, pressure)).ThenBy(c => c.Pod.Pod.Spec.Priority ?? 0)
-            .ThenByDescending(c => c.Used - Requested(c.Pod, pressure)).ThenBy(c => c.Pod.Uid).FirstOrDefault();
+            .ThenByDescending(c => c.Used - Requested(c.Pod, pressure)).ThenBy(c => c.Pod.Uid);
 
     public static string Message(Pressure pressure, NodeCapacity room, long used)
     {

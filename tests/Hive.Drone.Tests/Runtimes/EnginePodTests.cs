@@ -192,6 +192,25 @@ public abstract class EnginePodTests(IContainerEngine engine)
     }
 
     [Fact]
+    public async Task Container_cannot_fork_beyond_its_limit_and_lies_in_a_limited_group()
+    {
+        await engine.ImportAsync("local/pod:1", "0");
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        drone.Settings = drone.Settings.With(SettingTable.PodPidsLimit, "32");
+        const string Forks = "(i=0; while [ $((i+=1)) -lt 64 ]; do sleep 600 & done; echo unlimited) 2>&1; exec sleep 600";
+        drone.Queens.Put(Box("pod", Forks, c => c));
+
+        Assert.Contains("can't fork", await drone.LogAsync("pod/main", 1), StringComparison.Ordinal);
+
+        await drone.UntilAsync("running", () => Of(drone, "pod")?.State.Running is not null);
+        string root = Directory.Exists("/sys/fs/cgroup/pids") ? "/sys/fs/cgroup/pids" : "/sys/fs/cgroup";
+        string home = root + Hive.Drone.Runtimes.ProcessIds.OfMachine.Home(), id = Of(drone, "pod")!.ContainerID.Split("://")[1];
+        string parent = Assert.Single([home, $"{home}/{drone.NodeName}", $"{root}/hive.slice"],
+            group => Directory.Exists(group) && Directory.GetDirectories(group, $"*{id}*").Length > 0);
+        Assert.Matches("^[0-9]+$", await File.ReadAllTextAsync($"{parent}/pids.max"));
+    }
+
+    [Fact]
     public async Task Resource_usage_of_a_container_is_measured()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);

@@ -36,6 +36,7 @@ public sealed class DroneUnderTest : IAsyncDisposable
             ContainerdSocket = socket,
             RemovePodsAtExit = removePodsAtExit,
             Log = Log,
+            Settings = () => Settings,
             VarFolder = VarFolder,
             MachineStops = () => Task.FromResult(MachineStops),
             PrintTask = text => { lock (Printed) Printed.Add(text); },
@@ -48,6 +49,9 @@ public sealed class DroneUnderTest : IAsyncDisposable
 
     /// <summary>True if the drone stops because the machine shuts down.</summary>
     public bool MachineStops { get; set; }
+
+    /// <summary>With the long time-out, a busy disk does not count as stalled.</summary>
+    public ClusterSettings Settings { get; set; } = ClusterSettings.Defaults.With(SettingTable.NodeTimeout, "1m");
     public KeptLog Log { get; } = new();
     public QueensInMemory Queens { get; } = new();
     public List<string> Printed { get; } = [];

@@ -14,10 +14,10 @@ public sealed class PressureTests
     {
         EvictionCandidate[] pods = [Pod("modest", 100, 200), Pod("greedy", 300, 50), Pod("greedier", 500, 50),
             Pod("system", 900, 0, 2_000_000_000), Pod("important", 900, 0, 5)];
-        Assert.Equal("greedier", PressureRules.Victim(pods, Pressure.Memory)!.Pod.Name);
-        Assert.Equal("important", PressureRules.Victim(pods.Where(p => !p.Pod.Name.StartsWith("greed", StringComparison.Ordinal)),
-            Pressure.Memory)!.Pod.Name);
-        Assert.Null(PressureRules.Victim([pods[3]], Pressure.Memory));
+        Assert.Equal("greedier", PressureRules.Ranked(pods, Pressure.Memory).First().Pod.Name);
+        Assert.Equal("important", PressureRules.Ranked(pods.Where(p => !p.Pod.Name.StartsWith("greed", StringComparison.Ordinal)),
+            Pressure.Memory).First().Pod.Name);
+        Assert.Empty(PressureRules.Ranked([pods[3]], Pressure.Memory));
     }
 
     [Fact]
@@ -25,7 +25,7 @@ public sealed class PressureTests
     {
         EvictionCandidate greedy = Pod("greedy", 300, 50);
         greedy = greedy with { Pod = greedy.Pod with { Pod = greedy.Pod.Pod with { Status = new() { Phase = "Pending" } } } };
-        Assert.Equal("greedy", PressureRules.Victim([Pod("modest", 100, 200), greedy], Pressure.Memory)!.Pod.Name);
+        Assert.Equal("greedy", PressureRules.Ranked([Pod("modest", 100, 200), greedy], Pressure.Memory).First().Pod.Name);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class PressureTests
         await drone.UntilAsync("the files are gone", () => Directory.GetDirectories(Path.Combine(drone.Directory, "pods")).Length == 0);
     }
 
-    private static EvictionCandidate Pod(string name, long used, long requested, int priority = 0)
+    internal static EvictionCandidate Pod(string name, long used, long requested, int priority = 0)
     {
         var container = new Container
         {

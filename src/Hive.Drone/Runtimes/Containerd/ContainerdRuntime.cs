@@ -40,11 +40,13 @@ public sealed class ContainerdRuntime : IContainerRuntime
         (_socketPath, _logs, _node) = (socketPath, Path.Combine(folder, "logs"), new RuntimeNode(cluster, node));
         _containerd = new ContainerdConnection(socketPath);
         _images = new ContainerdImages(_containerd);
-        _configs = new PodConfigs(_node, _logs, "/hive");
+        _configs = new PodConfigs(_node, _logs, ProcessIds.OfMachine.Home());
         _observer = new ContainerdObserver(_containerd, _node, _starts);
     }
 
     public string Name => "containerd";
+
+    public string? ControlGroup => _configs.GroupParent;
 
     /// <summary>Empty until containerd has answered.</summary>
     public string Version { get; private set; } = "";
@@ -60,7 +62,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
         if ((string?)settings?["sandboxImage"] is { Length: > 0 } pause) await _images.EnsureSandboxImageAsync(pause, cancellation);
         string usual = (string?)settings?["containerd"]?["defaultRuntimeName"] is { Length: > 0 } name ? name : "runc";
         bool isSystemd = (bool?)settings?["containerd"]?["runtimes"]?[usual]?["options"]?["SystemdCgroup"] == true;
-        if (isSystemd) _configs = new PodConfigs(_node, _logs, "hive.slice");
+        if (isSystemd) _configs = new PodConfigs(_node, _logs, ProcessIds.Slice);
         Version = version;
         return null;
     }, cancellation);
@@ -185,13 +187,26 @@ public sealed class ContainerdRuntime : IContainerRuntime
             return OrderOutcome.Retry(created.Code == StatusCode.NotFound ? ImageReasons.Pull : ContainerFailed, created.Message);
         }
         if (spec.StartBefore is { } end && HostClock.Now() >= end) return OrderOutcome.TooLate;
+        LimitProcesses(id, spec, isStarted: false);
         ContainerdAnswer<Cri.Empty> started = await StartAsync(id, spec.StartBefore, cancellation);
+        LimitProcesses(id, spec, isStarted: true);
         if (started.Ok || (await StatusAsync(id, cancellation))?.Status.State == Cri.ContainerState.ContainerRunning)
         {
             return OrderOutcome.Done;
         }
         return new OrderOutcome(OrderResult.Refused, "RunContainerError", started.Message,
             ExitCode: StartFailures.ExitCode(started.Message));
+    }
+
+    /// <summary>
+    /// Kubernetes' runtime interface has no limit of processes for cgroup v1, so the drone writes it. A group
+    /// that systemd manages exists only after the start.
+    /// </summary>
+    private void LimitProcesses(string id, ContainerSpec spec, bool isStarted)
+    {
+        if (KernelFeatures.HasUnifiedControlGroups || spec.ProcessLimit is not { } most) return;
+        if (ControlGroup == ProcessIds.Slice) ProcessIds.OfMachine.TryLimit($"/{ProcessIds.Slice}/cri-containerd-{id}.scope", most);
+        else ProcessIds.OfMachine.TryLimit($"{ControlGroup}/{id}", most, create: !isStarted);
     }
 
     public async Task<OrderOutcome> ResizeContainerAsync(string runtimeId, ContainerAmounts amounts, CancellationToken cancellation)

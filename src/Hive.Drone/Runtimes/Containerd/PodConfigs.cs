@@ -14,6 +14,8 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
     /// <summary>On a container that has a terminal: who attaches to it must say so.</summary>
     public const string Terminal = "hive.io/terminal";
 
+    public string GroupParent => groupParent;
+
     public Cri.PodSandboxConfig Sandbox(SandboxSpec spec)
     {
         Cri.PodSandboxConfig config = Frame(spec.Pod, spec.Attempt, spec.HostNetwork ? "" : spec.Hostname,
@@ -110,6 +112,10 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
         resources.OomScoreAdj = spec.OutOfMemoryScore;
         // As in Kubernetes, the kernel kills all processes of a container that is out of memory.
         if (KernelFeatures.HasUnifiedControlGroups) resources.Unified["memory.oom.group"] = "1";
+        if (KernelFeatures.HasUnifiedProcessLimits && spec.ProcessLimit is { } most)
+        {
+            resources.Unified["pids.max"] = most.ToString(CultureInfo.InvariantCulture);
+        }
         return resources;
     }
 

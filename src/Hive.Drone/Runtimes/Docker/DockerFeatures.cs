@@ -21,6 +21,21 @@ internal static class DockerFeatures
             _ => null,
         };
 
+    /// <summary>Chooses the control group above the containers. Null if the drone could not limit it.</summary>
+    public static async Task<string?> FindControlGroupAsync(EngineConnection engine, CancellationToken cancellation)
+    {
+        if (!Platform.HostCalls.IsRoot) return null;
+        SystemInfoResponse? info =
+            (await engine.AskAsync((client, limit) => client.System.GetSystemInfoAsync(limit), cancellation, DroneLimits.EngineLook)).Value;
+        if (info?.SecurityOptions?.Contains("name=rootless") == true) return null;
+        return info?.CgroupDriver switch
+        {
+            "systemd" => ProcessIds.Slice,
+            "cgroupfs" => ProcessIds.OfMachine.Home(),
+            _ => null,
+        };
+    }
+
     /// <summary>Negotiates again, because the engine may have been upgraded while the drone ran.</summary>
     private static async Task<bool> SpeaksNewestAsync(EngineConnection engine, CancellationToken cancellation)
     {

@@ -25,12 +25,12 @@ internal sealed class ControlGroups
     {
         problem = "";
         bool unified = File.Exists(Path.Combine(Mount, "cgroup.controllers"));
-        // The controller for disks only counts, so containers can do without it.
-        string[] disks = Directory.Exists($"{Mount}/blkio") ? [$"{Mount}/blkio"] : [];
-        string[] roots = unified ? [Mount] : [$"{Mount}/memory", $"{Mount}/cpuacct", .. disks, $"{Mount}/cpu"];
+        // Containers can do without the controllers for disks and process ids.
+        string[] optional = [$"{Mount}/blkio", $"{Mount}/pids"];
+        string[] roots = unified ? [Mount] : [$"{Mount}/memory", $"{Mount}/cpuacct", .. optional.Where(Directory.Exists), $"{Mount}/cpu"];
         try
         {
-            string[] levels = LevelsOf(unified ? File.ReadAllText("/proc/self/cgroup") : "", node);
+            string[] levels = unified ? LevelsOf(File.ReadAllText("/proc/self/cgroup"), node) : [UsualParent(node)];
             foreach (string root in roots)
             {
                 if (!Directory.Exists(root)) throw new IOException($"{root} does not exist");
@@ -55,7 +55,7 @@ internal sealed class ControlGroups
     /// drone's unit only if systemd starts the drone in a subgroup (<c>DelegateSubgroup=drone</c>).
     /// Otherwise systemd could not restart it, because a group with controllers for its children takes no process.
     /// </summary>
-    /// <param name="own">The text of <c>/proc/self/cgroup</c> with version 2. Empty with version 1.</param>
+    /// <param name="own">The text of <c>/proc/self/cgroup</c> with version 2.</param>
     internal static string[] LevelsOf(string own, string node)
     {
         const string Unified = "0::", Subgroup = "/drone";
@@ -63,6 +63,10 @@ internal sealed class ControlGroups
             line => line.StartsWith(Unified, StringComparison.Ordinal) && line.EndsWith(".service" + Subgroup, StringComparison.Ordinal));
         return line?[Unified.Length..^Subgroup.Length] is { } unit ? [unit, unit + "/pods"] : ["", "/hive", "/hive/" + node];
     }
+
+    private static string UsualParent(string node) => $"{ProcessIds.OfMachine.Home()}/{node}";
+
+    public string Parent => _parent;
 
     /// <summary>False if the kernel's memory controller is off, as on some Raspberry Pis.</summary>
     public bool LimitsMemory => !_unified || File.Exists($"{Mount}{_parent}/memory.max");
@@ -78,6 +82,7 @@ internal sealed class ControlGroups
         if (endsAsWhole) SetIfOffered(groups[0], "memory.oom.group", 1);
         // As in Kubernetes, containers do not swap.
         SetIfOffered(groups[0], _unified ? "memory.swap.max" : "memory.swappiness", 0);
+        if (spec.ProcessLimit is { } most) ProcessIds.OfMachine.TryLimit(PathOf(id), most);
         Limit(groups, spec.Amounts);
         return groups;
     }
@@ -143,7 +148,7 @@ internal sealed class ControlGroups
     public static void RemoveParents(string node)
     {
         string[] hierarchies = Directory.Exists(Mount) ? [Mount, .. Directory.GetDirectories(Mount)] : [];
-        Remove([.. hierarchies.Select(root => root + LevelsOf("", node)[^1])]);
+        Remove([.. hierarchies.Select(root => root + UsualParent(node))]);
     }
 
     /// <summary>No lines if the group is gone. It may be removed at any time.</summary>
@@ -165,7 +170,7 @@ internal sealed class ControlGroups
         string[] offered = File.ReadAllText(Path.Combine(group, "cgroup.controllers")).Split([' ', '\n']);
         if (!offered.Contains("cpu")) throw new IOException($"{group} does not have the controller cpu");
         File.WriteAllText(Path.Combine(group, "cgroup.subtree_control"), string.Concat(
-            offered.Where(name => name is "cpu" or "memory" or "io").Select(name => $"+{name} ")));
+            offered.Where(name => name is "cpu" or "memory" or "io" or "pids").Select(name => $"+{name} ")));
     }
 
     private static void SetIfOffered(string group, string file, long value)

@@ -52,13 +52,22 @@ public sealed class ProcessRuntime : IContainerRuntime
         _watcher = new FileSystemWatcher(_paths.Exits);
         _watcher.Created += (_, _) => Poke();
         _watcher.Renamed += (_, _) => Poke();
-        _watcher.EnableRaisingEvents = true;
+        try
+        {
+            _watcher.EnableRaisingEvents = true;
+        }
+        catch (IOException failure)
+        {
+            // Pods that run as root share the drone's few inotify descriptors, and may have taken all.
+            options.Notice($"the end of a container is noticed up to a second late: {failure.Message}");
+        }
     }
 
     public string Name => "process";
     public string Version => "1";
     public ImmutableArray<string> Notes => [.. _machine.Notes()];
     public bool SharesFiles => !_machine.HasOwnRoots;
+    public string? ControlGroup => _machine.Groups?.Parent;
     public RuntimeAbilities Abilities => _plainFeatures.Abilities;
 
     public Task<string?> FindLackAsync(PodFeatures feature, string handler, CancellationToken cancellation) =>

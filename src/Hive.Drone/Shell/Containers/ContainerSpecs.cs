@@ -11,7 +11,7 @@ namespace Hive.Drone.Shell;
 
 /// <summary>Converts a pod's container, with everything it refers to, to the runtime's format.</summary>
 internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts mounting, ObjectSources sources, RuntimeHandlers handlers,
-    string deadlineFile, string seccompFolder, long nodeMemoryBytes)
+    string deadlineFile, string seccompFolder, long nodeMemoryBytes, Func<ClusterSettings> settings)
 {
     private const int LongestKernelHostname = 64;
 
@@ -154,6 +154,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             Stdin = container.Stdin,
             StdinOnce = container.StdinOnce,
             Amounts = AmountsOf(container),
+            ProcessLimit = LimitProcesses(),
             OutOfMemoryScore = Math.Max(OutOfMemoryScores.Of(pod, container, nodeMemoryBytes), KernelFeatures.LowestScore),
             User = own?.RunAsUser ?? shared?.RunAsUser,
             Group = own?.RunAsGroup ?? shared?.RunAsGroup,
@@ -207,4 +208,11 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
     private static long Milli(OrdinalMap<Quantity> requests, OrdinalMap<Quantity> limits, string resource) =>
         requests.TryGetValue(resource, out Quantity request) ? request.MilliValue
             : limits.TryGetValue(resource, out Quantity limit) ? limit.MilliValue : 0;
+
+    /// <summary>Renews the limit of all pods, whose group an engine may just have made. Returns the limit of one container.</summary>
+    private long LimitProcesses()
+    {
+        ProcessRoom room = ProcessIds.OfMachine.Confine(runtime.ControlGroup);
+        return settings().Get(SettingTable.PodPidsLimit) is > 0 and var most ? most : room.ForContainer;
+    }
 }

@@ -1,3 +1,4 @@
+using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 
 namespace Hive.Drone.Shell;
@@ -28,19 +29,45 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
     /// </summary>
     public async Task<bool> RemoveOldestAsync(CancellationToken cancellation)
     {
-        if (!Directory.Exists(folder)) return false;
-        HashSet<string> used = [.. Pods().SelectMany(pod => (pod.Observed?.Containers ?? []).Select(container => container.ImageId)
-            .Concat(pod.Memory.Containers.Values.Select(container => container.ImageId ?? "")))];
-        foreach (FileInfo image in new DirectoryInfo(folder).EnumerateFiles().OrderBy(f => f.LastWriteTimeUtc).ToArray())
+        foreach (RuntimeImage image in await UnusedAsync(cancellation))
         {
-            string id = image.Name.Replace('_', ':');
-            if (used.Contains(id)) continue;
-            // If another user's container uses the image, it now belongs to that user.
-            bool removed = await runtime.RemoveImageAsync(id, cancellation);
-            image.Delete();
-            if (removed) return true;
+            if (await RemoveAsync(image.Id, cancellation)) return true;
         }
         return false;
+    }
+
+    public static IEnumerable<string> IdsOf(PodView pod) => (pod.Observed?.Containers ?? []).Select(container => container.ImageId)
+        .Concat(pod.Memory.Containers.Values.Select(container => container.ImageId).OfType<string>());
+
+    /// <summary>The images that no pod here uses or will use. The one that was not used for the longest time comes first.</summary>
+    public async Task<List<RuntimeImage>> UnusedAsync(CancellationToken cancellation)
+    {
+        if (!Directory.Exists(folder)) return [];
+        HashSet<string> used = [.. Pods().SelectMany(IdsOf)];
+        IEnumerable<string> awaited = Pods().Where(pod => pod is { Desired: not null, Memory.Record.Stage: < PodStage.Running })
+            .SelectMany(pod => PodPlanner.AllContainers(pod.Desired!.Pod)).Select(container => container.Image);
+        foreach (string name in awaited.Distinct().Where(name => ImageReference.TryParse(name, out _)))
+        {
+            if (await runtime.FindImageAsync(name, cancellation) is { } image) used.Add(image.Id);
+        }
+        var unused = new List<RuntimeImage>();
+        foreach (FileInfo file in new DirectoryInfo(folder).EnumerateFiles().OrderBy(f => f.LastWriteTimeUtc).ToArray())
+        {
+            string id = file.Name.Replace('_', ':');
+            if (used.Contains(id)) continue;
+            if (await runtime.FindImageAsync(id, cancellation) is { } image) unused.Add(image with { Id = id });
+            else file.Delete();
+        }
+        return unused;
+    }
+
+    /// <summary>False if the image is in use. If another user's container uses it, it now belongs to that user.</summary>
+    public async Task<bool> RemoveAsync(string id, CancellationToken cancellation)
+    {
+        if (Pods().SelectMany(IdsOf).Contains(id)) return false;
+        bool removed = await runtime.RemoveImageAsync(id, cancellation);
+        File.Delete(PathOf(id));
+        return removed;
     }
 
     private string PathOf(string id) => Path.Combine(folder, Path.GetFileName(id.Replace(':', '_')));

@@ -3,16 +3,18 @@ using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Usage;
+using Hive.Objects;
 using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
 /// <summary>
 /// Prevents shortages of memory, process ids, disk space and inodes on the node. Removes unused images,
-/// then evicts pods one by one, and reports shortages in the node's status.
+/// then evicts pods one by one, if that is a <see cref="Remedy"/>. Reports shortages in the node's status.
 /// </summary>
 internal sealed class PressureWatch(
-    DroneLoop loop, UsageMeter meter, VolumeKeeper volumes, PulledImages images, KnownPaths paths, DroneOptions options) : IMetricsSource
+    DroneLoop loop, UsageMeter meter, VolumeKeeper volumes, PulledImages images, KnownPaths paths, IContainerRuntime runtime,
+    DroneOptions options) : IMetricsSource
 {
     private const string Evictions = "kubelet_evictions";
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
@@ -20,6 +22,18 @@ internal sealed class PressureWatch(
     /// <summary>The longest wait for an evicted pod to free what it uses, before the next one is evicted.</summary>
     private static readonly TimeSpan Cleanup = TimeSpan.FromSeconds(30);
 
+    /// <summary>The pause between two counts of a disk's users.</summary>
+    private static readonly TimeSpan CensusPause = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Runtimes other than Docker tell an image's compressed size, and none tells its inodes. The estimates are
+    /// generous, because a needless removal costs less than a needless eviction.
+    /// </summary>
+    private const int Unpacking = 4, BytesOfInode = 4096;
+
+    private readonly DiskCensus _census = new(volumes, paths);
+    private readonly AwaitedImages _awaited = new();
+    private Task _counting = Task.CompletedTask;
     private readonly ConcurrentDictionary<string, long> _evictions = new(StringComparer.Ordinal);
     private (DesiredPod? Pod, long At) _lastEvicted;
 
@@ -35,21 +49,21 @@ internal sealed class PressureWatch(
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
+        // A restart of the drone must not lift the node's taints for a round.
+        Look();
         while (true)
         {
             await Task.Delay(Every, options.Clock, cancellation);
             await paths.UpdateAsync(loop.View, cancellation);
+            _awaited.NextRound(loop.View, takesPods: Current == Pressure.None);
             await MakeRoomAsync(cancellation);
-            (ulong Device, NodeCapacity Room)[] disks =
-                [.. new[] { options.DataDirectory, _layers }.OfType<string>().Select(DiskCalls.SpaceAt)
-                    .OfType<DiskSpace>().DistinctBy(disk => disk.Device).Select(disk => (disk.Device, Measure(disk)))];
-            Pressure now = disks.Aggregate(Pressure.None, (all, disk) => all | PressureRules.Of(disk.Room, Current));
-            if (now != Current)
+            Disk[] disks = Look();
+            if (_counting.IsCompleted)
             {
-                Current = now;
-                loop.TellNodeChanged();
+                await _counting;
+                _counting = NameUsersAsync(disks, cancellation);
             }
-            PodView[] running = [.. loop.View.Where(pod => pod.Desired is not null && pod.Memory.Record.Terminal is null)];
+            PodView[] running = Running();
             // A pod that has passed its own limit may have caused the shortage.
             if (!await KeepLimitsAsync(running, cancellation)) await RelieveAsync(running, disks, cancellation);
         }
@@ -61,39 +75,84 @@ internal sealed class PressureWatch(
         foreach ((string signal, long count) in _evictions) text.Sample(Evictions, $"eviction_signal=\"{signal}\"", count);
     }
 
-    private static NodeCapacity Measure(DiskSpace disk)
+    private PodView[] Running() => [.. loop.View.Where(pod => pod.Desired is not null && pod.Memory.Record.Terminal is null)];
+
+    /// <summary>Measures the node, and reports a change of its shortages.</summary>
+    private Disk[] Look()
     {
-        (long most, long used) = UsageReader.ProcessIds();
-        return new NodeCapacity(UsageReader.MemoryAvailable, disk.Bytes, disk.AvailableBytes)
-        {
-            InodesTotal = disk.Inodes,
-            InodesAvailable = disk.FreeInodes,
-            ProcessIdsTotal = most,
-            ProcessIdsAvailable = most - used,
-        };
+        string?[] folders = [options.DataDirectory, _layers];
+        Disk[] disks = [.. folders.OfType<string>().Select(Measure).OfType<Disk>().DistinctBy(disk => disk.Space.Device)];
+        Pressure now = disks.Aggregate(Pressure.None, (all, disk) => all | PressureRules.Of(disk.Room, Current));
+        if (now == Current) return disks;
+        Current = now;
+        if (!disks.Any(IsFull)) DiskUsers = "";
+        loop.TellNodeChanged();
+        return disks;
     }
 
-    private static IEnumerable<ObservedContainer> ContainersOf(PodView pod) => pod.Observed?.Containers ?? [];
+    private Disk? Measure(string folder)
+    {
+        if (DiskCalls.SpaceAt(folder) is not { } space) return null;
+        ProcessRoom processes = ProcessIds.OfMachine.Confine(runtime.ControlGroup);
+        return new Disk(folder, space, new NodeCapacity(UsageReader.MemoryAvailable, space.Bytes, space.AvailableBytes)
+        {
+            InodesTotal = space.Inodes,
+            InodesAvailable = space.FreeInodes,
+            ProcessIdsTotal = processes.Total,
+            ProcessIdsAvailable = processes.Available,
+        });
+    }
+
+    private bool IsShort(Disk disk, Pressure shortage) => PressureRules.Of(disk.Room, Current).HasFlag(shortage);
+
+    private bool IsFull(Disk disk) => IsShort(disk, Pressure.Disk) || IsShort(disk, Pressure.Inodes);
+
+    /// <summary>Runs beside the rounds, so that a large volume delays no eviction.</summary>
+    private async Task NameUsersAsync(Disk[] disks, CancellationToken cancellation)
+    {
+        Disk[] full = [.. disks.Where(IsFull)];
+        if (full.Length == 0) return;
+        string before = DiskUsers;
+        DiskUsers = await Task.Run(
+            () => string.Join("; ", full.Select(disk => _census.Describe(disk.Folder, disk.Space, loop.View))), cancellation);
+        if (DiskUsers != before) loop.TellNodeChanged();
+        await Task.Delay(CensusPause, options.Clock, cancellation);
+    }
 
     private async Task MakeRoomAsync(CancellationToken cancellation)
     {
-        ObservedContainer[] containers = [.. loop.View.SelectMany(ContainersOf)];
         // The folder two levels above a layer outlives the container.
-        _layers = containers.Select(paths.Find).Select(found => Path.GetDirectoryName(Path.GetDirectoryName(found?.Layer)))
-            .FirstOrDefault(Directory.Exists) ?? _layers;
-        bool NeedsRoom() => DiskCalls.SpaceAt(Directory.Exists(_layers) ? _layers : options.DataDirectory) is { } disk
-            && PressureRules.NeedsImageRoom(Measure(disk));
+        _layers = loop.View.SelectMany(pod => pod.Observed?.Containers ?? []).Select(paths.Find)
+            .Select(found => Path.GetDirectoryName(Path.GetDirectoryName(found?.Layer))).FirstOrDefault(Directory.Exists) ?? _layers;
         try
         {
-            while (NeedsRoom())
+            // The sizes of images are estimates, so the disk is measured again after each removal.
+            List<RuntimeImage>? spare = null;
+            while (Measure(Directory.Exists(_layers) ? _layers : options.DataDirectory) is { } disk)
             {
-                if (!await images.RemoveOldestAsync(cancellation)) return;
+                if (!IsFull(disk) && PressureRules.MissingImageRoom(disk.Room) <= 0) return;
+                spare ??= (await images.UnusedAsync(cancellation)).FindAll(image => !_awaited.Contains(image.Id));
+                if (spare.Count == 0 || ImagesToRemove(disk, spare).FirstOrDefault() is not { } next) return;
+                spare.RemoveAll(image => image.Id == next.Id);
+                await images.RemoveAsync(next.Id, cancellation);
             }
         }
-        catch (RuntimeUnavailableException)
+        catch (Exception failure) when (failure is RuntimeUnavailableException or IOException)
         {
-            // The next round tries again. The drone's loop reports that the runtime is unavailable.
+            // The next round tries again. The node's conditions report a silent runtime, and a disk that cannot be written.
         }
+    }
+
+    private IEnumerable<SpareImage> ImagesToRemove(Disk disk, List<RuntimeImage> spare)
+    {
+        int factor = runtime is Runtimes.Docker.DockerRuntime ? 1 : Unpacking;
+        SpareImage[] Sized(Pressure shortage) =>
+            [.. spare.Select(image => new SpareImage(image.Id, image.Bytes * factor / (shortage == Pressure.Inodes ? BytesOfInode : 1)))];
+
+        Pressure[] shortages = [Pressure.Disk, Pressure.Inodes];
+        return Remedy.Freeing(PressureRules.MissingImageRoom(disk.Room), Sized(Pressure.Disk), []).Images.Concat(shortages
+            .Where(shortage => IsShort(disk, shortage))
+            .SelectMany(shortage => Remedy.For(disk.Room, shortage, Sized(shortage), Candidates(Running(), shortage, disk)).Images));
     }
 
     /// <summary>True if a pod was evicted.</summary>
@@ -103,10 +162,11 @@ internal sealed class PressureWatch(
         foreach (PodView pod in running.Where(pod => PressureRules.MayEvict(pod.Desired!)))
         {
             long OfContainer(string name) =>
-                pod.Observed?.Latest(name) is { } container ? FilesOf(container).Sum(path => DiskCalls.UseOf(path).Bytes) : 0;
+                pod.Observed?.Latest(name) is { } container ? _census.FilesOf(container).Sum(path => DiskCalls.UseOf(path).Bytes) : 0;
 
             DesiredPod desired = pod.Desired!;
-            if (StorageLimits.Exceeded(desired.Pod, volume => volumes.DiskUse(desired, volume), OfContainer) is var (signal, message))
+            var exceeded = StorageLimits.Exceeded(desired.Pod, volume => volumes.DiskUse(desired, volume), OfContainer);
+            if ((exceeded ?? TooManyProcesses(pod)) is var (signal, message))
             {
                 await EvictAsync(desired, signal, message, cancellation);
                 any = true;
@@ -115,45 +175,50 @@ internal sealed class PressureWatch(
         return any;
     }
 
+    /// <summary>The kernel limits each container. This limits their sum.</summary>
+    private (string Signal, string Message)? TooManyProcesses(PodView pod)
+    {
+        int most = options.Settings().Get(SettingTable.PodPidsLimit);
+        return most > 0 && UsageOf(pod) is { Containers.Length: > 1 } usage && ThreadsOf(usage) > most
+            ? ("podpids.limit", $"The pod's containers have {ThreadsOf(usage)} processes and threads, and podPidsLimit is {most}. ")
+            : null;
+    }
+
     /// <summary>Evicts at most one pod.</summary>
-    private async Task RelieveAsync(PodView[] running, (ulong Device, NodeCapacity Room)[] disks, CancellationToken cancellation)
+    private async Task RelieveAsync(PodView[] running, Disk[] disks, CancellationToken cancellation)
     {
         foreach (Pressure shortage in PressureRules.ByUrgency)
         {
-            foreach ((ulong device, NodeCapacity room) in disks.Where(disk => PressureRules.Of(disk.Room, Current).HasFlag(shortage)))
+            foreach (Disk disk in disks.Where(disk => IsShort(disk, shortage)))
             {
                 if (options.Clock.GetElapsedTime(_lastEvicted.At) < Cleanup && loop.View.Any(
-                    pod => pod.Desired is not null && pod.Uid == _lastEvicted.Pod?.Uid && UseOf(pod, shortage, device) > 0))
+                    pod => pod.Desired is not null && pod.Uid == _lastEvicted.Pod?.Uid && UseOf(pod, shortage, disk) > 0))
                 {
                     continue;
                 }
-                EvictionCandidate? victim = PressureRules.Victim(
-                    running.Select(pod => new EvictionCandidate(pod.Desired!, UseOf(pod, shortage, device))), shortage);
-                if (victim is null) continue;
+                if (Remedy.For(disk.Room, shortage, [], Candidates(running, shortage, disk)).Pods is not [var victim, ..]) continue;
                 await EvictAsync(victim.Pod, PressureRules.SignalOf(shortage),
-                    PressureRules.Message(shortage, room, victim.Used), cancellation);
+                    PressureRules.Message(shortage, disk.Room, victim.Used), cancellation);
                 return;
             }
         }
     }
 
-    private long UseOf(PodView pod, Pressure shortage, ulong device)
-    {
-        PodUsage? usage = meter.Figures?.Pods.FirstOrDefault(measured => measured.Uid == pod.Uid);
-        if (shortage == Pressure.Memory) return usage?.Bytes ?? 0;
-        if (shortage == Pressure.ProcessIds)
-        {
-            return usage?.Containers.Sum(c => c.Reading.Details.GetValueOrDefault(KernelCounter.Threads)) ?? 0;
-        }
-        return ContainersOf(pod).SelectMany(FilesOf)
-            .Concat(StorageLimits.DiskVolumes(pod.Desired!.Pod).Select(volume => volumes.VolumePath(pod.Uid, volume.Name)))
-            .Where(path => DiskCalls.FactsOf(path)?.Device == device).Select(DiskCalls.UseOf)
-            .Sum(use => shortage == Pressure.Inodes ? use.Inodes : use.Bytes);
-    }
+    private IEnumerable<EvictionCandidate> Candidates(PodView[] running, Pressure shortage, Disk disk) =>
+        running.Select(pod => new EvictionCandidate(pod.Desired!, UseOf(pod, shortage, disk)));
 
-    private IEnumerable<string> FilesOf(ObservedContainer container) => paths.Find(container) is { } found
-        ? new[] { found.Layer, found.Log, found.Log.Length > 0 ? LogFiles.Older(found.Log) : "" }.Where(path => path.Length > 0)
-        : [];
+    private long UseOf(PodView pod, Pressure shortage, Disk disk) => shortage switch
+    {
+        Pressure.Memory => UsageOf(pod)?.Bytes ?? 0,
+        Pressure.ProcessIds => ThreadsOf(UsageOf(pod)),
+        Pressure.Inodes => DiskCensus.UseOf(_census.FilesOf(pod), disk.Space.Device).Inodes,
+        _ => DiskCensus.UseOf(_census.FilesOf(pod), disk.Space.Device).Bytes,
+    };
+
+    private PodUsage? UsageOf(PodView pod) => meter.Figures?.Pods.FirstOrDefault(measured => measured.Uid == pod.Uid);
+
+    private static long ThreadsOf(PodUsage? usage) =>
+        usage?.Containers.Sum(container => container.Reading.Details.GetValueOrDefault(KernelCounter.Threads)) ?? 0;
 
     private ValueTask EvictAsync(DesiredPod pod, string signal, string message, CancellationToken cancellation)
     {
@@ -161,4 +226,6 @@ internal sealed class PressureWatch(
         _evictions.AddOrUpdate(signal, 1, static (_, count) => count + 1);
         return loop.EvictAsync(pod.Uid, message, cancellation);
     }
+
+    private sealed record Disk(string Folder, DiskSpace Space, NodeCapacity Room);
 }

@@ -37,16 +37,6 @@ internal sealed class UsageReader
     public static long MemoryTotal => Kilobytes("MemTotal:");
     public static long MemoryAvailable => Kilobytes("MemAvailable:");
 
-    /// <summary>How many processes and threads the machine can have, and how many it has.</summary>
-    public static (long Most, long Used) ProcessIds()
-    {
-        static long Limit(string name) => GroupFiles.Number(GroupFiles.Text("/proc/sys/kernel", name)) ?? int.MaxValue;
-
-        // The fourth field is "running/all".
-        string? all = GroupFiles.Text("/proc", "loadavg")?.Split(' ', '/').ElementAtOrDefault(4);
-        return (Math.Min(Limit("pid_max"), Limit("threads-max")), GroupFiles.Number(all) ?? 0);
-    }
-
     private static long Kilobytes(string name) => 1024 * (GroupFiles.Field(GroupFiles.Text("/proc", "meminfo"), name) ?? 0);
 
     /// <summary>Finds the control groups of containers through any of their processes.</summary>

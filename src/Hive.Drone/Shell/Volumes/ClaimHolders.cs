@@ -27,10 +27,15 @@ internal sealed class ClaimHolders(Func<PodUid, string, string> volumePath, CsiV
     }
 
     /// <summary>The name of a pod that holds the folder. Null if there is none, or if the pods only wait for it.</summary>
-    public string? OfFolder(string folder) => (Directory.Exists(folder) ? Held() : [])
+    public string? OfFolder(string folder) => Holding(folder).Select(held => held.Pod.FullName).FirstOrDefault();
+
+    /// <summary>The namespace and name of the claim by which a pod holds the folder. Null if no pod holds it.</summary>
+    public string? ClaimOf(string folder) =>
+        Holding(folder).Select(held => $"{held.Pod.Namespace}/{PodClaims.NameOf(held.Pod.Name, held.Volume)}").FirstOrDefault();
+
+    private IEnumerable<(DesiredPod Pod, Volume Volume, string Target)> Holding(string folder) => (Directory.Exists(folder) ? Held() : [])
         .Where(held => held.Target == folder
-            || (held.Target == VolumePrograms.PlaceFor(volumePath(held.Pod.Uid, held.Volume.Name)) && Mounts.Shows(held.Target, folder)))
-        .Select(held => $"{held.Pod.Namespace}/{held.Pod.Name}").FirstOrDefault();
+            || (held.Target == VolumePrograms.PlaceFor(volumePath(held.Pod.Uid, held.Volume.Name)) && Mounts.Shows(held.Target, folder)));
 
     private string? OtherThan(DesiredPod pod, string claim) => Held()
         .Where(held => held.Pod.Uid != pod.Uid && held.Pod.Namespace == pod.Namespace

@@ -193,8 +193,9 @@ public sealed class OciConfigurationTests
         Assert.Equal(levels, string.Join(' ', ControlGroups.LevelsOf(own, "a")));
 
     [Theory]
-    [InlineData("cpuset cpu io memory hugetlb pids\n", "+cpu +io +memory")]
-    [InlineData("cpu pids\n", "+cpu")]
+    [InlineData("cpuset cpu io memory hugetlb pids\n", "+cpu +io +memory +pids")]
+    [InlineData("cpu pids\n", "+cpu +pids")]
+    [InlineData("cpu\n", "+cpu")]
     public void Controllers_for_memory_and_disks_are_enabled_if_the_kernel_offers_them(string offered, string enabled)
     {
         DirectoryInfo group = Directory.CreateTempSubdirectory("hive-group-");
