@@ -240,7 +240,7 @@ public sealed class ControlNode
             _queue.Done(item, plan.LookAgainAt, _now.Log);
             return true;
         }
-        if (_judged && PlanReview.WritesOf(plan, view) is { IsEmpty: false } writes)
+        if (_judged && !plan.IsFact && PlanReview.WritesOf(plan, view) is { IsEmpty: false } writes)
         {
             Review(_scope!, item, plan, writes);
             return true;

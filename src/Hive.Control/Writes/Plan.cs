@@ -60,6 +60,12 @@ public sealed record Plan(ImmutableArray<Write> Writes, ImmutableArray<Pin> Pins
     /// </summary>
     public bool IsDivisible { get; init; }
 
+    /// <summary>
+    /// True if the writes only record which nodes and pods are alive. Webhooks and policies do not see
+    /// them, because a refusal or a wait would keep traffic on a dead node.
+    /// </summary>
+    public bool IsFact { get; init; }
+
     /// <summary>Returns the plan without the writes of these objects.</summary>
     public Plan Without(IReadOnlyDictionary<ObjectKey, Status> refused) => this with
     {

@@ -45,6 +45,9 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// <summary>See <see cref="Plan.IsDivisible"/>.</summary>
     public bool IsDivisible { get; init; }
 
+    /// <summary>See <see cref="Plan.IsFact"/>.</summary>
+    public bool IsFact { get; init; }
+
     /// <summary>Number of writes so far, without events.</summary>
     public int Count => _writes.Count;
 
@@ -242,6 +245,7 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
             Asks = [.. _asks],
             ForWebhooks = [.. _forWebhooks],
             IsDivisible = IsDivisible,
+            IsFact = IsFact,
         };
     }
 }

@@ -4,7 +4,17 @@ using System.Text.Json.Serialization;
 namespace Hive.Objects.Contracts;
 
 /// <summary>Body of <c>POST /hive/v1/drones/NODE/session</c>.</summary>
-public sealed record SessionRequest(string? NodeUid, string? BootId);
+public sealed record SessionRequest(string? NodeUid, string? BootId)
+{
+    /// <summary>In the query of a drone's other writes: the lease of its newest session.</summary>
+    public const string Parameter = "droneSession";
+
+    /// <summary>The machine's primary IP address. Drones of earlier releases send none.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>True if the queens have told this machine that another one has the node's name.</summary>
+    public bool WasRefused { get; init; }
+}
 
 public sealed record SessionAnswer(string Lease, long TtlSeconds);
 

@@ -9,6 +9,15 @@ namespace Hive.Objects.Contracts;
 /// <param name="Lease">Lower-case hexadecimal.</param>
 public sealed record SessionRecord(string NodeUid, string BootId, string Lease)
 {
+    /// <inheritdoc cref="SessionRequest.Address"/>
+    public string? Address { get; init; }
+
+    /// <summary>Other machines that have asked for the name during this session, oldest first.</summary>
+    public IReadOnlyList<string>? Claims { get; init; }
+
+    /// <summary>The number of claims that a renewal has followed. Those machines are not this one after a reboot.</summary>
+    public int? Outlived { get; init; }
+
     public LeaseId LeaseId => TryParseLease(Lease, out LeaseId lease) ? lease : LeaseId.None;
 
     public static bool TryParseLease(string text, out LeaseId lease)

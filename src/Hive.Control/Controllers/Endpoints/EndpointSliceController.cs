@@ -28,10 +28,8 @@ public sealed class EndpointSliceController : IController
             return Plan.Nothing;
         }
         var plan = new PlanBuilder(view, now, Name);
-        var mine = Selector.Of(StringMap.Of((ServiceNameLabel, key.Name), (ManagedByLabel, Manager)));
-        var slices = view.Matching<EndpointSlice>(key.Namespace, mine).Where(slice => !slice.IsTerminating).ToList();
         var targets = ServiceTargets.Of(view, service.Value);
-        var left = new List<Stored<EndpointSlice>>(slices);
+        var left = new List<Stored<EndpointSlice>>(SlicesOf(view, key));
         int made = 0;
         // The addresses of a slice are of one family.
         foreach (string family in ServiceAddressing.FamiliesOf(service.Value.Spec))
@@ -44,6 +42,13 @@ public sealed class EndpointSliceController : IController
         foreach (var slice in left) plan.Delete(slice);
         if (plan.Count > 0) plan.Pin(service.Key);
         return plan.Build();
+    }
+
+    /// <summary>The slices that this controller has made for a Service.</summary>
+    internal static IEnumerable<Stored<EndpointSlice>> SlicesOf(IView view, ObjectKey service)
+    {
+        var mine = Selector.Of(StringMap.Of((ServiceNameLabel, service.Name), (ManagedByLabel, Manager)));
+        return view.Matching<EndpointSlice>(service.Namespace, mine).Where(slice => !slice.IsTerminating);
     }
 
     /// <summary>The endpoints of one address family, by their ports.</summary>

@@ -28,7 +28,7 @@ public sealed class LostPodsController : IController
         {
             return Plan.Nothing;
         }
-        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
+        var plan = new PlanBuilder(view, now, Name) { IsFact = true };
         foreach (var pod in view.PodsOn(key.Name).Where(pod => PodRules.IsReady(pod.Value)))
         {
             if (plan.IsFull)

@@ -54,7 +54,8 @@ public sealed class NodeDrainController : IController
         public bool IsAtFault => Unready >= UnhealthyZoneNodes && Unready * 100 > Nodes * UnhealthyZonePercent && Unready < Nodes;
     }
 
-    public Plan Reconcile(IView view, ObjectKey key, Stamp now) => new Draining(view, new PlanBuilder(view, now, Name), now).Run();
+    public Plan Reconcile(IView view, ObjectKey key, Stamp now) =>
+        new Draining(view, new PlanBuilder(view, now, Name) { IsFact = true }, now).Run();
 
     /// <summary>True if the change does not matter for other nodes, nor for when this one is drained.</summary>
     private static bool IsHeartbeat(in Change change) =>
@@ -150,7 +151,7 @@ public sealed class NodeDrainController : IController
         /// </summary>
         private bool IsAway(Stored<Node> node)
         {
-            if (NodeAbsence.Until(node.Value) is not { } announced) return false;
+            if (NodeAbsence.HonouredUntil(node.Value) is not { } announced) return false;
             var lost = node.Value.Status.Conditions.Find(NodeConditionType.Ready)?.LastTransitionTime ?? default;
             long seconds = Math.Min(announced.UnixSeconds - lost.UnixSeconds, NodeAbsence.Seconds);
             return !plan.Timers.HasCertainlyPassed(node, lost, seconds - 1);

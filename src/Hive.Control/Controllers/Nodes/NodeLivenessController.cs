@@ -15,6 +15,7 @@ public sealed class NodeLivenessController : IController
     private const string RolePrefix = "node-role.kubernetes.io/";
     private const string LostReason = "NodeStatusUnknown";
     private const string LostMessage = "Drone stopped renewing its session.";
+    private const string ShutdownMessage = "The machine was shut down.";
 
     /// <summary>
     /// A drone registers its node before it opens a session. During this time, a missing session
@@ -43,9 +44,11 @@ public sealed class NodeLivenessController : IController
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
         if (view.Find<Node>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
-        var plan = new PlanBuilder(view, now, Name);
-        var node = IsAlive(view, stored) ? Revived(EvictionHold.Lifted(stored.Value), plan.Time) : Lost(stored, plan);
-        node = WithRole(WithTaints(node, plan.Time));
+        var plan = new PlanBuilder(view, now, Name) { IsFact = true };
+        var node = IsAlive(view, stored)
+            ? Revived(EvictionHold.Lifted(WithoutEndedDispute(stored, plan)), plan.Time)
+            : Lost(stored, plan);
+        node = WithRole(WithTaints(WithIsolation(node, plan.Time), plan.Time));
         if (!plan.Replace(stored, node, specChanged: false)) return plan.Build();
         plan.Pin(SessionOf(key.Name));
         string before = NodeTaints.ReadyStatus(stored.Value), after = NodeTaints.ReadyStatus(node);
@@ -68,6 +71,20 @@ public sealed class NodeLivenessController : IController
 
     internal static ObjectKey SessionOf(string node) => new(Resources.Sessions, "", node);
 
+    /// <summary>Removes an administrator's choice that has taken effect, and the condition about a machine that asks no more.</summary>
+    private static Node WithoutEndedDispute(Stored<Node> stored, PlanBuilder plan)
+    {
+        var node = stored.Value;
+        if (NodeDispute.ChoiceOf(node) is { } chosen && chosen == NodeDispute.HolderOf(node))
+        {
+            var annotations = node.Metadata.Annotations.Without(NodeDispute.ChoiceAnnotation);
+            node = node with { Metadata = node.Metadata with { Annotations = annotations } };
+        }
+        if (NodeDispute.Of(node) is not { } dispute) return node;
+        if (!plan.Timers.HasCertainlyPassed(stored, dispute.LastHeartbeatTime ?? default, NodeDispute.LapseSeconds)) return node;
+        return node with { Status = node.Status with { Conditions = [.. node.Status.Conditions.Where(other => other != dispute)] } };
+    }
+
     private static Node Lost(Stored<Node> stored, PlanBuilder plan)
     {
         var node = stored.Value;
@@ -75,12 +92,13 @@ public sealed class NodeLivenessController : IController
         if (!Timers.IsFromWrongClock(created, plan.Time) && !plan.Timers.HasWaited(stored, created, RegistrationSeconds)) return node;
         if (NodeTaints.ReadyStatus(node) == ConditionStatus.Unknown) return node;
         var conditions = node.Status.Conditions;
+        var (reason, message) = NodeShutdown.IsShownBy(node) ? (NodeShutdown.Reason, ShutdownMessage) : (LostReason, LostMessage);
         foreach (string type in (string[])[NodeConditionType.Ready, .. Pressures.Where(pressure => conditions.Find(pressure) is not null)])
         {
             // The other fields stay, because they tell when the drone last reported.
             var known = conditions.Find(type) ?? new NodeCondition { Type = type };
             conditions = conditions.With(
-                known with { Status = ConditionStatus.Unknown, Reason = LostReason, Message = LostMessage }, plan.Time);
+                known with { Status = ConditionStatus.Unknown, Reason = reason, Message = message }, plan.Time);
         }
         return node with { Status = node.Status with { Conditions = conditions } };
     }
@@ -94,7 +112,8 @@ public sealed class NodeLivenessController : IController
         var conditions = node.Status.Conditions;
         foreach (var condition in node.Status.Conditions)
         {
-            if (condition is not { Status: ConditionStatus.Unknown, Reason: LostReason }) continue;
+            bool isOfQueens = condition.Reason is LostReason or NodeShutdown.Reason or NodeAbsence.SilentReason;
+            if (condition.Status != ConditionStatus.Unknown || !isOfQueens) continue;
             bool ready = condition.Type == NodeConditionType.Ready;
             conditions = conditions.With(condition with
             {
@@ -104,6 +123,29 @@ public sealed class NodeLivenessController : IController
             }, time);
         }
         return conditions == node.Status.Conditions ? node : node with { Status = node.Status with { Conditions = conditions } };
+    }
+
+    /// <summary>An isolated node is not ready, although its drone says so.</summary>
+    private static Node WithIsolation(Node node, Time now)
+    {
+        NodeCondition? ready = node.Status.Conditions.Find(NodeConditionType.Ready);
+        ready = (ready, NodeIsolation.IsIsolated(node)) switch
+        {
+            ({ Status: ConditionStatus.True } shown, true) => shown with
+            {
+                Status = ConditionStatus.False,
+                Reason = NodeIsolation.Reason,
+                Message = "the other nodes no longer reach its pods",
+            },
+            ({ Reason: NodeIsolation.Reason } shown, false) => shown with
+            {
+                Status = ConditionStatus.True,
+                Reason = "DroneReady",
+                Message = "Drone renews its session.",
+            },
+            _ => null,
+        };
+        return ready is null ? node : node with { Status = node.Status with { Conditions = node.Status.Conditions.With(ready, now) } };
     }
 
     private static Node WithTaints(Node node, Time now)
@@ -121,7 +163,11 @@ public sealed class NodeLivenessController : IController
         {
             wanted.Add(Keep(node, key, TaintEffect.NoSchedule, now));
             // If draining has begun, it continues, also when the reason changes.
-            if (node.Spec.Taints.Any(NodeTaints.IsDraining)) wanted.Add(Keep(node, key, TaintEffect.NoExecute, now));
+            if (node.Spec.Taints.FirstOrDefault(NodeTaints.IsDraining) is { } draining)
+            {
+                // Tolerations count from the begin of a shutdown, as they would from a power cut.
+                wanted.Add(Keep(node, key, TaintEffect.NoExecute, NodeShutdown.IsShownBy(node) ? draining.TimeAdded ?? now : now));
+            }
         }
         var others = node.Spec.Taints.Where(taint => !NodeTaints.IsOwn(taint));
         IReadOnlyList<Taint> taints = [.. others, .. wanted];

@@ -31,11 +31,12 @@ public static class NodeTaints
     public static bool IsDraining(Taint taint) => taint is { Effect: TaintEffect.NoExecute, Key: NotReady or Unreachable };
 
     /// <summary>
-    /// True if the node's session has ended and its pods get no traffic. Not during an announced absence,
-    /// nor while no node is ready: pods probably run on then.
+    /// True if the node's session has ended or the node is isolated, and its pods get no traffic. Not during
+    /// an announced absence, nor while no node is ready: pods probably run on then.
     /// </summary>
     public static bool IsLost(Node node)
     {
+        if (NodeIsolation.IsIsolated(node)) return true;
         foreach (var taint in node.Spec.Taints)
         {
             if (taint is { Key: Unreachable, Effect: TaintEffect.NoExecute }) return true;
@@ -47,6 +48,9 @@ public static class NodeTaints
     public static bool IsStateChange(in Change change) =>
         change is not { Before: Stored<Node> before, After: Stored<Node> after }
         || ReadyStatus(before.Value) != ReadyStatus(after.Value)
+        || NodeIsolation.IsIsolated(before.Value) != NodeIsolation.IsIsolated(after.Value)
+        || NodeShutdown.IsShownBy(before.Value) != NodeShutdown.IsShownBy(after.Value)
+        || NodeAbsence.HonouredUntil(before.Value) != NodeAbsence.HonouredUntil(after.Value)
         || EvictionHold.Of(before.Value) != EvictionHold.Of(after.Value)
         || before.Metadata.Annotations.Get(NodeAbsence.Annotation) != after.Metadata.Annotations.Get(NodeAbsence.Annotation)
         || !before.Value.Spec.Taints.SequenceEqual(after.Value.Spec.Taints);

@@ -92,7 +92,8 @@ public sealed class StandIns
     {
         if (_view.Find<Node>("", pod.Value.Spec.NodeName) is not { } node) return false;
         if (node.Value.Spec.Taints.FirstOrDefault(NodeTaints.IsDraining) is not { } taint || IsOnReadyNode(pod)) return false;
-        long seconds = Math.Max(_view.Settings.Get(SettingTable.StandInAfter), taint.Key == NodeTaints.NotReady ? NotReadySeconds : 0);
+        bool mayWork = taint.Key == NodeTaints.NotReady && !NodeShutdown.IsShownBy(node.Value) && !NodeIsolation.IsIsolated(node.Value);
+        long seconds = Math.Max(_view.Settings.Get(SettingTable.StandInAfter), mayWork ? NotReadySeconds : 0);
         if (!_plan.Timers.HasCertainlyPassed(node, taint.TimeAdded ?? default, seconds)) return false;
         bool needs = StrandedPods.MayRunTwice(_view, pod.Value) && !StrandedPods.HasOwnToleration(_view, pod.Value, taint)
             && StrandedPods.CanRunElsewhere(_view, pod.Value);
