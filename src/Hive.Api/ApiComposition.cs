@@ -112,6 +112,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             ("default roles of kube-system", new SystemRoles(storage, writer).RunAsync),
             ("last lines of crashes",
                 stop => options.Timeline is { } keeper ? new CrashLines(keeper, storage, _dialer).RunAsync(stop) : Task.CompletedTask),
+            ("watch of absent drones", new AbsenceWatch(queen, storage, store, AbsenceWatch.AnswersAsync, time).RunAsync),
             ("expiry of branches", _branches.RunAsync),
             ("index of pods by node", pods.RunAsync),
             ("changes of node outlines", outlines.RunAsync),
@@ -125,6 +126,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         [
             health,
             metrics,
+            new SessionGuard(storage, store),
             new AggregationEndpoint(_extensions, _extensionClient),
             new NodeProxyEndpoint(storage, store, reviews, _dialer, limits),
             Resources(queen, options, storage, objects, store, reviews, writer, lister, pods, outlines, negotiation, tokens, authorizer,

@@ -51,5 +51,6 @@ internal static class RuleCatalog
         ConditionRule.Examine,
     ];
 
-    public static readonly ClusterRule[] OfCluster = [NodeRule.Examine, WebhookRule.Examine, FinalizerRule.Examine, ConditionRule.Examine];
+    public static readonly ClusterRule[] OfCluster =
+        [DisputedNodeRule.Examine, NodeRule.Examine, WebhookRule.Examine, FinalizerRule.Examine, ConditionRule.Examine];
 }

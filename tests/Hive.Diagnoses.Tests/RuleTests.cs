@@ -61,6 +61,8 @@ public sealed class RuleTests
         "{kind: PodDisruptionBudget, metadata: {name: b}, spec: {selector: {}}, status: {expectedPods: 1, desiredHealthy: 1}}")]
     [InlineData("webhook", "Service shop/hook does not exist", "{kind: ValidatingWebhookConfiguration, metadata: {name: w}, "
         + "webhooks: [{name: a.io, clientConfig: {service: {namespace: shop, name: hook}}}]}")]
+    [InlineData("node-disputed", "two machines", "{kind: Node, metadata: {name: n1}, status: {conditions: [{type: Ready, status: 'True'}, "
+        + "{type: NameDisputed, status: 'True', message: two machines}]}}")]
     [InlineData("condition", "MissingEndpoints", "{kind: APIService, metadata: {name: v1.a.io}, "
         + "status: {conditions: [{type: Available, status: 'False', reason: MissingEndpoints}]}}")]
     public void State_has_one_diagnosis(string rule, string cause, params string[] objects)
@@ -70,6 +72,19 @@ public sealed class RuleTests
         Diagnosis found = _world.Later();
         Assert.Equal(rule, found.Rule);
         Assert.Contains(cause, found.Cause, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Required_webhook_is_named_until_it_has_a_ready_pod()
+    {
+        _world.Service("hook", "hook");
+        _world.Put("{kind: ValidatingWebhookConfiguration, metadata: {name: w}, "
+            + "webhooks: [{name: a.io, clientConfig: {service: {namespace: shop, name: hook}}}]}");
+        _world.Pass(60);
+        Assert.Contains(_world.Why().Diagnoses, found => found is { Rule: "webhook", Cause: "Service shop/hook has no ready pod" });
+
+        _world.PodOf("hook", "1");
+        Assert.DoesNotContain(_world.Why().Diagnoses, found => found.Rule == "webhook");
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Hive.Api.Http;
 using Hive.Api.Storage;
@@ -10,11 +11,12 @@ namespace Hive.Api.Drones;
 
 /// <summary>
 /// The sessions of drones. Each node name has at most one live drone, and it stays alive as long as
-/// its lease. If two machines have the same name, for example because of a cloned disk, their boot
-/// ids differ. The second machine is refused until the first one's lease has ended.
+/// its lease. <see cref="NameClaims"/> decides between two machines with the same name.
 /// </summary>
 public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient store, ApiLimits limits)
 {
+    private const int LongestBootId = 256;
+
     /// <summary>The session of a node, or null.</summary>
     public static (SessionRecord Record, Revision At)? Find(StoreSnapshot at, string node)
     {
@@ -40,6 +42,10 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         {
             return StatusErrors.BadRequest("nodeUid and bootId are required");
         }
+        if (request.BootId.Length > LongestBootId || (request.Address is not null && !IPAddress.TryParse(request.Address, out _)))
+        {
+            return StatusErrors.BadRequest($"address must be an IP address, and bootId can have at most {LongestBootId} characters");
+        }
         for (int attempt = 0; attempt < limits.ConflictRetries; attempt++)
         {
             Outcome<StoreSnapshot> fresh = await store.FreshAsync(cancellation);
@@ -50,24 +56,46 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
                 return Conflict(node, $"the Node has another uid ({known.Value.Metadata.Uid}): it was deleted and registered again");
             }
             (SessionRecord Record, Revision At)? present = Find(at, node);
-            if (present is { } live && at.FindLease(live.Record.LeaseId) is { } lease)
+            var lease = present is { } found ? at.FindLease(found.Record.LeaseId) : null;
+            SessionRecord? live = lease is null ? null : present?.Record;
+            Time now = NodeObservations.TimeOf(at);
+            switch (NameClaims.Judge(known.Value, live, request, now))
             {
-                if (live.Record.BootId == request.BootId && live.Record.NodeUid == request.NodeUid)
-                {
-                    return new SessionAnswer(live.Record.Lease, lease.GrantedSeconds);
-                }
-                // The same drone returns after its node was deleted and registered again, so it may replace its own session.
-                if (live.Record.BootId != request.BootId)
-                {
+                case ClaimVerdict.Refused:
+                    return await RefuseAsync(known, NameClaims.Dispute(known.Value, live, request, now), now, cancellation);
+                case ClaimVerdict.Waits when live is null:
+                    return Conflict(node, $"the drone at {NodeDispute.HolderOf(known.Value)} has announced that it comes back; "
+                        + $"if the node has moved, run `hive node keep {node} {request.Address}`");
+                case ClaimVerdict.Waits:
+                    SessionRecord? noted = NameClaims.WithClaim(live, request);
+                    if (noted is not null) await PutAsync(node, noted, present!.Value.At, cancellation);
                     return Conflict(node,
-                        $"a drone with boot id {live.Record.BootId} is running with this name; it must stop before another drone can use the name");
-                }
+                        $"a drone with boot id {live.BootId} is running with this name; it must stop before another drone can use the name");
             }
+            // If the node was deleted and registered again, its drone replaces its own session.
+            if (lease is { } running && live?.NodeUid == request.NodeUid) return new SessionAnswer(live.Lease, running.GrantedSeconds);
             Outcome<SessionAnswer?> opened = await GrantAsync(node, request, present?.At ?? Revision.Zero, SecondsAt(at), cancellation);
             if (!opened.TryGet(out SessionAnswer? answer, out error)) return error;
             if (answer is not null) return answer;
         }
         return StatusErrors.Unavailable("too many drones open a session with this name at the same time");
+    }
+
+    private async ValueTask<StatusError> RefuseAsync(Stored<Node> node, NodeCondition dispute, Time now, CancellationToken cancellation)
+    {
+        bool isShown = NodeDispute.Of(node.Value)?.LastHeartbeatTime is { } last
+            && Math.Abs(now.UnixSeconds - last.UnixSeconds) < NodeDispute.HeartbeatSeconds;
+        if (!isShown) await new NodeObservations(storage, store).TryWriteAsync(node, dispute, now, cancellation);
+        return new StatusError(409, NodeDispute.Type, dispute.Message);
+    }
+
+    private ValueTask<Outcome<ApplyResult>> PutAsync(string node, SessionRecord session, Revision expected, CancellationToken cancellation)
+    {
+        byte[] key = Key(node);
+        var put = new TxnOperation(
+            [new Comparison(CompareTarget.Mod, CompareResult.Equal, key, Number: expected.Value)],
+            [new PutOperation(key, EndpointJson.Write(session), session.LeaseId)], []);
+        return store.MutateAsync(new MutateCommand(put) { IsEssential = true }, cancellation);
     }
 
     private static long SecondsAt(StoreSnapshot at) => StoredSettings.Read(at).Get(SettingTable.NodeTimeout);
@@ -80,12 +108,8 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         Outcome<ApplyResult> granted = await store.GrantAsync(
             new LeaseGrantCommand(lease, seconds) { IsEssential = true }, cancellation);
         if (!granted.TryGet(out _, out StatusError? error)) return error;
-        byte[] key = Key(node);
-        byte[] value = EndpointJson.Write(new SessionRecord(request.NodeUid!, request.BootId!, lease.ToString()));
-        var put = new TxnOperation(
-            [new Comparison(CompareTarget.Mod, CompareResult.Equal, key, Number: expected.Value)],
-            [new PutOperation(key, value, lease)], []);
-        Outcome<ApplyResult> applied = await store.MutateAsync(new MutateCommand(put) { IsEssential = true }, cancellation);
+        var session = new SessionRecord(request.NodeUid!, request.BootId!, lease.ToString()) { Address = request.Address };
+        Outcome<ApplyResult> applied = await PutAsync(node, session, expected, cancellation);
         if (!applied.TryGet(out ApplyResult? result, out error)) return error;
         if (result.Result is TxnResult { Succeeded: true }) return new SessionAnswer(lease.ToString(), seconds);
         // The lease is not needed after the conflict. It would expire by itself, but ending it now saves space.
@@ -102,12 +126,16 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         {
             return StatusErrors.BadRequest("lease must be the hexadecimal id of the session");
         }
-        if (!await HoldsAsync(node, lease, cancellation)) return new RenewAnswer(request.Sequence, 0);
+        if (await FindHeldAsync(node, lease, cancellation) is not var (session, writtenAt)) return new RenewAnswer(request.Sequence, 0);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         waiting.CancelAfter(limits.RenewalTimeout);
         try
         {
             (QueenCode code, long seconds) = await queen.RenewLeaseAsync(lease, waiting.Token);
+            if (code == QueenCode.Ok && seconds > 0 && session.Claims?.Count != session.Outlived)
+            {
+                await PutAsync(node, session with { Outlived = session.Claims?.Count }, writtenAt, waiting.Token);
+            }
             return code switch
             {
                 QueenCode.Ok => new RenewAnswer(request.Sequence, seconds) { SpreadMilliseconds = (int)spread.TotalMilliseconds },
@@ -122,20 +150,23 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
     }
 
     /// <summary>
-    /// True if the lease belongs to the node's session, and the node is still the one for which the
+    /// Finds the node's session if it has this lease, and the node is still the one for which the
     /// session was opened. The drone of a deleted node must be told, even if a new node has the
-    /// same name. If this queen is behind, it checks a fresh state before it returns false.
+    /// same name. If this queen is behind, it checks a fresh state before it returns null.
     /// </summary>
-    private async ValueTask<bool> HoldsAsync(string node, LeaseId lease, CancellationToken cancellation)
+    private async ValueTask<(SessionRecord Record, Revision At)?> FindHeldAsync(string node, LeaseId lease, CancellationToken cancellation)
     {
-        if (Holds(queen.Store.Snapshot(), node, lease)) return true;
+        if (FindHeld(queen.Store.Snapshot(), node, lease) is { } held) return held;
         Outcome<StoreSnapshot> fresh = await store.FreshAsync(cancellation);
-        return fresh.TryGet(out StoreSnapshot? at, out _) && Holds(at, node, lease);
+        return fresh.TryGet(out StoreSnapshot? at, out _) ? FindHeld(at, node, lease) : null;
     }
 
-    private bool Holds(StoreSnapshot at, string node, LeaseId lease) =>
-        Find(at, node)?.Record is { } session && session.LeaseId == lease
-            && storage.Find<Node>(at, "", node)?.Value.Metadata.Uid == session.NodeUid;
+    private (SessionRecord Record, Revision At)? FindHeld(StoreSnapshot at, string name, LeaseId lease)
+    {
+        if (Find(at, name) is not { } session || session.Record.LeaseId != lease) return null;
+        if (storage.Find<Node>(at, "", name)?.Value is not { } node || node.Metadata.Uid != session.Record.NodeUid) return null;
+        return NameClaims.IsPassedOver(node, session.Record.Address ?? NodeDispute.HolderOf(node)) ? null : session;
+    }
 
     private static StatusError Conflict(string node, string why) => StatusErrors.Conflict("nodes/session", "", node, why);
 }

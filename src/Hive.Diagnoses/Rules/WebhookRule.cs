@@ -1,6 +1,6 @@
 namespace Hive.Diagnoses;
 
-/// <summary>An admission webhook that must answer has no Service, so the writes that it matches fail.</summary>
+/// <summary>An admission webhook that must answer has no Service or no ready pod, so the writes that it matches fail.</summary>
 internal static class WebhookRule
 {
     public static IEnumerable<Trouble> Examine(ClusterView cluster)
@@ -12,11 +12,11 @@ internal static class WebhookRule
                     all.Webhooks.Select(one => (Owner: (HiveObject)all, one.Name, one.FailurePolicy, one.ClientConfig.Service))));
         foreach (var (owner, hook, policy, service) in hooks)
         {
-            if (policy == "Ignore" || service is null || !cluster.Lacks<Service>(service.Namespace, service.Name)) continue;
+            if (policy == "Ignore" || service is null || FindLack(cluster, service.Namespace, service.Name) is not { } lack) continue;
             if (!cluster.HasLasted(owner.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace)) continue;
             ObjectName root = ClusterView.NameOf<Service>(service.Namespace, service.Name);
             yield return new Trouble(cluster.NameOf(owner), $"webhook {hook} refuses all writes that it matches",
-                new Finding("webhook", $"Service {service.Namespace}/{service.Name} does not exist",
+                new Finding("webhook", $"Service {service.Namespace}/{service.Name} {lack}",
                     "Install the webhook's server again, or delete its configuration.")
                 {
                     Key = $"{service.Namespace}/{service.Name}",
@@ -24,5 +24,16 @@ internal static class WebhookRule
                     Blame = past => past.Newest(past.Deleted(root), past.Named(past.Trouble.Subject, service.Name, ".service")),
                 });
         }
+    }
+
+    /// <summary>Says why the Service cannot answer. Returns null if it can, or if its pods may still be starting.</summary>
+    private static string? FindLack(ClusterView cluster, string space, string name)
+    {
+        if (cluster.Lacks<Service>(space, name)) return "does not exist";
+        if (cluster.Find<Service>(space, name) is not { Spec.Selector.IsEmpty: false } service) return null;
+        if (!cluster.In(space).MayList<Pod>() || !cluster.HasLasted(service.Metadata.CreationTimestamp, DiagnosisLimits.Grace)) return null;
+        bool mayAnswer = cluster.In(space).PodsOf(service)
+            .Any(pod => PodStates.IsReady(pod) || !cluster.HasLasted(PodStates.DownSince(pod), DiagnosisLimits.Grace));
+        return mayAnswer ? null : "has no ready pod";
     }
 }

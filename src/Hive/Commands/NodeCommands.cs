@@ -13,7 +13,8 @@ internal static class NodeCommands
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(300);
 
-    public static Command Create() => new("node", "Remove machines from the cluster") { Remove() };
+    public static Command Create() =>
+        new("node", "Remove machines from the cluster, or decide between copies") { Remove(), NodeKeepCommand.Create() };
 
     private static Command Remove()
     {

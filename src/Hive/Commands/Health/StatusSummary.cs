@@ -46,7 +46,9 @@ internal static class StatusSummary
         const int Named = 3;
         string[] names = [.. found.Select(one => $"{one?["object"]?["namespace"]}/{one?["object"]?["name"]}".TrimStart('/')).Distinct()];
         return TerminalText.Escape($"workloads: {found.Length} {(found.Length == 1 ? "trouble" : "troubles")} "
-            + $"({string.Join(", ", names.Take(Named))}{(names.Length > Named ? ", ..." : "")}); `hive why` names the causes");
+            + $"({string.Join(", ", names.Take(Named))}{(names.Length > Named ? ", ..." : "")}); `hive why` names the causes")
+            + string.Concat(found.Where(one => (string?)one?["rule"] == "node-disputed")
+                .Select(one => "\nWarning: " + TerminalText.Escape($"{one?["cause"]}")));
     }
 
     /// <param name="timeline">The answer of <c>/hive/v1/timeline</c>.</param>

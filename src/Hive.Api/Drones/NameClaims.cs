@@ -1,0 +1,74 @@
+using Hive.Objects;
+using Hive.Objects.Contracts;
+
+namespace Hive.Api.Drones;
+
+internal enum ClaimVerdict
+{
+    /// <summary>The machine gets a session, or keeps the one that it has.</summary>
+    Granted,
+
+    /// <summary>The machine may be the node's own after a reboot or a move. It is if the other one stays silent.</summary>
+    Waits,
+
+    /// <summary>Another machine has the name.</summary>
+    Refused,
+}
+
+/// <summary>Decides which machine has the name of a node. A machine is known by its boot id and its address. Pure.</summary>
+internal static class NameClaims
+{
+    private const int MostClaims = 16;
+
+    /// <param name="live">The node's session. Null if it has none.</param>
+    public static ClaimVerdict Judge(Node node, SessionRecord? live, SessionRequest claim, Time now)
+    {
+        if (IsPassedOver(node, claim.Address)) return ClaimVerdict.Refused;
+        if (live is not null && IsOwner(live, claim)) return ClaimVerdict.Granted;
+        if (NodeDispute.ChoiceOf(node) is not null && claim.Address != live?.Address)
+        {
+            return live is null ? ClaimVerdict.Granted : ClaimVerdict.Waits;
+        }
+        string? holder = NodeDispute.HolderOf(node);
+        if (claim.WasRefused && holder is not null) return ClaimVerdict.Refused;
+        if (live is not null)
+        {
+            bool ranTogether = (live.Claims ?? []).Take(live.Outlived ?? 0).Contains(NameOf(claim));
+            return ranTogether ? ClaimVerdict.Refused : ClaimVerdict.Waits;
+        }
+        // The node's machine may have rebooted, or have a new address. With both, it cannot be told from a copy.
+        bool hasSameBoot = claim.BootId!.StartsWith(node.Status.NodeInfo.BootID + "/", StringComparison.Ordinal);
+        if (holder is null || claim.Address is null || claim.Address == holder || hasSameBoot) return ClaimVerdict.Granted;
+        if (NodeDispute.Of(node) is not null) return ClaimVerdict.Refused;
+        bool isRestarting = NodeAbsence.HonouredUntil(node) is { } end && now < end && end < now.AddSeconds(2 * NodeAbsence.Seconds);
+        return isRestarting ? ClaimVerdict.Waits : ClaimVerdict.Granted;
+    }
+
+    /// <summary>True if an administrator has chosen a machine with another address.</summary>
+    public static bool IsPassedOver(Node node, string? address) =>
+        address is not null && NodeDispute.ChoiceOf(node) is { } chosen && chosen != address;
+
+    /// <summary>Adds a waiting machine to the session. Returns null if there is nothing to add.</summary>
+    public static SessionRecord? WithClaim(SessionRecord live, SessionRequest claim)
+    {
+        IReadOnlyList<string> claims = live.Claims ?? [];
+        if (claim.Address is null || claims.Count >= MostClaims || claims.Contains(NameOf(claim))) return null;
+        return live with { Claims = [.. claims, NameOf(claim)] };
+    }
+
+    /// <summary>The condition that names both machines.</summary>
+    public static NodeCondition Dispute(Node node, SessionRecord? live, SessionRequest refused, Time now) => new()
+    {
+        Type = NodeDispute.Type,
+        Status = ConditionStatus.True,
+        Reason = "TwoMachines",
+        Message = $"two machines claim node {node.Name}: "
+            + $"{NodeDispute.ChoiceOf(node) ?? live?.Address ?? NodeDispute.HolderOf(node)} has the name, and {refused.Address} is refused",
+        LastHeartbeatTime = now,
+    };
+
+    private static bool IsOwner(SessionRecord session, SessionRequest claim) =>
+        session.BootId == claim.BootId && (session.Address is null || claim.Address is null || session.Address == claim.Address);
+
+    private static string NameOf(SessionRequest claim) => $"{claim.Address} {claim.BootId}";
+}

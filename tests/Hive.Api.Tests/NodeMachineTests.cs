@@ -1,0 +1,159 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Hive.Api.Drones;
+using Hive.Api.Storage;
+using Hive.Api.Tests.Hosting;
+using Hive.Objects;
+using Xunit;
+
+namespace Hive.Api.Tests;
+
+/// <summary>Which machine is a node, and whether the machine of an absent drone is still there.</summary>
+public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>, IAsyncLifetime
+{
+    private const string Original = "127.0.0.3", Copy = "127.0.0.4", Waits = "Conflict", MergePatch = "application/merge-patch+json";
+    private readonly string _name = $"n{Guid.NewGuid():n}";
+    private HttpClient _drone = null!;
+    private string _uid = "", _lease = "";
+
+    private string NodePath => $"/api/v1/nodes/{_name}";
+
+    private ObjectStorage Storage => new(api.Queen, api.Limits);
+
+    private Node Node => Storage.Find<Node>(Storage.Local, "", _name)!.Value.Value;
+
+    public async Task InitializeAsync()
+    {
+        _drone = api.Client(api.Authority.Issue($"system:node:{_name}", "system:nodes"));
+        _uid = (string)(await api.PostAsync("/api/v1/nodes", $$$"""{"metadata":{"name":"{{{_name}}}"}}"""))["metadata"]!["uid"]!;
+        await api.PatchAsync(NodePath + "/status",
+            $$$"""{"status":{"nodeInfo":{"bootID":"a"},"addresses":[{"type":"InternalIP","address":"{{{Original}}}"}]}}""");
+        await GrantedAsync("a", Original);
+    }
+
+    public Task DisposeAsync() => api.DeleteAsync(NodePath);
+
+    [Theory]
+    [InlineData("b", Copy)]
+    [InlineData("a", Copy)]
+    [InlineData("b", Original)]
+    public async Task Copy_is_named_and_stays_refused_while_the_original_reboots(string boot, string address)
+    {
+        await DisputeAsync(boot, address);
+        Assert.EndsWith($"{Original} has the name, and {address} is refused", NodeDispute.Of(Node)!.Message, StringComparison.Ordinal);
+
+        EndSession();
+
+        Assert.Equal(NodeDispute.Type, await RefusedAsync(boot, address, wasRefused: true));
+        Assert.Equal(NodeDispute.Type, await RefusedAsync("third", "127.0.0.5"));
+        await GrantedAsync("rebooted", Original);
+    }
+
+    [Theory]
+    [InlineData("b", Original)]
+    [InlineData("a", Copy)]
+    [InlineData("b", Copy)]
+    public async Task Machine_with_a_new_boot_or_address_waits_only_for_its_old_session(string boot, string address)
+    {
+        Assert.Equal(Waits, await RefusedAsync(boot, address));
+        Assert.Equal(Waits, await RefusedAsync(boot, address));
+        EndSession();
+
+        await GrantedAsync(boot, address);
+
+        Assert.Null(NodeDispute.Of(Node));
+    }
+
+    [Fact]
+    public async Task Copy_does_not_take_the_name_during_an_announced_restart()
+    {
+        await AnnounceAsync();
+        EndSession();
+
+        Assert.Equal(Waits, await RefusedAsync("b", Copy));
+        await GrantedAsync("a", Original);
+    }
+
+    [Fact]
+    public async Task Chosen_copy_gets_the_name_after_the_session_of_the_original()
+    {
+        await DisputeAsync("b", Copy);
+
+        await AnnotateAsync(NodeDispute.ChoiceAnnotation, Copy);
+
+        Assert.Equal(0, await RenewAsync());
+        Assert.Equal(NodeDispute.Type, await RefusedAsync("a", Original));
+        Assert.Equal(Waits, await RefusedAsync("b", Copy, wasRefused: true));
+        EndSession();
+        await AskAsync("b", Copy, wasRefused: true, HttpStatusCode.OK);
+    }
+
+    [Theory]
+    [InlineData("/api/v1/nodes/NAME", HttpStatusCode.OK)]
+    [InlineData("/api/v1/nodes/NAME/status", HttpStatusCode.OK)]
+    [InlineData("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/NAME", HttpStatusCode.NotFound)]
+    public async Task Write_with_the_session_of_an_earlier_machine_is_refused(string path, HttpStatusCode otherwise)
+    {
+        string earlier = _lease, bound = path.Replace("NAME", _name, StringComparison.Ordinal) + "?droneSession=";
+        EndSession();
+        await GrantedAsync("b", Copy);
+
+        await ApiFixture.SendAsync(_drone, HttpMethod.Patch, bound + earlier, "{}", HttpStatusCode.Conflict, MergePatch);
+        await ApiFixture.SendAsync(_drone, HttpMethod.Patch, bound + _lease, "{}", otherwise, MergePatch);
+    }
+
+    [Fact]
+    public Task Request_with_a_malformed_address_is_refused() => AskAsync("b", "no address", false, HttpStatusCode.BadRequest);
+
+    [Fact]
+    public async Task Absence_ends_after_three_silent_calls_in_a_row()
+    {
+        // A port that is bound and does not listen refuses connections, like that of a stopped drone.
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Parse(Original), 0));
+        int port = ((IPEndPoint)closed.LocalEndPoint!).Port;
+        await AnnounceAsync();
+        await api.PatchAsync(NodePath + "/status", $$$"""
+            {"status":{"daemonEndpoints":{"kubeletEndpoint":{"Port":{{{port}}} }},"conditions":[{"type":"Ready","status":"Unknown"}]}}
+            """);
+        await Poll.UntilAsync(() => AbsenceWatch.AnswersAsync(DroneAddress.Of(Node)!, default), "a refusal counts as an answer");
+        var answers = new Queue<bool>([false, false, true, false, false, false]);
+        var store = new StoreClient(api.Queen, api.Limits, api.Time);
+        var watch = new AbsenceWatch(api.Queen, Storage, store, (_, _) => Task.FromResult(answers.Dequeue()), api.Time);
+
+        while (answers.Count > 0) await watch.CallAsync([Assert.Single(watch.FindAbsent(Storage.Local))], default);
+
+        Assert.Null(NodeAbsence.HonouredUntil(Node));
+    }
+
+    private void EndSession() => api.Queen.Advance(TimeSpan.FromSeconds(5));
+
+    private Task<JsonNode> AnnounceAsync() =>
+        AnnotateAsync(NodeAbsence.Annotation, NodeObservations.TimeOf(Storage.Local).AddSeconds(NodeAbsence.Seconds).ToString());
+
+    private Task<JsonNode> AnnotateAsync(string key, string value) =>
+        api.PatchAsync(NodePath, $$$"""{"metadata":{"annotations":{"{{{key}}}":"{{{value}}}"} }}""");
+
+    private async Task DisputeAsync(string boot, string address)
+    {
+        Assert.Equal(Waits, await RefusedAsync(boot, address));
+        Assert.NotEqual(0, await RenewAsync());
+        Assert.Equal(NodeDispute.Type, await RefusedAsync(boot, address));
+    }
+
+    private async Task<int> RenewAsync() => (int)(await ApiFixture.SendAsync(
+        _drone, HttpMethod.Post, $"/hive/v1/drones/{_name}/renew", $$"""{"lease":"{{_lease}}"}"""))["ttlSeconds"]!;
+
+    private async Task GrantedAsync(string boot, string address) =>
+        _lease = (string)(await AskAsync(boot, address, false, HttpStatusCode.OK))["lease"]!;
+
+    private async Task<string?> RefusedAsync(string boot, string address, bool wasRefused = false) =>
+        (string?)(await AskAsync(boot, address, wasRefused, HttpStatusCode.Conflict))["reason"];
+
+    private Task<JsonNode> AskAsync(string boot, string address, bool wasRefused, HttpStatusCode expected)
+    {
+        var body = new JsonObject { ["nodeUid"] = _uid, ["bootId"] = boot + "/disk", ["address"] = address, ["wasRefused"] = wasRefused };
+        return ApiFixture.SendAsync(_drone, HttpMethod.Post, $"/hive/v1/drones/{_name}/session", body.ToJsonString(), expected);
+    }
+}
