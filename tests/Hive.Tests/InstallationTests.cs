@@ -21,6 +21,9 @@ public sealed class InstallationTests
 
         string installed = Path.Combine(root, "usr/local/bin/hive");
         Assert.Contains(HiveVersion.Text, (await Tool.RunAsync(installed, ["version"])).Must().Output, StringComparison.Ordinal);
+        // The unit of queens calls the machine's shell.
+        string shell = Path.Combine(Directory.CreateDirectory(Path.Combine(root, "bin")).FullName, "sh");
+        File.Copy("/bin/sh", shell);
         foreach (string unit in new[] { "hive-queen@queen-1.service", "hive-drone@drone-1.service" })
         {
             // systemd reports unknown settings and missing programs.
@@ -29,6 +32,7 @@ public sealed class InstallationTests
             Assert.True(verified.ExitCode == 0 && !verified.Error.Contains("hive", StringComparison.Ordinal), verified.All);
         }
 
+        File.Delete(shell);
         (await Tool.RunAsync(Tool.Hive, ["uninstall", "--root", root])).Must();
         Assert.Empty(Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories));
         Directory.Delete(root, recursive: true);

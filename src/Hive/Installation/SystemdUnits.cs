@@ -10,6 +10,13 @@ internal static class SystemdUnits
 {
     public const string Queen = "hive-queen@.service", Drone = "hive-drone@.service";
 
+    /// <summary>
+    /// Keeps a queen running while a drone of its machine stops, so that the drone can report that.
+    /// <c>After=</c> would also order the start, and pods must not wait for a queen.
+    /// </summary>
+    private const string WaitForDrones =
+        """while systemctl list-jobs --no-legend "hive-drone@*" | grep -qE " (stop|restart) "; do sleep 0.2; done""";
+
     /// <summary>The unit name of one member.</summary>
     public static string Instance(string unit, string member) => unit.Replace("@", "@" + member, StringComparison.Ordinal);
 
@@ -27,6 +34,7 @@ internal static class SystemdUnits
         [Service]
         Type=notify
         ExecStart={command} queen --cluster {InstalledPaths.ClusterFile} --name %i
+        ExecStop=-+/bin/sh -c '{WaitForDrones}'
         Restart=on-failure
         RestartSec=1
         TimeoutStartSec=infinity
