@@ -52,6 +52,9 @@ public abstract record DroneInput
     /// <summary>The machine is shutting down. All pods must stop and be reported as not ready.</summary>
     public sealed record Halt : DroneInput;
 
+    /// <summary>Whether this machine may act in the node's name. Without this input it may.</summary>
+    public sealed record Named(NameStanding Standing) : DroneInput;
+
     /// <summary>Time passed.</summary>
     public sealed record Tick : DroneInput;
 }

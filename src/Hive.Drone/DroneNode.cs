@@ -37,6 +37,7 @@ public sealed class DroneNode
     private long? _seenAt;
     private bool _completed;
     private bool _halted;
+    private NameStanding _standing;
     private LeaseId _session;
     private HostTime? _renewAt;
 
@@ -90,7 +91,8 @@ public sealed class DroneNode
     /// reached.
     /// </summary>
     public bool IsHalted => _halted && _pods.Values.All(d => d.Observed?.Containers.Any(c => c.Phase == ContainerPhase.Running) != true)
-        && (_session.IsNone || _pods.Values.All(
+        && !_pods.Values.Any(d => d.Memory.Record is { Terminal: not null, Stage: PodStage.Stopping })
+        && (_session.IsNone || _clock.Passed(_now.Host) || _pods.Values.All(
             d => d.Acknowledged is null || !d.Wanted || d.Acknowledged.AsSpan().SequenceEqual(d.Shown)));
 
     /// <summary>The lease of the current session. None if there is no session.</summary>
@@ -118,6 +120,7 @@ public sealed class DroneNode
             case DroneInput.SessionLost: (_session, _renewAt) = (LeaseId.None, null); break;
             case DroneInput.Reported reported: TakeReported(reported); break;
             case DroneInput.Halt: _halted = true; break;
+            case DroneInput.Named named: _standing = named.Standing; break;
             case DroneInput.Tick: break;
         }
     }
@@ -129,12 +132,13 @@ public sealed class DroneNode
         FollowManifests();
         foreach (PodState state in _pods.Values.ToArray())
         {
-            bool fenced = state.Desired is { Unique: true } && _clock.Passed(_now.Host);
+            bool isRefused = _standing == NameStanding.Refused;
+            bool fenced = isRefused || (state.Desired is { Unique: true } && _clock.Passed(_now.Host));
             if (fenced != state.Memory.Fenced)
             {
                 state.Memory = state.Memory with { Fenced = fenced };
                 state.Dirty = true;
-                if (fenced)
+                if (fenced && !isRefused)
                 {
                     _notices.Add($"the session of this node may have ended: {state.Desired!.FullName} must be unique, so it is stopped");
                 }
@@ -149,6 +153,8 @@ public sealed class DroneNode
                 wake = HostTime.Earlier(wake, _clock.Deadline is { } deadline && deadline > _now.Host ? deadline : null);
             }
             if (state.WakeAt is { } due && due <= _now.Host) state.Dirty = true;
+            bool runs = state.Observed?.Containers.Any(container => container.Phase == ContainerPhase.Running) == true;
+            if (_standing == NameStanding.Asking && !runs && !_halted) continue;
             if (state.Dirty) Plan(state);
             wake = HostTime.Earlier(wake, state.WakeAt);
         }
@@ -160,7 +166,8 @@ public sealed class DroneNode
         }
         wake = HostTime.Earlier(wake, _renewAt);
         // The existing mirrors are known only after a complete set was received.
-        ImmutableArray<MirrorOrder> mirrors = _completed ? _static.Plan(_now.Host, ref wake) : [];
+        ImmutableArray<MirrorOrder> mirrors = _completed && _standing == NameStanding.Acting ? _static.Plan(_now.Host, ref wake) : [];
+        if (_standing == NameStanding.Refused) _events.Clear();
         var ready = new DroneReady([.. _persist], [.. _orders], [.. _events], NextReport(), renew, mirrors, [.. _notices], wake);
         _persist.Clear();
         _orders.Clear();

@@ -82,6 +82,12 @@ public sealed record DroneOptions
     /// <summary>What this machine lacks to run the cluster's pods, or empty. The node is not ready meanwhile.</summary>
     public Func<string> Obstacle { get; init; } = () => "";
 
+    /// <summary>Told whether this machine may act in the node's name. The first call comes during the start.</summary>
+    public Action<NameStanding> StandingChanged { get; init; } = _ => { };
+
+    /// <summary>The address that the cluster has for this node, as the node's network has heard it. Null if it is not known.</summary>
+    public Func<string?> KnownAddress { get; init; } = () => null;
+
     /// <summary>Labels of the Node, in addition to those that every node has.</summary>
     public StringMap Labels { get; init; } = StringMap.Empty;
 

@@ -22,6 +22,11 @@ internal static partial class LogMessages
         Message = "Node {Node} gets no new pods, because the queens do not open a session for it: {Problem}")]
     public static partial void NoSession(this ILogger log, string node, string problem);
 
+    [LoggerMessage(Level = LogLevel.Error,
+        Message = "Another machine is node {Node}, so this one runs no pods, and keeps their files. If it is a copy, let it join "
+            + "with another name. If it is the right one, give its address {Address} to `hive node keep`")]
+    public static partial void NameRefused(this ILogger log, string node, string address);
+
     [LoggerMessage(Level = LogLevel.Warning,
         Message = "No queen has renewed the session of node {Node} in time. Its pods keep running, but it gets no new ones until a queen answers")]
     public static partial void SessionOver(this ILogger log, string node);

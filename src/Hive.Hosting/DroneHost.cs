@@ -73,12 +73,15 @@ internal sealed class DroneHost : IAsyncDisposable
             network = await NodeNetwork.StartAsync(client, NetworkOf(cluster, options, loggers.CreateLogger("network")) with
             {
                 QueensSeen = queens.Learn,
+                Standing = NameStanding.Asking,
             }, cancellation);
             DroneDaemon drone = await DroneDaemon.StartAsync(options with
             {
                 Network = network.Pods,
                 ClusterDns = network.ClusterDns,
                 Obstacle = network.Obstacle,
+                StandingChanged = network.StandingChanged,
+                KnownAddress = network.KnownAddress,
                 KnownServices = network.ServicesOf
             }, new HttpQueenLink(client, options.Clock, ownsClient: false), cancellation);
             network.HasSession = () => drone.IsReady;

@@ -53,6 +53,9 @@ public sealed record NodeNetworkOptions
     /// <summary>The cluster's settings as last known. Call <see cref="NodeNetwork.SettingsChanged"/> after a change.</summary>
     public Func<ClusterSettings> Settings { get; init; } = () => ClusterSettings.Defaults;
 
+    /// <summary>Holds until <see cref="NodeNetwork.StandingChanged"/> is called.</summary>
+    public NameStanding Standing { get; init; }
+
     public required ILogger Log { get; init; }
 
     public TimeProvider Clock { get; init; } = TimeProvider.System;
@@ -102,6 +105,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private DnsServer? _dns;
     private IPEndPoint? _dnsAddress;
     private bool _isRemoved;
+    private volatile NameStanding _standing;
 
     /// <summary>Why there is no pod network although this process may make one. Empty otherwise.</summary>
     private string _lack = "";
@@ -110,6 +114,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         KubernetesClient client, NodeNames names, PodNetwork? pods, IReadOnlyList<IServiceProxy> proxies, NodeNetworkOptions options)
     {
         (_pods, _proxies, _options) = (pods, proxies, options);
+        _standing = options.Standing;
         _events = new NetworkEvents(client, options);
         _nodes = new("/api/v1/nodes", options.StateFile("nodes")) { Accept = NodeOutline.Accept, AreSame = NodeOutline.AreSame };
         _services = new("/api/v1/services", options.StateFile("services"));
@@ -169,6 +174,16 @@ public sealed class NodeNetwork : IAsyncDisposable
 
     /// <summary>Applies <see cref="NodeNetworkOptions.Settings"/> again.</summary>
     public void SettingsChanged() => Wake();
+
+    /// <summary>Only the machine that has the node's name answers for the addresses of load balancers.</summary>
+    public void StandingChanged(NameStanding standing)
+    {
+        _standing = standing;
+        Wake();
+    }
+
+    /// <summary>The address of this node as last heard. Null if none was heard.</summary>
+    public string? KnownAddress() => _nodes.All().Where(node => node.Name == _options.Node).Select(NodeDispute.HolderOf).FirstOrDefault();
 
     /// <summary>Checks what this machine supports, and starts.</summary>
     public static async Task<NodeNetwork> StartAsync(KubernetesClient client, NodeNetworkOptions options, CancellationToken cancellation)
@@ -341,7 +356,12 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// </summary>
     private async Task<bool> BalanceAsync()
     {
-        string? refused = _announcer?.Apply(AnnouncementRule.Of(_options.Node, _services.All(), _slices.All(), _nodes.All()));
+        string? refused = _standing switch
+        {
+            NameStanding.Acting => _announcer?.Apply(AnnouncementRule.Of(_options.Node, _services.All(), _slices.All(), _nodes.All())),
+            NameStanding.Refused => _announcer?.Apply([]),
+            _ => null,
+        };
         if (refused is not null) _options.Log.AddressNotAnnounced(refused);
         string? closed = await _healthChecks.ApplyAsync(HealthCheck.Of(_options.Node, _services.All(), _slices.All()));
         if (closed is not null) _options.Log.HealthChecksClosed(closed);

@@ -77,6 +77,21 @@ public sealed class RebootTests
         await drone.UntilAsync("started again", () => File.ReadAllText(said) == "hello hello\nhello hello\n");
     }
 
+    [Fact]
+    public async Task Pod_gets_a_new_sandbox_after_a_restart_with_the_same_boot_id()
+    {
+        Needs.Root();
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(hasPodNetwork: true);
+        drone.Queens.Put(TestPods.Shell("pod", "exec sleep 600"));
+        await drone.UntilAsync("ready", () => IsReady(drone, "pod"));
+        await drone.StopAsync();
+
+        Mounts.Clear(drone.Directory);
+        await drone.StartAgainAsync();
+
+        await drone.UntilAsync("ready again", () => Of(drone, "pod") is { RestartCount: 1, Ready: true });
+    }
+
     private static async Task PowerOffAsync(DroneUnderTest drone)
     {
         drone.MachineStops = true;

@@ -100,6 +100,14 @@ public sealed class DerivationTests
     }
 
     [Fact]
+    public void Container_that_its_drone_has_stopped_is_no_crash()
+    {
+        _store.Write(Pod, Container("'state':{'running':{}}"), Author.Hive);
+        _store.Write(Pod, Container($"'state':{End(143, "a", ",'reason':'DroneStopped'")}"), null);
+        Assert.Empty(_store.Entries);
+    }
+
+    [Fact]
     public void A_node_is_lost_when_it_falls_silent_and_back_when_it_reports()
     {
         foreach (string ready in (string[])["False", "True", "Unknown", "Unknown", "False", "True"])

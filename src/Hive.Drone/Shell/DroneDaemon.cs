@@ -36,6 +36,9 @@ public sealed class DroneDaemon : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan HaltTimeout = TimeSpan.FromSeconds(45);
 
+    /// <summary>The error number of a lock that another process holds.</summary>
+    private const int WouldBlock = 11;
+
     private readonly CancellationTokenSource _stop = new();
     private readonly IContainerRuntime _runtime;
     private readonly IQueenLink _link;
@@ -106,9 +109,6 @@ public sealed class DroneDaemon : IAsyncDisposable
     /// </summary>
     public static async Task<DroneDaemon> StartAsync(DroneOptions options, IQueenLink link, CancellationToken cancellation)
     {
-        Directory.CreateDirectory(options.DataDirectory);
-        // The directory contains secrets.
-        File.SetUnixFileMode(options.DataDirectory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         options = options with { DataDirectory = Path.GetFullPath(options.DataDirectory) };
         FileStream own = Lock(options.DataDirectory);
         string machineBoot = NodeDescription.MachineBootId;
@@ -145,7 +145,8 @@ public sealed class DroneDaemon : IAsyncDisposable
         var events = new EventSender(link, options.NodeName, options.Clock);
         var images = new ImageFetcher(runtime, sources, pulled, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
         var carrier = new OrderCarrier(runtime, sandboxes, volumes, specs, images, probes, devices, figures, description.HostAddress);
-        var loop = new DroneLoop(node, journal, runtime, sandboxes, carrier, link, events, deadline, options, figures, bootId);
+        var claim = new NameClaim(options, bootId, description.HostAddress.Primary);
+        var loop = new DroneLoop(node, journal, runtime, sandboxes, carrier, link, events, deadline, options, figures, claim);
         devices.Pods = () => loop.View;
         pulled.Pods = () => loop.View;
         volumes.Holders.Pods = () => loop.View;
@@ -193,7 +194,13 @@ public sealed class DroneDaemon : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (!_options.RemovePodsAtExit && await _options.MachineStops()) await _loop.HaltAsync(HaltTimeout);
+        bool isShutdown = !_options.RemovePodsAtExit && await _options.MachineStops();
+        if (isShutdown)
+        {
+            // The node says it first, so that stand-ins start while its pods stop.
+            await _keeper.TellShutdownAsync().WaitAsync(AnnouncementTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _loop.HaltAsync(HaltTimeout);
+        }
         await _stop.CancelAsync();
         await Task.WhenAll(_work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_options.RemovePodsAtExit)
@@ -205,7 +212,7 @@ public sealed class DroneDaemon : IAsyncDisposable
                 LogLinker.RemoveAll(_options);
             }
         }
-        else if (_keeper.IsRegistered)
+        else if (!isShutdown && _keeper.IsRegistered && _loop.Claim.Standing == NameStanding.Acting)
         {
             await AnnounceAbsenceAsync();
         }
@@ -266,11 +273,18 @@ public sealed class DroneDaemon : IAsyncDisposable
     {
         try
         {
+            Directory.CreateDirectory(directory);
+            // The directory contains secrets.
+            File.SetUnixFileMode(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             return new FileStream(Path.Combine(directory, "drone.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException failure)
+        catch (IOException failure) when (failure.HResult == WouldBlock)
         {
             throw new DroneStartException($"another drone uses {directory}; each drone needs its own data directory", failure);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new DroneStartException($"{directory} cannot be written; check its disk and its owner: {failure.Message}", failure);
         }
     }
 

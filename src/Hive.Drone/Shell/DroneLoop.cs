@@ -32,7 +32,6 @@ internal sealed class DroneLoop
     private readonly DeadlineFile _deadline;
     private readonly DroneOptions _options;
     private readonly RuntimeFigures _figures;
-    private readonly string _bootId;
     private readonly Channel<DroneInput> _inputs =
         Channel.CreateBounded<DroneInput>(new BoundedChannelOptions(DroneLimits.InputsWaiting) { SingleReader = true });
     private readonly SemaphoreSlim _orderRoom = new(DroneLimits.OrdersAtOnce);
@@ -43,6 +42,7 @@ internal sealed class DroneLoop
     private readonly TaskCompletionSource _halted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _moment;
     private Task? _session;
+    private Task? _decision;
     private string? _nodeUid;
     private ImmutableArray<PodView> _view = [];
     private bool _runtimeWell = true;
@@ -52,14 +52,19 @@ internal sealed class DroneLoop
     public DroneLoop(
         DroneNode node, DroneJournal journal, IContainerRuntime runtime, PodSandboxes sandboxes, OrderCarrier carrier, IQueenLink link,
         EventSender events, DeadlineFile deadline,
-        DroneOptions options, RuntimeFigures figures, string bootId)
+        DroneOptions options, RuntimeFigures figures, NameClaim claim)
     {
-        (_node, _journal, _runtime, _sandboxes, _carrier, _link, _events, _deadline, _options, _figures, _bootId) =
-            (node, journal, runtime, sandboxes, carrier, link, events, deadline, options, figures, bootId);
+        (_node, _journal, _runtime, _sandboxes, _carrier, _link, _events, _deadline, _options, _figures, Claim) =
+            (node, journal, runtime, sandboxes, carrier, link, events, deadline, options, figures, claim);
     }
 
     /// <summary>The state after the last iteration. Thread-safe.</summary>
     public ImmutableArray<PodView> View => _view;
+
+    public NameClaim Claim { get; }
+
+    /// <summary>True from the grant of a session until the queens say that it has ended.</summary>
+    public bool IsGranted { get; private set; }
 
     /// <summary>True while there is a session: the queens then consider this drone alive.</summary>
     public bool HasSession { get; private set; }
@@ -125,6 +130,12 @@ internal sealed class DroneLoop
             while (await _inputs.Reader.WaitToReadAsync(cancellation))
             {
                 while (_inputs.Reader.TryRead(out DroneInput? input)) _node.Step(input, Now());
+                NameStanding standing = Claim.Standing;
+                _node.Step(new DroneInput.Named(standing), Now());
+                if (standing == NameStanding.Asking && _decision is null or { IsCompleted: true })
+                {
+                    _running.Add(_decision = OwnAsync(WaitForDecisionAsync(cancellation), cancellation));
+                }
                 DroneReady ready = _node.TakeReady();
                 Carry(ready, cancellation);
                 TimeSpan nap = ready.WakeAt is { } at ? GracePeriod.Left(at, HostClock.Now()) : LongestNap;
@@ -157,6 +168,9 @@ internal sealed class DroneLoop
         if (ready.Renew is { } renew) _running.Add(OwnAsync(RenewAsync(renew, _node.Session, cancellation), cancellation));
         foreach (MirrorOrder mirror in ready.Mirrors) _running.Add(OwnAsync(MirrorAsync(mirror, cancellation), cancellation));
         if (_node.IsHalted) _halted.TrySetResult();
+        bool wasGranted = IsGranted;
+        IsGranted = !_node.Session.IsNone;
+        if (IsGranted && !wasGranted) NodeChanged?.Invoke();
         bool had = HasSession;
         HasSession = !_node.Session.IsNone && _node.SessionDeadline is { } until && until > HostClock.Now();
         if (had && !HasSession) _options.Log.SessionOver(_options.NodeName);
@@ -248,13 +262,19 @@ internal sealed class DroneLoop
         }
     }
 
+    private async Task WaitForDecisionAsync(CancellationToken cancellation)
+    {
+        await Claim.WaitForDecisionAsync(cancellation);
+        _inputs.Writer.TryWrite(new DroneInput.Tick());
+    }
+
     private async Task OpenSessionAsync(string nodeUid, CancellationToken cancellation)
     {
-        LinkAnswer<SessionGrant> answer = await _link.OpenSessionAsync(_options.NodeName, nodeUid, _bootId, cancellation);
+        LinkAnswer<SessionGrant> answer = await _link.OpenSessionAsync(_options.NodeName, Claim.RequestFor(nodeUid), cancellation);
+        Claim.Answered(nodeUid, answer.Fate);
         if (answer.Ok)
         {
             _sessionProblem = "";
-            NodeChanged?.Invoke();
             await _inputs.Writer.WriteAsync(new DroneInput.SessionOpened(answer.Value.Lease), cancellation);
             return;
         }

@@ -50,7 +50,8 @@ internal static class StatusRules
             EphemeralContainerStatuses = [.. EphemeralRules.Of(pod)
                 .Select(container => ContainerStatuses.Of(context, container, isInit: false))],
             QosClass = before.QosClass.Length > 0 ? before.QosClass : QualityOfService.Of(pod),
-            Conditions = Conditions(context, before, phase, initialized, proper, generation),
+            Conditions = DisruptionRules.WithCondition(
+                context, Conditions(context, before, phase, initialized, proper, generation), Wall.ToTime(context.Now.Wall)),
         };
     }
 

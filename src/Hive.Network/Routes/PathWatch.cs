@@ -5,14 +5,15 @@ using Hive.Objects;
 namespace Hive.Network.Routes;
 
 /// <summary>
-/// Probes the paths to the pods of other nodes: a working path every 10 s, a failing one every second.
-/// Nodes that are not ready are left out, because their failure is known.
+/// Probes the paths to the pods of other nodes: a working path every 3 to 10 s, a failing one every second.
+/// Nodes that are not ready for another reason are left out, because their failure is known.
 /// </summary>
 internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, TimeProvider clock)
 {
     private const int MostNamed = 5, LossesToReport = 6;
-    private static readonly TimeSpan WorkingEvery = TimeSpan.FromSeconds(10);
+    private const int ShortestPauseSeconds = 3, LongestPauseSeconds = 10;
     public static readonly TimeSpan RoundEvery = TimeSpan.FromSeconds(1);
+    private readonly SilentNodes _silent = new();
     private Dictionary<NodePath, long> _workedAt = [];
 
     /// <summary>The paths whose last probe has lost its large packet, with the number of such probes in a row.</summary>
@@ -24,25 +25,33 @@ internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, 
         ImmutableArray<NodePath> all = pods.Paths;
         HashSet<string> ready = all.IsEmpty ? [] : [.. nodes()
             .Where(node => node.Status.Conditions.Any(c => c is { Type: "Ready", Status: "True" })).Select(node => node.Name)];
+        string[] isolated = all.IsEmpty ? [] : [.. nodes().Where(NodeIsolation.IsIsolated).Select(node => node.Name)];
+        ready.UnionWith(isolated);
+        var pause = TimeSpan.FromSeconds(Math.Clamp(ready.Count, ShortestPauseSeconds, LongestPauseSeconds));
         NodePath[] paths = [.. all.Where(path => ready.Contains(path.To.Node))];
-        _workedAt = _workedAt.Where(known => clock.GetElapsedTime(known.Value) < WorkingEvery).ToDictionary();
+        _workedAt = _workedAt.Where(known => clock.GetElapsedTime(known.Value) < pause).ToDictionary();
         NodePath[] due = [.. paths.Where(path => !_workedAt.ContainsKey(path))];
         (PathState State, bool TunnelWorks)[] results = await Task.WhenAll(due.Select(path => path.ProbeAsync(cancellation)));
         cancellation.ThrowIfCancellationRequested();
         var losses = new Dictionary<NodePath, int>();
+        HashSet<string> answering = [.. _workedAt.Keys.Select(path => path.To.Node)];
         foreach ((NodePath path, (PathState state, bool tunnelWorks)) in due.Zip(results))
         {
             if (state == PathState.Works) _workedAt[path] = clock.GetTimestamp();
             if (state == PathState.LosesLargePackets) losses[path] = Math.Min(_losses.GetValueOrDefault(path) + 1, LossesToReport);
+            if (state != PathState.Silent || tunnelWorks) answering.Add(path.To.Node);
             // The tunnel would lose large packets too, so such a path keeps its way.
             pods.Probed(path, state != PathState.Silent, tunnelWorks);
         }
         _losses = losses;
+        HashSet<string> watched = [.. paths.Select(path => path.To.Node)];
+        string[] silent = _silent.After(watched, answering, isolated);
         pods.ReportPaths(Describe(
-            [.. paths.Where(pods.IsBroken)], [.. paths.Where(path => losses.GetValueOrDefault(path) == LossesToReport)]));
+            [.. paths.Where(pods.IsBroken)], [.. paths.Where(path => losses.GetValueOrDefault(path) == LossesToReport)],
+            watched.Count < NodeIsolation.FewestWitnesses ? [] : silent));
     }
 
-    private static string Describe(NodePath[] broken, NodePath[] narrow)
+    private static string Describe(NodePath[] broken, NodePath[] narrow, string[] silent)
     {
         var problems = new List<string>();
         if (broken.Length > 0)
@@ -55,6 +64,7 @@ internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, 
             problems.Add($"large packets to these nodes are lost: {Name(narrow)}. "
                 + "Lower the MTU of the nodes' interfaces to what the network carries, and restart the pods");
         }
+        if (silent.Length > 0) problems.Add(NodeIsolation.Report(silent.Take(MostNamed)));
         return string.Join("; ", problems);
     }
 

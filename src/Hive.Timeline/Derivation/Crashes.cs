@@ -32,9 +32,11 @@ public static class Crashes
         // Containers that are stopped end with a signal.
         if (pod.Metadata.DeletionTimestamp is not null || pod.Status.Phase == "Succeeded") return [];
         HashSet<ContainerRun> known = [.. EndsOf(earlier).Select(ended => ended.Run)];
-        return [.. EndsOf(pod).Where(ended => ended.End.ExitCode != 0 && known.Add(ended.Run)).Select(ended =>
+        return [.. EndsOf(pod).Where(ended => IsCrash(ended.End) && known.Add(ended.Run)).Select(ended =>
             new Incident(RecordType.Crashed, Describe(ended.Run, ended.End)) { Lines = LastLines(ended.End.Message), Run = ended.Run })];
     }
+
+    private static bool IsCrash(ContainerStateTerminated end) => end.ExitCode != 0 && end.Reason != NodeShutdown.ExitReason;
 
     private static string Describe(ContainerRun run, ContainerStateTerminated end) =>
         $"container {run.Container} ended with exit code {end.ExitCode}{(end.Reason is "" or "Error" ? "" : $" ({end.Reason})")}";

@@ -28,7 +28,8 @@ internal sealed class RenewingDrone(Node node, QueenPool pool, QueenPatience pat
     public async Task RunAsync(Task end, TaskCompletionSource opened, CancellationToken cancellation)
     {
         LinkAnswer<Node> known = await _link.RegisterAsync(node, cancellation);
-        LinkAnswer<SessionGrant> session = await _link.OpenSessionAsync(node.Name, known.Value?.Metadata.Uid ?? "", "boot", cancellation);
+        LinkAnswer<SessionGrant> session =
+            await _link.OpenSessionAsync(node.Name, new(known.Value?.Metadata.Uid, "boot"), cancellation);
         if (!session.Ok) throw new InvalidOperationException($"{node.Name} got no session: {known.Problem} {session.Problem}");
         (_session, _renewed) = (session.Value, Stopwatch.GetTimestamp());
         opened.SetResult();

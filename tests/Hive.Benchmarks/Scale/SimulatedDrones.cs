@@ -133,7 +133,7 @@ internal sealed class SimulatedDrones : IAsyncDisposable
             if (known.Ok)
             {
                 string uid = known.Value!.Metadata.Uid;
-                LinkAnswer<SessionGrant> answer = await link.OpenSessionAsync(node.Name, uid, "simulated", _stop.Token);
+                LinkAnswer<SessionGrant> answer = await link.OpenSessionAsync(node.Name, new(uid, "simulated"), _stop.Token);
                 if (answer.Ok) return answer.Value.Lease;
             }
             await Task.Delay(DroneLimits.RenewEvery / 2, _stop.Token);

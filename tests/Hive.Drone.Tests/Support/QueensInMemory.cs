@@ -6,6 +6,7 @@ using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Drone.Shell;
 using Hive.Objects;
+using SessionRequest = Hive.Objects.Contracts.SessionRequest;
 
 namespace Hive.Drone.Tests.Support;
 
@@ -137,11 +138,20 @@ public sealed partial class QueensInMemory : IQueenLink
     }
 
     public Task<LinkAnswer<Node>> GetNodeAsync(string name, CancellationToken cancellation) =>
-        Unreachable || Node is null ? Away<Node>() : Task.FromResult(LinkAnswer<Node>.Of(Node));
+        Unreachable ? Away<Node>()
+        : Task.FromResult(Node is null ? LinkAnswer<Node>.Failed(LinkFate.NotFound, "not found") : LinkAnswer<Node>.Of(Node));
 
-    public Task<LinkAnswer<SessionGrant>> OpenSessionAsync(string node, string nodeUid, string bootId, CancellationToken cancellation) =>
-        Unreachable ? Away<SessionGrant>() : Task.FromResult(
-            LinkAnswer<SessionGrant>.Of(new SessionGrant(new LeaseId(++_session), SessionLife)));
+    /// <summary>The answer to requests for a session.</summary>
+    public LinkFate SessionFate { get; set; }
+
+    public ConcurrentQueue<SessionRequest> SessionRequests { get; } = new();
+
+    public Task<LinkAnswer<SessionGrant>> OpenSessionAsync(string node, SessionRequest request, CancellationToken cancellation)
+    {
+        SessionRequests.Enqueue(request);
+        return Unreachable ? Away<SessionGrant>() : Task.FromResult(
+            new LinkAnswer<SessionGrant>(SessionFate, new SessionGrant(new LeaseId(++_session), SessionLife), ""));
+    }
 
     public Task<LinkAnswer<TimeSpan>> RenewAsync(string node, LeaseId lease, long sequence, CancellationToken cancellation)
     {

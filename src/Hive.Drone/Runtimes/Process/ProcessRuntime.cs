@@ -45,6 +45,7 @@ public sealed class ProcessRuntime : IContainerRuntime
         _plainImages = new ProcessImages(_paths, machine.HasOwnRoots);
         _registryImages = new RegistryImages(_paths, options, _containers.ImageIds);
         _sandboxes = new ProcessSandboxes(_paths, bootId, node + "\0" + _paths.Root);
+        _sandboxes.StopUnmounted();
         _plain = new PlainContainers(machine, _containers, _sandboxes);
         _isolated = new OciContainers(machine, _containers, _sandboxes, _plainImages, options);
         _plainFeatures = new ProcessFeatures(RuntimeAbilities.BuiltInPlain, machine, _isolated);

@@ -22,6 +22,21 @@ internal sealed class ProcessSandboxes(ProcessPaths paths, string bootId, string
     /// <summary>Stopped sandboxes whose records could not be written. A full disk gets room only after pods have stopped.</summary>
     private readonly ConcurrentDictionary<PodUid, int> _stopped = new();
 
+    /// <summary>
+    /// Stops the sandboxes whose network namespace is no longer mounted. A machine that is a container
+    /// loses its mounts at a restart, but keeps its boot id.
+    /// </summary>
+    public void StopUnmounted()
+    {
+        if (!Directory.Exists(paths.Pods)) return;
+        foreach (string directory in Directory.GetDirectories(paths.Pods))
+        {
+            var pod = new PodUid(Path.GetFileName(directory));
+            if (Find(pod) is not { Stopped: false, Network: { } network } record || record.BootId != bootId) continue;
+            if (Mounts.Below(network).Count == 0) Stop(new ContainerId(pod, ContainerId.Sandbox, record.Attempt));
+        }
+    }
+
     /// <returns>The file of the pod's network namespace, if it has one.</returns>
     public string? Start(SandboxSpec spec)
     {

@@ -72,7 +72,7 @@ public sealed partial class HttpQueenLink
         LinkAnswer<CSINode> found = await GetAsync<CSINode>(path, cancellation);
         if (found.Fate == LinkFate.NotFound)
         {
-            return Done(await client.CreateAsync($"{StorageGroup}/csinodes", HiveJson.ToNode(wanted), cancellation));
+            return Done(await client.CreateAsync(Bound($"{StorageGroup}/csinodes"), HiveJson.ToNode(wanted), cancellation));
         }
         if (found.Value is not { } known) return LinkAnswer<bool>.Failed(found.Fate, found.Problem);
         static bool Same(CSINodeDriver one, CSINodeDriver other) => JsonNode.DeepEquals(HiveJson.ToNode(one), HiveJson.ToNode(other));
@@ -87,7 +87,7 @@ public sealed partial class HttpQueenLink
     }
 
     private async Task<LinkAnswer<bool>> MergeAsync(string path, JsonObject patch, CancellationToken cancellation) =>
-        Done(await client.PatchAsync(path, patch, KubernetesClient.MergePatch, cancellation));
+        Done(await client.PatchAsync(Bound(path), patch, KubernetesClient.MergePatch, cancellation));
 
     private static LinkAnswer<bool> Done(ApiAnswer answer) => answer.Ok ? LinkAnswer<bool>.Of(true) : Fail<bool>(answer);
 }

@@ -21,6 +21,9 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
 {
     private static readonly TimeSpan RenewTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>The lease of the newest session. Null before the first one.</summary>
+    private volatile string? _lease;
+
     /// <summary>Decides when a renewal is sent to the next queen, because the first one is silent.</summary>
     public QueenPatience Patience { get; init; } = new();
 
@@ -42,7 +45,8 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         {
             var labels = new JsonObject();
             foreach ((string key, string value) in node.Metadata.Labels) labels[key] = value;
-            ApiAnswer labelled = await client.PatchAsync(path, new JsonObject { ["metadata"] = new JsonObject { ["labels"] = labels } },
+            ApiAnswer labelled = await client.PatchAsync(Bound(path),
+                new JsonObject { ["metadata"] = new JsonObject { ["labels"] = labels } },
                 KubernetesClient.MergePatch, cancellation);
             if (!labelled.Ok) return Fail<Node>(labelled);
         }
@@ -53,15 +57,17 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         // A patch merges addresses by their type, and would keep only one of the two addresses of a dual-stack node.
         ((JsonArray)change["addresses"]!).Insert(0, new JsonObject { ["$patch"] = "replace" });
         ApiAnswer status = await client.PatchAsync(
-            path + "/status", new JsonObject { ["status"] = change }, KubernetesClient.StrategicMergePatch, cancellation);
+            Bound(path + "/status"), new JsonObject { ["status"] = change }, KubernetesClient.StrategicMergePatch, cancellation);
         return status.Ok ? Read<Node>(status) : Fail<Node>(status);
     }
 
-    public async Task<LinkAnswer<SessionGrant>> OpenSessionAsync(string node, string nodeUid, string bootId, CancellationToken cancellation)
+    public async Task<LinkAnswer<SessionGrant>> OpenSessionAsync(string node, SessionRequest request, CancellationToken cancellation)
     {
-        ApiAnswer answer = await PostAsync($"/hive/v1/drones/{node}/session", new SessionRequest(nodeUid, bootId), cancellation);
+        ApiAnswer answer = await PostAsync($"/hive/v1/drones/{node}/session", request, cancellation);
         if (!answer.Ok) return Fail<SessionGrant>(answer);
-        return LinkJson.Read<SessionAnswer>(answer) is { } session && SessionRecord.TryParseLease(session.Lease, out LeaseId lease)
+        SessionAnswer? session = LinkJson.Read<SessionAnswer>(answer);
+        _lease = session?.Lease;
+        return session is not null && SessionRecord.TryParseLease(session.Lease, out LeaseId lease)
             ? LinkAnswer<SessionGrant>.Of(new SessionGrant(lease, TimeSpan.FromSeconds(session.TtlSeconds)))
             : LinkAnswer<SessionGrant>.Failed(LinkFate.Refused, "the queen returned a session without a lease");
     }
@@ -201,7 +207,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
     {
         var annotations = new JsonObject { [NodeAbsence.Annotation] = until is { } end ? Time.From(end).ToString() : null };
         ApiAnswer answer = await client.PatchAsync(
-            $"/api/v1/nodes/{Uri.EscapeDataString(node)}", new JsonObject
+            Bound($"/api/v1/nodes/{Uri.EscapeDataString(node)}"), new JsonObject
             {
                 ["metadata"] = new JsonObject { ["annotations"] = annotations },
             }, KubernetesClient.MergePatch, cancellation);
@@ -210,7 +216,8 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
 
     public async Task<LinkAnswer<Pod>> CreateMirrorAsync(Pod mirror, CancellationToken cancellation)
     {
-        ApiAnswer answer = await client.CreateAsync($"/api/v1/namespaces/{mirror.Namespace}/pods", HiveJson.ToNode(mirror), cancellation);
+        ApiAnswer answer = await client.CreateAsync(
+            Bound($"/api/v1/namespaces/{mirror.Namespace}/pods"), HiveJson.ToNode(mirror), cancellation);
         return answer.Ok ? Read<Pod>(answer) : Fail<Pod>(answer);
     }
 
@@ -218,7 +225,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
     {
         var options = new JsonObject { ["gracePeriodSeconds"] = 0, ["preconditions"] = new JsonObject { ["uid"] = uid } };
         ApiAnswer answer = await client.DeleteAsync(
-            $"/api/v1/namespaces/{space}/pods/{Uri.EscapeDataString(name)}", options, cancellation);
+            Bound($"/api/v1/namespaces/{space}/pods/{Uri.EscapeDataString(name)}"), options, cancellation);
         return answer.Ok || answer.Code is 404 or 409 ? LinkAnswer<bool>.Of(true) : Fail<bool>(answer);
     }
 
@@ -255,9 +262,9 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
             Spec = new LeaseSpec { HolderIdentity = node, LeaseDurationSeconds = 40, RenewTime = MicroTime.From(clock.GetUtcNow()) },
         };
         var patch = new JsonObject { ["spec"] = HiveJson.ToNode(lease.Spec) };
-        ApiAnswer answer = await client.PatchAsync($"{Collection}/{Uri.EscapeDataString(node)}", patch,
+        ApiAnswer answer = await client.PatchAsync(Bound($"{Collection}/{Uri.EscapeDataString(node)}"), patch,
             KubernetesClient.MergePatch, cancellation);
-        if (answer.Code == 404) answer = await client.CreateAsync(Collection, HiveJson.ToNode(lease), cancellation);
+        if (answer.Code == 404) answer = await client.CreateAsync(Bound(Collection), HiveJson.ToNode(lease), cancellation);
         return answer.Ok ? LinkAnswer<Lease>.Of(lease) : Fail<Lease>(answer);
     }
 
@@ -302,6 +309,9 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         return answer.Ok ? Read<SubjectAccessReview>(answer) : Fail<SubjectAccessReview>(answer);
     }
 
+    /// <summary>The path of a write that the queens refuse if another machine has the node's session.</summary>
+    private string Bound(string path) => $"{path}?{SessionRequest.Parameter}={_lease ?? "none"}";
+
     private Task<ApiAnswer> PostAsync<T>(string path, T body, CancellationToken cancellation) =>
         client.SendAsync(HttpMethod.Post, path, LinkJson.Write(body), KubernetesClient.Json, KubernetesClient.Json, cancellation);
 
@@ -316,6 +326,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
     private static LinkAnswer<T> Fail<T>(ApiAnswer answer) => LinkAnswer<T>.Failed(answer.Code switch
     {
         404 => LinkFate.NotFound,
+        409 when answer.Reason == NodeDispute.Type => LinkFate.Disputed,
         409 => LinkFate.Conflict,
         0 or 429 or >= 500 => LinkFate.Unreachable,
         _ => LinkFate.Refused,

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Hive.Drone.Desired;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Drone.Shell;
 
@@ -16,7 +17,7 @@ public interface IQueenLink : IStorageLink, IAsyncDisposable
     Task<LinkAnswer<Node>> RegisterAsync(Node node, CancellationToken cancellation);
 
     /// <summary>Requests the session lease of this node.</summary>
-    Task<LinkAnswer<SessionGrant>> OpenSessionAsync(string node, string nodeUid, string bootId, CancellationToken cancellation);
+    Task<LinkAnswer<SessionGrant>> OpenSessionAsync(string node, SessionRequest request, CancellationToken cancellation);
 
     /// <summary>
     /// Renews the session. Returns after the renewal is committed. A time to live of zero means
@@ -90,6 +91,9 @@ public enum LinkFate
 
     /// <summary>No queen answered in time. The call may or may not have taken effect.</summary>
     Unreachable,
+
+    /// <summary>Another machine has the name of this node.</summary>
+    Disputed,
 }
 
 /// <summary>The queens' answer, or the reason why there is none.</summary>

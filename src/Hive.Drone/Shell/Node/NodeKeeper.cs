@@ -5,7 +5,8 @@ namespace Hive.Drone.Shell;
 
 /// <summary>
 /// Keeps the Node object up to date. Registers the node, sends its status after a change or a new
-/// session, and renews the kube-node-lease object.
+/// session, and renews the kube-node-lease object. Without the session it writes nothing to an
+/// existing Node, which may belong to another machine.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so it holds nothing to release.")]
 internal sealed class NodeKeeper
@@ -20,6 +21,8 @@ internal sealed class NodeKeeper
     private readonly int _port;
     private readonly NodeEvents _news;
     private readonly SemaphoreSlim _again = new(0, 1);
+    private readonly TaskCompletionSource _shutdownTold = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _isShuttingDown;
 
     public NodeKeeper(IQueenLink link, NodeDescription description, DroneLoop loop, DroneOptions options, int port)
     {
@@ -41,6 +44,14 @@ internal sealed class NodeKeeper
     /// <summary>True while a request that withdraws the last absence is due, or may still arrive.</summary>
     public bool MayWithdrawAbsence { get; private set; }
 
+    /// <summary>Makes the node not ready, because its machine shuts down. Completes when the queens know it.</summary>
+    public Task TellShutdownAsync()
+    {
+        _isShuttingDown = true;
+        PostAgain();
+        return _shutdownTold.Task;
+    }
+
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -55,14 +66,29 @@ internal sealed class NodeKeeper
             TimeSpan pause = uid.Length == 0 || posted != problem ? TimeSpan.Zero : MayWithdrawAbsence ? RetryAfter : LeaseEvery;
             bool asked = await _again.WaitAsync(pause, cancellation);
             bool due = statusAt == 0 || _options.Clock.GetElapsedTime(statusAt) >= StatusEvery || settings != _options.Settings();
-            if (asked || uid.Length == 0 || posted != problem || due)
+            bool isGranted = _loop.IsGranted;
+            bool isMisplaced = _options.KnownAddress() is { } known && known != _description.HostAddress.Primary;
+            if (!isGranted || isMisplaced || asked || uid.Length == 0 || posted != problem || due)
             {
                 problem = Problem();
                 ClusterSettings described = _options.Settings();
                 Node node = _description.Describe(_port, Health(), problem);
-                LinkAnswer<Node> answer = await _link.RegisterAsync(node with { Status = WithDevices(node.Status) }, cancellation);
+                LinkAnswer<Node>? found = isGranted ? null : await _link.GetNodeAsync(_options.NodeName, cancellation);
+                if (found is { Ok: true, Value: { } existing })
+                {
+                    _loop.Registered(existing.Metadata.Uid);
+                    // The loop wakes this keeper when it has the session, or needs another uid.
+                    await _again.WaitAsync(LeaseEvery, cancellation);
+                    posted = null;
+                    continue;
+                }
+                node = node with { Status = WithDevices(node.Status) };
+                LinkAnswer<Node> answer = found is { Fate: not LinkFate.NotFound } failed
+                    ? failed
+                    : await _link.RegisterAsync(node, cancellation);
                 if (!answer.Ok)
                 {
+                    _loop.Claim.Failed();
                     if (answer.Problem != last) _options.Log.NodeNotRegistered(_options.NodeName, answer.Problem);
                     last = answer.Problem;
                     await Task.Delay(RetryAfter, _options.Clock, cancellation);
@@ -71,6 +97,7 @@ internal sealed class NodeKeeper
                     continue;
                 }
                 last = "";
+                if (problem == NodeShutdown.Message) _shutdownTold.TrySetResult();
                 MayWithdrawAbsence = NodeAbsence.Until(answer.Value!) is not null;
                 (posted, statusAt, settings) = (problem, _options.Clock.GetTimestamp(), described);
                 if (uid.Length == 0) _options.Log.NodeRegistered(_options.NodeName);
@@ -94,7 +121,8 @@ internal sealed class NodeKeeper
 
     /// <summary>The reason why pods cannot start here now. Empty if the node is ready.</summary>
     private string Problem() =>
-        !_loop.RuntimeWell ? "the container runtime does not answer"
+        _isShuttingDown ? NodeShutdown.Message
+        : !_loop.RuntimeWell ? "the container runtime does not answer"
         : _options.Network is { Problem: { Length: > 0 } problem } ? $"the pod network is not ready: {problem}"
         : _options.Obstacle();
 

@@ -1,0 +1,74 @@
+using Hive.Drone.Shell;
+using Hive.Drone.Tests.Support;
+using Hive.Objects;
+using Xunit;
+using static Hive.Drone.Tests.Support.Shown;
+
+namespace Hive.Drone.Tests;
+
+/// <summary>A drone starts with the folder of a node whose name another machine has.</summary>
+public sealed class CopiedMachineTests
+{
+    [Theory]
+    [InlineData(LinkFate.Conflict)]
+    [InlineData(LinkFate.Disputed)]
+    public async Task Drone_writes_and_starts_nothing_until_it_gets_the_session(LinkFate answer)
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        await drone.UntilAsync("registered", () => drone.Daemon.IsReady);
+        await drone.StopAsync();
+        Node? before = drone.Queens.Node;
+        drone.Queens.Put(TestPods.Shell("db", "exec sleep 600"));
+
+        await StartWithAsync(drone, answer);
+
+        Assert.Same(before, drone.Queens.Node);
+        Assert.False(Directory.Exists(Path.Combine(drone.Directory, "process", "pods", drone.Queens.Uid("db"))));
+        drone.Queens.SessionFate = LinkFate.Ok;
+        await drone.UntilAsync("the pod runs", () => IsReady(drone, "db"));
+        Assert.True(Directory.Exists(Path.Combine(drone.Directory, "process", "pods", drone.Queens.Uid("db"))));
+    }
+
+    [Fact]
+    public async Task Refused_drone_stops_its_pods_and_remembers_the_refusal()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        drone.Queens.Put(TestPods.Shell("db", "trap 'echo stopped; exit' TERM; echo trapped; while true; do sleep 0.05; done"));
+        await drone.LogAsync("db/main", 1);
+        await drone.StopAsync();
+        DateTimeOffset? announced = drone.Queens.AwayUntil;
+
+        await StartWithAsync(drone, LinkFate.Disputed);
+        await drone.LogAsync("db/main", 2);
+        await drone.StopAsync();
+
+        Assert.Equal(announced, drone.Queens.AwayUntil);
+        await StartWithAsync(drone, LinkFate.Unreachable);
+        Assert.All(drone.Queens.SessionRequests, request => Assert.True(request.WasRefused));
+        drone.Queens.SessionFate = LinkFate.Ok;
+        await drone.UntilAsync("the pod runs again", () => Of(drone, "db") is { RestartCount: 1, Ready: true });
+    }
+
+    [Fact]
+    public async Task Lock_that_cannot_be_written_is_not_blamed_on_another_drone()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        DroneStartException held = await Assert.ThrowsAsync<DroneStartException>(drone.StartAgainAsync);
+        string file = Path.Combine(drone.Directory, "drone.lock");
+        File.Delete(file);
+        File.CreateSymbolicLink(file, Path.Combine(drone.Directory, "missing", "lock"));
+
+        DroneStartException broken = await Assert.ThrowsAsync<DroneStartException>(drone.StartAgainAsync);
+
+        Assert.StartsWith("another drone uses", held.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot be written; check its disk", broken.Message, StringComparison.Ordinal);
+    }
+
+    private static async Task StartWithAsync(DroneUnderTest drone, LinkFate answer)
+    {
+        drone.Queens.SessionFate = answer;
+        drone.Queens.SessionRequests.Clear();
+        await drone.StartAgainAsync();
+        await drone.UntilAsync("three requests for a session", () => drone.Queens.SessionRequests.Count >= 3);
+    }
+}
