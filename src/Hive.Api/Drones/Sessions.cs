@@ -70,7 +70,7 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
                     SessionRecord? noted = NameClaims.WithClaim(live, request);
                     if (noted is not null) await PutAsync(node, noted, present!.Value.At, cancellation);
                     return Conflict(node,
-                        $"a drone with boot id {live.BootId} is running with this name; it must stop before another drone can use the name");
+                        $"a drone with boot id {live.BootId} is running with this name; it must stop before another can use the name");
             }
             // If the node was deleted and registered again, its drone replaces its own session.
             if (lease is { } running && live?.NodeUid == request.NodeUid) return new SessionAnswer(live.Lease, running.GrantedSeconds);
