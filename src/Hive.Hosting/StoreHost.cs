@@ -129,6 +129,10 @@ internal sealed class StoreHost : IAsyncDisposable
         {
             throw new UsageException($"{dataFolder} must belong to the user who runs the queen: {refused.Message}");
         }
+        catch (IOException failure)
+        {
+            throw new UsageException($"cannot write to {dataFolder}: {failure.Message}. Check its disk; `dmesg` shows I/O errors");
+        }
     }
 }
 

@@ -14,6 +14,7 @@ public sealed class DirectoryLock : IDisposable
     private DirectoryLock(FileStream file) => _file = file;
 
     /// <summary>Locks an existing directory. Null if another process holds the lock.</summary>
+    /// <exception cref="IOException">The lock file cannot be opened, for example on a read-only disk.</exception>
     public static DirectoryLock? TryTake(string directory)
     {
         try
@@ -21,7 +22,7 @@ public sealed class DirectoryLock : IDisposable
             // On Linux this is flock with LOCK_EX. The lock ends with the process.
             return new DirectoryLock(PrivateFiles.Open(Path.Combine(directory, "lock"), FileMode.OpenOrCreate, FileShare.None));
         }
-        catch (IOException)
+        catch (IOException failure) when (failure.HResult == WouldBlock)
         {
             return null;
         }

@@ -11,13 +11,25 @@ public sealed class ProcessFigures : IMetricsSource
 
     public void Write(MetricsText text)
     {
+        WriteCollector(text);
+        try
+        {
+            WriteProcess(text);
+        }
+        catch (Exception unread) when (unread is IOException or InvalidOperationException or System.ComponentModel.Win32Exception)
+        {
+            // Reading /proc takes a file descriptor. A process that has none left still serves its other metrics.
+        }
+    }
+
+    private static void WriteProcess(MetricsText text)
+    {
         using var process = Process.GetCurrentProcess();
         text.Gauge("process_resident_memory_bytes", "Resident memory.", process.WorkingSet64);
         text.Gauge("process_virtual_memory_bytes", "Virtual memory.", process.VirtualMemorySize64);
         text.Counter("process_cpu_seconds_total", "Processor time used.", process.TotalProcessorTime.TotalSeconds);
         var started = new DateTimeOffset(process.StartTime.ToUniversalTime(), TimeSpan.Zero).ToUnixTimeMilliseconds() / 1000.0;
         text.Gauge("process_start_time_seconds", "When this process started, in seconds of the Unix epoch.", started);
-        WriteCollector(text);
         text.Gauge("process_open_fds", "Open file descriptors.", Directory.EnumerateFileSystemEntries(DescriptorFolder).Count());
         text.Gauge("process_max_fds", "Maximum number of open file descriptors.", MaxDescriptors());
     }
