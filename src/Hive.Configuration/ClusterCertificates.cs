@@ -238,7 +238,9 @@ internal static class ClusterCertificates
 
     private static IEnumerable<(string Context, string Server)> Contexts(ClusterFile cluster)
     {
-        yield return (cluster.Name, $"https://{cluster.ApiAddress ?? cluster.Queens[0].Api}");
+        // With this machine's own queen, kubectl does not depend on any one other machine.
+        QueenEntry? own = cluster.Queens.FirstOrDefault(queen => ListenAddresses.IsOwn(IPEndPoint.Parse(queen.Home).Address));
+        yield return (cluster.Name, $"https://{cluster.ApiAddress ?? (own ?? cluster.Queens[0]).Api}");
         foreach (QueenEntry queen in cluster.Queens) yield return ($"{cluster.Name}-{queen.Name}", $"https://{queen.Api}");
     }
 

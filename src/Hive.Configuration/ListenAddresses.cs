@@ -61,6 +61,21 @@ internal static class ListenAddresses
         }
     }
 
+    /// <summary>True if this machine has the address.</summary>
+    public static bool IsOwn(IPAddress address)
+    {
+        try
+        {
+            using var probe = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            probe.Bind(new IPEndPoint(address, 0));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>True if the kernel may use the port for outgoing connections.</summary>
     public static bool IsOfKernel(int port)
     {

@@ -38,6 +38,18 @@ public sealed class ClusterCertificateTests : IDisposable
     }
 
     [Fact]
+    public void Kubeconfig_begins_with_the_queen_of_this_machine()
+    {
+        QueenEntry own = _cluster.Queens[0];
+        ClusterFile joined = _cluster with { Queens = [own with { Name = "founder", Api = "203.0.113.1:6443" }, own] };
+
+        string file = ClusterCertificates.WriteClients(joined, ClusterCertificates.Ensure(_cluster, DateTimeOffset.UtcNow)).Kubeconfig!;
+
+        string server = File.ReadLines(file).First(line => line.Contains("server:", StringComparison.Ordinal));
+        Assert.Contains(own.Home, server, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Queen_waits_while_the_drone_beside_it_writes_the_other_certificates()
     {
         CertificateFolder folder = ClusterCertificates.Ensure(_cluster, DateTimeOffset.UtcNow);
