@@ -225,7 +225,7 @@ public sealed record ApiLimits
     public TimeSpan PolicyGather { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>After this time without a status, the dashboard shows another queen as not answering.</summary>
-    public TimeSpan QueenProbeTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan QueenProbeTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>The status of the other queens is reused for this time.</summary>
     public TimeSpan QueenProbePause { get; init; } = TimeSpan.FromSeconds(1);

@@ -10,7 +10,7 @@ namespace Hive.Queen;
 public enum QueenCode : byte
 {
     Ok = 0,
-    /// <summary>No leader is known. Nothing was proposed: safe to retry.</summary>
+    /// <summary>No leader is known, or this member does not advance. Nothing was proposed: safe to retry.</summary>
     NoLeader,
     /// <summary>
     /// Leadership changed before the result was known. The command may or may not take effect. A
@@ -66,6 +66,12 @@ public sealed record QueenStatus(
     bool IsLearner, long StoreBytes, ImmutableArray<QueenMember> Members, ImmutableArray<string> Errors)
 {
     public bool IsLeader => !Leader.IsNone && Leader == Self;
+
+    /// <summary>Starts each of the <see cref="Copies"/>.</summary>
+    public const string CopyPrefix = "two machines claim to be ";
+
+    /// <summary>A sentence for each copy of another member that calls this one. This member works in spite of them.</summary>
+    public ImmutableArray<string> Copies { get; init; } = [];
 
     /// <summary>Elections that this member has observed.</summary>
     public ElectionCounts Elections { get; init; }
@@ -134,6 +140,9 @@ public interface IQueen
     /// <see cref="Store"/> must not be served, because it lacks keys and the rules that protect them.
     /// </summary>
     bool IsRebuilding => false;
+
+    /// <summary>Whether this member advances.</summary>
+    StallAlarm Alarm => StallAlarm.Silent;
 
     /// <summary>Counters and durations of this member since it started.</summary>
     QueenMetrics Metrics => QueenMetrics.None;

@@ -30,6 +30,15 @@ public sealed record QueenLimits
     /// <summary>Maximum waiting time of a proposal or read: etcd's 5 s plus time for two elections.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
+    /// <summary>
+    /// A member that is behind or without a leader for this many ticks does not advance (3 s). Above
+    /// two elections and <see cref="DiskStallTicks"/>. It grows with <see cref="RequestTimeout"/>.
+    /// </summary>
+    public int StallTicks => (int)Math.Max(300, RequestTimeout.Ticks * 3 / 7 / Tick.Ticks);
+
+    /// <summary>A copy of a member is reported for this long after its last call. Many times <see cref="PeerRetryLongest"/>.</summary>
+    public TimeSpan CopyReported { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>Maximum number of read confirmations in progress. Further reads join the next one.</summary>
     public int ReadRounds { get; init; } = 8;
 

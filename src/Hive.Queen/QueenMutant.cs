@@ -16,4 +16,7 @@ internal enum QueenMutant : byte
 
     /// <summary>Proposes everything but batches without asking whether all members can apply it.</summary>
     OnlyBatchesHaveLevels,
+
+    /// <summary>Takes a member that answers for one that advances.</summary>
+    StallGoesUnnoticed,
 }

@@ -37,6 +37,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     private readonly LoopWorker _loop;
     private readonly StateComparison _comparison;
     private readonly SpaceGuard _space;
+    private readonly Watchdog _watchdog;
     private readonly List<Task> _threads = [];
     private readonly Lock _stopGate = new();
     private readonly MemberList _members = new();
@@ -53,6 +54,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         (_options, _storage) = (options, storage);
         storage.Store.Tap = options.Tap;
         _runForCallers = () => TakeTurns(LoopRunner.Caller);
+        _watchdog = new Watchdog(options);
         Metrics = new QueenMetrics();
         _callers = new PendingCalls(Hand, Metrics);
         _incarnation = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
@@ -71,7 +73,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         Journal.HardState hard = storage.Journal.HardState;
         var raft = new RaftNode(RaftOptions(), new Raft.HardState(hard.Term, hard.Vote), log, jitter);
         var core = new QueenCore(raft, log, options.Limits, _incarnation, storage.Store.NextDeadline, jitter);
-        _loop = new LoopWorker(core, storage.Journal, options, _peers, _journal, _apply, _snapshots, _callers, _leadership);
+        _loop = new LoopWorker(core, storage.Journal, options, _peers, _journal, _apply, _snapshots, _callers, _leadership, _watchdog);
     }
 
     /// <summary>
@@ -109,6 +111,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     public bool IsRebuilding => _loop.View.Rebuild is not null;
 
+    public StallAlarm Alarm => _watchdog.Alarm;
+
     public QueenStatus Status
     {
         get
@@ -116,7 +120,10 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
             LoopView view = _loop.View;
             KeyValueStore store = _storage.Store;
             var errors = ImmutableArray.CreateBuilder<string>();
-            if (_storage.Journal.Damage is { } damage)
+            QueenStall stall = Alarm.Stall;
+            if (stall.IsFault) errors.Add(stall.Text);
+            // A blocked loop may hold the journal's lock.
+            if (stall.Cause != StallCause.Loop && _storage.Journal.Damage is { } damage)
             {
                 errors.Add($"journal entries {damage.From} to {damage.To} are damaged and not yet repaired. {RebuildText.WithoutCopy}");
             }
@@ -129,6 +136,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 _options.Self, _options.Cluster, view.Leader, view.Term, view.Committed, store.AppliedIndex, store.Revision,
                 view.Membership.IsLearner(_options.Self), store.Bytes.TotalBytes, members, errors.ToImmutable())
             {
+                Copies = _peers.Claims.Describe(members),
                 Elections = view.Elections,
                 LeaseReads = view.LeaseReads,
                 Digest = _comparison.Agreement,
@@ -156,6 +164,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     public async ValueTask<ReadResult> ReadAsync(CancellationToken cancellation, bool isBrief = false)
     {
+        if (Alarm.Stall.RefusesCalls) return new ReadResult(QueenCode.NoLeader, null);
         ulong number = _callers.NextNumber();
         CoreAnswer answer = await _callers.Ask(number, new QueenInput.Read(number), isBrief, cancellation);
         return answer.Code == QueenCode.Ok ? new ReadResult(QueenCode.Ok, _storage.Store.Snapshot()) : new ReadResult(answer.Code, null);
@@ -163,6 +172,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     public async ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewLeaseAsync(LeaseId lease, CancellationToken cancellation)
     {
+        // The leader might still get the renewal. Then this member's own lease would keep it in the Service "kubernetes".
+        if (Alarm.Stall.RefusesCalls) return (QueenCode.NoLeader, 0);
         ulong number = _callers.NextNumber();
         CoreAnswer answer = await _callers.Ask(number, new QueenInput.Renew(number, lease), isBrief: false, cancellation);
         return (answer.Code, answer.TimeToLiveSeconds);
@@ -273,7 +284,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         if (RuntimeFeature.IsDynamicCodeCompiled) _rehearsal = Task.Run(Rehearse);
         Start("hive-queen-journal", _journal.Run);
         Start("hive-queen-apply", _apply.Run);
-        Start("hive-queen-watch", _watches.Run);
+        Start("hive-queen-watch", () => _watches.Run(_watchdog.Period, () => _watchdog.Look(_loop.View)));
         Start("hive-queen-loop", _loop.Run);
         _publication = Publication.RunAsync(this, _options, _stopping.Token);
         _comparing = _comparison.RunAsync(_stopping.Token);
@@ -314,6 +325,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     private ValueTask<ProposalResult> ProposeAsync(Command command, bool leaderOnly, bool isBrief, CancellationToken cancellation)
     {
+        if (Alarm.Stall.RefusesCalls && !leaderOnly) return new(new ProposalResult(QueenCode.NoLeader, null));
         ulong number = _callers.NextNumber();
         byte[] payload = new ProposalHeader(_options.Self, _incarnation, number).Encode(command);
         return payload.Length > _options.Limits.CommandBytes

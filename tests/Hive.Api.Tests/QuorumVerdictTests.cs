@@ -5,7 +5,7 @@ namespace Hive.Api.Tests;
 
 public sealed class QuorumVerdictTests
 {
-    /// <summary>One letter for each member: Leader, Follower, No leader, Rebuilding, dead (-), learner (l), dead learner (x).</summary>
+    /// <summary>A letter a member: Leader, Follower, No leader, Rebuilding, Stalled, dead (-), learner (l), dead learner (x).</summary>
     [Theory]
     [InlineData("L", "healthy", "The only queen works: its failure stops the cluster.")]
     [InlineData("LF", "healthy", "Both queens work: one failure stops the cluster.")]
@@ -17,6 +17,8 @@ public sealed class QuorumVerdictTests
     [InlineData("LFFF-", "degraded", "4 of 5 queens work: 1 more may fail.")]
     [InlineData("L--", "down", "No majority: 1 of 3 queens answers, and it takes 2. Nothing can be changed.")]
     [InlineData("N--l", "down", "No majority: 1 of 3 queens answers, and it takes 2. Nothing can be changed.")]
+    [InlineData("LFS", "degraded", "2 of 3 queens work: one more failure stops the cluster.")]
+    [InlineData("LSS", "down", "No majority: 1 of 3 queens advances, and it takes 2. Nothing can be changed.")]
     [InlineData("NNN", "down", "No leader: 3 of 3 queens answer, but no majority has elected one. Nothing can be changed.")]
     public void Verdict_counts_the_voters_that_work(string members, string level, string text) =>
         Assert.Equal(new QuorumVerdict(level, text), QuorumVerdict.Of(Seen(members)));
@@ -41,6 +43,7 @@ public sealed class QuorumVerdictTests
         'L' => QueenSighting.Leader,
         'F' => QueenSighting.Follower,
         'N' => QueenSighting.NoLeader,
+        'S' => QueenSighting.StateOf(true, false, false, [new Queen.QueenStall(Queen.StallCause.Disk, true).Text]),
         'R' => "rebuilding",
         'l' => "learner",
         _ => QueenSighting.NotAnswering,

@@ -22,6 +22,8 @@ internal sealed class DirectQueen : IQueen
 
     public static readonly MemberId Id = new(0x8e9e05c52164694d);
 
+    public StallAlarm Alarm { get; } = new();
+
     public KeyValueStore Store { get; } = new();
 
     /// <summary>If not Ok, every proposal, read and renewal returns this code.</summary>

@@ -16,6 +16,22 @@ public sealed class WatchTests : ServerFixture
         new() { CreateRequest = new WatchCreateRequest { Key = Bytes(key), RangeEnd = Bytes(end), StartRevision = start, WatchId = id } };
 
     [Fact]
+    public async Task Watch_outlasts_a_missing_leader_but_not_a_stall()
+    {
+        await using var watch = Open();
+        await watch.SendAsync(Create("a"));
+        await watch.NextAsync();
+        Queen.Alarm.Report(new(Hive.Queen.StallCause.NoLeader, IsOutdated: true));
+        await PutAsync("a", "1");
+        Assert.Single((await watch.NextAsync())!.Events);
+
+        Queen.Alarm.Report(new(Hive.Queen.StallCause.Disk, IsOutdated: true));
+
+        Assert.Null(await watch.NextAsync());
+        Assert.Equal((RpcCode.Unavailable, EtcdErrors.Stalled.Message), await watch.StatusAsync());
+    }
+
+    [Fact]
     public async Task Watch_sends_created_first_and_then_every_change()
     {
         await PutAsync("a", "0");

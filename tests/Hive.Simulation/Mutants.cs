@@ -86,6 +86,7 @@ internal enum Mutant
     GenerationIgnored,
     MissingMarkTrusted,
     OnlyBatchesHaveLevels,
+    StallGoesUnnoticed,
 
     // In the control plane.
     ScopeOpensBeforeOwnTerm,
@@ -121,7 +122,12 @@ internal enum Mutant
 /// <summary>Implements the mutants of the shell.</summary>
 internal static class Mutations
 {
-    public static Scenario ScenarioOf(Mutant mutant) => mutant >= Mutant.ScopeOpensBeforeOwnTerm ? Scenario.Pods : Scenario.Queens;
+    public static Scenario ScenarioOf(Mutant mutant) => mutant switch
+    {
+        Mutant.StallGoesUnnoticed => Scenario.Stalls,
+        >= Mutant.ScopeOpensBeforeOwnTerm => Scenario.Pods,
+        _ => Scenario.Queens,
+    };
 
     public static Raft.HardState HardStateAtStart(Mutant mutant, Raft.HardState durable) => mutant switch
     {

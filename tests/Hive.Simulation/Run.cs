@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Hive.Simulation.Pods;
+using Hive.Simulation.Stalls;
 using Hive.Simulation.World;
 
 namespace Hive.Simulation;
@@ -12,6 +13,9 @@ internal enum Scenario
 
     /// <summary>Scheduler, controllers and drones over one store, on simulated container runtimes.</summary>
     Pods,
+
+    /// <summary>One member at a time half works for long, and the others must serve its clients.</summary>
+    Stalls,
 }
 
 /// <summary>The options of a run.</summary>
@@ -53,7 +57,12 @@ internal static class Run
     /// </summary>
     public static RunResult Execute(RunOptions options)
     {
-        IRun run = options.Scenario == Scenario.Pods ? new PodsRun(options) : new QueensRun(options);
+        IRun run = options.Scenario switch
+        {
+            Scenario.Pods => new PodsRun(options),
+            Scenario.Stalls => new StallsRun(options),
+            _ => new QueensRun(options),
+        };
         try
         {
             run.Go();

@@ -34,6 +34,23 @@ public sealed class PodSimulationTests
     }
 }
 
+public sealed class StallSimulationTests
+{
+    [Fact]
+    public void Changes_reach_a_node_while_its_queen_half_works()
+    {
+        for (int seed = 0; seed < 2 * Enum.GetValues<Stalls.HalfFault>().Length; seed++)
+        {
+            var result = Run.Execute(new RunOptions((ulong)seed, Length: TimeSpan.FromSeconds(7)) { Scenario = Scenario.Stalls });
+            Assert.True(result.Broken is null, $"{Arguments.CommandFor(result.Options)}\n{result.Broken}: {result.Detail}");
+        }
+    }
+
+    [Fact]
+    public void Unnoticed_stall_is_found() =>
+        Assert.Equal("change-reaches-node", Run.Execute(new RunOptions(0, Mutant.StallGoesUnnoticed)).Broken);
+}
+
 public sealed class SimulationReplayTests
 {
     [Fact]

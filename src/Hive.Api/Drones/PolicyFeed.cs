@@ -25,6 +25,7 @@ public sealed class PolicyFeed(PolicyState state, StoreClient store, ApiLimits l
         {
             return (await store.FreshAsync(request.Cancellation)).TryGet(out _, out StatusError? error) ? Answer(node).Answer : error;
         }
+        if (request.Lifetime?.EndWhenOutdated() is { } outdated) return outdated;
         if (!request.TryBecomeStream()) return StatusErrors.Overloaded;
         using var timeout = new CancellationTokenSource(limits.PolicyTimeout, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, request.Cancellation);

@@ -33,6 +33,9 @@ public sealed class HealthEndpoint(IQueen queen, ApiServerOptions options, Func<
             case "livez":
                 await ResponseWriting.WriteTextAsync(request.Http, 200, "ok", request.Limits);
                 return true;
+            case "readyz" when request.Query.Has("linearizable") && request.User.IsAuthenticated:
+                await ConfirmAsync(request);
+                return true;
             case "readyz":
                 await ReadyAsync(request);
                 return true;
@@ -66,6 +69,15 @@ public sealed class HealthEndpoint(IQueen queen, ApiServerOptions options, Func<
             ["version"] = options.Version,
             ["mode"] = "QUEEN",
         });
+    }
+
+    /// <summary>Passes if a majority confirms this queen's state now. Commands choose their queen by it.</summary>
+    private async ValueTask ConfirmAsync(ApiRequest request)
+    {
+        bool advances = !queen.Status.Leader.IsNone && !queen.Alarm.Stall.IsFault;
+        bool isCurrent = advances && (await queen.ReadAsync(request.Cancellation)).Code == QueenCode.Ok;
+        string text = isCurrent ? "ok" : "[-]linearizable_read failed\nreadyz check failed\n";
+        await ResponseWriting.WriteTextAsync(request.Http, isCurrent ? 200 : 503, text, request.Limits);
     }
 
     private ValueTask ReadyAsync(ApiRequest request)

@@ -11,6 +11,7 @@ using Hive.Api.Metrics;
 using Hive.Api.Storage;
 using Hive.Queen;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -40,7 +41,7 @@ internal sealed class Pipeline(
 
     public async Task HandleAsync(HttpContext http)
     {
-        await using var lifetime = new RequestLifetime(http.RequestAborted, stopping);
+        await using var lifetime = new RequestLifetime(queen.Alarm, http.RequestAborted, stopping);
         if (stopping.IsCancellationRequested && !HttpProtocol.IsHttp2(http.Request.Protocol)) http.Response.Headers.Connection = "close";
         WebSocketRequests.Normalize(http);
         string path = http.Request.Path.Value ?? "/";
@@ -89,6 +90,7 @@ internal sealed class Pipeline(
         }
         finally
         {
+            if (http.Response.StatusCode == 503 && queen.Alarm.Stall.IsOutdated) SendOn(http);
             _bodies.Release(request.Reserved);
             bool unanswered = (isGone || http.RequestAborted.IsCancellationRequested) && !http.Response.HasStarted;
             metrics.End(request, unanswered ? RequestMetrics.ClientGone : http.Response.StatusCode, Stopwatch.GetElapsedTime(start));
@@ -171,10 +173,22 @@ internal sealed class Pipeline(
         await request.RefuseAsync(StatusErrors.PageNotFound);
     }
 
-    private static async ValueTask EndCancelledAsync(ApiRequest request, bool clientGone)
+    /// <summary>
+    /// Closes the connection after its current requests. A client behind a Service or a load balancer
+    /// reaches another queen only with a new one. Hive's own clients know all queens, and their
+    /// handshakes would delay an election.
+    /// </summary>
+    private static void SendOn(HttpContext http)
+    {
+        if (http.Request.Headers.UserAgent.ToString().StartsWith("hive/", StringComparison.Ordinal)) return;
+        if (!HealthEndpoint.Handles(http.Request.Path)) http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+    }
+
+    private async ValueTask EndCancelledAsync(ApiRequest request, bool clientGone)
     {
         if (clientGone || request.Http.Response.HasStarted) return;
-        await request.RefuseAsync(request.Lifetime?.Revoked ?? StatusErrors.Unavailable("this queen is stopping"));
+        StatusError? reason = request.Lifetime?.Revoked ?? StatusErrors.Outdated(queen.Alarm.Stall);
+        await request.RefuseAsync(reason ?? StatusErrors.Unavailable("this queen is stopping"));
     }
 
     /// <summary>Describes the request for authorization.</summary>

@@ -1,4 +1,5 @@
 using Hive.Api.Authorization;
+using Hive.Queen;
 
 namespace Hive.Api.Http;
 
@@ -6,10 +7,11 @@ namespace Hive.Api.Http;
 /// Cancels a request when its client disconnects. A long request also ends when its permit is
 /// revoked, and a stream when the server stops. A stopping server finishes all other requests.
 /// </summary>
-internal sealed class RequestLifetime(CancellationToken aborted, CancellationToken stopping) : IAsyncDisposable
+internal sealed class RequestLifetime(StallAlarm alarm, CancellationToken aborted, CancellationToken stopping) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _ending = CancellationTokenSource.CreateLinkedTokenSource(aborted);
     private CancellationTokenRegistration _withServer;
+    private CancellationTokenRegistration _withProgress;
     private CancellationTokenSource? _finished;
     private Task _guard = Task.CompletedTask;
 
@@ -24,6 +26,14 @@ internal sealed class RequestLifetime(CancellationToken aborted, CancellationTok
         _withServer = stopping.UnsafeRegister(static ending => ((CancellationTokenSource)ending!).Cancel(), _ending);
     }
 
+    /// <summary>For a request that waits for changes. Returns the refusal if this queen's state is outdated already.</summary>
+    public StatusError? EndWhenOutdated()
+    {
+        if (StatusErrors.Outdated(alarm.Stall) is { } refusal) return refusal;
+        _withProgress = alarm.Outdated.UnsafeRegister(static ending => ((CancellationTokenSource)ending!).Cancel(), _ending);
+        return null;
+    }
+
     public void EndWith(Permit? permit)
     {
         if (_finished is not null || permit is not { CanBeRevoked: true }) return;
@@ -34,6 +44,7 @@ internal sealed class RequestLifetime(CancellationToken aborted, CancellationTok
     public async ValueTask DisposeAsync()
     {
         await _withServer.DisposeAsync();
+        await _withProgress.DisposeAsync();
         if (_finished is not null) await _finished.CancelAsync();
         try
         {

@@ -104,6 +104,9 @@ public static class StatusErrors
     public static StatusError Unavailable(string message, int retryAfterSeconds = 1) =>
         new(503, "ServiceUnavailable", message) { Details = new(RetryAfterSeconds: retryAfterSeconds) };
 
+    /// <summary>Sends a client to another queen. Null if this one can serve it.</summary>
+    public static StatusError? Outdated(Queen.QueenStall stall) => stall.IsOutdated ? Unavailable($"this queen {stall.Text}") : null;
+
     /// <summary>The result of the write is unknown: it may or may not have taken effect.</summary>
     public static StatusError UnknownFate(string why) =>
         new(504, "Timeout", $"Timeout: {why}; the write may or may not have taken effect: read the object before you try again")

@@ -54,7 +54,7 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
     }
 
     private static ProbedQueen Self(QueenMember member, QueenStatus own) =>
-        Answered(member, own.Leader.Value, (long)own.Applied.Value, own.Errors.IsDefault ? [] : own.Errors);
+        Answered(member, own.Leader.Value, (long)own.Applied.Value, own.Errors.IsDefault ? [] : [.. own.Errors, .. own.Copies]);
 
     private async Task<ProbedQueen> AskAsync(HttpClient client, QueenMember member)
     {
@@ -72,7 +72,7 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
             if (!answer.IsSuccessStatusCode) return Silent(member, $"its etcd port answers {(int)answer.StatusCode}");
             JsonNode? status = JsonNode.Parse(await answer.Content.ReadAsByteArrayAsync(timeout.Token));
             return Answered(member, Number(status?["leader"]), (long)Number(status?["raftAppliedIndex"] ?? status?["raft_applied_index"]),
-                (status?["errors"] as JsonArray ?? []).Select(error => $"{error}"));
+                [.. (status?["errors"] as JsonArray ?? []).Select(error => $"{error}")]);
         }
         catch (OperationCanceledException)
         {
@@ -86,11 +86,10 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
 
     private static ulong Number(JsonNode? value) => ulong.TryParse($"{value}", CultureInfo.InvariantCulture, out ulong number) ? number : 0;
 
-    private static ProbedQueen Answered(QueenMember member, ulong leader, long applied, IEnumerable<string> errors)
+    private static ProbedQueen Answered(QueenMember member, ulong leader, long applied, string[] errors)
     {
-        string state = leader == 0 ? QueenSighting.NoLeader : leader == member.Id.Value ? QueenSighting.Leader
-            : member.IsLearner ? "learner" : QueenSighting.Follower;
-        return new(member, new QueenSighting(member.Name, state, member.IsLearner, applied), string.Join("; ", errors));
+        string state = QueenSighting.StateOf(leader != 0, leader == member.Id.Value, member.IsLearner, errors);
+        return new(member, new QueenSighting(member.Name, state, member.IsLearner, applied) { Errors = errors }, string.Join("; ", errors));
     }
 
     private static ProbedQueen Silent(QueenMember member, string problem) =>

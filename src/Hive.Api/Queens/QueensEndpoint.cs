@@ -32,7 +32,7 @@ internal sealed class QueensEndpoint(IQueen queen, QueenProbe probe, Authorizer 
         {
             ["verdict"] = QuorumVerdict.Of(seen, isFull, status.DifferingMembers > 0).ToJson(),
             // A member that is cut off has an old state, even if the others have a majority.
-            ["isCurrent"] = !status.Leader.IsNone,
+            ["isCurrent"] = !status.Leader.IsNone && !queen.Alarm.Stall.IsOutdated,
             ["lastChange"] = state.StampOf(state.Revision)?.Wall.ToDateTime()
                 .ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
         };

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Queen;
 
 namespace Hive.Api.Queens;
 
@@ -7,7 +8,19 @@ namespace Hive.Api.Queens;
 /// <param name="Applied">The last log entry that it has applied. Null if it does not answer.</param>
 public sealed record QueenSighting(string Name, string State, bool IsLearner = false, long? Applied = null)
 {
-    public const string Leader = "leader", Follower = "follower", NoLeader = "no leader", NotAnswering = "not answering";
+    public const string Leader = "leader", Follower = "follower", NoLeader = "no leader", NotAnswering = "not answering", Stalled = "stalled";
+
+    /// <summary>The errors of its status.</summary>
+    public IReadOnlyList<string> Errors { get; init; } = [];
+
+    public bool SeesCopy => Errors.Any(error => error.StartsWith(QueenStatus.CopyPrefix, StringComparison.Ordinal));
+
+    /// <summary>The state of a member that has answered.</summary>
+    public static string StateOf(bool hasLeader, bool leads, bool isLearner, IEnumerable<string> errors)
+    {
+        if (errors.Any(error => error.StartsWith(QueenStall.Prefix, StringComparison.Ordinal))) return Stalled;
+        return !hasLeader ? NoLeader : leads ? Leader : isLearner ? "learner" : Follower;
+    }
 
     public bool Works => State is Leader or Follower;
 
@@ -32,6 +45,10 @@ public sealed record QuorumVerdict(string Level, string Text)
         int all = voters.Length, working = voters.Count(voter => voter.Works), answering = voters.Count(voter => voter.Answers);
         int needed = all / 2 + 1, spare = working - needed;
         if (all == 0) return new(Down, "No queen is known.");
+        if (spare < 0 && answering >= needed && voters.Any(voter => voter.State == QueenSighting.Stalled))
+        {
+            return new(Down, $"No majority: {Count(working, all, "advance")}, and it takes {needed}. Nothing can be changed.");
+        }
         if (spare < 0)
         {
             return new(Down, answering >= needed
@@ -48,6 +65,7 @@ public sealed record QuorumVerdict(string Level, string Text)
         };
         if (statesDiffer) return new(Failing, $"The states of the queens differ. {text}");
         if (isStoreFull) return new(Failing, $"The store is full and refuses writes that need more space. {text}");
+        if (members.Any(member => member.SeesCopy)) return new(Degraded, $"{text} Two machines claim to be the same queen.");
         if (working < all) return new(Degraded, text);
         return members.All(member => member.Answers) ? new(Healthy, text) : new(Degraded, $"{text} A joining queen does not answer.");
     }

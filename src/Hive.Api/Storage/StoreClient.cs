@@ -39,6 +39,7 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         bool maybeDone = false;
         while (true)
         {
+            if (Outdated is { } refusal) return maybeDone ? Refuse(QueenCode.TimedOut, maybeDone) : refusal;
             ProposalResult answer = await TryAsync(command, cancellation);
             if (maybeDone && answer.Applied?.Error == StoreError.NoSpace) return StatusErrors.UnknownFate("the store has become full");
             if (answer.Code == QueenCode.Ok) return Judge(answer.Applied!);
@@ -84,13 +85,29 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         long begun = time.GetTimestamp();
         while (true)
         {
-            ReadResult answer = await queen.ReadAsync(cancellation);
+            if (Outdated is { } refusal) return refusal;
+            ReadResult answer = await TryReadAsync(cancellation);
             if (answer.Code == QueenCode.Ok) return answer.Snapshot!;
             bool again = answer.Code is QueenCode.NoLeader or QueenCode.LeaderChanged;
             if (!again || time.GetElapsedTime(begun) > limits.WriteTimeout) return Refuse(answer.Code, maybeDone: false);
             await Task.Delay(limits.LeaderRetryPause, time, cancellation);
         }
     }
+
+    private async ValueTask<ReadResult> TryReadAsync(CancellationToken cancellation)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, queen.Alarm.Outdated);
+        try
+        {
+            return await queen.ReadAsync(ending.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return new ReadResult(QueenCode.NoLeader, null);
+        }
+    }
+
+    private StatusError? Outdated => StatusErrors.Outdated(queen.Alarm.Stall);
 
     /// <inheritdoc cref="IQueen.IsRebuilding"/>
     public bool IsRebuilding => queen.IsRebuilding;

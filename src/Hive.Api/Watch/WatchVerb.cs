@@ -31,6 +31,7 @@ public sealed class WatchVerb(
         var session = new WatchSession(call, media, include, selection, options) { Definition = new DefinitionGuard(served, call.Kind) };
         if ((options.From is null or 0 || options.SendsPresent) && await OpenPresentAsync(session) is { } unopened) return unopened;
         if (call.Request.Permit?.Revocation() is { } revoked) return revoked;
+        if (call.Request.Copy is null && call.Request.Lifetime?.EndWhenOutdated() is { } outdated) return outdated;
         if (!call.Request.TryBecomeStream()) return StatusErrors.Overloaded;
         await ServeAsync(session);
         return null;
@@ -72,8 +73,8 @@ public sealed class WatchVerb(
         }
         catch (OperationCanceledException) when (!session.Call.Request.Http.RequestAborted.IsCancellationRequested)
         {
-            // The time-out has passed, the permit was revoked, the definition has changed, or this queen is stopping. The stream ends
-            // normally, and the client can continue with a new watch.
+            // The time-out has passed, the permit was revoked, the definition has changed, or this queen stops or is outdated. The
+            // stream ends normally, and the client can continue with a new watch.
         }
         finally
         {

@@ -70,6 +70,7 @@ internal sealed class HealthPage(IQueen queen, AlarmBook alarms)
 
     private async ValueTask<string?> LinearizableReadAsync(HttpContext http)
     {
+        if (queen.Alarm.Stall is { IsFault: true } stall) return $"QGET ERROR:this member {stall.Text}";
         var (code, _) = await queen.ReadAsync(http.RequestAborted);
         return code == QueenCode.Ok ? null : $"QGET ERROR:{EtcdErrors.Of(code).Message}";
     }

@@ -48,6 +48,8 @@ internal sealed class MetricsPage(
             status.DifferingMembers);
         text.Gauge("hive_member_rebuilding", "1 while this member copies the cluster's state and counts in no majority.",
             status.IsRebuilding ? 1 : 0);
+        text.Gauge("hive_member_stalled", "1 while this member answers but does not advance. Its log names the cause.",
+            status.Errors.Any(error => error.StartsWith(QueenStall.Prefix, StringComparison.Ordinal)) ? 1 : 0);
         text.Gauge("hive_format_level", "The lowest format level that the members have announced.", (int)status.Level);
         text.Counter("etcd_server_proposals_committed_total", "Index of the last committed entry.", status.Committed.Value);
         text.Counter("etcd_server_proposals_applied_total", "Index of the last applied entry.", status.Applied.Value);

@@ -25,6 +25,9 @@ internal sealed class LeaderPresence : IDisposable
 
     public bool IsPresent => !_queen.Status.Leader.IsNone;
 
+    /// <inheritdoc cref="StallAlarm.Refusing"/>
+    public CancellationToken Stalled => _queen.Alarm.Refusing;
+
     /// <inheritdoc cref="IQueen.IsRebuilding"/>
     public bool IsRebuilding => _queen.IsRebuilding;
 

@@ -61,8 +61,11 @@ internal sealed partial class RpcRunner(
         var expired = deadline?.Token ?? CancellationToken.None;
         var leaderLost = method.Kind == RpcKind.Unary ? CancellationToken.None : leader.LostToken(context);
         var ending = method.IsEndless ? stopping : CancellationToken.None;
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource([caller.Gone, expired, leaderLost, ending]);
-        return await ServeAsync(method, context, caller, transport, linked.Token, expired);
+        var stalled = method.IsEndless ? leader.Stalled : CancellationToken.None;
+        if (stalled.IsCancellationRequested) return EtcdErrors.Stalled;
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource([caller.Gone, expired, leaderLost, ending, stalled]);
+        RpcStatus? status = await ServeAsync(method, context, caller, transport, linked.Token, expired);
+        return status is { IsOk: false } && stalled.IsCancellationRequested ? EtcdErrors.Stalled : status;
     }
 
     private async ValueTask<RpcStatus?> ServeAsync(

@@ -34,6 +34,8 @@ public sealed class QueenCore
     private readonly FastFailover _deadLeader;
     private readonly AdaptiveElectionTimeout _timeout;
     private readonly LeaderHealth _strain;
+    private readonly ProgressJudge _progress;
+    private (Term Term, TimeSpan Retry, TimeSpan Pause) _stallHandOver;
     private ulong _lastOwnNumber = FirstOwnNumber;
     private ulong _tickProposal;
     private LogTime? _nextDeadline;
@@ -49,6 +51,7 @@ public sealed class QueenCore
         _timeout = new AdaptiveElectionTimeout(raft, limits);
         _deadLeader = new FastFailover(raft, limits, jitter);
         _strain = new LeaderHealth(limits);
+        _progress = new ProgressJudge(raft, limits);
         (_raft, _log, _limits, _incarnation) = (raft, log, limits, incarnation);
         _self = raft.Self;
         _nextDeadline = nextDeadline;
@@ -69,6 +72,9 @@ public sealed class QueenCore
 
     /// <summary>True if there is a leader and no write is in progress. Ticks may then come a little late, and several together.</summary>
     public bool IsAtRest => !_raft.Leader.IsNone && !_deadLeader.IsCounting && _raft.IsWhole && _raft.AppliedIndex == _raft.LastIndex;
+
+    /// <summary>Whether this member advances.</summary>
+    public QueenStall Stall => _progress.Stall;
 
     /// <summary>The inside, for checkers that only watch.</summary>
     internal ProposalBatches Batches => _batches;
@@ -107,6 +113,12 @@ public sealed class QueenCore
         _deadLeader.Tick();
         _timeout.Tick(_now);
         HandOverWhenBehind();
+        _progress.Tick();
+        if (Stall.RefusesCalls)
+        {
+            _reads.RefuseAll();
+            HandOverWhenStalled();
+        }
         _proposals.Expire(_now);
         _proposals.TryParked();
         _reads.Expire(_now);
@@ -148,6 +160,7 @@ public sealed class QueenCore
                 break;
             case QueenInput.Persisted persisted:
                 _raft.Persisted(persisted.Ticket);
+                _progress.Persisted(persisted.Ticket);
                 break;
             case QueenInput.Applied applied:
                 TakeApplied(applied.Batch);
@@ -220,7 +233,12 @@ public sealed class QueenCore
     private void TakeIn(Ready ready)
     {
         foreach (ulong tag in ready.RefusedProposals) _proposals.Refused(tag);
-        foreach (ReadState state in ready.ReadStates) _reads.Confirmed(state, _now);
+        foreach (ReadState state in ready.ReadStates)
+        {
+            if (state.Number == ProgressJudge.Question) _progress.Answered(state);
+            else _reads.Confirmed(state, _now);
+        }
+        if (ready.Ticket is { } write) _progress.Ordered(write);
         if (ready.SoftState is { } soft) TakeSoftState(soft);
         if (ready.Snapshot is { } snapshot) _log.Expect(snapshot);
     }
@@ -236,6 +254,7 @@ public sealed class QueenCore
         _timeout.LeaderChanged();
         _strain.LeaderChanged();
         if (soft.Leader.IsNone) return;
+        _progress.LeaderFound();
         _proposals.TryParked();
         for (int i = _transfers.Count - 1; i >= 0 && soft.Leader != _self; i--)
         {
@@ -272,6 +291,18 @@ public sealed class QueenCore
     {
         if (_raft.Role != RaftRole.Leader || _strain.Tick(_raft.CommitIndex, _raft.PersistedIndex, _now) is not { } reason) return;
         if (_raft.TransferLeadership(MemberId.None)) HandedOver = (HandedOver.Times + 1, reason);
+    }
+
+    /// <summary>
+    /// The controllers and the API's address are with the leader, so a stalled one hands over. It tries
+    /// until its term ends. Later terms wait, because all members may be equally slow.
+    /// </summary>
+    private void HandOverWhenStalled()
+    {
+        TimeSpan due = _raft.Term == _stallHandOver.Term ? _stallHandOver.Retry : _stallHandOver.Pause;
+        if (_raft.Role != RaftRole.Leader || _now < due || !_raft.TransferLeadership(MemberId.None)) return;
+        _stallHandOver = (_raft.Term, _now + (_limits.Tick * _limits.StallTicks), _now + _limits.HandOverPause);
+        HandedOver = (HandedOver.Times + 1, "it does not advance");
     }
 
     private void ProposeTickWhenDue()

@@ -17,7 +17,7 @@ internal sealed class ReadBarrier(RaftNode raft, QueenLimits limits, Action<Core
     }
 
     private readonly SortedDictionary<ulong, Round> _asked = [];
-    private readonly PriorityQueue<List<ulong>, LogIndex> _confirmed = new();
+    private readonly PriorityQueue<Round, LogIndex> _confirmed = new();
     private List<ulong> _gathered = [];
     private TimeSpan _oldestDeadline;
     private ulong _lastRound;
@@ -51,16 +51,16 @@ internal sealed class ReadBarrier(RaftNode raft, QueenLimits limits, Action<Core
         if (!_asked.Remove(state.Number, out Round? round)) return;
         if (state.Refused) GatherAgain(round);
         else if (state.Index <= raft.AppliedIndex) AnswerAll(round.Readers, QueenCode.Ok);
-        else _confirmed.Enqueue(round.Readers, state.Index);
+        else _confirmed.Enqueue(round, state.Index);
         if (round.Deadline <= now && state.Refused) Expire(now);
     }
 
     public void Applied(LogIndex index)
     {
-        while (_confirmed.TryPeek(out List<ulong>? readers, out LogIndex needed) && needed <= index)
+        while (_confirmed.TryPeek(out Round? round, out LogIndex needed) && needed <= index)
         {
             _confirmed.Dequeue();
-            AnswerAll(readers, QueenCode.Ok);
+            AnswerAll(round.Readers, QueenCode.Ok);
         }
     }
 
@@ -76,6 +76,10 @@ internal sealed class ReadBarrier(RaftNode raft, QueenLimits limits, Action<Core
     /// </summary>
     public void Expire(TimeSpan now)
     {
+        while (_confirmed.TryPeek(out Round? late, out _) && late.Deadline <= now)
+        {
+            AnswerAll(_confirmed.Dequeue().Readers, QueenCode.TimedOut);
+        }
         while (_asked.Count > 0)
         {
             var (number, round) = First();
@@ -86,6 +90,15 @@ internal sealed class ReadBarrier(RaftNode raft, QueenLimits limits, Action<Core
         if (_gathered.Count == 0 || _oldestDeadline > now) return;
         AnswerAll(_gathered, raft.Leader.IsNone ? QueenCode.NoLeader : QueenCode.TimedOut);
         _gathered = [];
+    }
+
+    /// <summary>Refuses all waiting reads, so that their clients ask another member.</summary>
+    public void RefuseAll()
+    {
+        LeaderChanged();
+        while (_confirmed.TryDequeue(out Round? round, out _)) GatherAgain(round);
+        AnswerAll(_gathered, QueenCode.NoLeader);
+        _gathered.Clear();
     }
 
     private (ulong Number, Round Round) First()

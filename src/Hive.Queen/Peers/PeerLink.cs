@@ -101,7 +101,7 @@ internal sealed class PeerLink : IAsyncDisposable
             handshake.CancelAfter(_options.Limits.PeerHandshake);
             if (!PeerTransport.TryParse(address, out string host, out int port)) throw new IOException($"'{address}' is not an address");
             await using Stream stream = await _transport.CallAsync(host, port, handshake.Token);
-            await GreetAsync(stream, handshake.Token);
+            await GreetAsync(stream, _hello, handshake.Token);
             connected = IsConnected = true;
             _lastErrors.Clear();
             using var broken = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
@@ -142,10 +142,27 @@ internal sealed class PeerLink : IAsyncDisposable
         _options.Log(QueenLogLevel.Information, $"no connection to member {_hello.To} at {address} ({_hello.Lane}): {reason}");
     }
 
-    private async Task GreetAsync(Stream stream, CancellationToken cancellation)
+    /// <summary>Whether the member runs at an address. Null if a process accepts the connection there but is silent.</summary>
+    public static async Task<bool?> ProbeAsync(PeerTransport transport, PeerHello hello, string address, TimeSpan patience)
+    {
+        using var limit = new CancellationTokenSource(patience);
+        (string host, int port) = PeerWhereabouts.HostAndPort(address);
+        try
+        {
+            await using Stream stream = await transport.CallAsync(host, port, limit.Token);
+            await GreetAsync(stream, hello, limit.Token);
+            return true;
+        }
+        catch (Exception error) when (error is IOException or SocketException or OperationCanceledException or AuthenticationException)
+        {
+            return limit.IsCancellationRequested ? null : false;
+        }
+    }
+
+    private static async Task GreetAsync(Stream stream, PeerHello hello, CancellationToken cancellation)
     {
         var output = new ArrayBufferWriter<byte>();
-        PeerFrame.Write(output, PeerFrameKind.Hello, _hello.Encode());
+        PeerFrame.Write(output, PeerFrameKind.Hello, hello.Encode());
         await stream.WriteAsync(output.WrittenMemory, cancellation);
         byte[] welcome = new byte[PeerFrame.HeaderBytes];
         await stream.ReadExactlyAsync(welcome, cancellation);

@@ -129,10 +129,11 @@ internal sealed class PeerListener : IAsyncDisposable
                 Refuse(remote, reason);
                 return;
             }
+            using IPeerReceiver receiver = _receive(hello);
             var welcome = new ArrayBufferWriter<byte>();
             PeerFrame.Write(welcome, PeerFrameKind.Welcome, default);
             stream.Write(welcome.WrittenSpan);
-            if (tooLate.Unregister()) Receive(input, hello);
+            if (tooLate.Unregister()) Receive(input, hello, receiver);
         }
         catch (PeerProtocolException error)
         {
@@ -181,9 +182,8 @@ internal sealed class PeerListener : IAsyncDisposable
         }
     }
 
-    private void Receive(PeerInput input, PeerHello hello)
+    private void Receive(PeerInput input, PeerHello hello, IPeerReceiver receiver)
     {
-        using IPeerReceiver receiver = _receive(hello);
         do
         {
             _traffic.Received(hello.From, input.LastReceived);

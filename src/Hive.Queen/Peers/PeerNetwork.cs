@@ -61,11 +61,14 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         _whereabouts = new PeerWhereabouts(options.PeerAddresses);
         _peers = new PeerTable<Peer>(
             (member, address) => new Peer(Link(member, PeerLane.Urgent, address), Link(member, PeerLane.Bulk, address)), Close);
+        Claims = new MemberClaims(options.Limits, RunsAt, _peers.AddressOf);
         if (options.PeerListen is { } endPoint)
         {
             _listener = new PeerListener(endPoint, _transport, options, traffic, hello => new Receiver(this, hello));
         }
     }
+
+    public MemberClaims Claims { get; }
 
     public IPEndPoint? EndPoint => _listener?.EndPoint;
 
@@ -279,6 +282,13 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         return new PeerLink(_transport, hello, () => _whereabouts.Of(member, address), _options, _traffic, this);
     }
 
+    /// <summary>Blocks the thread of an incoming connection. The greeting names no address, so it causes no call in return.</summary>
+    private bool? RunsAt(MemberId member, string address)
+    {
+        var hello = new PeerHello(_options.Cluster, _options.Self, member, PeerLane.Urgent, "");
+        return PeerLink.ProbeAsync(_transport, hello, address, _options.Limits.PeerConnect * 2).GetAwaiter().GetResult();
+    }
+
     private void Close(Peer peer)
     {
         _closing.Add(peer.Urgent.DisposeAsync().AsTask());
@@ -290,13 +300,14 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     {
         private readonly PeerNetwork _network;
         private readonly MemberId _from;
-        private readonly PeerLane _lane;
+        private readonly PeerHello _hello;
         private SnapshotWriter? _writer;
         private InstallSnapshot? _install;
 
         public Receiver(PeerNetwork network, PeerHello hello)
         {
-            (_network, _from, _lane) = (network, hello.From, hello.Lane);
+            (_network, _from, _hello) = (network, hello.From, hello);
+            if (network.Claims.Admit(hello) is { } refusal) throw new PeerProtocolException(refusal);
             network._whereabouts.Hear(hello.From, hello.Address);
             // A new member learns from this address where to send its answers.
             if (hello.Address.Length > 0) network._peers.ConnectIfUnknown(hello.From, hello.Address);
@@ -304,6 +315,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
 
         public void Receive(PeerFrameKind kind, byte[] payload)
         {
+            if (_network.Claims.IsCopy(_hello)) throw new PeerProtocolException($"it is a copy of member {_from}");
             switch (kind)
             {
                 case PeerFrameKind.Message:
@@ -350,9 +362,13 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         /// The thread of a bulk connection may block on the disk, because the data that follows
         /// must wait for the disk anyway.
         /// </summary>
-        public void EndOfArrived() => _network._turn(_lane == PeerLane.Bulk ? LoopRunner.BulkPeer : LoopRunner.UrgentPeer);
+        public void EndOfArrived() => _network._turn(_hello.Lane == PeerLane.Bulk ? LoopRunner.BulkPeer : LoopRunner.UrgentPeer);
 
-        public void Dispose() => _writer?.Dispose();
+        public void Dispose()
+        {
+            _network.Claims.Closed(_hello);
+            _writer?.Dispose();
+        }
 
         private RaftMessage Decode(byte[] payload)
         {

@@ -17,12 +17,11 @@ internal sealed class PeerWhereabouts(ImmutableDictionary<MemberId, string>? con
     /// <summary>Remembers where a member that has connected says that it listens.</summary>
     public void Hear(MemberId member, string address)
     {
-        if (IPEndPoint.TryParse(address, out IPEndPoint? named) && !named.Address.Equals(IPAddress.Any)
-            && !named.Address.Equals(IPAddress.IPv6Any))
-        {
-            _heard[member] = address;
-        }
+        if (NamesMachine(address)) _heard[member] = address;
     }
+
+    public static bool NamesMachine(string address) => IPEndPoint.TryParse(address, out IPEndPoint? named)
+        && !named.Address.Equals(IPAddress.Any) && !named.Address.Equals(IPAddress.IPv6Any);
 
     /// <param name="published">The member's address in the membership. It comes first.</param>
     public string[] Of(MemberId member, string published)
@@ -32,6 +31,6 @@ internal sealed class PeerWhereabouts(ImmutableDictionary<MemberId, string>? con
         return [.. all.OfType<string>().DistinctBy(HostAndPort)];
     }
 
-    private static (string, int) HostAndPort(string address) =>
+    public static (string, int) HostAndPort(string address) =>
         PeerTransport.TryParse(address, out string host, out int port) ? (host, port) : (address, 0);
 }

@@ -42,7 +42,7 @@ internal enum LoopRunner : byte
 /// </summary>
 internal sealed class LoopWorker(
     QueenCore core, Journal.Journal journal, QueenOptions options, PeerNetwork peers, JournalWorker journalWorker, ApplyWorker applyWorker,
-    SnapshotTask snapshotTask, PendingCalls callers, Leadership leadership)
+    SnapshotTask snapshotTask, PendingCalls callers, Leadership leadership, Watchdog watchdog)
 {
     private readonly Inbox<QueenInput> _inbox = new(held: true);
     private readonly long _started = Stopwatch.GetTimestamp();
@@ -128,6 +128,7 @@ internal sealed class LoopWorker(
         if (_rebuild.Look(Stopwatch.GetElapsedTime(_started))) UpdatePeers();
         TellRemoval();
         SayHandOver();
+        watchdog.Report(core.Stall);
         Publish();
     }
 

@@ -19,12 +19,14 @@ internal sealed class WatchThread
 
     public void Close() => _inbox.Close();
 
-    public void Run()
+    /// <param name="look">Called at least once in each <paramref name="period"/>.</param>
+    public void Run(TimeSpan period, Action look)
     {
-        while (_inbox.Take(Timeout.InfiniteTimeSpan, out _))
+        while (_inbox.Take(period, out _))
         {
             _inbox.Release();
             _hub.WakeReady();
+            look();
         }
     }
 }

@@ -22,6 +22,8 @@ public sealed class LocalQueen : IQueen
 
     public static readonly Term Term = new(3);
 
+    public StallAlarm Alarm { get; } = new();
+
     public KeyValueStore Store { get; } = new();
 
     /// <summary>If set, proposals and reads return this code and are not executed.</summary>

@@ -40,7 +40,7 @@ internal sealed class ApplyPart(SimMember member, QueenStorage storage)
             return;
         }
         _busy = true;
-        member.Later(TimeSpan.FromMicroseconds(member.Random.Between(5, 200)), Do);
+        member.Later(member.DrawApplyLatency(), Do);
     }
 
     private void Do()

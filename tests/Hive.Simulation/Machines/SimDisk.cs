@@ -24,6 +24,9 @@ internal sealed class SimDisk(SimRandom random) : IDisk
     /// <summary>Free space in bytes; almost unlimited unless a fault filled the disk.</summary>
     public long Room { get; set; } = long.MaxValue / 2;
 
+    /// <summary>A write fails, which ends a real queen.</summary>
+    public bool IsReadOnly { get; set; }
+
     public long Syncs { get; set; }
 
     public Mutant Mutant { get; init; }
@@ -190,6 +193,7 @@ internal sealed class SimDisk(SimRandom random) : IDisk
         public DiskStatus Write(long offset, ReadOnlySpan<byte> bytes)
         {
             long growth = Math.Max(0, offset + bytes.Length - file.Length);
+            if (disk.IsReadOnly) throw new SimulatedCrash("a read-only disk");
             if (growth > disk.Room) return DiskStatus.NoSpace;
             disk.Room -= growth;
             file.Write((int)offset, bytes);

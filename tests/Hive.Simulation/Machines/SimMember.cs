@@ -99,6 +99,12 @@ internal sealed class SimMember : IFaultPoints
     public (TimeSpan Shortest, TimeSpan Longest) DiskLatency { get; set; } =
         (TimeSpan.FromMicroseconds(80), TimeSpan.FromMicroseconds(800));
 
+    public TimeSpan DiskStalledUntil { get; set; }
+
+    public TimeSpan ApplyStuckUntil { get; set; }
+
+    public bool IsPaused => _world.Timeline.Now < _pausedUntil;
+
     /// <summary>Probability of a crash at each of production's fault points, in thousandths.</summary>
     public int CrashPointsPerMille { get; set; }
 
@@ -220,7 +226,11 @@ internal sealed class SimMember : IFaultPoints
         return written;
     }
 
-    public TimeSpan DrawDiskLatency() => _random.Between(DiskLatency.Shortest, DiskLatency.Longest);
+    public TimeSpan DrawDiskLatency() => _random.Between(DiskLatency.Shortest, DiskLatency.Longest) + Until(DiskStalledUntil);
+
+    public TimeSpan DrawApplyLatency() => TimeSpan.FromMicroseconds(_random.Between(5, 200)) + Until(ApplyStuckUntil);
+
+    private TimeSpan Until(TimeSpan moment) => moment > _world.Timeline.Now ? moment - _world.Timeline.Now : TimeSpan.Zero;
 
     public void Send(RaftMessage message) => _world.Send(message);
 

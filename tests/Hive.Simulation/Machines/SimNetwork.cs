@@ -38,6 +38,9 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
 
     public static NetworkFaults Healthy { get; } = new(TimeSpan.FromMicroseconds(100), TimeSpan.FromMicroseconds(600), 0, 0, false);
 
+    /// <summary>Entries and snapshots do not reach this member, while small messages do.</summary>
+    public MemberId Starved { get; set; }
+
     public long Sent { get; private set; }
 
     public void Cut(MemberId from, MemberId to) => _cut.Add((from, to));
@@ -58,6 +61,7 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
     public void Send(RaftMessage message)
     {
         Sent++;
+        if (message.To == Starved && message is AppendRequest) return;
         if (message is InstallSnapshot install)
         {
             SendSnapshot(install);
@@ -131,7 +135,7 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
         {
             var to = find(install.To);
             bool arrives = chunks is not null && !_cut.Contains((install.From, install.To)) && !random.PerMille(Faults.LossPerMille * 4)
-                && to is { IsUp: true };
+                && to is { IsUp: true } && install.To != Starved;
             bool delivered = arrives && to!.ReceiveSnapshot(install, chunks!);
             trace.Event("snapshot-sent", install.To.Value, install.Snapshot.Index.Value, delivered ? 1u : 0);
             find(install.From)?.Put(new QueenInput.SnapshotSent(install.To, delivered));

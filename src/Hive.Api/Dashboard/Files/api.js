@@ -57,6 +57,8 @@ export const send = async (method, path, body = '', type = 'application/json') =
 
 /** Calls back with each event of a watch until the signal ends it. Returns when the server ends the watch. */
 export async function watch(path, signal, onEvent, accept = TABLE) {
+  // A queen that is not current refuses watches.
+  while (!source.isCurrent && !signal.aborted) await new Promise(resolve => setTimeout(resolve, 500));
   const answer = await request('GET', address(path), { accept, signal });
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ''; ;) {

@@ -14,7 +14,7 @@ export function make(tag, properties = {}, ...children) {
 /** The colour class for a status text, whatever kind it comes from. */
 export function mood(text) {
   if (/^(Running|Ready|Active|Bound|Complete|Completed|Succeeded|Available|True|Normal|leader|follower)$/.test(text)) return 'good';
-  if (/Err|BackOff|Failed|NotReady|Lost|Evicted|OOM|Invalid|Unknown|Warning|not answering|no leader/.test(text)) return 'bad';
+  if (/Err|BackOff|Failed|NotReady|Lost|Evicted|OOM|Invalid|Unknown|Warning|not answering|no leader|stalled/.test(text)) return 'bad';
   if (/Pending|Creating|Terminating|Initializing|Init:|Released|Disabled|learner/.test(text)) return 'wait';
   return '';
 }

@@ -6,7 +6,7 @@ import { clock, soft } from './parts.js';
 import { pause } from './timing.js';
 
 const ASK_EVERY = 2000;
-/** The queen itself waits up to five seconds for the others. */
+/** The queen itself waits up to three seconds for the others. */
 const PATIENCE = 12000;
 /** @type {Record<string, string>} */
 const MOODS = { healthy: 'good', degraded: 'wait' };
@@ -34,10 +34,11 @@ export async function askQueens() {
     const { level, text } = report.verdict;
     source.isCurrent = report.isCurrent && level !== 'down';
     Object.assign(cluster, { report, text, mood: MOODS[level] ?? 'bad', isOld: !source.isCurrent });
-    if (cluster.isOld && level !== 'down') Object.assign(cluster, { mood: 'bad', text: `This queen has lost its leader. ${text}` });
+    if (cluster.isOld && level !== 'down') Object.assign(cluster, { mood: 'bad', text: `This queen does not advance. ${text}` });
     confirmedAt = cluster.isOld ? Math.max(confirmedAt, Date.parse(report.lastChange) || 0) : Date.now();
     const silent = (report.queens ?? []).filter((/** @type {any} */ queen) => !queen.answers).map((/** @type {any} */ queen) => queen.name);
     if (silent.length) advice = `Not answering: ${silent.join(', ')}.`;
+    if (cluster.isOld && level !== 'down') advice += ' "hive ui" prints a link to a queen that works.';
   } catch (/** @type {any} */ problem) {
     if (problem.code === 401) throw problem;
     const text = problem.code > 99 ? `The state of the queens is unknown: ${problem.message}` : 'This queen does not answer.';

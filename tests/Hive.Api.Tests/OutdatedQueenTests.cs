@@ -1,0 +1,34 @@
+using System.Net;
+using Hive.Api.Tests.Hosting;
+using Hive.Queen;
+using Xunit;
+
+namespace Hive.Api.Tests;
+
+public sealed class OutdatedQueenTests(ApiFixture api) : IClassFixture<ApiFixture>
+{
+    private const string Maps = "/api/v1/namespaces/default/configmaps", Watch = Maps + "?watch=true&resourceVersion=0&labelSelector=none";
+
+    [Theory]
+    [InlineData(StallCause.Disk)]
+    [InlineData(StallCause.NoLeader)]
+    public async Task Outdated_queen_ends_watches_and_serves_only_stale_reads(StallCause cause)
+    {
+        await using WatchReader watch = await WatchReader.OpenAsync(api.Admin, Watch);
+        var stall = new QueenStall(cause, IsOutdated: true);
+        api.Queen.Alarm.Report(stall);
+
+        Assert.Null(await watch.NextAsync());
+        foreach (string path in (string[])[Watch, Maps])
+        {
+            // The queen closes the connection after each refusal.
+            using HttpClient client = api.Client(api.Authority.Issue("admin", "system:masters"));
+            Assert.Equal($"this queen {stall.Text}", (string?)(await client.AskAsync($"GET {path}", 503))["message"]);
+        }
+        await api.GetAsync(Maps + "?resourceVersion=0");
+        Assert.False((bool)(await api.GetAsync("/hive/v1/verdict"))["isCurrent"]!);
+
+        api.Queen.Alarm.Report(default);
+        await api.GetAsync(Maps, HttpStatusCode.OK);
+    }
+}

@@ -1,0 +1,64 @@
+using Hive.Queen.Peers;
+using Xunit;
+
+namespace Hive.Queen.Tests;
+
+public sealed class MemberClaimsTests
+{
+    private static readonly PeerHello Original = new(new ClusterId(1), new MemberId(3), new MemberId(1), PeerLane.Urgent, "127.0.0.3:1");
+    private static readonly PeerHello Other = Original with { Address = "127.0.0.4:1" };
+
+    private bool? _runs = true;
+
+    private MemberClaims Claims() => new(new QueenLimits(), (_, _) => _runs, _ => "https://" + Original.Address);
+
+    [Theory]
+    [InlineData(true, false, true)]
+    [InlineData(null, false, false)]
+    [InlineData(false, true, false)]
+    public void New_address_is_a_move_only_if_nothing_runs_at_the_old_one(bool? runs, bool isAdmitted, bool isCopy)
+    {
+        MemberClaims claims = Claims();
+        Assert.Null(claims.Admit(Original));
+        _runs = runs;
+        Assert.Equal((isAdmitted, isCopy), (claims.Admit(Other) is null, claims.IsCopy(Other)));
+    }
+
+    [Fact]
+    public void Published_address_wins_over_a_copy_that_called_first()
+    {
+        MemberClaims claims = Claims();
+        Assert.Null(claims.Admit(Other));
+        Assert.Null(claims.Admit(Original));
+        Assert.Equal((true, false), (claims.IsCopy(Other), claims.IsCopy(Original)));
+    }
+
+    [Fact]
+    public async Task Copy_is_named_and_stays_out_while_the_original_restarts()
+    {
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, later: 1);
+        await cluster.MustPutAsync(2, "key", "before");
+        await cluster.KillAsync(2);
+        foreach (string file in Directory.GetFiles(cluster.DirectoryOf(2), "*", SearchOption.AllDirectories))
+        {
+            string copy = Path.Combine(cluster.DirectoryOf(3), Path.GetRelativePath(cluster.DirectoryOf(2), file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+        cluster.OptionsOf = (at, options) => options with { Self = LocalCluster.IdOf(Math.Min(at, 2)), PeerAddresses = [] };
+        for (int at = 0; at < 2; at++) await cluster.KillAsync(at);
+        for (int at = 0; at < 3; at++) await cluster.StartMemberAsync(at);
+        await cluster.MustPutAsync(2, "key", "before");
+        await cluster.StartMemberAsync(3);
+        string both = $"queen-3: {cluster.EndPointOf(2)} and {cluster.EndPointOf(3)}";
+        bool Names(int at) => cluster[at].Status.Copies.Any(line => line.Contains(both, StringComparison.Ordinal));
+        await cluster.Eventually(() => Names(0) && Names(1), "both machines are named");
+
+        await cluster.KillAsync(2);
+        await cluster.MustPutAsync(0, "key", "after");
+        await cluster.StartMemberAsync(2);
+
+        Assert.Equal("after", await cluster.ReadAsync(2, "key"));
+        Assert.Equal(0, cluster[3].Status.Elections.LeadersSeen);
+    }
+}
