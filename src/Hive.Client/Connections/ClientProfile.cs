@@ -41,6 +41,13 @@ public sealed record ClientProfile
     /// <summary>Bearer token, as an alternative to a certificate.</summary>
     public string? Token { get; init; }
 
+    /// <summary>
+    /// Makes a client check which queen works before its requests and during slow ones, at most about
+    /// once a second. It suits programs for which a person waits. It is not part of the file.
+    /// </summary>
+    [JsonIgnore]
+    public bool ChecksQueens { get; set; }
+
     /// <summary>Default namespace for commands.</summary>
     public string Namespace { get; set; } = "default";
 

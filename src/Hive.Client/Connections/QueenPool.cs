@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Grpc.Core;
 using Grpc.Net.Client;
 
@@ -24,7 +26,11 @@ public enum Fate
 }
 
 /// <summary>The result of a request: a response, or the reason why there is none.</summary>
-public readonly record struct PoolResult(HttpResponseMessage? Response, Fate Fate, string Problem);
+public readonly record struct PoolResult(HttpResponseMessage? Response, Fate Fate, string Problem)
+{
+    /// <summary>See <see cref="SessionPlace.Left"/>, for the queen that has answered.</summary>
+    internal CancellationToken Left { get; init; }
+}
 
 /// <summary>
 /// Sends requests to the queens with automatic fail-over. If a queen cannot be reached or has no
@@ -55,6 +61,7 @@ public sealed partial class QueenPool : IDisposable
     private readonly ConcurrentDictionary<Uri, GrpcChannel> _channels = new();
     private readonly Uri _first;
     private readonly StreamSpread _spread;
+    private readonly SessionPlace _session = new();
     private readonly TimeSpan _absence = Absence * (1 + Random.Shared.NextDouble());
     private Uri _preferred;
     private long _leftFirst;
@@ -123,10 +130,14 @@ public sealed partial class QueenPool : IDisposable
     {
         // Only a request that does not wait long for a queen finds out whether the first one has returned.
         Uri begin = patience is not null && IsReturnDue() ? _first : Preferred;
-        Attempt<HttpResponseMessage> last = await TryQueensAsync(begin, queen => AttemptAsync(queen, make, patience, cancellation),
-            repeatable, cancellation, isRepeated: patience is not null);
-        return new PoolResult(last.Answer, last.Fate, last.Problem);
+        Task<Attempt<HttpResponseMessage>> At(Uri queen) =>
+            repeatable && patience is null ? ReadAsync(queen, make, cancellation) : AttemptAsync(queen, make, patience, cancellation);
+        return ResultOf(_choice is not null && patience is null
+            ? await TryCheckedAsync(_choice, At, repeatable, cancellation)
+            : await TryQueensAsync(begin, At, repeatable, cancellation, isRepeated: patience is not null));
     }
+
+    private static PoolResult ResultOf(Attempt<HttpResponseMessage> last) => new(last.Answer, last.Fate, last.Problem) { Left = last.Left };
 
     /// <summary>Sends a read that stays open for long. It waits once for its moment within <see cref="WatchSpread"/>.</summary>
     internal async Task<PoolResult> WatchAsync(Func<Uri, HttpRequestMessage> make, CancellationToken cancellation)
@@ -134,14 +145,20 @@ public sealed partial class QueenPool : IDisposable
         TimeSpan? wait = _spread.Draw();
         if (wait is null && WatchSpread > TimeSpan.Zero)
         {
-            Attempt<HttpResponseMessage> first = await AttemptAsync(Preferred, make, patience: null, cancellation);
-            if (first.Answer is not null) return new PoolResult(first.Answer, first.Fate, first.Problem);
+            Attempt<HttpResponseMessage> first = await ReadAsync(Preferred, make, cancellation);
+            if (first.Answer is not null) return ResultOf(first);
             _spread.NoteFailure();
             wait = _spread.Draw();
         }
         await Task.Delay(wait ?? TimeSpan.Zero, _clock, cancellation);
-        return await SendAsync(make, repeatable: true, cancellation);
+        if (WatchSpread <= LongestPause) return await SendAsync(make, repeatable: true, cancellation);
+        // Without a majority all queens refuse watches. The retries of many drones must not delay the election.
+        return ResultOf(await TryQueensAsync(Preferred, queen => ReadAsync(queen, make, cancellation), repeatable: true, cancellation,
+            evenPause: WatchSpread));
     }
+
+    /// <summary>Prefers the next queen, because this one has ended a stream.</summary>
+    internal void Leave(Uri queen) => Prefer(_addresses.After(queen), queen);
 
     /// <summary>The connection of a watch has broken.</summary>
     internal void NoteBrokenWatch() => _spread.NoteFailure();
@@ -183,8 +200,10 @@ public sealed partial class QueenPool : IDisposable
         where TRequest : class
         where TResponse : class
     {
-        Attempt<OpenStream<TResponse>> last = await TryQueensAsync(Preferred,
-            queen => AttemptAsync(Channel(queen), method, request, cancellation), repeatable: true, cancellation);
+        Task<Attempt<OpenStream<TResponse>>> At(Uri queen) => AttemptAsync(Channel(queen), method, request, cancellation);
+        Attempt<OpenStream<TResponse>> last = _choice is not null
+            ? await TryCheckedAsync(_choice, At, repeatable: true, cancellation)
+            : await TryQueensAsync(Preferred, At, repeatable: true, cancellation);
         return (last.Answer, last.Problem);
     }
 
@@ -195,11 +214,14 @@ public sealed partial class QueenPool : IDisposable
     }
 
     /// <summary>Tries one queen after the other, until one answers or the time-out ends.</summary>
+    /// <param name="since">The start of the time-out. Default: now.</param>
+    /// <param name="evenPause">The pause after all queens have failed. Default: a short one that grows.</param>
     private async Task<Attempt<T>> TryQueensAsync<T>(
-        Uri queen, Func<Uri, Task<Attempt<T>>> attempt, bool repeatable, CancellationToken cancellation, bool isRepeated = false)
+        Uri queen, Func<Uri, Task<Attempt<T>>> attempt, bool repeatable, CancellationToken cancellation, bool isRepeated = false,
+        long? since = null, TimeSpan? evenPause = null)
         where T : class
     {
-        long start = _clock.GetTimestamp();
+        long start = since ?? _clock.GetTimestamp();
         TimeSpan pause = FirstPause;
         var problems = new SortedDictionary<string, string>(StringComparer.Ordinal);
         Uri preferred = Preferred;
@@ -210,6 +232,7 @@ public sealed partial class QueenPool : IDisposable
             {
                 if (isRepeated) Volatile.Write(ref _refusals, 0);
                 Prefer(queen, preferred);
+                if (isRepeated && queen == Preferred) _session.RenewedAt(queen);
                 return one;
             }
             // A queen without a leader refuses requests, and usually has a new leader soon. If all drones connected to other queens
@@ -224,7 +247,7 @@ public sealed partial class QueenPool : IDisposable
                 return new Attempt<T>(null, one.Fate, string.Join("; ", problems.Select(p => $"{p.Key}: {p.Value}")));
             }
             if (attempts % _addresses.Known.Count != 0) continue;
-            await Task.Delay(pause, _clock, cancellation);
+            await Task.Delay(evenPause ?? pause, _clock, cancellation);
             pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         }
     }
@@ -248,6 +271,22 @@ public sealed partial class QueenPool : IDisposable
         return true;
     }
 
+    /// <summary>An attempt that is given up when the session leaves its queen.</summary>
+    private async Task<Attempt<HttpResponseMessage>> ReadAsync(
+        Uri queen, Func<Uri, HttpRequestMessage> make, CancellationToken cancellation)
+    {
+        CancellationToken left = _session.Left(queen);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, left);
+        try
+        {
+            return await AttemptAsync(queen, make, patience: null, ending.Token) with { Left = left };
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return new(null, Fate.Unknown, "the session has moved to another queen");
+        }
+    }
+
     private async Task<Attempt<HttpResponseMessage>> AttemptAsync(
         Uri queen, Func<Uri, HttpRequestMessage> make, TimeSpan? patience, CancellationToken cancellation)
     {
@@ -262,12 +301,7 @@ public sealed partial class QueenPool : IDisposable
             HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead,
                 limit?.Token ?? cancellation);
             if (!IsRefusedUntouched(response)) return new(response, Fate.Answered, "");
-            var refused = new Attempt<HttpResponseMessage>(null, Fate.NotDone, $"{(int)response.StatusCode} {response.ReasonPhrase}")
-            {
-                IsRefusal = true,
-            };
-            response.Dispose();
-            return refused;
+            using (response) return new(null, Fate.NotDone, await WhyAsync(response, limit?.Token ?? cancellation)) { IsRefusal = true };
         }
         catch (HttpRequestException failure)
         {
@@ -324,6 +358,20 @@ public sealed partial class QueenPool : IDisposable
     private static bool IsRefusedUntouched(HttpResponseMessage response) =>
         response.StatusCode == HttpStatusCode.ServiceUnavailable && response.Headers.RetryAfter is not null;
 
+    private static async Task<string> WhyAsync(HttpResponseMessage refusal, CancellationToken cancellation)
+    {
+        string status = $"{(int)refusal.StatusCode} {refusal.ReasonPhrase}";
+        try
+        {
+            var body = JsonNode.Parse(await refusal.Content.ReadAsStringAsync(cancellation)) as JsonObject;
+            return body?["message"] is { } message ? $"{status}: {message}" : status;
+        }
+        catch (Exception unread) when (unread is HttpRequestException or JsonException)
+        {
+            return status;
+        }
+    }
+
     private static bool WasSent(HttpRequestException failure) =>
         failure.HttpRequestError is not (HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
             or HttpRequestError.SecureConnectionError);
@@ -340,5 +388,8 @@ public sealed partial class QueenPool : IDisposable
     {
         /// <summary>True if the queen has answered that it cannot serve the request now.</summary>
         public bool IsRefusal { get; init; }
+
+        /// <inheritdoc cref="PoolResult.Left"/>
+        public CancellationToken Left { get; init; }
     }
 }

@@ -67,7 +67,7 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
             throw new ClientProfileException("the client profile contains no etcd addresses (\"etcd\": [\"https://HOST:PORT\", ...])",
                 null);
         }
-        return new EtcdClient(new QueenPool([.. profile.Etcd.Select(e => new Uri(e))], profile.LoadCredentials()));
+        return new EtcdClient(QueenPool.Of(profile, profile.Etcd, "/health?exclude=NOSPACE&exclude=CORRUPT"));
     }
 
     /// <summary>
@@ -192,6 +192,10 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
     public async Task<EtcdMembersAnswer> MembersAsync(CancellationToken cancellation) =>
         Members(await CallAsync("/v3/cluster/member/list", new JsonObject { ["linearizable"] = true }, true, cancellation));
 
+    /// <summary>The members as the answering one knows them. This needs no majority.</summary>
+    public async Task<EtcdMembersAnswer> KnownMembersAsync(CancellationToken cancellation) =>
+        Members(await CallAsync("/v3/cluster/member/list", [], true, cancellation));
+
     /// <summary>
     /// Adds a member. It must be started with the id in <see cref="EtcdMembersAnswer.Added"/>. It
     /// counts in no quorum until it has the log.
@@ -227,7 +231,14 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
             JsonObject create = Range(key, prefix);
             if (next > 0) create["start_revision"] = Text(next);
             byte[] body = Encoding.UTF8.GetBytes(new JsonObject { ["create_request"] = create }.ToJsonString());
-            PoolResult opened = await pool.SendAsync(q => Post(q, "/v3/watch", body), true, cancellation);
+            PoolResult opened = await pool.SendAsync(q =>
+            {
+                HttpRequestMessage request = Post(q, "/v3/watch", body);
+                // Otherwise a member that is cut off keeps the watch.
+                request.Headers.Add("hasleader", "true");
+                return request;
+            }, true, cancellation);
+            Uri queen = pool.Preferred;
             if (opened.Response is not null)
             {
                 using HttpResponseMessage response = opened.Response;
@@ -244,6 +255,7 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
                     }
                 }
             }
+            pool.Leave(queen);
             await Task.Delay(ReopenPause, TimeProvider.System, cancellation);
         }
     }

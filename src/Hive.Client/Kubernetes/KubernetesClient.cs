@@ -30,7 +30,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
 
     /// <summary>Creates a client from a profile. Sends nothing yet.</summary>
     public static KubernetesClient Connect(ClientProfile profile, string prefix = "") =>
-        new(new QueenPool([.. profile.Queens.Select(q => new Uri(q))], profile.LoadCredentials()), prefix);
+        new(QueenPool.Of(profile, profile.Queens, "/readyz?linearizable=true"), prefix);
 
     /// <summary>
     /// Uses the same connections with another path prefix. Dispose only one of the two clients.
@@ -181,7 +181,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
             yield break;
         }
         using var silence = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock ?? TimeProvider.System);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, silence.Token);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, silence.Token, result.Left);
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellation), Encoding.UTF8);
         while (true)
         {

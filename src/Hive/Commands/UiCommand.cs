@@ -14,7 +14,7 @@ namespace Hive.Commands;
 internal static class UiCommand
 {
     /// <summary>A queen that is slower than this counts as not answering.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
 
     public static Command Create()
     {

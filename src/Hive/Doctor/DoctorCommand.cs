@@ -63,7 +63,7 @@ internal static class DoctorCommand
     {
         try
         {
-            return ClusterChoice.Of(parsed).Profile;
+            return ClusterChoice.Of(parsed).Profile with { ChecksQueens = true };
         }
         catch (UsageException) when (!ClusterChoice.IsGiven(parsed))
         {

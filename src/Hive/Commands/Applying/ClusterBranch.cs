@@ -13,14 +13,17 @@ internal static class ClusterBranch
     public static async Task<int> WithAsync(
         CommandContext context, string query, string what, Func<CommandContext, Task<int>> work, CancellationToken cancellation)
     {
-        foreach (string queen in context.Settings.Queens)
+        // This read lets the pool choose a queen that works.
+        if (await context.Client.GetAsync("/readyz", cancellation) is { Code: 0 }) return await NoQueenAsync();
+        Uri chosen = context.Client.Pool.Preferred;
+        foreach (string queen in context.Settings.Queens.OrderByDescending(queen => new Uri(queen) == chosen))
         {
             // Only the queen that created the copy has it, so all requests must go to that queen.
             ClientProfile one = context.Settings with { Queens = [queen] };
             using KubernetesClient client = KubernetesClient.Connect(one);
             ApiAnswer made = await client.SendAsync(HttpMethod.Post, "/branches" + query, null, KubernetesClient.Json,
                 KubernetesClient.Json, cancellation);
-            if (made.Code == 0) continue;
+            if (made.Fate == Fate.Unknown) continue;
             if (!made.Ok) return CommandContext.Complain(made, what);
             string path = $"{made.Body?["path"]}";
             try
@@ -38,6 +41,11 @@ internal static class ClusterBranch
                 await client.DeleteAsync(path, null, CancellationToken.None);
             }
         }
+        return await NoQueenAsync();
+    }
+
+    private static async Task<int> NoQueenAsync()
+    {
         await Console.Error.WriteLineAsync("hive: no queen answers; `hive status` shows details");
         return CommandContext.Failed;
     }

@@ -27,8 +27,7 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
         var report = new BackupReport(queens, null);
         JsonNode? leader = queens.FirstOrDefault(queen => (string?)queen?["state"] == "leader");
         if (leader is null || report.Least(BackupKeeper.IntervalMetric) is null) return report;
-        using var client = new EtcdClient(
-            new QueenPool([new Uri((string)leader["address"]!)], profile.LoadCredentials(), timeout: TimeSpan.Zero));
+        using var client = EtcdClient.Connect(profile with { Etcd = [(string)leader["address"]!, .. profile.Etcd] });
         return new BackupReport(queens, await BackupRecords.ReadAsync(client, null, cancellation));
     }
 

@@ -21,7 +21,10 @@ internal static class StatusCommand
     /// After this time without an answer, a queen is shown as not answering. A queen on an overloaded
     /// machine can take several seconds. One that does not run refuses the connection at once.
     /// </summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>The time that the other queens have after a majority has answered.</summary>
+    private static readonly TimeSpan Straggling = TimeSpan.FromSeconds(3);
 
     private const string Differs = "DIFFERS";
 
@@ -167,21 +170,28 @@ internal static class StatusCommand
     /// <summary>Asks the queens of the client profile separately and in parallel.</summary>
     public static async Task<JsonArray> QueensAsync(ClientProfile profile, CancellationToken cancellation)
     {
-        JsonObject[] all = await Task.WhenAll(profile.Etcd.Select(address => QueenAsync(profile, address, cancellation)));
-        return new JsonArray([.. all]);
+        using var late = new CancellationTokenSource();
+        Task<JsonObject>[] asked = [.. profile.Etcd.Select(address => QueenAsync(profile, address, late.Token, cancellation))];
+        int answers = 0;
+        await foreach (Task<JsonObject> one in Task.WhenEach(asked))
+        {
+            if ((await one)["id"] is null) continue;
+            answers++;
+            if (answers == (asked.Length / 2) + 1) late.CancelAfter(Straggling);
+        }
+        return new JsonArray([.. await Task.WhenAll(asked)]);
     }
 
     /// <summary>Adds the queens that joined after the client profile was written.</summary>
     private static async Task<(JsonArray Queens, IReadOnlyList<EtcdMember> Members)> WithNewQueensAsync(
         ClientProfile profile, JsonArray known, CancellationToken cancellation)
     {
-        if (known.FirstOrDefault(queen => queen?["id"] is not null && (string?)queen["state"] != "rebuilding") is not { } serving)
-        {
-            return (known, []);
-        }
+        JsonNode? serving = known.Where(queen => queen?["id"] is not null && (string?)queen["state"] != "rebuilding")
+            .MaxBy(queen => long.TryParse((string?)queen!["applied"], CultureInfo.InvariantCulture, out long applied) ? applied : 0);
+        if (serving is null) return (known, []);
         using var client = new EtcdClient(new QueenPool([new Uri((string)serving["address"]!)], profile.LoadCredentials(),
             timeout: TimeSpan.Zero));
-        EtcdMembersAnswer answer = await client.MembersAsync(cancellation);
+        EtcdMembersAnswer answer = await client.KnownMembersAsync(cancellation);
         string[] added =
         [
             .. answer.Members.Where(
@@ -189,15 +199,16 @@ internal static class StatusCommand
                 .Select(member => member.ClientUrls.FirstOrDefault() ?? "")
                 .Where(address => address.Length > 0 && !profile.Etcd.Contains(address)),
         ];
-        return (new JsonArray([.. known.Select(queen => queen!.DeepClone()),
-            .. await Task.WhenAll(added.Select(address => QueenAsync(profile, address, cancellation)))]), answer.Members);
+        JsonArray others = await QueensAsync(profile with { Etcd = added }, cancellation);
+        return (new JsonArray([.. known.Concat(others).Select(queen => queen!.DeepClone())]), answer.Members);
     }
 
     /// <summary>The status of one queen. Its state is <c>not answering</c> if there is no answer.</summary>
-    public static async Task<JsonObject> QueenAsync(ClientProfile profile, string address, CancellationToken cancellation)
+    private static async Task<JsonObject> QueenAsync(
+        ClientProfile profile, string address, CancellationToken late, CancellationToken cancellation)
     {
         using var client = new EtcdClient(new QueenPool([new Uri(address)], profile.LoadCredentials(), timeout: TimeSpan.Zero));
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(late, cancellation);
         limit.CancelAfter(Timeout);
         try
         {
@@ -206,12 +217,13 @@ internal static class StatusCommand
             string self = $"{status["header"]?["member_id"]}", leader = $"{status["leader"]}";
             IReadOnlyDictionary<string, double> metrics = await client.MetricsAsync(limit.Token);
             bool isLearner = (bool?)status["isLearner"] == true;
+            string[] errors = [.. (status["errors"] as JsonArray ?? []).Select(e => $"{e}")];
             return new JsonObject
             {
                 ["address"] = address,
                 ["id"] = self,
                 ["state"] = !isLearner && metrics.GetValueOrDefault("hive_member_rebuilding") > 0 ? "rebuilding"
-                    : leader is "" or "0" ? "no leader" : leader == self ? "leader" : isLearner ? "learner" : "follower",
+                    : QueenSighting.StateOf(leader is not ("" or "0"), leader == self, isLearner, errors),
                 ["term"] = $"{status["raftTerm"] ?? status["raft_term"]}",
                 ["applied"] = $"{status["raftAppliedIndex"] ?? status["raft_applied_index"]}",
                 ["revision"] = $"{status["header"]?["revision"]}",
@@ -220,13 +232,12 @@ internal static class StatusCommand
                 ["digest"] = Digest(metrics),
                 ["store"] = StoreReport.FiguresOf(metrics),
                 ["backups"] = BackupReport.FiguresOf(metrics),
-                ["problems"] = new JsonArray([.. (status["errors"] as JsonArray ?? []).Select(e => (JsonNode)$"{e}")]),
+                ["problems"] = new JsonArray([.. errors.Select(e => (JsonNode)e)]),
             };
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return NotAnswering(address,
-                $"no answer within {Timeout.TotalSeconds:0} s: the machine cannot be reached, or it is overloaded");
+            return NotAnswering(address, "no answer in time: the machine cannot be reached, or it is overloaded");
         }
     }
 

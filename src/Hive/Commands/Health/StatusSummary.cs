@@ -70,5 +70,8 @@ internal static class StatusSummary
 
     private static QueenSighting SightingOf(JsonObject? row, EtcdMember? member) => new(
         member?.Name ?? "", (string?)row?["state"] ?? QueenSighting.NotAnswering, member?.IsLearner ?? (string?)row?["state"] == "learner",
-        long.TryParse((string?)row?["applied"], CultureInfo.InvariantCulture, out long applied) ? applied : null);
+        long.TryParse((string?)row?["applied"], CultureInfo.InvariantCulture, out long applied) ? applied : null)
+    {
+        Errors = [.. (row?["problems"] as JsonArray ?? []).Select(problem => $"{problem}")],
+    };
 }

@@ -34,8 +34,9 @@ internal sealed class MemberTable
         IReadOnlyList<QueenEntry> queens = answer.Members.All(m => m.Name.Length > 0) ? [] : entered();
         EtcdMember[] members = [.. answer.Members.Select(
             m => m.Name.Length > 0 ? m : m with { Name = queens.FirstOrDefault(q => q.Id.Value == m.Id)?.Name ?? "" })];
-        JsonObject?[] states = await Task.WhenAll(members.Select(async m =>
-            m.ClientUrls.Count == 0 ? null : await StatusCommand.QueenAsync(profile, m.ClientUrls[0], cancellation)));
+        string[] addresses = [.. members.SelectMany(m => m.ClientUrls.Take(1))];
+        JsonArray told = await StatusCommand.QueensAsync(profile with { Etcd = addresses }, cancellation);
+        JsonObject?[] states = [.. members.Select(m => m.ClientUrls is [var url, ..] ? told[addresses.IndexOf(url)] as JsonObject : null)];
         return new MemberTable([.. members.Zip(states).OrderBy(m => m.First.Name, StringComparer.Ordinal).ThenBy(m => m.First.Id)]);
     }
 
