@@ -25,6 +25,9 @@ public sealed class OutdatedQueenTests(ApiFixture api) : IClassFixture<ApiFixtur
             using HttpClient client = api.Client(api.Authority.Issue("admin", "system:masters"));
             Assert.Equal($"this queen {stall.Text}", (string?)(await client.AskAsync($"GET {path}", 503))["message"]);
         }
+        // It may lack a session that the other queens know, so it must not say that the session has ended.
+        using HttpClient drone = api.Drone("n1");
+        await drone.AskAsync("POST /hive/v1/drones/n1/renew", 503, """{"lease":"00000000000000ab","sequence":1}""");
         await api.GetAsync(Maps + "?resourceVersion=0");
         Assert.False((bool)(await api.GetAsync("/hive/v1/verdict"))["isCurrent"]!);
 

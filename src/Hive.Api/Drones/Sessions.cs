@@ -126,7 +126,14 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         {
             return StatusErrors.BadRequest("lease must be the hexadecimal id of the session");
         }
-        if (await FindHeldAsync(node, lease, cancellation) is not var (session, writtenAt)) return new RenewAnswer(request.Sequence, 0);
+        var held = FindHeld(queen.Store.Snapshot(), node, lease);
+        if (held is null)
+        {
+            // This queen may be behind, so only a fresh state can tell that the session has ended.
+            if (!(await store.FreshAsync(cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
+            held = FindHeld(at, node, lease);
+        }
+        if (held is not var (session, writtenAt)) return new RenewAnswer(request.Sequence, 0);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         waiting.CancelAfter(limits.RenewalTimeout);
         try
@@ -152,15 +159,8 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
     /// <summary>
     /// Finds the node's session if it has this lease, and the node is still the one for which the
     /// session was opened. The drone of a deleted node must be told, even if a new node has the
-    /// same name. If this queen is behind, it checks a fresh state before it returns null.
+    /// same name.
     /// </summary>
-    private async ValueTask<(SessionRecord Record, Revision At)?> FindHeldAsync(string node, LeaseId lease, CancellationToken cancellation)
-    {
-        if (FindHeld(queen.Store.Snapshot(), node, lease) is { } held) return held;
-        Outcome<StoreSnapshot> fresh = await store.FreshAsync(cancellation);
-        return fresh.TryGet(out StoreSnapshot? at, out _) ? FindHeld(at, node, lease) : null;
-    }
-
     private (SessionRecord Record, Revision At)? FindHeld(StoreSnapshot at, string name, LeaseId lease)
     {
         if (Find(at, name) is not { } session || session.Record.LeaseId != lease) return null;
