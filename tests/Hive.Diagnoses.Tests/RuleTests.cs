@@ -83,7 +83,7 @@ public sealed class RuleTests
         _world.Pass(60);
         Assert.Contains(_world.Why().Diagnoses, found => found is { Rule: "webhook", Cause: "Service shop/hook has no ready pod" });
 
-        _world.PodOf("hook", "1");
+        _world.PodOf("hook", "a");
         Assert.DoesNotContain(_world.Why().Diagnoses, found => found.Rule == "webhook");
     }
 
