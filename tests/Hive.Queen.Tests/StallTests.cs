@@ -45,7 +45,7 @@ public sealed class StallTests
     {
         using var reader = new ManualResetEventSlim();
         await using LocalCluster cluster = await LocalCluster.StartAsync(1, Prompt, start: false);
-        void Log(QueenLogLevel level, string line)
+        void Log(QueenLogLevel _, string line)
         {
             if (line.Contains("Leader in term", StringComparison.Ordinal)) reader.Wait();
         }

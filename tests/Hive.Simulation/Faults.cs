@@ -139,8 +139,14 @@ internal enum Faults : long
     /// <summary>A person clears stopped containers away, often while the drone is down.</summary>
     Prune = 1L << 42,
 
+    /// <summary>A machine shuts down in order, and boots later.</summary>
+    Shutdown = 1L << 44,
+
+    /// <summary>A webhook refuses the controllers' updates of nodes.</summary>
+    RefusingWebhook = 1L << 45,
+
     /// <summary>All faults of the scenario "pods".</summary>
-    OfPods = (1L << 44) - 1 - OfQueens,
+    OfPods = (1L << 46) - 1 - OfQueens,
 }
 
 /// <summary>Which members answer reads by lease and make the necessary promises.</summary>

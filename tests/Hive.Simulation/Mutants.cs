@@ -108,6 +108,7 @@ internal enum Mutant
     SilentNodeLosesPodsAtOnce,
     EveryStatefulSetIsFenced,
     PodOfSilentNodeIsForgotten,
+    WebhooksJudgeFacts,
 
     // In drones.
     JournalForgotten,

@@ -8,7 +8,8 @@ namespace Hive.Api.Queens;
 /// <param name="Applied">The last log entry that it has applied. Null if it does not answer.</param>
 public sealed record QueenSighting(string Name, string State, bool IsLearner = false, long? Applied = null)
 {
-    public const string Leader = "leader", Follower = "follower", NoLeader = "no leader", NotAnswering = "not answering", Stalled = "stalled";
+    public const string Leader = "leader", Follower = "follower", NoLeader = "no leader", NotAnswering = "not answering";
+    public const string Stalled = "stalled";
 
     /// <summary>The errors of its status.</summary>
     public IReadOnlyList<string> Errors { get; init; } = [];
