@@ -16,6 +16,8 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
     private readonly string _name = $"n{Guid.NewGuid():n}";
     private HttpClient _drone = null!;
     private string _uid = "", _lease = "";
+    private string? _hardware;
+    private bool? _isOnOtherHardware;
 
     private string NodePath => $"/api/v1/nodes/{_name}";
 
@@ -63,6 +65,52 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
         await GrantedAsync(boot, address);
 
         Assert.Null(NodeDispute.Of(Node));
+    }
+
+    [Fact]
+    public async Task Same_hardware_keeps_its_session_at_a_new_address_and_is_recognised_after_a_reboot()
+    {
+        string first = _lease;
+        _hardware = "0a";
+        await GrantedAsync("a", Original);
+
+        await GrantedAsync("a", Copy);
+
+        Assert.Equal(first, _lease);
+        Assert.Equal("EarlierBoot", await RefusedAsync("b", Copy));
+    }
+
+    [Fact]
+    public async Task Other_hardware_does_not_get_a_silent_node_with_local_volumes()
+    {
+        var spec = new PersistentVolumeSpec
+        {
+            Capacity = OrdinalMap<Quantity>.Empty.With("storage", Quantity.FromValue(1)),
+            AccessModes = ["ReadWriteOnce"],
+            Local = new() { Path = "/data" },
+            NodeAffinity = LocalStorage.AffinityTo(_name),
+        };
+        var volume = new PersistentVolume { Metadata = new() { Name = _name }, Spec = spec };
+        await api.PostAsync("/api/v1/persistentvolumes", HiveJson.ToNode(volume).ToJsonString());
+        EndSession();
+
+        _isOnOtherHardware = true;
+        Assert.Equal(NodeDispute.Type, await RefusedAsync("b", Copy));
+        _isOnOtherHardware = false;
+        await GrantedAsync("rebooted", Original);
+    }
+
+    [Fact]
+    public async Task Earlier_holder_gets_a_node_without_volumes_back_when_its_successor_stays_away()
+    {
+        EndSession();
+        _isOnOtherHardware = false;
+        Assert.Equal(NodeDispute.Type, await RefusedAsync("b", Copy, wasRefused: true));
+
+        await api.PatchAsync(NodePath + "/status",
+            """{"status":{"conditions":[{"type":"Ready","status":"Unknown","lastTransitionTime":"2001-01-01T00:00:00Z"}]}}""");
+
+        await AskAsync("b", Copy, wasRefused: true, HttpStatusCode.OK);
     }
 
     [Fact]
@@ -154,6 +202,7 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
     private Task<JsonNode> AskAsync(string boot, string address, bool wasRefused, HttpStatusCode expected)
     {
         var body = new JsonObject { ["nodeUid"] = _uid, ["bootId"] = boot + "/disk", ["address"] = address, ["wasRefused"] = wasRefused };
+        (body["hardware"], body["isOnOtherHardware"]) = (_hardware, _isOnOtherHardware);
         return ApiFixture.SendAsync(_drone, HttpMethod.Post, $"/hive/v1/drones/{_name}/session", body.ToJsonString(), expected);
     }
 }

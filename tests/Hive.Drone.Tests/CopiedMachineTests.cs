@@ -30,6 +30,21 @@ public sealed class CopiedMachineTests
     }
 
     [Fact]
+    public async Task Rebooted_machine_starts_its_pods_while_its_old_session_lives()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        await drone.UntilAsync("registered", () => drone.Daemon.IsReady);
+        await drone.StopAsync();
+        drone.Queens.Put(TestPods.Shell("db", "echo started; exec sleep 600"));
+
+        await StartWithAsync(drone, LinkFate.EarlierBoot);
+
+        await drone.LogAsync("db/main", 1);
+        Assert.False(drone.Queens.SessionRequests.First().IsOnOtherHardware);
+        drone.Queens.SessionFate = LinkFate.Ok;
+    }
+
+    [Fact]
     public async Task Refused_drone_stops_its_pods_and_remembers_the_refusal()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();

@@ -15,13 +15,14 @@ internal enum ClaimVerdict
     Refused,
 }
 
-/// <summary>Decides which machine has the name of a node. A machine is known by its boot id and its address. Pure.</summary>
+/// <summary>Decides which machine has the name of a node. A machine is known by boot id, address and hardware. Pure.</summary>
 internal static class NameClaims
 {
     private const int MostClaims = 16;
 
     /// <param name="live">The node's session. Null if it has none.</param>
-    public static ClaimVerdict Judge(Node node, SessionRecord? live, SessionRequest claim, Time now)
+    /// <param name="hasVolumes">Tells whether the node has local volumes, which a copy has in an older state.</param>
+    public static ClaimVerdict Judge(Node node, SessionRecord? live, SessionRequest claim, Time now, Func<bool> hasVolumes)
     {
         if (IsPassedOver(node, claim.Address)) return ClaimVerdict.Refused;
         if (live is not null && IsOwner(live, claim)) return ClaimVerdict.Granted;
@@ -30,17 +31,22 @@ internal static class NameClaims
             return live is null ? ClaimVerdict.Granted : ClaimVerdict.Waits;
         }
         string? holder = NodeDispute.HolderOf(node);
-        if (claim.WasRefused && holder is not null) return ClaimVerdict.Refused;
+        bool isRestarting = NodeAbsence.HonouredUntil(node) is { } end && now < end && end < now.AddSeconds(2 * NodeAbsence.Seconds);
+        if (claim.WasRefused && holder is not null)
+        {
+            bool hadName = claim.IsOnOtherHardware == false && claim.Address != holder;
+            bool isVacant = live is null && !isRestarting && IsLongSilent(node, now);
+            return hadName && isVacant && !hasVolumes() ? ClaimVerdict.Granted : ClaimVerdict.Refused;
+        }
         if (live is not null)
         {
             bool ranTogether = (live.Claims ?? []).Take(live.Outlived ?? 0).Contains(NameOf(claim));
             return ranTogether ? ClaimVerdict.Refused : ClaimVerdict.Waits;
         }
-        // The node's machine may have rebooted, or have a new address. With both, it cannot be told from a copy.
+        // The node's machine may have rebooted, or have a new address. With both, it may be a copy.
         bool hasSameBoot = claim.BootId!.StartsWith(node.Status.NodeInfo.BootID + "/", StringComparison.Ordinal);
         if (holder is null || claim.Address is null || claim.Address == holder || hasSameBoot) return ClaimVerdict.Granted;
-        if (NodeDispute.Of(node) is not null) return ClaimVerdict.Refused;
-        bool isRestarting = NodeAbsence.HonouredUntil(node) is { } end && now < end && end < now.AddSeconds(2 * NodeAbsence.Seconds);
+        if (NodeDispute.Of(node) is not null || (claim.IsOnOtherHardware == true && hasVolumes())) return ClaimVerdict.Refused;
         return isRestarting ? ClaimVerdict.Waits : ClaimVerdict.Granted;
     }
 
@@ -67,8 +73,21 @@ internal static class NameClaims
         LastHeartbeatTime = now,
     };
 
-    private static bool IsOwner(SessionRecord session, SessionRequest claim) =>
-        session.BootId == claim.BootId && (session.Address is null || claim.Address is null || session.Address == claim.Address);
+    /// <summary>True if a waiting machine differs from that of the session only by its boot. It need not hold back its pods.</summary>
+    public static bool IsReboot(SessionRecord live, SessionRequest claim) => HasSameHardware(live, claim) && live.Address == claim.Address;
+
+    private static bool IsOwner(SessionRecord session, SessionRequest claim)
+    {
+        bool hasOtherAddress = session.Address is not null && claim.Address is not null && session.Address != claim.Address;
+        return session.BootId == claim.BootId && (!hasOtherAddress || HasSameHardware(session, claim));
+    }
+
+    private static bool HasSameHardware(SessionRecord session, SessionRequest claim) =>
+        claim.Hardware is not null && claim.Hardware == session.Hardware;
+
+    private static bool IsLongSilent(Node node, Time now) =>
+        node.Status.Conditions.Find(NodeConditionType.Ready) is { Status: ConditionStatus.Unknown, LastTransitionTime: { } since }
+        && now > since.AddSeconds(NodeDispute.LapseSeconds);
 
     private static string NameOf(SessionRequest claim) => $"{claim.Address} {claim.BootId}";
 }

@@ -15,7 +15,7 @@ namespace Hive.Api.Drones;
 /// </summary>
 public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient store, ApiLimits limits)
 {
-    private const int LongestBootId = 256;
+    private const int LongestId = 256;
 
     /// <summary>The session of a node, or null.</summary>
     public static (SessionRecord Record, Revision At)? Find(StoreSnapshot at, string node)
@@ -42,9 +42,10 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         {
             return StatusErrors.BadRequest("nodeUid and bootId are required");
         }
-        if (request.BootId.Length > LongestBootId || (request.Address is not null && !IPAddress.TryParse(request.Address, out _)))
+        bool isTooLong = request.BootId.Length > LongestId || request.Hardware?.Length > LongestId;
+        if (isTooLong || (request.Address is not null && !IPAddress.TryParse(request.Address, out _)))
         {
-            return StatusErrors.BadRequest($"address must be an IP address, and bootId can have at most {LongestBootId} characters");
+            return StatusErrors.BadRequest($"address must be an IP address, and bootId and hardware have at most {LongestId} characters");
         }
         for (int attempt = 0; attempt < limits.ConflictRetries; attempt++)
         {
@@ -59,7 +60,7 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
             var lease = present is { } found ? at.FindLease(found.Record.LeaseId) : null;
             SessionRecord? live = lease is null ? null : present?.Record;
             Time now = NodeObservations.TimeOf(at);
-            switch (NameClaims.Judge(known.Value, live, request, now))
+            switch (NameClaims.Judge(known.Value, live, request, now, () => HasVolumes(at, node)))
             {
                 case ClaimVerdict.Refused:
                     return await RefuseAsync(known, NameClaims.Dispute(known.Value, live, request, now), now, cancellation);
@@ -69,11 +70,17 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
                 case ClaimVerdict.Waits:
                     SessionRecord? noted = NameClaims.WithClaim(live, request);
                     if (noted is not null) await PutAsync(node, noted, present!.Value.At, cancellation);
-                    return Conflict(node,
+                    StatusError taken = Conflict(node,
                         $"a drone with boot id {live.BootId} is running with this name; it must stop before another can use the name");
+                    return NameClaims.IsReboot(live, request) ? taken with { Reason = SessionRequest.EarlierBoot } : taken;
             }
             // If the node was deleted and registered again, its drone replaces its own session.
-            if (lease is { } running && live?.NodeUid == request.NodeUid) return new SessionAnswer(live.Lease, running.GrantedSeconds);
+            if (lease is { } running && live?.NodeUid == request.NodeUid)
+            {
+                SessionRecord current = live with { Address = request.Address, Hardware = request.Hardware };
+                if (current != live) await PutAsync(node, current, present!.Value.At, cancellation);
+                return new SessionAnswer(live.Lease, running.GrantedSeconds);
+            }
             Outcome<SessionAnswer?> opened = await GrantAsync(node, request, present?.At ?? Revision.Zero, SecondsAt(at), cancellation);
             if (!opened.TryGet(out SessionAnswer? answer, out error)) return error;
             if (answer is not null) return answer;
@@ -98,6 +105,9 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         return store.MutateAsync(new MutateCommand(put) { IsEssential = true }, cancellation);
     }
 
+    private bool HasVolumes(StoreSnapshot at, string node) =>
+        storage.Scan<PersistentVolume>(at, "").Any(volume => LocalStorage.NodeOf(volume) == node);
+
     private static long SecondsAt(StoreSnapshot at) => StoredSettings.Read(at).Get(SettingTable.NodeTimeout);
 
     /// <summary>Null if another drone was faster.</summary>
@@ -108,7 +118,11 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         Outcome<ApplyResult> granted = await store.GrantAsync(
             new LeaseGrantCommand(lease, seconds) { IsEssential = true }, cancellation);
         if (!granted.TryGet(out _, out StatusError? error)) return error;
-        var session = new SessionRecord(request.NodeUid!, request.BootId!, lease.ToString()) { Address = request.Address };
+        var session = new SessionRecord(request.NodeUid!, request.BootId!, lease.ToString())
+        {
+            Address = request.Address,
+            Hardware = request.Hardware,
+        };
         Outcome<ApplyResult> applied = await PutAsync(node, session, expected, cancellation);
         if (!applied.TryGet(out ApplyResult? result, out error)) return error;
         if (result.Result is TxnResult { Succeeded: true }) return new SessionAnswer(lease.ToString(), seconds);

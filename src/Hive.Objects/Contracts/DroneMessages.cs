@@ -9,8 +9,17 @@ public sealed record SessionRequest(string? NodeUid, string? BootId)
     /// <summary>In the query of a drone's other writes: the lease of its newest session.</summary>
     public const string Parameter = "droneSession";
 
+    /// <summary>The reason of the refusal while the session from before the machine's reboot still lives.</summary>
+    public const string EarlierBoot = "EarlierBoot";
+
     /// <summary>The machine's primary IP address. Drones of earlier releases send none.</summary>
     public string? Address { get; init; }
+
+    /// <summary>The hardware address of the interface with that address. Null if it has none.</summary>
+    public string? Hardware { get; init; }
+
+    /// <summary>True if the drone's folder had its last session with other hardware. Null if that is not known.</summary>
+    public bool? IsOnOtherHardware { get; init; }
 
     /// <summary>True if the queens have told this machine that another one has the node's name.</summary>
     public bool WasRefused { get; init; }

@@ -12,6 +12,9 @@ public sealed record SessionRecord(string NodeUid, string BootId, string Lease)
     /// <inheritdoc cref="SessionRequest.Address"/>
     public string? Address { get; init; }
 
+    /// <inheritdoc cref="SessionRequest.Hardware"/>
+    public string? Hardware { get; init; }
+
     /// <summary>Other machines that have asked for the name during this session, oldest first.</summary>
     public IReadOnlyList<string>? Claims { get; init; }
 

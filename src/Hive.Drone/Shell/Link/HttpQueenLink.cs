@@ -327,6 +327,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
     {
         404 => LinkFate.NotFound,
         409 when answer.Reason == NodeDispute.Type => LinkFate.Disputed,
+        409 when answer.Reason == SessionRequest.EarlierBoot => LinkFate.EarlierBoot,
         409 => LinkFate.Conflict,
         0 or 429 or >= 500 => LinkFate.Unreachable,
         _ => LinkFate.Refused,

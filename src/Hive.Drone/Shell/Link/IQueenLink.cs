@@ -94,6 +94,9 @@ public enum LinkFate
 
     /// <summary>Another machine has the name of this node.</summary>
     Disputed,
+
+    /// <summary>The session from before the reboot of this machine has not ended yet.</summary>
+    EarlierBoot,
 }
 
 /// <summary>The queens' answer, or the reason why there is none.</summary>

@@ -33,6 +33,16 @@ public static class MachineAddress
         return IPAddress.Loopback;
     }
 
+    /// <summary>The hardware address of the interface that has an address. Null if it has none, like that of a VPN.</summary>
+    internal static string? HardwareOf(IPAddress address)
+    {
+        if (IPAddress.IsLoopback(address)) return "loopback";
+        byte[] hardware = NetworkInterface.GetAllNetworkInterfaces()
+            .FirstOrDefault(card => card.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)))
+            ?.GetPhysicalAddress().GetAddressBytes() ?? [];
+        return hardware.Any(part => part != 0) ? Convert.ToHexStringLower(hardware) : null;
+    }
+
     /// <summary>The address, and in a dual-stack cluster one of the other family on the same interface, if there is one.</summary>
     public static AddressPair PairOf(DroneOptions options)
     {

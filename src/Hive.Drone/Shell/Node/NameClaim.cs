@@ -15,10 +15,15 @@ internal sealed class NameClaim
     /// <summary>A call that has failed at every queen counts as this many ticks.</summary>
     private const int FailureTicks = 5;
 
+    private const string RefusalFile = "refused", HardwareFile = "hardware";
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
     private readonly Lock _gate = new();
     private readonly DroneOptions _options;
-    private readonly string _bootId, _address, _file;
+    private readonly string _bootId, _address;
+    private readonly string? _hardware;
+
+    /// <summary>The hardware with which this folder had its last session.</summary>
+    private string? _lastHardware;
 
     /// <summary>The uid of the Node for which this machine was refused. Null if it was not.</summary>
     private string? _refusedFor;
@@ -27,23 +32,30 @@ internal sealed class NameClaim
     public NameClaim(DroneOptions options, string bootId, string address)
     {
         (_options, _bootId, _address) = (options, bootId, address);
-        _file = Path.Combine(options.DataDirectory, "refused");
-        _refusedFor = File.Exists(_file) ? File.ReadAllText(_file).Trim() : null;
+        _hardware = MachineAddress.HardwareOf(MachineAddress.Of(options));
+        (_refusedFor, _lastHardware) = (Read(RefusalFile), Read(HardwareFile));
         Set(_refusedFor is null ? NameStanding.Asking : NameStanding.Refused);
     }
 
     public NameStanding Standing { get; private set; }
 
-    public SessionRequest RequestFor(string nodeUid) => new(nodeUid, _bootId) { Address = _address, WasRefused = _refusedFor == nodeUid };
+    public SessionRequest RequestFor(string nodeUid) => new(nodeUid, _bootId)
+    {
+        Address = _address,
+        Hardware = _hardware,
+        IsOnOtherHardware = _hardware is null || _lastHardware is null ? null : _hardware != _lastHardware,
+        WasRefused = _refusedFor == nodeUid,
+    };
 
     /// <summary>Takes the answer to a request for a session.</summary>
     public void Answered(string nodeUid, LinkFate fate)
     {
         lock (_gate)
         {
-            if (fate is LinkFate.Ok or LinkFate.Disputed) Store(fate == LinkFate.Ok ? null : nodeUid);
+            if (fate is LinkFate.Ok or LinkFate.Disputed) Store(RefusalFile, ref _refusedFor, fate == LinkFate.Ok ? null : nodeUid);
+            if (fate == LinkFate.Ok) Store(HardwareFile, ref _lastHardware, _hardware);
             if (_refusedFor is not null) Set(NameStanding.Refused);
-            else if (fate == LinkFate.Ok) Set(NameStanding.Acting);
+            else if (fate is LinkFate.Ok or LinkFate.EarlierBoot) Set(NameStanding.Acting);
             else if (fate == LinkFate.Conflict) Set(NameStanding.Asking);
             _silentTicks = fate is LinkFate.Unreachable or LinkFate.Refused ? _silentTicks + FailureTicks : 0;
         }
@@ -76,14 +88,21 @@ internal sealed class NameClaim
         _options.StandingChanged(standing);
     }
 
-    private void Store(string? refusedFor)
+    private string? Read(string name)
     {
-        if (refusedFor == _refusedFor) return;
-        _refusedFor = refusedFor;
+        string file = Path.Combine(_options.DataDirectory, name);
+        return File.Exists(file) ? File.ReadAllText(file).Trim() : null;
+    }
+
+    private void Store(string name, ref string? stored, string? value)
+    {
+        if (value == stored) return;
+        stored = value;
+        string file = Path.Combine(_options.DataDirectory, name);
         try
         {
-            if (refusedFor is null) File.Delete(_file);
-            else WholeFiles.Write(_file, refusedFor);
+            if (value is null) File.Delete(file);
+            else WholeFiles.Write(file, value);
             WholeFiles.Sync(_options.DataDirectory);
         }
         catch (IOException failure)
