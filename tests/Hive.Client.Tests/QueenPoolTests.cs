@@ -32,6 +32,22 @@ public sealed class QueenPoolTests
         Assert.Equal(["POST one", "POST two"], network.Asked);
     }
 
+    [Theory]
+    [InlineData("one", 200, 2)]
+    [InlineData("one two three", 507, 3)]
+    public async Task Write_goes_on_to_a_queen_with_space(string full, int code, int asked)
+    {
+        var network = new Network(request => full.Contains(request.RequestUri!.Host, StringComparison.Ordinal)
+            ? new(HttpStatusCode.InsufficientStorage) { Content = Json("""{"message": "database space exceeded"}""").Content }
+            : Json("{}"));
+        using var client = new KubernetesClient(new QueenPool(Queens, network));
+
+        ApiAnswer answer = await client.CreateAsync("/api/v1/pods", [], CancellationToken.None);
+
+        Assert.Equal((code, asked), (answer.Code, network.Asked.Count));
+        if (!answer.Ok) Assert.Equal("database space exceeded", answer.Message);
+    }
+
     [Fact]
     public async Task Spare_connection_goes_to_the_next_queen_that_answers()
     {

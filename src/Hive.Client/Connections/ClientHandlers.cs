@@ -14,19 +14,21 @@ public static class ClientHandlers
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Creates a handler that uses these credentials for all connections.</summary>
-    public static QueenHandler Create(ClientCredentials credentials)
+    public static QueenHandler Create(ClientCredentials credentials) => Create(credentials, ConnectTimeout);
+
+    internal static QueenHandler Create(ClientCredentials credentials, TimeSpan connectTimeout)
     {
         CertificateTrust? trust = credentials.Authority is { } authority ? new CertificateTrust(authority) : null;
-        HttpMessageHandler Connections() => new JointFailureHandler(CreateSockets(credentials.Certificate, trust));
+        HttpMessageHandler Connections() => new JointFailureHandler(CreateSockets(credentials.Certificate, trust, connectTimeout));
         return new QueenHandler(credentials.Certificate is { } own ? new RenewedCertificateHandler(own, Connections) : Connections(),
-            () => CreateSockets(credentials.Certificate, trust));
+            () => CreateSockets(credentials.Certificate, trust, connectTimeout));
     }
 
     /// <summary>
     /// Connections have no maximum age. Watches would stay on the old ones, so that a drone had several, and
     /// the framework sends no pings on connections that are too old.
     /// </summary>
-    internal static SocketsHttpHandler CreateSockets(OwnCertificate? own, CertificateTrust? trust) => new()
+    internal static SocketsHttpHandler CreateSockets(OwnCertificate? own, CertificateTrust? trust, TimeSpan? connectTimeout = null) => new()
     {
         ConnectCallback = async (context, cancellation) =>
         {
@@ -37,7 +39,7 @@ public static class ClientHandlers
                 : await SecureStreams.CallAsync(connection, context.DnsEndPoint.Host, own, trust,
                     CertificatePurpose.QueenAsServer, cancellation, ProtocolsOf(request));
         },
-        ConnectTimeout = ConnectTimeout,
+        ConnectTimeout = connectTimeout ?? ConnectTimeout,
         PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
         KeepAlivePingDelay = TimeSpan.FromSeconds(5),
         KeepAlivePingTimeout = TimeSpan.FromSeconds(5),

@@ -13,9 +13,13 @@ public sealed partial class QueenPool
     /// <param name="check">See <see cref="QueenChoice"/>.</param>
     internal static QueenPool Of(ClientProfile profile, IEnumerable<string> queens, string check)
     {
-        var pool = new QueenPool([.. queens.Select(queen => new Uri(queen))], profile.LoadCredentials(),
-            timeout: profile.ChecksQueens ? CheckedTimeout : null);
-        return profile.ChecksQueens && pool.Queens.Count > 1 ? pool.CheckedBy(check) : pool;
+        var addresses = new QueenAddresses([.. queens.Select(queen => new Uri(queen))]);
+        ClientCredentials credentials = profile.LoadCredentials();
+        if (!profile.ChecksQueens) return new QueenPool(addresses, credentials);
+        if (addresses.Known.Count > 1) return new QueenPool(addresses, credentials, timeout: CheckedTimeout).CheckedBy(check);
+        // There is no next queen, and a busy one would have to begin each abandoned handshake again.
+        QueenHandler patient = ClientHandlers.Create(credentials, connectTimeout: CheckedTimeout + QueenChoice.Step);
+        return new QueenPool(addresses, patient, credentials.Token, clock: null, CheckedTimeout, first: 0);
     }
 
     internal QueenPool CheckedBy(string check)

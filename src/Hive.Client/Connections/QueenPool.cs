@@ -132,9 +132,10 @@ public sealed partial class QueenPool : IDisposable
         Uri begin = patience is not null && IsReturnDue() ? _first : Preferred;
         Task<Attempt<HttpResponseMessage>> At(Uri queen) =>
             repeatable && patience is null ? ReadAsync(queen, make, cancellation) : AttemptAsync(queen, make, patience, cancellation);
-        return ResultOf(_choice is not null && patience is null
+        Attempt<HttpResponseMessage> last = _choice is not null && patience is null
             ? await TryCheckedAsync(_choice, At, repeatable, cancellation)
-            : await TryQueensAsync(begin, At, repeatable, cancellation, isRepeated: patience is not null));
+            : await TryQueensAsync(begin, At, repeatable, cancellation, isRepeated: patience is not null);
+        return ResultOf(await LacksSpaceAsync(last, cancellation) ? await FindSpaceAsync(last, At, cancellation) : last);
     }
 
     private static PoolResult ResultOf(Attempt<HttpResponseMessage> last) => new(last.Answer, last.Fate, last.Problem) { Left = last.Left };
