@@ -43,6 +43,27 @@ public sealed class DnsServerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Connections_beyond_the_limit_are_closed_so_that_the_port_keeps_answering()
+    {
+        Socket[] clients = [.. Enumerable.Range(0, 300).Select(_ => new Socket(_at.AddressFamily, SocketType.Stream, ProtocolType.Tcp))];
+        byte[] question = DnsMessage.WriteQuestion(1, new DnsQuestion(Many, DnsType.A));
+        using var limit = new CancellationTokenSource(Poll.Limit);
+        try
+        {
+            await Task.WhenAll(clients.Select(client => client.ConnectAsync(_at, limit.Token).AsTask()));
+            await clients[^1].SendAsync((byte[])[0, (byte)question.Length, .. question]);
+
+            // A connection that had waited in the queue would get its answer.
+            await Poll.UntilAsync(() => clients[^1].Poll(0, SelectMode.SelectRead), "the last connection ends");
+            Assert.Equal(0, clients[^1].Available);
+        }
+        finally
+        {
+            foreach (Socket client in clients) client.Dispose();
+        }
+    }
+
+    [Fact]
     public async Task Failure_of_one_server_is_not_passed_on_if_another_one_answers()
     {
         _first.Code = DnsCode.ServerFailure;

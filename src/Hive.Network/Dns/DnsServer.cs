@@ -49,7 +49,7 @@ internal sealed class DnsServer : IAsyncDisposable
         try
         {
             datagrams.Bind(at);
-            streams.Start(ConnectionsAtOnce);
+            streams.Start();
             return new DnsServer(datagrams, streams, upstream);
         }
         catch (SocketException)
@@ -123,20 +123,14 @@ internal sealed class DnsServer : IAsyncDisposable
         {
             try
             {
-                await _connections.WaitAsync(_stop.Token);
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-            try
-            {
-                _ = ServeStreamAsync(await _streams.AcceptTcpClientAsync(_stop.Token));
+                // Other nodes try their path at this port. A full queue would make them take this node for lost.
+                TcpClient client = await _streams.AcceptTcpClientAsync(_stop.Token);
+                if (await _connections.WaitAsync(0, CancellationToken.None)) _ = ServeStreamAsync(client);
+                else client.Dispose();
             }
             catch (Exception failure) when (failure is OperationCanceledException or SocketException)
             {
                 // The server is stopping, or the client disconnected while it was accepted.
-                _connections.Release();
             }
         }
     }
