@@ -152,6 +152,15 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
     }
 
     [Fact]
+    public void Refused_copy_gets_no_node_with_volumes_after_a_restore()
+    {
+        Node restored = Node with { Status = new NodeStatus() };
+        var claim = new SessionRequest(_uid, "b/disk") { Address = Copy, WasRefused = true };
+
+        Assert.Equal(ClaimVerdict.Refused, NameClaims.Judge(restored, null, claim, NodeObservations.TimeOf(Storage.Local), () => true));
+    }
+
+    [Fact]
     public Task Request_with_a_malformed_address_is_refused() => AskAsync("b", "no address", false, HttpStatusCode.BadRequest);
 
     [Fact]

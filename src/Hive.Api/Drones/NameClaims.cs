@@ -38,6 +38,8 @@ internal static class NameClaims
             bool isVacant = live is null && !isRestarting && IsLongSilent(node, now);
             return hadName && isVacant && !hasVolumes() ? ClaimVerdict.Granted : ClaimVerdict.Refused;
         }
+        // A restored cluster has forgotten the holder.
+        if (claim.WasRefused && hasVolumes()) return ClaimVerdict.Refused;
         if (live is not null)
         {
             bool ranTogether = (live.Claims ?? []).Take(live.Outlived ?? 0).Contains(NameOf(claim));
@@ -69,7 +71,8 @@ internal static class NameClaims
         Status = ConditionStatus.True,
         Reason = "TwoMachines",
         Message = $"two machines claim node {node.Name}: "
-            + $"{NodeDispute.ChoiceOf(node) ?? live?.Address ?? NodeDispute.HolderOf(node)} has the name, and {refused.Address} is refused",
+            + $"{NodeDispute.ChoiceOf(node) ?? live?.Address ?? NodeDispute.HolderOf(node) ?? "another"} has the name, "
+            + $"and {refused.Address} is refused",
         LastHeartbeatTime = now,
     };
 
