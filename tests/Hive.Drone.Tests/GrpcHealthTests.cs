@@ -31,7 +31,7 @@ public sealed class GrpcHealthTests
             context.Response.AppendTrailer("grpc-status", "0");
         });
         using var health = new GrpcHealth();
-        OrderOutcome outcome = await health.AskAsync("127.0.0.1", PortOf(server), service, TimeSpan.FromSeconds(10),
+        OrderOutcome outcome = await health.AskAsync("127.0.0.1", PortOf(server), service, Poll.Limit,
             CancellationToken.None);
         Assert.Equal((result, message), (outcome.Result, outcome.Message));
         Assert.Equal([0, 0, 0, 0, (byte)(service.Length + 2), 10, (byte)service.Length, .. System.Text.Encoding.ASCII.GetBytes(service)],
@@ -49,7 +49,7 @@ public sealed class GrpcHealthTests
             return Task.CompletedTask;
         });
         using var health = new GrpcHealth();
-        OrderOutcome outcome = await health.AskAsync("127.0.0.1", PortOf(server), "", TimeSpan.FromSeconds(10), CancellationToken.None);
+        OrderOutcome outcome = await health.AskAsync("127.0.0.1", PortOf(server), "", Poll.Limit, CancellationToken.None);
         Assert.Equal("service unhealthy: grpc status 12 unimplemented", outcome.Message);
     }
 

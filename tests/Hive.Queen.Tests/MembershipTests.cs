@@ -67,7 +67,14 @@ public class MembershipTests
         await cluster.Eventually(() => cluster[1].Store.AppliedIndex >= queen.Store.AppliedIndex && cluster[1].Status.IsLearner,
             "a learner with the log");
         await cluster.Eventually(() => cluster[1].Status.Members.Any(m => m.Name == "queen-2"), "a learner with a name");
-        Assert.Equal(MembershipOutcome.Ok, (await cluster[1].PromoteMemberAsync(LocalCluster.IdOf(1), default)).Outcome);
+        // The learner may apply entries before the leader has its acknowledgement of them.
+        MembershipOutcome outcome = default;
+        await Poll.UntilAsync(async () =>
+        {
+            outcome = (await cluster[1].PromoteMemberAsync(LocalCluster.IdOf(1), default)).Outcome;
+            return outcome != MembershipOutcome.LearnerNotReady;
+        }, "the leader knows that the learner has the log");
+        Assert.Equal(MembershipOutcome.Ok, outcome);
         await cluster.Eventually(() => !cluster[1].Status.IsLearner, "a second voter");
         Assert.All(queen.Status.Members, m => Assert.NotEmpty(m.PeerUrls));
         Assert.Contains(queen.Status.Members, m => m is { Name: "queen-2", IsLearner: false });

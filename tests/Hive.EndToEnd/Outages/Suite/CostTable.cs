@@ -4,7 +4,7 @@ using Hive.EndToEnd.Outages.Situations;
 namespace Hive.EndToEnd.Outages.Suite;
 
 /// <summary>What the API and a command showed while a machine had a fault.</summary>
-/// <param name="LastProblem">The last time at which a workload lacked a pod, or a sound machine did not reach it.</param>
+/// <param name="LastProblem">When the last problem had ended: a missing pod, or one that a sound machine did not reach.</param>
 /// <param name="Command">How long <c>hive scale</c> took.</param>
 public sealed record Measurement(int Machine, Period During, TimeSpan LastProblem, TimeSpan Command);
 

@@ -31,10 +31,12 @@ public abstract class MachineFault(string name, string description) : Situation(
         TimeSpan asked = Period.Now;
         await scene.Application.ScaleLateAsync(Rack.Size);
         TimeSpan lastProblem = Period.Now, command = lastProblem - asked;
+        bool wasWhole = false;
         await scene.ExpectAsync(async () =>
         {
             string? problem = await scene.Application.WholeProblemAsync(scene.Others);
-            if (problem is not null) lastProblem = Period.Now;
+            if (!wasWhole) lastProblem = Period.Now;
+            wasWhole = problem is null;
             return problem ?? (Period.Now - start < scene.Length ? "the fault lasts" : null);
         }, after: scene.Length);
         scene.Measurement = new Measurement(scene.Machine.Number, Period.Since(start), lastProblem, command);
