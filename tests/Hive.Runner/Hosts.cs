@@ -60,9 +60,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         string tmp = Directory.CreateTempSubdirectory("hive-host-").FullName;
         Ended ended = await commands.RunAsync(Path.Combine(logs, name + ".log"),
         [
-            .. variables, .. IsolationOf(project, tmp),
-            // Linux shares the processors among sessions. In one session, a host with many threads would starve the others.
-            "setsid", "--wait", "timeout", "--foreground", Limit,
+            .. variables, .. IsolationOf(project, tmp), "timeout", "--foreground", Limit,
             "dotnet", "test", Path.Combine(project.Folder, project.Name + ".dll"), "--nologo",
             "--results-directory", logs, "--logger", $"trx;LogFileName={Path.GetFileName(trx)}", .. request.Words,
         ]);
