@@ -14,9 +14,9 @@ public static class ClientHandlers
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Creates a handler that uses these credentials for all connections.</summary>
-    public static QueenHandler Create(ClientCredentials credentials) => Create(credentials, ConnectTimeout);
+    public static QueenHandler Create(ClientCredentials credentials) => CreateWith(credentials, ConnectTimeout);
 
-    internal static QueenHandler Create(ClientCredentials credentials, TimeSpan connectTimeout)
+    internal static QueenHandler CreateWith(ClientCredentials credentials, TimeSpan connectTimeout)
     {
         CertificateTrust? trust = credentials.Authority is { } authority ? new CertificateTrust(authority) : null;
         HttpMessageHandler Connections() => new JointFailureHandler(CreateSockets(credentials.Certificate, trust, connectTimeout));

@@ -18,7 +18,7 @@ public sealed partial class QueenPool
         if (!profile.ChecksQueens) return new QueenPool(addresses, credentials);
         if (addresses.Known.Count > 1) return new QueenPool(addresses, credentials, timeout: CheckedTimeout).CheckedBy(check);
         // There is no next queen, and a busy one would have to begin each abandoned handshake again.
-        QueenHandler patient = ClientHandlers.Create(credentials, connectTimeout: CheckedTimeout + QueenChoice.Step);
+        QueenHandler patient = ClientHandlers.CreateWith(credentials, connectTimeout: CheckedTimeout + QueenChoice.Step);
         return new QueenPool(addresses, patient, credentials.Token, clock: null, CheckedTimeout, first: 0);
     }
 

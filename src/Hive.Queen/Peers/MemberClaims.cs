@@ -15,7 +15,7 @@ internal sealed class MemberClaims(QueenLimits limits, Func<MemberId, string, bo
     private readonly ConcurrentDictionary<MemberId, Claim> _claims = new();
 
     /// <summary>The time of each copy's last call. It is read without a lock.</summary>
-    private ImmutableDictionary<(MemberId Member, string Address), long> _copies = ImmutableDictionary<(MemberId, string), long>.Empty;
+    private ImmutableDictionary<(MemberId Member, string Address), long> _copies = [];
 
     /// <summary>Returns why the caller is refused. After null, call <see cref="Closed"/> at the end of the connection. May block.</summary>
     public string? Admit(PeerHello hello)
