@@ -5,6 +5,7 @@ using Hive.Api.Drones;
 using Hive.Api.Storage;
 using Hive.Api.Tests.Hosting;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Xunit;
 
 namespace Hive.Api.Tests;

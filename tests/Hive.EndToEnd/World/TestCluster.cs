@@ -293,8 +293,13 @@ public sealed class TestCluster : IAsyncDisposable
     public Task<ToolResult> KubectlAsync(params string[] arguments) => KubectlOfAsync("kubectl", null, arguments);
 
     /// <summary>As above, with another version of kubectl and with standard input.</summary>
-    public Task<ToolResult> KubectlOfAsync(string program, string? input, params string[] arguments) =>
-        Tool.RunAsync(program, ["--kubeconfig", Kubeconfig, "--cache-dir", Path.Combine(Folder, "kube-cache"), .. arguments], input: input);
+    public Task<ToolResult> KubectlOfAsync(string program, string? input, params string[] arguments)
+    {
+        // By default kubectl waits 32 s for the schema, which a queen on a busy machine may need to make it.
+        string[] patience = arguments.Contains("apply") ? ["--request-timeout=4m"] : [];
+        string[] own = ["--kubeconfig", Kubeconfig, "--cache-dir", Path.Combine(Folder, "kube-cache")];
+        return Tool.RunAsync(program, [.. own, .. patience, .. arguments], input: input);
+    }
 
     /// <summary>
     /// Debian's etcdctl with the administrator's certificate, against one queen or all of them.
