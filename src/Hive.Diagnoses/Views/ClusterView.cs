@@ -11,6 +11,7 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     private readonly Dictionary<(KindDefinition, string, string), HiveObject?> _found = [];
     private readonly Dictionary<string, NamespaceView> _spaces = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _unreadable = new(StringComparer.Ordinal);
+    private readonly List<string> _omitted = [];
     private KindDefinition[]? _custom;
 
     /// <summary>The state is the result of a plan. There is no grace period, because its time does not go on.</summary>
@@ -18,6 +19,11 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
 
     /// <summary>The address of the cluster's DNS, which policies may name.</summary>
     public System.Net.IPAddress Dns { get; init; } = System.Net.IPAddress.None;
+
+    public WorkBudget Budget { get; init; } = new();
+
+    /// <summary>What was not examined, and why, as a part of a sentence. Empty if nothing was left out.</summary>
+    public string Omission => _omitted.Count == 0 ? "" : $"not everything was examined: {Words.List(_omitted)}";
 
     internal DateTimeOffset Now => now;
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Objects;
 
@@ -87,7 +88,7 @@ internal sealed class FieldSet
     {
         if (element.StartsWith("f:", StringComparison.Ordinal)) return "." + element[2..];
         if (element.StartsWith("v:", StringComparison.Ordinal)) return $"[={element[2..]}]";
-        var keys = JsonNode.Parse(element[2..]) as JsonObject ?? [];
+        var keys = DeepJson.Parse(element[2..]) as JsonObject ?? [];
         return $"[{string.Join(",", keys.Select(pair => $"{pair.Key}={pair.Value?.ToJsonString()}"))}]";
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Objects;
 
@@ -15,7 +16,7 @@ internal readonly record struct Part(string Element, JsonNode? Value, Place Plac
 /// <param name="IsOpen">This place, or one above it, preserves unknown fields.</param>
 internal readonly record struct Place(ValueShape? Shape, FieldSchema? Field, StructuralSchema? Custom = null, bool IsOpen = false)
 {
-    private static readonly JsonSerializerOptions Compact = new() { Encoder = HiveJson.WriterOptions.Encoder };
+    private static readonly JsonSerializerOptions Compact = new() { Encoder = HiveJson.WriterOptions.Encoder, MaxDepth = DeepJson.Depth };
     private static readonly ValueShape Resource = new(ShapeKind.Object, type: static () => TypeSchema<CustomObject>.Instance);
     private static readonly Place Whole = new(new ValueShape(ShapeKind.Raw), null);
 

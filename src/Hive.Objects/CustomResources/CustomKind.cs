@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Cel;
+using Hive.Primitives;
 
 namespace Hive.Objects;
 
@@ -171,7 +172,7 @@ public sealed class CustomKind : KindDefinition
     {
         try
         {
-            var reader = new Utf8JsonReader(json.Span);
+            var reader = DeepJson.Reader(json.Span);
             reader.Read();
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
             {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using static Hive.Objects.IngressLimits;
 
 namespace Hive.Objects;
 
@@ -47,9 +48,6 @@ public static class IngressAnnotations
         }
         return options with { Refusals = [.. reader.Refusals], Ignored = [.. reader.Ignored] };
     }
-
-    private static IEnumerable<string> PathsOf(Ingress ingress) =>
-        ingress.Spec.Rules.SelectMany(rule => rule.Http?.Paths ?? []).Select(path => path.Path);
 
     private static ImmutableArray<IPNetwork> Allowed(AnnotationReader reader)
     {

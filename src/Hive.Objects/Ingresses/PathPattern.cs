@@ -29,8 +29,11 @@ public static class PathPattern
     }
 
     /// <summary>Matches all paths that start with the plain text at the start of a pattern.</summary>
-    public static Regex OfLiteralStart(string path) =>
-        new("^" + BytesOf(string.Concat(path.TakeWhile(c => !@"\.[](){}|?*+^$".Contains(c, StringComparison.Ordinal)))), Options);
+    public static Regex OfLiteralStart(string path) => new("^" + LiteralStart(path), Options);
+
+    /// <summary>The plain text at the start of a pattern, as bytes.</summary>
+    public static string LiteralStart(string path) =>
+        BytesOf(string.Concat(path.TakeWhile(c => !@"\.[](){}|?*+^$".Contains(c, StringComparison.Ordinal))));
 
     /// <summary>One character for each byte of the text in UTF-8. Paths of requests are compared in this form.</summary>
     public static string BytesOf(string text) => Ascii.IsValid(text) ? text : Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Objects;
 
@@ -57,7 +58,7 @@ public sealed class ClusterSettings
         var chosen = Defaults.Chosen.ToBuilder();
         try
         {
-            using var document = JsonDocument.Parse(json);
+            using var document = DeepJson.Document(json);
             foreach (JsonProperty property in document.RootElement.EnumerateObject()) chosen[property.Name] = property.Value.ToString();
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)

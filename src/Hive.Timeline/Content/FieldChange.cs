@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using DiffPlex.DiffBuilder;
 using DiffPlex.DiffBuilder.Model;
+using Hive.Primitives;
 
 namespace Hive.Timeline;
 
@@ -15,7 +16,13 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
     /// <summary>Texts are compared line by line up to this many lines. The work grows with their square.</summary>
     public const int MaxComparedLines = 4000;
 
-    private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    internal const int LinePairsPerStep = 64;
+
+    /// <summary>Each listed line becomes several objects, however short it is.</summary>
+    private const int LineSteps = 32;
+
+    private static readonly JsonSerializerOptions Plain =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = DeepJson.Depth };
 
     /// <summary>If positive, this is no field. It ends a list that lacks this number of changes.</summary>
     public int Omitted { get; private init; }
@@ -25,9 +32,11 @@ public sealed record FieldChange(string Path, JsonNode? Before, JsonNode? After)
     {
         get
         {
-            if (TextOf(Before) is not { } before || TextOf(After) is not { } after) return 0;
+            (string? before, string? after) = (TextOf(Before), TextOf(After));
             long lines = CountLines(before) + CountLines(after);
-            return lines > MaxComparedLines ? 0 : lines * lines;
+            if (lines > MaxComparedLines) return 0;
+            long pairs = before is null || after is null ? 0 : lines * lines;
+            return Math.Max(pairs / LinePairsPerStep, lines * LineSteps);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Timeline;
 
@@ -8,7 +9,8 @@ public sealed class FieldChanges
     /// <summary>Fields that identify an item of a list, in the order in which they are tried.</summary>
     private static readonly string[] Keys = ["name", "mountPath", "containerPort", "port", "host", "path", "key", "type"];
 
-    private readonly ComparisonBudget _budget = new();
+    private readonly WorkBudget _request;
+    private readonly WorkBudget _listing = new(ComparisonBudget.MaxSteps, ComparisonBudget.MaxPathLength);
     private readonly List<FieldChange> _listed = [];
 
     /// <summary>The parts of the present path. They are joined only for a change that is listed.</summary>
@@ -16,16 +18,15 @@ public sealed class FieldChanges
 
     private int _found;
 
-    private FieldChanges()
-    {
-    }
+    private FieldChanges(WorkBudget request) => _request = request;
 
     /// <summary>
     /// The changes of what users set in an object. The values of a Secret are hidden, and the copy
     /// that <c>kubectl apply</c> keeps in an annotation is left out.
     /// </summary>
-    public static IReadOnlyList<FieldChange> OfObject(JsonObject before, JsonObject after)
+    public static IReadOnlyList<FieldChange> OfObject(JsonObject before, JsonObject after, WorkBudget? budget = null)
     {
+        budget?.Charge(ComparisonBudget.ValueSteps * (CountAnnotations(before) + CountAnnotations(after)));
         (JsonObject left, JsonObject right) = ObjectContent.Shown(ObjectContent.Of(before), ObjectContent.Of(after));
         foreach (JsonObject metadata in new[] { left, right }.Select(side => side["metadata"]).OfType<JsonObject>())
         {
@@ -33,24 +34,27 @@ public sealed class FieldChanges
             annotations.Remove(Objects.LastApplied.Annotation);
             if (annotations.Count == 0) metadata.Remove("annotations");
         }
-        return Between(left, right);
+        return Between(left, right, budget);
     }
 
     /// <summary>
     /// The items of a list are matched by their names if they have any, and by their positions
     /// otherwise. Changes beyond the <see cref="ComparisonBudget"/> are counted in one last item.
     /// </summary>
-    public static IReadOnlyList<FieldChange> Between(JsonNode? before, JsonNode? after)
+    public static IReadOnlyList<FieldChange> Between(JsonNode? before, JsonNode? after, WorkBudget? budget = null)
     {
-        var run = new FieldChanges();
+        var run = new FieldChanges(budget ?? new WorkBudget());
         run.Compare("", before, after);
         int omitted = run._found - run._listed.Count;
         if (omitted > 0) run._listed.Add(FieldChange.More(omitted));
         return run._listed;
     }
 
+    private static int CountAnnotations(JsonObject value) => (value["metadata"]?["annotations"] as JsonObject)?.Count ?? 0;
+
     private void Compare(string part, JsonNode? before, JsonNode? after)
     {
+        _request.Charge(ComparisonBudget.ValueSteps);
         _path.Add(part);
         int found = _found;
         bool isAlike = (before, after) switch
@@ -67,10 +71,12 @@ public sealed class FieldChanges
     private void Add(JsonNode? before, JsonNode? after)
     {
         _found++;
-        if (_budget.IsSpent) return;
+        if (_listed.Count >= ComparisonBudget.MaxChanges || _listing.IsSpent || _request.IsSpent) return;
         string path = string.Concat(_path);
         var change = new FieldChange(path.Length == 0 ? "." : path, before?.DeepClone(), after?.DeepClone());
-        _budget.Charge(change);
+        long steps = change.Steps;
+        _listing.Charge(steps, path.Length);
+        _request.Charge(steps, path.Length);
         _listed.Add(change);
     }
 

@@ -102,7 +102,8 @@ public static class ObjectContent
     /// <summary>Both contents for display. For a Secret, shows only which values differ.</summary>
     public static (JsonObject Before, JsonObject After) Shown(JsonObject before, JsonObject after)
     {
-        if (!IsKind(before, "Secret")) return (before, after);
+        // A custom kind of this name is likely to hold secrets, too.
+        if ((string?)before["kind"] != "Secret") return (before, after);
         (before, after) = ((JsonObject)before.DeepClone(), (JsonObject)after.DeepClone());
         foreach (string field in new[] { "data", "stringData" })
         {
@@ -128,7 +129,7 @@ public static class ObjectContent
             .Select(field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
 
     /// <summary>Fields of the spec that the cluster assigns for this kind.</summary>
-    private static string[] AssignedSpec(JsonObject value) => (string?)value["kind"] switch
+    private static string[] AssignedSpec(JsonObject value) => BuiltInKind(value) switch
     {
         "Pod" => ["nodeName"],
         "PersistentVolumeClaim" => ["volumeName"],
@@ -156,5 +157,9 @@ public static class ObjectContent
     private static bool IsAssigned(string annotation) =>
         AssignedAnnotations.Any(prefix => annotation.StartsWith(prefix, StringComparison.Ordinal));
 
-    private static bool IsKind(JsonObject value, string kind) => (string?)value["kind"] == kind;
+    private static bool IsKind(JsonObject value, string kind) => BuiltInKind(value) == kind;
+
+    /// <summary>Null outside the core group and <c>batch</c>, because a custom kind may have the name of a built-in one.</summary>
+    private static string? BuiltInKind(JsonObject value) =>
+        (string?)value["apiVersion"] is null or "v1" or "batch/v1" ? (string?)value["kind"] : null;
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Hive.Primitives;
 
 namespace Hive.Timeline;
 
@@ -48,7 +49,7 @@ public sealed class StoredOutline
 
     private static bool HasBuiltInController(ReadOnlyMemory<byte> owners)
     {
-        using var document = JsonDocument.Parse(owners);
+        using var document = DeepJson.Document(owners);
         return document.RootElement.EnumerateArray().Any(owner =>
             owner.TryGetProperty("controller", out JsonElement controls) && controls.ValueKind == JsonValueKind.True
             && owner.TryGetProperty("apiVersion", out JsonElement version) && version.GetString() is "v1" or "apps/v1" or "batch/v1");

@@ -1,3 +1,5 @@
+using Hive.Primitives;
+
 namespace Hive.Timeline;
 
 /// <summary>Selects entries of the timeline. A part that is null selects all.</summary>
@@ -6,6 +8,9 @@ namespace Hive.Timeline;
 public sealed record TimelineQuery(string? Namespace = null, string? Group = null, string? Resource = null, string? Name = null)
 {
     public DateTimeOffset? Since { get; init; }
+
+    /// <summary>Pays for the records that are read.</summary>
+    public WorkBudget? Budget { get; init; }
 
     public static TimelineQuery Of(ObjectName subject) => new(subject.Namespace, subject.Group, subject.Resource, subject.Name);
 }

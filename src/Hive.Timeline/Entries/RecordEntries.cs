@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Store;
 
 namespace Hive.Timeline;
@@ -8,17 +9,24 @@ namespace Hive.Timeline;
 /// <summary>Makes the entry that a record stands for. The changed fields are found here, so that writes do not pay for it.</summary>
 public static class RecordEntries
 {
+    private const string Unreadable = "a version cannot be read";
+
+    /// <summary>The cost of reading a record, whatever its size.</summary>
+    private const int RecordSteps = 200;
+
+    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = DeepJson.Depth };
+
     /// <summary>Metadata that an undo does not restore, but whose change is worth an entry.</summary>
     private static readonly string[] FurtherMetadata = ["finalizers", "ownerReferences"];
 
-    /// <summary>Null if the record has nothing to show.</summary>
-    public static TimelineEntry? Of(TimelineRecord record, ObjectFamily family, string name, EncryptionKeys keys)
+    /// <summary>Null if the record has nothing to show. A record that cannot be described gives an entry that says so.</summary>
+    public static TimelineEntry? Of(TimelineRecord record, ObjectFamily family, string name, EncryptionKeys keys, WorkBudget? budget = null)
     {
         if (TypeOf(record.Head.Type) is not { } type) return null;
         KindCatalog.BuiltIn.TryFindStored(family.QualifiedResource, out KindDefinition? kind);
-        JsonObject? before = type == EntryType.Changed || kind is null ? Parse(record.Before, kind, keys) : null;
-        JsonObject? after = type == EntryType.Changed || kind is null ? Parse(record.After, kind, keys) : null;
-        ObjectName? subject = record.Head.Key.Length == 0 ? null : NameOf(family, name, kind, after ?? before);
+        budget?.Charge(RecordSteps + (((record.Before?.Value.Length ?? 0) + (record.After?.Value.Length ?? 0)) / WorkBudget.BytesPerStep));
+        JsonObject? custom = kind is null ? Parse(Decrypt(record.After, keys), null) ?? Parse(Decrypt(record.Before, keys), null) : null;
+        ObjectName? subject = record.Head.Key.Length == 0 ? null : NameOf(family, name, kind, custom);
         var entry = new TimelineEntry(record.Head.Position.Revision, record.Head.Time, type, subject)
         {
             User = record.User,
@@ -28,11 +36,31 @@ public static class RecordEntries
         };
         if (type == EntryType.Gap && name.Length == 0) return entry with { Subject = null };
         if (type != EntryType.Changed) return entry;
-        if (before is null || after is null)
+        try
         {
-            return entry with { Summary = "the changed fields are unknown, because a version cannot be read" };
+            return WithChanges(entry, kind, Decrypt(record.Before, keys), Decrypt(record.After, keys), budget);
         }
-        FieldChange[] changes = [.. FieldChanges.OfObject(before, after), .. FurtherMetadata
+        catch (Exception failure) when (IsMalformed(failure))
+        {
+            return Undescribed(entry, Unreadable);
+        }
+    }
+
+    private static bool IsMalformed(Exception failure) =>
+        failure is JsonException or InvalidOperationException or ArgumentException or FormatException or OverflowException;
+
+    private static TimelineEntry Undescribed(TimelineEntry entry, string cause) =>
+        entry with { Summary = $"the changed fields are unknown, because {cause}" };
+
+    private static TimelineEntry? WithChanges(
+        TimelineEntry entry, KindDefinition? kind, ReadOnlyMemory<byte> older, ReadOnlyMemory<byte> newer, WorkBudget? budget)
+    {
+        if (CountTokens(older.Span) + CountTokens(newer.Span) > ComparisonBudget.MaxTokens)
+        {
+            return Undescribed(entry, "the object has too many values to compare");
+        }
+        if (Parse(older, kind) is not { } before || Parse(newer, kind) is not { } after) return Undescribed(entry, Unreadable);
+        FieldChange[] changes = [.. FieldChanges.OfObject(before, after, budget), .. FurtherMetadata
             .Select(field => new FieldChange($".metadata.{field}", before["metadata"]?[field], after["metadata"]?[field]))
             .Where(change => !JsonNode.DeepEquals(change.Before, change.After))];
         return changes.Length == 0 ? null : entry with { Changes = [.. changes.OrderBy(change => change.Omitted)] };
@@ -57,10 +85,16 @@ public static class RecordEntries
         family.Group, kind?.Version ?? $"{value?["apiVersion"]}".Split('/')[^1], family.Resource,
         kind?.Kind ?? value?["kind"]?.ToString() ?? family.Resource, family.Namespace, name);
 
-    /// <summary>Null if the version cannot be decrypted or is no object.</summary>
-    private static JsonObject? Parse(KeyValue? version, KindDefinition? kind, EncryptionKeys keys)
+    private static int CountTokens(ReadOnlySpan<byte> stored) => stored is [(byte)'{', ..] ? ComparisonBudget.CountTokens(stored) : 0;
+
+    /// <summary>Empty if there is no version, or if it cannot be decrypted.</summary>
+    private static ReadOnlyMemory<byte> Decrypt(KeyValue? version, EncryptionKeys keys) =>
+        version is not null && keys.Decrypt(version.Key.Span, version.Value, out _) is { } plain ? plain : ReadOnlyMemory<byte>.Empty;
+
+    /// <summary>Null if the version is no object.</summary>
+    private static JsonObject? Parse(ReadOnlyMemory<byte> plain, KindDefinition? kind)
     {
-        if (version is null || keys.Decrypt(version.Key.Span, version.Value, out _) is not { } plain) return null;
+        if (plain.IsEmpty) return null;
         if (kind is not null)
         {
             // The kind decides whether values are hidden, so it is not taken from the value.
@@ -70,10 +104,10 @@ public static class RecordEntries
         }
         try
         {
-            var value = JsonNode.Parse(plain.Span, null, new JsonDocumentOptions { AllowDuplicateProperties = false }) as JsonObject;
+            var value = JsonNode.Parse(plain.Span, null, Strict) as JsonObject;
             return value?["metadata"] is JsonObject && value["kind"]?.GetValueKind() == JsonValueKind.String ? value : null;
         }
-        catch (JsonException)
+        catch (Exception failure) when (IsMalformed(failure))
         {
             return null;
         }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Hive.Primitives;
 
 namespace Hive.Objects;
 
@@ -13,7 +14,7 @@ internal static class SecretContent
     {
         try
         {
-            using var document = JsonDocument.Parse(value.Memory);
+            using var document = DeepJson.Document(value.Memory);
             return document.RootElement.ValueKind is JsonValueKind.Object or JsonValueKind.Null;
         }
         catch (JsonException)

@@ -40,8 +40,12 @@ internal sealed class IngressKind : KindDefinition<Ingress>
         if (spec.IngressClassName is { } name && Names.Subdomain(name) is { } bad) errors.Invalid("spec.ingressClassName", name, bad);
     }
 
+    protected override void ValidateChange(Ingress updated, Ingress current, FieldErrors errors) =>
+        IngressLimits.Validate(updated, current, errors);
+
     protected override void ValidateNew(Ingress item, FieldErrors errors)
     {
+        IngressLimits.Validate(item, null, errors);
         if (item.Metadata.Annotations.Get(HiveIngress.ClassAnnotation) is { } noted && item.Spec.IngressClassName is { } named
             && noted != named)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Objects;
 
@@ -33,7 +34,7 @@ internal sealed class SchemaUnionCodec(SchemaUnion other) : RawJsonCodec
     internal override void WriteProto(ReverseProtoWriter writer, int number, RawJson value)
     {
         var mark = writer.Position;
-        switch (JsonNode.Parse(value.Utf8.Span))
+        switch (DeepJson.Parse(value.Utf8.Span))
         {
             case JsonArray list:
                 for (var i = list.Count - 1; i >= 0; i--)
