@@ -13,7 +13,7 @@ internal sealed class MountTable
     /// <param name="Root">The folder of the file system that is shown at <paramref name="Point"/>.</param>
     private sealed record Entry(int Id, int Parent, string Device, string Root, string Point, bool IsShared, bool IsSlave);
 
-    public static MountTable Read() => new([.. File.ReadLines("/proc/self/mountinfo").Select(Parse)]);
+    public static MountTable Read() => new([.. SystemFile.EachLine("/proc/self/mountinfo").Select(Parse)]);
 
     /// <summary>Mount points at and below a path, the outermost first.</summary>
     public IReadOnlyList<string> PointsBelow(string path) =>

@@ -137,7 +137,7 @@ internal static partial class PathCalls
     {
         const string field = "mnt_id:";
         string facts = string.Create(CultureInfo.InvariantCulture, $"/proc/self/fdinfo/{Number(file)}");
-        string line = File.ReadLines(facts).FirstOrDefault(line => line.StartsWith(field, StringComparison.Ordinal))
+        string line = SystemFile.EachLine(facts).FirstOrDefault(line => line.StartsWith(field, StringComparison.Ordinal))
             ?? throw new IOException($"{facts} does not name the file's mount; Hive needs Linux 3.15 or later");
         return int.Parse(line.AsSpan(field.Length), CultureInfo.InvariantCulture);
     }

@@ -49,7 +49,7 @@ public sealed class ProcessFigures : IMetricsSource
 
     private static long MaxDescriptors()
     {
-        var line = File.ReadLines(LimitsFile).FirstOrDefault(line => line.StartsWith(DescriptorLimit, StringComparison.Ordinal));
+        var line = SystemFile.EachLine(LimitsFile).FirstOrDefault(line => line.StartsWith(DescriptorLimit, StringComparison.Ordinal));
         var soft = line?[DescriptorLimit.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault();
         return long.TryParse(soft, System.Globalization.NumberStyles.None, System.Globalization.CultureInfo.InvariantCulture, out var most)
             ? most

@@ -4,26 +4,35 @@ using System.Text;
 namespace Hive;
 
 /// <summary>
-/// Makes foreign text safe to print on a terminal. Control characters are shown instead of
-/// executed, so that no text can move the cursor or change the window title.
+/// Makes foreign text safe to print on a terminal. Control characters are shown as <c>\u001b</c>,
+/// so that no text can move the cursor, change the window title or reverse a line.
 /// </summary>
 public static class TerminalText
 {
-    /// <summary>
-    /// Escapes control characters, except line ends and tabs. ESC becomes <c>^[</c>, as in kubectl.
-    /// </summary>
-    public static string Escape(string text)
+    /// <summary>Makes one line of a text, so that it cannot pose as a line of Hive. An inner line break becomes <c>\n</c>.</summary>
+    public static string Line(string text) => Escape(text.TrimEnd('\r', '\n')).Replace("\r", "", StringComparison.Ordinal)
+        .Replace("\n", @"\n", StringComparison.Ordinal);
+
+    /// <summary>Escapes unprintable characters, except line ends and tabs. It is for text that is meant to have several lines.</summary>
+    /// <param name="isData">The text goes to a file or pipe, where carriage returns and marks of direction may be part of a value.</param>
+    public static string Escape(ReadOnlySpan<char> text, bool isData = false)
     {
-        if (!text.Any(IsHarmful)) return text;
-        var shown = new StringBuilder(text.Length + 8);
-        foreach (char c in text)
+        var shown = new StringBuilder(text.Length);
+        for (int at = 0; at < text.Length; at++)
         {
-            if (!IsHarmful(c)) shown.Append(c);
-            else if (c < ' ') shown.Append('^').Append((char)(c + '@'));
-            else shown.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}");
+            char letter = text[at];
+            bool isLayout = text[at..] is ['\n' or '\t', ..] or ['\r', '\n', ..];
+            bool isValue = isData && (letter == '\r' || !char.IsControl(letter));
+            if (isLayout || isValue || !IsUnprintable(letter)) shown.Append(letter);
+            else shown.Append(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}");
         }
         return shown.ToString();
     }
 
-    private static bool IsHarmful(char c) => char.IsControl(c) && c is not ('\n' or '\t');
+    /// <summary>
+    /// True for control characters, line separators, marks of direction and spaces without width.
+    /// The joiners U+200C and U+200D are printable, because Persian words and emoji need them.
+    /// </summary>
+    public static bool IsUnprintable(char letter) => char.IsControl(letter) || letter is '\u061C' or '\u200B' or '\u200E' or '\u200F'
+        or (>= '\u2028' and <= '\u202E') or (>= '\u2060' and <= '\u206F') or '\uFEFF' or (>= '\uFFF9' and <= '\uFFFB');
 }

@@ -85,6 +85,6 @@ public sealed class DroneLifeTests
 
         new TaskEndpoint(printed.Add).Do(new TaskBody("two\nlines \u001b]0;title\u0007\u009b31m", null, ""));
 
-        Assert.Equal(["two\nlines ^[]0;title^G\\u009b31m"], printed);
+        Assert.Equal(["two\nlines \\u001b]0;title\\u0007\\u009b31m"], printed);
     }
 }

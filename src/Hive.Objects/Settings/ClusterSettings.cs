@@ -31,7 +31,7 @@ public sealed class ClusterSettings
         {
             if (!setting.TryRead(TextOf(setting), out object? value))
             {
-                problems.Add($"{setting.Check(TextOf(setting))}. The default applies");
+                problems.Add($"{setting.Refusal(TextOf(setting))}. The default applies");
                 Invariant.Check(setting.TryRead(setting.Default, out value));
             }
             _values[setting.Name] = value!;
@@ -75,7 +75,7 @@ public sealed class ClusterSettings
 
     /// <param name="text">A value that <see cref="Setting.Check"/> accepts. Null restores the default.</param>
     public ClusterSettings With(Setting setting, string? text) =>
-        new(text is null ? Chosen.Remove(setting.Name) : Chosen.SetItem(setting.Name, text), []);
+        new(text is null ? Chosen.Remove(setting.Name) : Chosen.SetItem(setting.Name, Setting.Clean(text)), []);
 
     /// <summary>The value of the stored record.</summary>
     public byte[] ToJson()

@@ -4,27 +4,36 @@ namespace Hive.Objects;
 
 /// <summary>A setting whose entries are separated by commas or white space. It is empty by default.</summary>
 /// <param name="Most">The maximum number of entries.</param>
-/// <param name="ParseEntry">Gets an entry in lower case. Returns null if the entry is not allowed.</param>
+/// <param name="ParseEntry">Gets an entry in lower case, except for the path of a URL. Returns null if the entry is not allowed.</param>
 public sealed record ListSetting<T>(string Name, int Most, string Entries, string Description, Func<string, T?> ParseEntry)
     : Setting<ImmutableArray<T>>(Name, "", $"at most {Most} {Entries}", Description,
         (text, out list) => TryParse(text, Most, ParseEntry, out list))
     where T : class
 {
-    /// <inheritdoc/>
-    public override string? Check(string text)
+    /// <summary>Each entry has room for two DNS names.</summary>
+    public override int Longest { get; init; } = Most * 512;
+
+    internal override string? Refusal(string text)
     {
         string[] entries = Split(text);
         if (entries.Length > Most) return $"{Name} cannot have {entries.Length} entries; it takes {Expected}";
-        return entries.FirstOrDefault(entry => ParseEntry(entry.ToLowerInvariant()) is null) is { } wrong
-            ? $"{Name} cannot have the entry \"{wrong}\"; it takes {Expected}"
+        return entries.FirstOrDefault(entry => ParseEntry(Folded(entry)) is null) is { } wrong
+            ? $"{Name} cannot have the entry {Shown(wrong)}; it takes {Expected}"
             : null;
+    }
+
+    private static string Folded(string entry)
+    {
+        int scheme = entry.IndexOf("://", StringComparison.Ordinal);
+        int path = scheme < 0 ? -1 : entry.IndexOf('/', scheme + "://".Length);
+        return path < 0 ? entry.ToLowerInvariant() : entry[..path].ToLowerInvariant() + entry[path..];
     }
 
     private static string[] Split(string text) => text.Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
     private static bool TryParse(string text, int most, Func<string, T?> parseEntry, out ImmutableArray<T> list)
     {
-        T?[] entries = [.. Split(text.ToLowerInvariant()).Select(parseEntry)];
+        T?[] entries = [.. Split(text).Select(Folded).Select(parseEntry)];
         list = [.. entries.OfType<T>().Distinct()];
         return entries.Length <= most && !entries.Contains(null);
     }

@@ -11,8 +11,24 @@ public abstract record Setting(string Name, string Default, string Expected, str
     /// <summary>True if drones carry the setting out. Those of release 0.1.0 do not.</summary>
     public bool IsForDrones { get; init; }
 
+    /// <summary>The maximum characters of a new value. A longer one that is already stored still applies.</summary>
+    public virtual int Longest { get; init; } = 4096;
+
+    /// <summary>Drops what <c>"$(cat FILE)"</c> leaves of a Windows file: the byte order mark and the carriage returns.</summary>
+    public static string Clean(string text) => UserText.Clean(text.TrimEnd('\r'));
+
     /// <summary>Why the text is not a value of this setting. Null if it is one.</summary>
-    public virtual string? Check(string text) => TryRead(text, out _) ? null : $"{Name} cannot be \"{text}\"; it needs {Expected}";
+    public string? Check(string text)
+    {
+        if (text.Contains("PRIVATE KEY", StringComparison.Ordinal)) return $"{Name} cannot have a private key; it needs {Expected}";
+        return text.Length > Longest ? $"{Name} cannot have {text.Length} characters; the limit is {Longest}" : Refusal(Clean(text));
+    }
+
+    internal virtual string? Refusal(string text) => TryRead(text, out _) ? null : $"{Name} cannot be {Shown(text)}; it needs {Expected}";
+
+    /// <summary>The content of a file is not repeated, because it may be a secret.</summary>
+    private protected static string Shown(string text) =>
+        text.Length > 300 || text.Contains('\n') ? $"this text of {text.Length} characters" : $"\"{text}\"";
 
     internal abstract bool TryRead(string text, [NotNullWhen(true)] out object? value);
 }

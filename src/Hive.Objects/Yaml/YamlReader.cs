@@ -14,7 +14,7 @@ public sealed class YamlReader
 {
     private const int MostDuplicates = 20;
 
-    private readonly string _text;
+    private readonly UserText _source;
     private readonly IParser _parser;
     private readonly List<YamlError> _duplicates = [];
     private readonly YamlBounds _bounds;
@@ -28,10 +28,10 @@ public sealed class YamlReader
     /// <param name="Height">Levels below the node.</param>
     private readonly record struct Anchor(JsonNode? Node, long Nodes, long Characters, int Height);
 
-    private YamlReader(string text, YamlBounds bounds, bool lettersAreText)
+    private YamlReader(UserText text, YamlBounds bounds, bool lettersAreText)
     {
-        _text = text;
-        _parser = Parser.CreateParser(new StringReader(text));
+        _source = text;
+        _parser = Parser.CreateParser(new StringReader(text.Text));
         _bounds = bounds;
         _lettersAreText = lettersAreText;
     }
@@ -40,7 +40,11 @@ public sealed class YamlReader
     /// <param name="lettersAreText">
     /// <c>y</c> and <c>n</c> are no booleans. This is for files that a queen or drone reads by itself: every release must read them alike.
     /// </param>
-    public static YamlDocuments Read(string text, YamlBounds bounds, int most = int.MaxValue, bool lettersAreText = false)
+    public static YamlDocuments Read(string text, YamlBounds bounds, int most = int.MaxValue, bool lettersAreText = false) =>
+        Read(new UserText(text, IsExact: true), bounds, most, lettersAreText);
+
+    /// <summary>Parses a user's file. Only its comments may have bytes of another encoding.</summary>
+    public static YamlDocuments Read(UserText text, YamlBounds bounds, int most = int.MaxValue, bool lettersAreText = false)
     {
         var reader = new YamlReader(text, bounds, lettersAreText);
         try
@@ -91,7 +95,8 @@ public sealed class YamlReader
         if (at is Scalar scalar)
         {
             Spend(at, 0, scalar.Value.Length, depth);
-            if (scalar.Style == ScalarStyle.DoubleQuoted && HasHalfCharacter(_text.AsSpan(at.Start.Index..at.End.Index)))
+            if (_source.Spoils(scalar.Value)) throw Wrong(at, UserText.WrongEncoding);
+            if (scalar.Style == ScalarStyle.DoubleQuoted && HasHalfCharacter(_source.Text.AsSpan(at.Start.Index..at.End.Index)))
             {
                 throw Wrong(at, "found invalid Unicode character escape code");
             }

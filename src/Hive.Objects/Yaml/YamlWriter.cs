@@ -79,7 +79,7 @@ public static class YamlWriter
         }
     }
 
-    private static bool NeedsEscape(char letter) => char.IsControl(letter) || letter is '\u2028' or '\u2029' or '\uFEFF' or >= '\uFFFE';
+    private static bool NeedsEscape(char letter) => TerminalText.IsUnprintable(letter) || letter >= '\uFFFE';
 
     /// <summary>The text on one line, with as few quotes as it needs.</summary>
     private static string Quoted(string value)

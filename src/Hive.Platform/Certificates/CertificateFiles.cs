@@ -66,10 +66,10 @@ public sealed class CertificateFiles
     {
         try
         {
-            string pem = File.ReadAllText(_certificate);
+            string pem = UserFile.ReadPem(_certificate);
             var chain = new X509Certificate2Collection();
             chain.ImportFromPem(pem);
-            return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(pem, File.ReadAllText(_key)), chain, offline: true);
+            return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(pem, UserFile.ReadPem(_key)), chain, offline: true);
         }
         catch (Exception unusable) when (unusable is IOException or UnauthorizedAccessException or CryptographicException
             or ArgumentException or NotSupportedException)

@@ -59,7 +59,7 @@ public sealed class CertificateFolder(string path)
     /// <summary>Loads the authority with its key.</summary>
     /// <exception cref="FileNotFoundException">The authority or its key is not in this folder.</exception>
     public CertificateAuthority LoadAuthorityWithKey(TimeSpan? leafLife = null) =>
-        CertificateAuthority.Load(System.IO.File.ReadAllText(AuthorityFile), System.IO.File.ReadAllText(AuthorityKeyFile), leafLife);
+        CertificateAuthority.Load(SystemFile.ReadText(AuthorityFile), SystemFile.ReadText(AuthorityKeyFile), leafLife);
 
     /// <summary>Creates a new authority. The folder must not have one.</summary>
     public void CreateAuthority(string clusterName, DateTimeOffset now)
@@ -118,7 +118,7 @@ public sealed class CertificateFolder(string path)
     /// not belong together.</exception>
     public X509Certificate2 Load(string name)
     {
-        string certificate = CertificateFile(name), key = System.IO.File.ReadAllText(KeyFile(name));
+        string certificate = CertificateFile(name), key = SystemFile.ReadText(KeyFile(name));
         // After a crash in the middle of Put, the key is new, but its certificate still has the temporary name.
         return Pair(certificate, key) ?? Pair(certificate + Unfinished, key)
             ?? throw new CryptographicException($"{certificate} is not the certificate of {KeyFile(name)}");
@@ -130,7 +130,7 @@ public sealed class CertificateFolder(string path)
         if (!System.IO.File.Exists(certificateFile)) return null;
         try
         {
-            return X509Certificate2.CreateFromPem(System.IO.File.ReadAllText(certificateFile), key);
+            return X509Certificate2.CreateFromPem(SystemFile.ReadText(certificateFile), key);
         }
         catch (Exception mismatch) when (mismatch is ArgumentException or CryptographicException)
         {
@@ -139,7 +139,7 @@ public sealed class CertificateFolder(string path)
     }
 
     /// <summary>The authority's certificate without its key.</summary>
-    public X509Certificate2 LoadAuthority() => X509Certificate2.CreateFromPem(System.IO.File.ReadAllText(AuthorityFile));
+    public X509Certificate2 LoadAuthority() => X509Certificate2.CreateFromPem(SystemFile.ReadText(AuthorityFile));
 
     /// <summary>Writes a file that others must not read, such as a kubeconfig.</summary>
     public string WritePrivate(string name, string text)

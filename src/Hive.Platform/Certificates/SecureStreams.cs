@@ -2,7 +2,6 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 
 namespace Hive.Platform.Certificates;
 
@@ -92,7 +91,7 @@ public static class SecureStreams
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
         };
-        options.CertificateChainPolicy.CustomTrustStore.ImportFromPem(Encoding.UTF8.GetString(authorities));
+        options.CertificateChainPolicy.CustomTrustStore.ImportFromPem(UserText.Decode(authorities).Text);
         return options;
     }
 

@@ -4,6 +4,7 @@ using Hive.Client.Kubernetes;
 using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Objects.Yaml;
 using Hive.Terminal;
 
 namespace Hive.Commands;

@@ -8,6 +8,7 @@ using Hive.Client.Kubernetes;
 using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Objects.Yaml;
 using Hive.Platform;
 using Hive.Terminal;
 

@@ -38,16 +38,5 @@ internal sealed class PrintableWriter(TextWriter inner, bool keepsReturns) : Tex
 
     public override void Flush() => inner.Flush();
 
-    private string Escaped(ReadOnlySpan<char> text)
-    {
-        var printable = new StringBuilder(text.Length);
-        for (int at = 0; at < text.Length; at++)
-        {
-            char letter = text[at];
-            bool isLayout = letter is '\n' or '\t' || (letter == '\r' && (keepsReturns || text[at..].StartsWith("\r\n")));
-            if (isLayout || !char.IsControl(letter)) printable.Append(letter);
-            else printable.Append(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}");
-        }
-        return printable.ToString();
-    }
+    private string Escaped(ReadOnlySpan<char> text) => TerminalText.Escape(text, isData: keepsReturns);
 }

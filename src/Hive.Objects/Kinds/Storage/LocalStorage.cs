@@ -26,7 +26,7 @@ public static class LocalStorage
     /// <summary>Why no pod can start with the claim now. Null if it does not wait for data.</summary>
     public static string? LackOfData(PersistentVolumeClaim claim) => claim.Metadata.Annotations.Get(AwaitingData) is { } origin
         ? $"persistentvolumeclaim \"{claim.Name}\" waits for its data{(origin.Length > 0 ? $" ({origin})" : "")}; "
-            + $"`hive volume load {claim.Name} -n {claim.Namespace} FILE` brings it"
+            + $"{ShellCommand.Cite($"hive volume load {claim.Name} -n {claim.Namespace} FILE")} brings it"
         : null;
 
     public static VolumeNodeAffinity AffinityTo(string node)

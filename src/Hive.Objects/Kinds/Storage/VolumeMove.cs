@@ -23,7 +23,7 @@ public static class VolumeMove
     /// <summary>Why no pod can start with the volume now. Null if it does not move.</summary>
     public static string? Obstacle(PersistentVolume volume) => TargetOf(volume) is { } node && volume.Spec.ClaimRef is { } claim
         ? $"persistentvolumeclaim \"{claim.Name}\" is being moved; if that was interrupted, "
-            + $"repeat `hive volume move {claim.Name} -n {claim.Namespace} --to {node}`"
+            + $"repeat {ShellCommand.Cite($"hive volume move {claim.Name} -n {claim.Namespace} --to {node}")}"
         : null;
 
     /// <summary>The volume on its new node, if its copy is verified. Otherwise the volume as it is.</summary>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Objects.Yaml;
 
 namespace Hive.Commands.Applying;
 

@@ -1,6 +1,7 @@
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Context;
+using Hive.Objects.Yaml;
 
 namespace Hive.Commands.Applying;
 

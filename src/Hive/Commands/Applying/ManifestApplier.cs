@@ -3,6 +3,7 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Objects.Yaml;
 using Hive.Timeline;
 using ResourceCatalog = Hive.Client.Kubernetes.ResourceCatalog;
 
