@@ -70,7 +70,8 @@ internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
         [.. parts.Where(part => part.Tags.Contains(BackupPart.DamageTag)).Select(part => part.Id)];
 
     /// <summary>Null without such a mark.</summary>
-    public string? Damage => DamageMarks is [var mark, ..] ? $"`restic dump {mark} {BackupPart.DamageFile}` says why" : null;
+    public string? Damage =>
+        DamageMarks is [var mark, ..] ? $"{ShellCommand.Cite($"restic dump {mark} {BackupPart.DamageFile}")} says why" : null;
 
     /// <summary>Reads the output of <c>restic snapshots --json</c>, and leaves out the snapshots of other programs.</summary>
     public static BackupCatalog Read(string json) => new([.. (JsonNode.Parse(json) as JsonArray ?? []).OfType<JsonObject>()

@@ -38,7 +38,7 @@ internal sealed record BackupChoice(ClaimEntry Entry, bool Copies = false, bool 
         if (facts.Awaited is not null && !isKnownLoss) return Waits(facts);
         if (folder.Exists || LocalStorage.IsNew(volume)) return new(ClaimEntry.Empty(claim), Copies: folder.Exists);
         return Failed(claim, $"there is no folder {folder.Name} on {LocalStorage.NodeOf(volume)}. Mount its disk, restore the claim, "
-            + $"or give it up with `hive volume load {claim.Name} -n {claim.Namespace} --empty`");
+            + $"or give it up with {ShellCommand.Cite($"hive volume load {claim.Name} -n {claim.Namespace} --empty")}");
     }
 
     /// <summary>For a claim whose drone, hook or copy has failed.</summary>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 
 namespace Hive.Backups;
@@ -18,7 +19,7 @@ internal sealed class BackupRun(
     public string? Id { get; private set; }
 
     /// <summary>The value of <see cref="BackupPart.Cluster"/>.</summary>
-    public string Owner => field ??= BackupRepository.ClusterOf(File.ReadAllText(_certificates.AuthorityFile));
+    public string Owner => field ??= BackupRepository.ClusterOf(SystemFile.ReadText(_certificates.AuthorityFile));
 
     /// <summary>Why the backup is incomplete.</summary>
     public List<string> Problems { get; } = [];
@@ -51,7 +52,7 @@ internal sealed class BackupRun(
             .Select(copy => copy.HadDataIn is { } id && !catalog.Contains(id) ? copy with { HadDataIn = null } : copy)];
         var manifest = new BackupManifest(BackupManifest.NewestLevel, now,
             JsonNode.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
-            cluster.AuditPolicyFile is { } policy ? await File.ReadAllTextAsync(policy, cancellation) : null, keys,
+            cluster.AuditPolicyFile is { } policy ? UserFile.Read(policy).Text : null, keys,
             [.. fresh, .. earlier], [.. Problems], volumes.Account.Entries);
         Id = await repository.WriteStateAsync(manifest,
             [.. tags, .. BackupPart.StateTagsOf(manifest.Volumes.Count, Problems.Count == 0, earlier.Select(copy => copy.Part))],
@@ -66,7 +67,7 @@ internal sealed class BackupRun(
             Problems.Add($"{_certificates.AuthorityKeyFile} is missing, and a new cluster needs it; copy it to one of the queens");
         }
         return BackupManifest.KeyFiles.Select(name => Path.Combine(_certificates.Path, name)).Where(File.Exists)
-            .ToDictionary(file => Path.GetFileName(file), File.ReadAllText);
+            .ToDictionary(file => Path.GetFileName(file), SystemFile.ReadText);
     }
 
     private async Task<BackupManifest?> TryReadAsync(BackupPart last, CancellationToken cancellation)

@@ -79,7 +79,7 @@ internal sealed record BackupStatus(
     public BackupStatus Stored(string id, ClaimAccount account)
     {
         string lines = string.Join('\n', account.Lines().Take(1 + ToldClaims))
-            + (account.Entries.Count > ToldClaims ? $"\n  `hive backup list {id}` shows the others" : "");
+            + (account.Entries.Count > ToldClaims ? $"\n  {ShellCommand.Cite($"hive backup list {id}")} shows the others" : "");
         return this with { Written = Tried, Account = lines.Length > 0 ? lines : null, LeftOut = account.LeftOut.Count() };
     }
 

@@ -33,8 +33,8 @@ internal sealed class Restic : IDisposable
             _program = Find() ?? throw new BackupException(Missing);
             foreach (string name in Files.Where(access.Has))
             {
-                // ssh refuses a key whose last line has no end.
-                WriteFile(name, Encoding.UTF8.GetBytes(access.TextOf(name) + "\n"));
+                // ssh refuses a key whose last line has no end, or whose lines end as on Windows.
+                WriteFile(name, Encoding.UTF8.GetBytes(UserText.Clean(access.TextOf(name)) + "\n"));
             }
         }
         catch
@@ -166,7 +166,7 @@ internal sealed class Restic : IDisposable
     private string SshError()
     {
         string log = Path.Combine(Folder, SshLog);
-        return File.Exists(log) && File.ReadLines(log).LastOrDefault() is { } line ? $"{TerminalText.Escape(line.TrimEnd('.'))}. " : "";
+        return File.Exists(log) && SystemFile.EachLine(log).LastOrDefault() is { } line ? $"{TerminalText.Line(line.TrimEnd('.'))}. " : "";
     }
 
     private ProcessStartInfo StartOf(string[] words)

@@ -44,7 +44,7 @@ internal static class SnapshotFile
     {
         try
         {
-            using FileStream from = File.OpenRead(file);
+            using FileStream from = UserFile.Open(file);
             using var progress = reporter.Progress("read");
             if (!from.CanSeek) throw new UsageException($"{file} is a pipe; write the snapshot to a file first");
             long length = from.Length;
@@ -63,7 +63,7 @@ internal static class SnapshotFile
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new UsageException($"{file} cannot be read: {failure.Message}");
+            throw new UsageException($"{file} cannot be read: {(failure as UserFileException)?.Reason ?? failure.Message}");
         }
     }
 

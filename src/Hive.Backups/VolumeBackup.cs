@@ -106,7 +106,7 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     {
         if (!pod.Metadata.Annotations.ContainsKey(hook)) return null;
         string name = $"{hook} of pod {pod.Namespace}/{pod.Name}";
-        tell($"running {name}; `hive backup cancel {pod.Namespace}` ends the wait");
+        tell($"running {name}; {ShellCommand.Cite($"hive backup cancel {pod.Namespace}")} ends the wait");
         string? problem = hook == BackupHooks.Before
             ? await _turns.RunAsync(pod.Namespace, Run, Withdrawal, cancellation)
             : await _turns.FinishAsync(pod.Namespace, Run, cancellation);

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Hive.Api.Encryption;
 using Hive.Client.Connections;
 using Hive.Objects;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 
 namespace Hive.Configuration;
@@ -102,7 +103,7 @@ internal static class ClusterCertificates
     public static void CheckAccountsKey(CertificateFolder folder)
     {
         string file = folder.KeyFile(ServiceAccounts);
-        if (File.Exists(file) && PemEncoding.TryFind(File.ReadAllText(file), out _)) return;
+        if (File.Exists(file) && PemEncoding.TryFind(SystemFile.ReadText(file), out _)) return;
         throw new UsageException($"{file} is missing or damaged: copy {ServiceAccounts}.crt and {ServiceAccounts}.key from another queen "
             + "or from a backup. If no copy is left, delete both, run `hive certs`, copy the new ones to all queens, "
             + "and restart the queens and the pods that use the API");
@@ -153,7 +154,7 @@ internal static class ClusterCertificates
     public static string[] NamesOfSettings(CertificateFolder folder)
     {
         string file = Path.Combine(folder.Path, NamesFile);
-        return File.Exists(file) ? [.. File.ReadAllLines(file).Select(SettingTable.CertificateNames.ParseEntry).OfType<string>()] : [];
+        return File.Exists(file) ? [.. SystemFile.ReadLines(file).Select(SettingTable.CertificateNames.ParseEntry).OfType<string>()] : [];
     }
 
     /// <returns>True if the administrator has a new certificate.</returns>

@@ -1,6 +1,6 @@
 using System.Net;
-using System.Text;
 using System.Text.Json;
+using Hive.Platform;
 
 namespace Hive.Configuration;
 
@@ -18,14 +18,15 @@ internal static class ClusterFileReader
         ClusterFileSyntax syntax;
         try
         {
-            string text = File.ReadAllText(file);
+            UserText read = UserFile.Read(file);
+            string text = read.Text;
             if (text.AsSpan().IsWhiteSpace()) throw new UsageException($"{file} is empty; it needs at least a name and one queen");
-            syntax = new ClusterFileSyntax(file, Encoding.UTF8.GetBytes(text));
+            syntax = new ClusterFileSyntax(file, read);
             cluster = JsonSerializer.Deserialize(text, ClusterFileJson.Default.ClusterFile)!;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException)
         {
-            throw new UsageException($"cannot read the cluster file {file}: {failure.Message}");
+            throw new UsageException($"cannot read the cluster file {file}: {(failure as UserFileException)?.Reason ?? failure.Message}");
         }
         var names = new HostNames(lookUp ?? HostNames.OfMachine);
         cluster = names.Resolve(cluster with

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -21,11 +22,11 @@ internal sealed partial class ClusterFileSyntax
     /// <summary>The line of each key and each string. Of those that appear twice, the last one.</summary>
     private readonly Dictionary<string, int> _lines = new(StringComparer.Ordinal);
 
-    /// <exception cref="UsageException">The text has a mistake that no release has accepted.</exception>
-    public ClusterFileSyntax(string file, byte[] text)
+    /// <exception cref="UsageException">The text has a mistake that cannot be passed over.</exception>
+    public ClusterFileSyntax(string file, UserText text)
     {
-        (_file, _text) = (file, text);
-        var reader = new Utf8JsonReader(text, Lenient);
+        (_file, _text) = (file, Encoding.UTF8.GetBytes(text.Text));
+        var reader = new Utf8JsonReader(_text, Lenient);
         try
         {
             reader.Read();
@@ -35,6 +36,11 @@ internal sealed partial class ClusterFileSyntax
         catch (JsonException wrong)
         {
             throw new UsageException(At((int)(wrong.LineNumber ?? 0) + 1, "this is not JSON: " + wrong.Message.Split(" LineNumber:")[0]));
+        }
+        if (_lines.Keys.FirstOrDefault(value => text.Spoils(value)) is { } spoiled)
+        {
+            throw new UsageException(At(_lines[spoiled],
+                $"{UserText.WrongEncoding}. If an earlier release has made a folder \"{spoiled}\", rename that too"));
         }
     }
 
@@ -106,7 +112,8 @@ internal sealed partial class ClusterFileSyntax
         string[] keys = [.. type.Properties.Where(IsKey).Select(property => property.Name)];
         if (type.Type == typeof(ClusterFile) && SettingTable.Find(key) is not null)
         {
-            return $"\"{key}\" is a setting of the running cluster; remove it here, and use `hive config set {key} VALUE`";
+            return $"\"{key}\" is a setting of the running cluster; remove it here, "
+                + $"and use {ShellCommand.Cite($"hive config set {key} VALUE")}";
         }
         string? nearest = keys.FirstOrDefault(known => key.Length > 0 && known.StartsWith(key, StringComparison.OrdinalIgnoreCase))
             ?? Spelling.Nearest(key, keys);

@@ -62,7 +62,8 @@ internal sealed class HostNames(Func<string, IPAddress[]> lookUp)
             .ThenBy(one => one.AddressFamily).ThenBy(one => one.ToString(), StringComparer.Ordinal).FirstOrDefault();
         if (found is null)
         {
-            Problem ??= $"this machine finds no address for the name in \"{address}\"; check it with `getent hosts {name}`";
+            Problem ??= $"this machine finds no address for the name in \"{address}\"; "
+                + $"check it with {ShellCommand.Cite($"getent hosts {name}")}";
             return address;
         }
         _addresses[name] = found;

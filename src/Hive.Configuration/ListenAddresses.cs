@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Hive.Platform;
 
 namespace Hive.Configuration;
 
@@ -89,7 +90,7 @@ internal static class ListenAddresses
         return problem switch
         {
             SocketError.AddressAlreadyInUse => cannot
-                + $"another program uses the port. `ss -ltnp sport = :{endpoint.Port}` shows which one"
+                + $"another program uses the port. {ShellCommand.Cite($"ss -ltnp sport = :{endpoint.Port}")} shows which one"
                 + WhereKernelMayTakeIt(endpoint.Port, source),
             SocketError.AddressNotAvailable => cannot + "this machine does not have that address. `ip address` shows its addresses. "
                 + $"If the address has changed, correct it in {source} and start again",
@@ -108,7 +109,7 @@ internal static class ListenAddresses
 
     private static (int First, int Last) KernelRange()
     {
-        string[] range = File.Exists(PortsOfTheKernel) ? File.ReadAllText(PortsOfTheKernel)
+        string[] range = File.Exists(PortsOfTheKernel) ? SystemFile.ReadText(PortsOfTheKernel)
             .Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) : [];
         return range.Length == 2
             ? (int.Parse(range[0], CultureInfo.InvariantCulture), int.Parse(range[1], CultureInfo.InvariantCulture))

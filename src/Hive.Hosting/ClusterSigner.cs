@@ -4,6 +4,7 @@ using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Api.Queens;
 using Hive.Configuration;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 
 namespace Hive.Hosting;
@@ -17,7 +18,7 @@ internal sealed class ClusterSigner(ClusterFile cluster, CertificateFolder folde
     private static readonly StatusError NoKey =
         StatusErrors.Unavailable("this queen does not have the key of the certificate authority; ask another queen");
 
-    public string AuthorityPem { get; } = File.ReadAllText(folder.AuthorityFile);
+    public string AuthorityPem { get; } = SystemFile.ReadText(folder.AuthorityFile);
 
     /// <summary>Everything that a machine needs to become a queen.</summary>
     /// <param name="current">The current cluster file.</param>
@@ -31,9 +32,9 @@ internal sealed class ClusterSigner(ClusterFile cluster, CertificateFolder folde
                 Drones = [],
                 Audit = current.Audit || current.AuditPolicy is not null,
                 AuditPolicy = null,
-            }).ToJson(), AuthorityPem, File.ReadAllText(folder.AuthorityKeyFile),
-            File.ReadAllText(folder.CertificateFile(ClusterCertificates.ServiceAccounts)),
-            File.ReadAllText(folder.KeyFile(ClusterCertificates.ServiceAccounts)),
+            }).ToJson(), AuthorityPem, SystemFile.ReadText(folder.AuthorityKeyFile),
+            SystemFile.ReadText(folder.CertificateFile(ClusterCertificates.ServiceAccounts)),
+            SystemFile.ReadText(folder.KeyFile(ClusterCertificates.ServiceAccounts)),
             ClusterCertificates.KeyFileOf(folder).Load().ToText());
     }
 

@@ -17,7 +17,7 @@ internal sealed class KnownQueens
     public KnownQueens(ClusterFile cluster, string dataFolder, ILogger log)
     {
         (_file, _log) = (Path.Combine(dataFolder, "queens"), log);
-        string[] seen = File.Exists(_file) ? File.ReadAllLines(_file) : [];
+        string[] seen = File.Exists(_file) ? SystemFile.ReadLines(_file) : [];
         Addresses = new QueenAddresses(cluster.Queens.Select(queen => new Uri("https://" + queen.Api))
             .Concat(seen.Select(line => Uri.TryCreate(line, UriKind.Absolute, out Uri? read) ? read : null).OfType<Uri>()));
     }

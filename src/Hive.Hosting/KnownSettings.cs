@@ -22,7 +22,7 @@ internal sealed class KnownSettings
         (_file, _log) = (Path.Combine(dataFolder, "settings.json"), log);
         try
         {
-            if (File.Exists(_file)) Take(File.ReadAllBytes(_file));
+            if (File.Exists(_file)) Take(SystemFile.ReadBytes(_file));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

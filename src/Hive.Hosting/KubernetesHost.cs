@@ -103,16 +103,16 @@ internal sealed class KubernetesHost(
         _ownApi?.Dispose();
     }
 
-    private static AuditPolicy LoadPolicy(string file)
+    internal static AuditPolicy LoadPolicy(string file)
     {
         try
         {
-            return AuditPolicy.Parse(File.ReadAllText(file), out string problem)
+            return AuditPolicy.Parse(UserFile.Read(file), out string problem)
                 ?? throw new UsageException($"the audit policy {file} cannot be used: {problem}");
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        catch (UserFileException unreadable)
         {
-            throw new UsageException($"the audit policy cannot be read: {unreadable.Message}");
+            throw new UsageException($"the audit policy {file} cannot be read: {unreadable.Reason}");
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class KubernetesHost(
     {
         ApiLimits limits = MemoryBudget.OfProcess().Fit(new ApiLimits());
         ECDsa accounts = ECDsa.Create();
-        accounts.ImportFromPem(File.ReadAllText(certificates.KeyFile(ClusterCertificates.ServiceAccounts)));
+        accounts.ImportFromPem(SystemFile.ReadText(certificates.KeyFile(ClusterCertificates.ServiceAccounts)));
         var signer = new ClusterSigner(cluster, certificates, TimeProvider.System);
         return new ApiServerOptions
         {

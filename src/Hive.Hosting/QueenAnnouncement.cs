@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Hive.Api.Storage;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Queen;
 using Hive.Store;
@@ -63,7 +64,7 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
 
     private async Task LeaveAuthorityAsync(CancellationToken cancellation)
     {
-        byte[] pem = await File.ReadAllBytesAsync(certificates.AuthorityFile, cancellation);
+        byte[] pem = SystemFile.ReadBytes(certificates.AuthorityFile);
         byte[] key = Encoding.UTF8.GetBytes(HiveKeys.ClusterCa);
         if (queen.Store.Snapshot().Get(key) is { } present && present.Value.Span.SequenceEqual(pem)) return;
         var put = new PutOperation(key, pem);

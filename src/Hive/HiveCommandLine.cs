@@ -98,15 +98,14 @@ internal static class HiveCommandLine
         if (parsed.Action is not HelpAction && parsed.Errors.Count == 0 && FindUnknownOption(parsed, words) is { } unknown)
         {
             await Console.Error.WriteLineAsync(
-                $"hive: unknown option \"{unknown}\". `hive help {CommandPath(parsed)}` lists all options. Put arguments that begin with a dash after --");
+                $"hive: unknown option \"{unknown}\". {HelpFor(parsed)} lists all options. Put arguments that begin with a dash after --");
             return CommandContext.Misused;
         }
         if (parsed.Action is ParseErrorAction misuse)
         {
             misuse.ShowHelp = false;
             await parsed.InvokeAsync();
-            await Console.Error.WriteLineAsync(
-                $"`hive help{(CommandPath(parsed) is { Length: > 0 } path ? " " + path : "")}` shows how it is used.");
+            await Console.Error.WriteLineAsync($"{HelpFor(parsed)} shows how it is used.");
             return CommandContext.Misused;
         }
         if (parsed.Action is not HelpAction && SystemLibraries.FindMissing(CommandPath(parsed)) is { } missing)
@@ -119,6 +118,9 @@ internal static class HiveCommandLine
             ProcessTerminationTimeout = Lifetime.Supervised ? null : TimeSpan.FromSeconds(60),
         });
     }
+
+    private static string HelpFor(ParseResult parsed) =>
+        ShellCommand.Cite($"hive help {ShellCommand.OfArguments(CommandPath(parsed).Split(' ', StringSplitOptions.RemoveEmptyEntries))}");
 
     /// <summary>
     /// Finds a misspelt option among the arguments. Otherwise the command would look for an object

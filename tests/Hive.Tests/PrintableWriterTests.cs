@@ -9,11 +9,14 @@ public sealed class PrintableWriterTests
 {
     [Theory]
     [InlineData("a\u001b[2Jb", false, @"a\u001b[2Jb")]
+    [InlineData("a\u202eb\u2028", false, @"a\u202eb\u2028")]
+    [InlineData("a\u202eb", true, "a\u202eb", @"a\u202eb")]
     [InlineData("a\u009b2J\a\u007f", true, @"a\u009b2J\u0007\u007f")]
     [InlineData("safe\rforged", false, @"safe\u000dforged")]
-    [InlineData("a\rb", true, "a\rb")]
-    [InlineData("ü\t日本\r\nend\n", false, "ü\t日本\r\nend\n")]
-    public async Task Control_characters_are_escaped_by_every_way_of_writing(string text, bool isRedirected, string shown)
+    [InlineData("a\rb", true, "a\rb", @"a\u000db")]
+    [InlineData("ü\t日本\r\nend\n", false, "ü\t日本\r\nend\n", "ü\t日本\\nend")]
+    public async Task Control_characters_are_escaped_by_every_way_of_writing(
+        string text, bool isRedirected, string shown, string? line = null)
     {
         using var inner = new StringWriter();
         await using var writer = new PrintableWriter(inner, isRedirected);
@@ -23,7 +26,7 @@ public sealed class PrintableWriterTests
         await writer.WriteLineAsync(text);
         writer.Write(text.ToCharArray());
 
-        Assert.Equal($"{shown}{shown}\n{shown}\n{shown}", inner.ToString());
+        Assert.Equal($"{shown}{line ?? shown}\n{line ?? shown}\n{shown}", inner.ToString());
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class ExtensionClient : IDisposable
         if (!service.Spec.CaBundle.IsEmpty)
         {
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.ImportFromPem(service.Spec.CaBundle.ToString());
+            policy.CustomTrustStore.ImportFromPem(UserText.Decode(service.Spec.CaBundle.Span).Text);
         }
         options.CertificateChainPolicy = policy;
         return options;

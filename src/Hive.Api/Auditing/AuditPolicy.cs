@@ -94,7 +94,10 @@ public sealed record AuditPolicy
     /// Reads a policy from YAML or JSON. Null if it is invalid; <paramref name="problem"/> then
     /// describes the error and its place.
     /// </summary>
-    public static AuditPolicy? Parse(string text, out string problem)
+    public static AuditPolicy? Parse(string text, out string problem) => Parse(new UserText(text, IsExact: true), out problem);
+
+    /// <inheritdoc cref="Parse(string, out string)"/>
+    public static AuditPolicy? Parse(UserText text, out string problem)
     {
         YamlDocuments read = YamlReader.Read(text, new YamlBounds(10_000, ObjectLimits.Depth, 1 << 20), most: 1, lettersAreText: true);
         problem = read.Error is { } wrong ? $"line {wrong.Line}: {wrong.Message}" : "";

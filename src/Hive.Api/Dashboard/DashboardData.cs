@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
 using Hive.Api.Storage;
-using Hive.Objects.Yaml;
 using Hive.Queen;
 using Hive.Store;
 
@@ -60,20 +59,6 @@ internal sealed class DashboardData(IQueen queen, ApiLimits limits) : IEndpoint
     {
         Outcome<byte[]> body = await request.ReadBodyAsync();
         if (!body.TryGet(out byte[]? bytes, out StatusError? error)) return error;
-        if (YamlText.Decode(bytes) is not { } text) return StatusErrors.BadRequest("the text is neither UTF-8 nor UTF-16");
-        YamlDocuments read = YamlReader.Read(text, new YamlBounds(limits.YamlNodes, Objects.ObjectLimits.Depth, limits.BodyBytes));
-        if (read.Error is { } wrong) return StatusErrors.BadRequest($"line {wrong.Line}, column {wrong.Column}: {wrong.Message}");
-        var items = new JsonArray();
-        foreach (JsonNode? document in read.Documents)
-        {
-            if (document is null) continue;
-            if (document is not JsonObject { } manifest || manifest["apiVersion"] is null || manifest["kind"] is null
-                || (manifest["metadata"] as JsonObject)?["name"] is null)
-            {
-                return StatusErrors.BadRequest($"document {items.Count + 1}: a manifest needs apiVersion, kind and metadata.name");
-            }
-            items.Add(manifest.DeepClone());
-        }
-        return items.Count > 0 ? new JsonObject { ["items"] = items } : StatusErrors.BadRequest("the text contains no manifest");
+        return PastedManifests.Read(bytes, limits);
     }
 }

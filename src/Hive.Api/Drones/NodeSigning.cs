@@ -30,7 +30,8 @@ public sealed class NodeSigning(IQueen queen, ApiServerOptions options, Sessions
         if (present is not null)
         {
             return StatusErrors.Conflict("nodes", "", body.Node!,
-                $"a drone with this name is running in the cluster: choose another name, or stop that drone and run `hive node remove {body.Node}`");
+                "a drone with this name is running in the cluster: choose another name, "
+                + $"or stop that drone and run {ShellCommand.Cite($"hive node remove {body.Node}")}");
         }
         return Sign(request, body.Node!, body.Csr, await removed.MarkAsync(body.Node!, request.Cancellation));
     }

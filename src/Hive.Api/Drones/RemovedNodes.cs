@@ -75,7 +75,8 @@ public sealed class RemovedNodes(ObjectStorage storage, StoreClient store, TimeP
         if (byTime ? CertificateLife.IssuedAt(certificate).ToUnixTimeSeconds() > removal.Seconds : mark == removal.Mark) return null;
         var removed = DateTimeOffset.FromUnixTimeSeconds(removal.Seconds);
         string future = byTime && removed > time.GetUtcNow()
-            ? $". That time is in the future: before `hive certs` can help, correct the clocks and run `hive node remove {node}` again"
+            ? ". That time is in the future: before `hive certs` can help, "
+                + $"correct the clocks and run {ShellCommand.Cite($"hive node remove {node}")} again"
             : "";
         return StatusErrors.Unauthorized with
         {

@@ -66,7 +66,7 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
                     return await RefuseAsync(known, NameClaims.Dispute(known.Value, live, request, now), now, cancellation);
                 case ClaimVerdict.Waits when live is null:
                     return Conflict(node, $"the drone at {NodeDispute.HolderOf(known.Value)} has announced that it comes back; "
-                        + $"if the node has moved, run `hive node keep {node} {request.Address}`");
+                        + $"if the node has moved, run {ShellCommand.Cite($"hive node keep {node} {request.Address}")}");
                 case ClaimVerdict.Waits:
                     SessionRecord? noted = NameClaims.WithClaim(live, request);
                     if (noted is not null) await PutAsync(node, noted, present!.Value.At, cancellation);

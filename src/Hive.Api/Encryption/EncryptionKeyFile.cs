@@ -19,7 +19,7 @@ public sealed class EncryptionKeyFile(string path)
     public EncryptionKeys Load()
     {
         if (!File.Exists(Path)) return EncryptionKeys.None;
-        EncryptionKeys keys = EncryptionKeys.Parse(File.ReadAllText(Path), out string? problem);
+        EncryptionKeys keys = EncryptionKeys.Parse(SystemFile.ReadText(Path), out string? problem);
         return problem is null ? keys : throw new InvalidDataException($"{Path}: {problem}");
     }
 

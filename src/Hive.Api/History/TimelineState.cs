@@ -25,7 +25,7 @@ internal sealed record TimelineState(
         if (!File.Exists(path)) return null;
         try
         {
-            using var document = JsonDocument.Parse(File.ReadAllBytes(path));
+            using var document = JsonDocument.Parse(SystemFile.ReadBytes(path));
             if (document.RootElement.GetProperty("format").GetInt32() > RecordCodec.Version) throw new UnknownFormatException(path);
             return document.Deserialize(TimelineJson.Default.TimelineState);
         }

@@ -59,7 +59,8 @@ internal sealed class UndoEndpoint(
         HiveObject? then = old.Find(past.Store.Snapshot(), kind, name.Namespace, name.Name)?.Value;
         if (then is null || past.Keys?.Unknown.Count > 0)
         {
-            return StatusErrors.Expired($"no version of {name} at revision {revision} is kept; `hive history {name}` lists the kept ones");
+            return StatusErrors.Expired($"no version of {name} at revision {revision} is kept; "
+                + $"{ShellCommand.Cite($"hive history {Undo.WordsOf(name)}")} lists the kept ones");
         }
         HiveObject? present = storage.Find(now, kind, name.Namespace, name.Name)?.Value;
         if (present?.Metadata.DeletionTimestamp is not null) return Refusal($"{name} is still being deleted; try again later");

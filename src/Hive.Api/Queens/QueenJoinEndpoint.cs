@@ -65,10 +65,11 @@ internal sealed class QueenJoinEndpoint(
             bool isNamed = member.Name.Length > 0 && member.Name == wanted.Name;
             if (member.ClientUrls.IsDefaultOrEmpty || !(isNamed || member.PeerUrls.Contains("https://" + wanted.Peer))) continue;
             return $"{member.Name} at {string.Join(',', member.PeerUrls)} is already a queen: "
-                + $"choose another name with --name, or run `hive member remove {member.Name}` first";
+                + $"choose another name with --name, or run {ShellCommand.Cite($"hive member remove {member.Name}")} first";
         }
         return wanted.Drone is { Length: > 0 } drone && storage.Find<Node>(at, "", drone) is { } node && !NodeNames.IsVacant(node.Value)
-            ? $"the node {drone} already exists: choose another name with --drone, or run `hive node remove {drone}` first"
+            ? $"the node {drone} already exists: choose another name with --drone, "
+                + $"or run {ShellCommand.Cite($"hive node remove {drone}")} first"
             : null;
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Hive.Configuration;
 using Hive.Journal;
+using Hive.Platform;
 
 namespace Hive.Backups.Archives;
 
@@ -59,7 +60,7 @@ internal sealed class ArchiveChain
         string file = Path.Combine(folder, StartName);
         try
         {
-            ChainStart? start = JsonSerializer.Deserialize(File.ReadAllBytes(file), ChainStartJson.Default.ChainStart);
+            ChainStart? start = JsonSerializer.Deserialize(SystemFile.ReadBytes(file), ChainStartJson.Default.ChainStart);
             return new ArchiveChain(folder, start ?? throw new UsageException($"{file} is empty"));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException)

@@ -67,7 +67,8 @@ internal sealed class ClaimReplacement(KubernetesClient client, ChosenBackup bac
         (string space, string name) = (claim.Namespace, claim.Name);
         await _objects.UntilAsync(
             async () => await _objects.VolumeOfAsync(await _objects.GetAsync<PersistentVolumeClaim>(space, name)) is not null,
-            VolumeObjects.Patience, $"the claim {name} is not bound yet; `hive describe pvc {name} -n {space}` says why");
+            VolumeObjects.Patience, $"the claim {name} is not bound yet; "
+                + $"{ShellCommand.Cite($"hive describe pvc {name} -n {space}")} says why");
         backup.Reporter.Say($"{space}/{name}: restored on {LocalStorage.NodeOf(volume)}");
     }
 

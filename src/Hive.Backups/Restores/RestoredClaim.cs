@@ -91,7 +91,8 @@ internal sealed record RestoredClaim(
         if (copy.HadDataIn is { } former)
         {
             return new(Unbound(saved, NoCopy), ClaimEntry.Failed(claim, "its volume had become empty; "
-                + $"`hive backup restore claim {claim.Name} -n {claim.Namespace} --backup {former}` loads its last data"));
+                + $"{ShellCommand.Cite($"hive backup restore claim {claim.Name} -n {claim.Namespace} --backup {former}")} "
+                + "loads its last data"));
         }
         string remark = isEarlier ? $"the backup has only an earlier copy, of {BackupTime.Text(copy.Time)}" : "";
         if (!isEarlier || CanStandIn(saved, copy))
@@ -99,7 +100,8 @@ internal sealed record RestoredClaim(
             return new(Unbound(saved, OriginOf(backupId)), Loaded(claim, copy) with { Reason = remark }, Copy: copy);
         }
         return new(Unbound(saved, NoCopy), ClaimEntry.Failed(claim,
-            $"{remark}; `hive backup restore claim {claim.Name} -n {claim.Namespace} --backup {backupId}` loads that"));
+            $"{remark}; "
+            + $"{ShellCommand.Cite($"hive backup restore claim {claim.Name} -n {claim.Namespace} --backup {backupId}")} loads that"));
     }
 
     /// <summary>False if an earlier copy is empty, may be that of a former claim, or is not what the claim was waiting for.</summary>

@@ -3,6 +3,7 @@ using Hive.Api.Admission;
 using Hive.Api.Authentication;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Transfer;
 
@@ -27,9 +28,9 @@ internal static class RestoredKeys
         if (lacksKey) reporter.Warn($"{keyFile} was missing, so all earlier tokens of service accounts are invalid");
 
         using var key = ECDsa.Create();
-        key.ImportFromPem(File.ReadAllText(keyFile));
+        key.ImportFromPem(SystemFile.ReadText(keyFile));
         var tokens = ServiceAccountTokens.OfCluster(key);
-        string authority = File.ReadAllText(folder.AuthorityFile);
+        string authority = SystemFile.ReadText(folder.AuthorityFile);
         var issuer = new TokenSecrets(tokens, authority);
         SavedState saved = state.Present;
         foreach (Secret secret in saved.All<Secret>())

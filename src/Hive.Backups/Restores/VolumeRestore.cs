@@ -35,7 +35,8 @@ internal sealed class VolumeRestore(KubernetesClient client, ChosenBackup backup
         foreach (ClaimEntry entry in claims.Where(LacksCopy).Select(claim => claim.Entry))
         {
             backup.Reporter.Warn($"the backup has no data of {entry.Subject}, so its pods wait. "
-                + $"`hive volume load {entry.Claim} -n {entry.Namespace} --empty` starts them with what its volume has");
+                + $"{ShellCommand.Cite($"hive volume load {entry.Claim} -n {entry.Namespace} --empty")} "
+                + "starts them with what its volume has");
         }
         if (awaited is not null) throw new BackupException($"the time is up for {awaited}. Run this command again to go on");
         int failures = _tried.Values.Count(failure => failure is not null);

@@ -18,7 +18,7 @@ public static class ClientHandlers
 
     internal static QueenHandler CreateWith(ClientCredentials credentials, TimeSpan connectTimeout)
     {
-        CertificateTrust? trust = credentials.Authority is { } authority ? new CertificateTrust(authority) : null;
+        CertificateTrust? trust = credentials.Authority is { } authority ? new([.. credentials.Bundle.Union([authority])]) : null;
         HttpMessageHandler Connections() => new JointFailureHandler(CreateSockets(credentials.Certificate, trust, connectTimeout));
         return new QueenHandler(credentials.Certificate is { } own ? new RenewedCertificateHandler(own, Connections) : Connections(),
             () => CreateSockets(credentials.Certificate, trust, connectTimeout));

@@ -1,6 +1,8 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 
 namespace Hive.Client.Connections;
@@ -59,11 +61,12 @@ public sealed record ClientProfile
         ClientProfile? profile;
         try
         {
-            profile = JsonSerializer.Deserialize(File.ReadAllText(file), ClientProfileJson.Default.ClientProfile);
+            profile = JsonSerializer.Deserialize(UserFile.ReadText(file), ClientProfileJson.Default.ClientProfile);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException)
         {
-            throw new ClientProfileException($"cannot read the client profile {file}: {failure.Message}", failure);
+            string reason = (failure as UserFileException)?.Reason ?? failure.Message;
+            throw new ClientProfileException($"cannot read the client profile {file}: {reason}", failure);
         }
         if (profile is null || profile.Queens.Count + profile.Etcd.Count == 0)
         {
@@ -85,6 +88,25 @@ public sealed record ClientProfile
     /// <summary>The authority as PEM text. Null if the profile has none.</summary>
     public string? ReadAuthority() => AuthorityPem ?? Read(AuthorityFile);
 
+    /// <summary>The cluster's own authority. Of a bundle, it is the one that signed the client certificate, or else the first.</summary>
+    public string? ReadOwnAuthority()
+    {
+        if (ReadBundle() is not { Count: > 1 } bundle || ReadCertificate() is not { } pem) return ReadAuthority();
+        using var own = X509Certificate2.CreateFromPem(pem);
+        bool HasSigned(X509Certificate2 authority) => new CertificateTrust(authority).Problem(own, CertificatePurpose.Client) is null;
+        return (bundle.FirstOrDefault(HasSigned) ?? bundle[0]).ExportCertificatePem();
+    }
+
+    /// <summary>The token without the white space around it. Null if the profile has none.</summary>
+    /// <exception cref="ClientProfileException">No header can carry the token.</exception>
+    public string? ReadToken()
+    {
+        string? token = Token is null ? null : UserText.Clean(Token).Trim();
+        return token.AsSpan().ContainsAnyExceptInRange(' ', '~')
+            ? throw new ClientProfileException("the token has a line break or a letter outside ASCII; copy it again, as one line", null)
+            : token;
+    }
+
     /// <summary>The client certificate as PEM text. Null if the profile has none.</summary>
     public string? ReadCertificate() => CertificatePem ?? Read(CertificateFile);
 
@@ -101,16 +123,23 @@ public sealed record ClientProfile
             X509Certificate2? own = ReadCertificate() is { } certificate && ReadKey() is { } key
                 ? X509Certificate2.CreateFromPem(certificate, key)
                 : null;
-            return new ClientCredentials(authority, own is null ? null : new OwnCertificate(own), Token);
+            return new ClientCredentials(authority, own is null ? null : new OwnCertificate(own), ReadToken()) { Bundle = ReadBundle() };
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException
-            or System.Security.Cryptography.CryptographicException)
+            or ArgumentException or CryptographicException)
         {
             throw new ClientProfileException($"cannot load the certificates of the client profile: {failure.Message}", failure);
         }
     }
 
-    private static string? Read(string? file) => file is null ? null : File.ReadAllText(file);
+    private X509Certificate2Collection ReadBundle()
+    {
+        var bundle = new X509Certificate2Collection();
+        bundle.ImportFromPem(ReadAuthority());
+        return bundle;
+    }
+
+    private static string? Read(string? file) => file is null ? null : UserFile.ReadPem(file);
 
     private static string? Absolute(string folder, string? file) => file is null ? null : Path.Combine(folder, file);
 }
@@ -120,7 +149,11 @@ public sealed class ClientProfileException(string message, Exception? inner) : E
 
 /// <summary>The identity of a client, and whom it trusts.</summary>
 /// <param name="Authority">The cluster's authority. Null: use the machine's trusted authorities.</param>
-public sealed record ClientCredentials(X509Certificate2? Authority, OwnCertificate? Certificate, string? Token = null);
+public sealed record ClientCredentials(X509Certificate2? Authority, OwnCertificate? Certificate, string? Token = null)
+{
+    /// <summary>Authorities that are trusted beside <see cref="Authority"/>, because they stand in the same file.</summary>
+    public X509Certificate2Collection Bundle { get; init; } = [];
+}
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

@@ -9,7 +9,7 @@ internal static class DisputedNodeRule
         {
             if (NodeDispute.Of(node) is not { } dispute) continue;
             string remedy = "Stop Hive on the copy, or let it join with another name. "
-                + $"If the refused machine is the right one: hive node keep {node.Name} ADDRESS";
+                + $"If the refused machine is the right one: {ShellCommand.Of($"hive node keep {node.Name} ADDRESS")}";
             yield return new Trouble(cluster.NameOf(node), $"claimed twice for {Words.Span(cluster.Age(dispute.LastTransitionTime))}",
                 new Finding("node-disputed", Words.Quote(dispute.Message), remedy));
         }

@@ -22,10 +22,10 @@ internal static class FinalizerRule
     public static Finding Held(ClusterView cluster, HiveObject value)
     {
         ObjectName name = cluster.NameOf(value);
-        string place = name.Namespace.Length > 0 ? $"-n {name.Namespace} " : "";
+        const string Patch = """{"metadata":{"finalizers":null}}""";
         return new Finding("finalizer", $"{name} waits for its finalizer {Words.List(value.Metadata.Finalizers)}",
             "Start the controller that owns the finalizer. If it is gone for good, skip its clean-up: "
-            + $"kubectl patch {place}{name} --type merge -p '{{\"metadata\":{{\"finalizers\":null}}}}'")
+            + ShellCommand.Of($"kubectl patch {Undo.WordsOf(name)} --type merge -p {Patch}"))
         {
             Key = value.Name,
             Would = "wait for a finalizer",

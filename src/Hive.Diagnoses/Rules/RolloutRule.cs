@@ -14,7 +14,8 @@ internal static class RolloutRule
             Finding? finding = null;
             if (deployment.Spec.Paused && updated < wanted && space.Cluster.HasLasted(progress.LastTransitionTime, DiagnosisLimits.Grace))
             {
-                finding = new Finding("paused", "the rollout is paused", $"Resume it: kubectl rollout resume -n {space.Name} {name}")
+                finding = new Finding("paused", "the rollout is paused",
+                    $"Resume it: {ShellCommand.Of($"kubectl rollout resume -n {space.Name} {name}")}")
                 {
                     Would = "not roll out, because it is paused",
                 };
@@ -22,7 +23,7 @@ internal static class RolloutRule
             else if (progress.Reason == "ProgressDeadlineExceeded")
             {
                 finding = new Finding("unknown", "the rollout has passed its deadline, and Hive does not know why",
-                    $"Look at it: hive describe -n {space.Name} {name}");
+                    $"Look at it: {ShellCommand.Of($"hive describe -n {space.Name} {name}")}");
             }
             if (finding is null) continue;
             yield return new Trouble(name, $"rollout stands still; {updated} of {wanted} pods are new", finding)

@@ -23,7 +23,10 @@ public static class ManifestReader
     private static readonly YamlBounds Bounds = new(Nodes: 100_000, ObjectLimits.Depth, Characters: 1 << 20);
 
     /// <param name="node">Added to the pods' names, because several nodes may have the same file.</param>
-    public static ManifestResult Read(string text, string node)
+    public static ManifestResult Read(string text, string node) => Read(new UserText(text, IsExact: true), node);
+
+    /// <inheritdoc cref="Read(string, string)"/>
+    public static ManifestResult Read(UserText text, string node)
     {
         YamlDocuments read = YamlReader.Read(text, Bounds, lettersAreText: true);
         if (read.Error is { } wrong) return new ManifestResult([], $"line {wrong.Line}, column {wrong.Column}: {wrong.Message}");

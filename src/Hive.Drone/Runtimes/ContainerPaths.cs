@@ -1,3 +1,5 @@
+using Hive.Platform;
+
 namespace Hive.Drone.Runtimes;
 
 /// <summary>Where a runtime keeps a container's files on this machine. Each is empty if it is not known.</summary>
@@ -9,7 +11,7 @@ public sealed record ContainerPaths(string Log, string Layer)
     public static string LayerOf(string runtimeId)
     {
         const string Upper = "upperdir=";
-        return File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(' '))
+        return SystemFile.EachLine("/proc/self/mountinfo").Select(line => line.Split(' '))
             .Where(fields => fields[4].Split('/').Contains(runtimeId) && fields[^3] == "overlay")
             .SelectMany(fields => fields[^1].Split(','))
             .FirstOrDefault(option => option.StartsWith(Upper + "/", StringComparison.Ordinal))?[Upper.Length..]

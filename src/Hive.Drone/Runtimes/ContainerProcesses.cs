@@ -67,7 +67,7 @@ internal static class ContainerProcesses
     {
         try
         {
-            return File.ReadAllText(Path.Combine(folder, file));
+            return SystemFile.ReadText(Path.Combine(folder, file));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

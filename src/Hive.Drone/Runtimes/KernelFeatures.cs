@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Platform;
 
 namespace Hive.Drone.Runtimes;
 
@@ -38,5 +39,5 @@ internal static class KernelFeatures
         && Read("/proc/self/status").Split("CapEff:") is [_, var rest]
         && (ulong.Parse(rest.Split('\n')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture) & (1UL << SysResourceCapability)) != 0;
 
-    private static string Read(string file) => File.Exists(file) ? File.ReadAllText(file).Trim() : "";
+    private static string Read(string file) => File.Exists(file) ? SystemFile.ReadText(file).Trim() : "";
 }

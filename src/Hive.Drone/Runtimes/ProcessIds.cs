@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Platform;
 
 namespace Hive.Drone.Runtimes;
 
@@ -109,7 +110,7 @@ internal sealed class ProcessIds(string root, string proc)
     {
         try
         {
-            return File.Exists(file) ? File.ReadAllText(file) : "";
+            return File.Exists(file) ? SystemFile.ReadText(file) : "";
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Hive.Platform;
 
 namespace Hive.Drone.Runtimes;
 
@@ -14,7 +15,7 @@ internal static class TerminationMessage
         if (path is null) return "";
         try
         {
-            using FileStream file = File.OpenRead(path);
+            using FileStream file = SystemFile.Open(path);
             byte[] bytes = new byte[DroneLimits.TerminationMessageBytes];
             if (file.Length > bytes.Length) file.Seek(-bytes.Length, SeekOrigin.End);
             int read = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);

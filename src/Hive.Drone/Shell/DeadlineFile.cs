@@ -28,7 +28,7 @@ internal sealed class DeadlineFile(string path, string bootId, ILogger log)
     public HostTime? Read()
     {
         if (!File.Exists(path)) return null;
-        string[] words = File.ReadAllText(path).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        string[] words = SystemFile.ReadText(path).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
         return words.Length == 3 && words[2] == bootId
             && long.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out long ticks) ? new HostTime(ticks) : null;
     }

@@ -296,7 +296,7 @@ public sealed class DroneDaemon : IAsyncDisposable
     {
         string path = Path.Combine(directory, "identity");
         if (!File.Exists(path)) WholeFiles.Write(path, Guid.NewGuid().ToString("n"), WholeFiles.Public);
-        return File.ReadAllText(path).Trim();
+        return SystemFile.ReadText(path).Trim();
     }
 
     private static DroneJournal OpenJournal(DroneOptions options, string machineBoot)

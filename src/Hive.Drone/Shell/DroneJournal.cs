@@ -50,7 +50,7 @@ public sealed class DroneJournal : IDisposable
     {
         Directory.CreateDirectory(directory);
         string path = Path.Combine(directory, "drone.journal");
-        byte[] bytes = File.Exists(path) ? File.ReadAllBytes(path) : [];
+        byte[] bytes = File.Exists(path) ? SystemFile.ReadBytes(path) : [];
         var state = new JournalState();
         List<JournalEntry> entries = JournalCodec.Decode(bytes, out int good);
         foreach (JournalEntry entry in entries) state.Apply(entry);

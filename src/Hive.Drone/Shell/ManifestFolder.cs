@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Hive.Drone.Desired;
 using Hive.Drone.Manifests;
+using Hive.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Drone.Shell;
@@ -45,13 +46,13 @@ internal sealed class ManifestFolder(string path, string node, ILogger log)
         {
             ManifestResult result = file.Length > LargestFile
                 ? new ManifestResult([], $"it is larger than {LargestFile} bytes")
-                : ManifestReader.Read(File.ReadAllText(file.FullName), node);
+                : ManifestReader.Read(UserFile.Read(file.FullName), node);
             if (result.Problem.Length > 0) Tell($"the manifest {file.FullName} is ignored: {result.Problem}");
             return result.Pods;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            Tell($"the manifest {file.FullName} is ignored: {failure.Message}");
+            Tell($"the manifest {file.FullName} is ignored: {(failure as UserFileException)?.Reason ?? failure.Message}");
             return [];
         }
     }

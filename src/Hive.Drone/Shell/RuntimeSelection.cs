@@ -61,7 +61,7 @@ internal static class RuntimeSelection
 
     private static string FileOf(RuntimePlace place) => Path.Combine(place.DataDirectory, "runtime");
 
-    private static string? Recorded(RuntimePlace place) => File.Exists(FileOf(place)) ? File.ReadAllText(FileOf(place)).Trim() : null;
+    private static string? Recorded(RuntimePlace place) => File.Exists(FileOf(place)) ? SystemFile.ReadText(FileOf(place)).Trim() : null;
 
     /// <summary>Earlier releases recorded nothing. Only Docker leaves no folder of its own beside the journal.</summary>
     private static RuntimeChoice? Guess(RuntimePlace place) =>

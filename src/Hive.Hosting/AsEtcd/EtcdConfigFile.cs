@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Platform;
 
 namespace Hive.Hosting.AsEtcd;
 
@@ -32,11 +33,11 @@ internal static class EtcdConfigFile
         YamlDocuments read;
         try
         {
-            read = YamlReader.Read(File.ReadAllText(file), Bounds);
+            read = YamlReader.Read(UserFile.Read(file), Bounds);
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        catch (UserFileException unreadable)
         {
-            throw new UsageException($"the configuration file {file} cannot be read: {unreadable.Message}");
+            throw new UsageException($"the configuration file {file} cannot be read: {unreadable.Reason}");
         }
         if (read.Error is { } error) throw new UsageException($"{file}, line {error.Line}: {error.Message}");
         if (read.Documents.OfType<JsonNode>().ToArray() is not [JsonObject settings])

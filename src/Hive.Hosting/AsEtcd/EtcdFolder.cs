@@ -1,5 +1,6 @@
 using Hive.Configuration;
 using Hive.Etcd.Import;
+using Hive.Platform;
 
 namespace Hive.Hosting.AsEtcd;
 
@@ -61,7 +62,7 @@ internal sealed class EtcdFolder(string dataDir, Action<string> warn)
     {
         try
         {
-            using FileStream file = File.OpenRead(Database);
+            using FileStream file = SystemFile.Open(Database);
             return EtcdRevision.Of(file);
         }
         catch (IOException missing) when (missing is FileNotFoundException or DirectoryNotFoundException)

@@ -83,7 +83,7 @@ internal static class EtcdMemberHost
         if (Directory.Exists(Path.Combine(dataDir, "member")))
         {
             throw new UsageException($"{dataDir} holds etcd's data, and none of Hive. Save one snapshot with `etcdctl snapshot save FILE`, "
-                + $"stop all members, and run on each: hive snapshot restore FILE {RestoreOptions(flags, dataDir)}");
+                + $"stop all members, and run on each: {ShellCommand.Of($"hive snapshot restore FILE {RestoreOptions(flags, dataDir)}")}");
         }
         if (EtcdSettings.Joins(flags)) return null;
         MemberIdentity identity = Founding.Of(flags);
@@ -94,9 +94,9 @@ internal static class EtcdMemberHost
         return identity;
     }
 
-    private static string RestoreOptions(EtcdFlags flags, string dataDir) => string.Join(' ', EtcdFlagTable.OfRestore.Where(flags.Has)
-        .Where(flag => flag != "data-dir").Select(flag => $"--{flag} {ShellWord.Quote(flags[flag])}")
-        .Prepend($"--data-dir {ShellWord.Quote(dataDir)}"));
+    private static ShellCommand RestoreOptions(EtcdFlags flags, string dataDir) => EtcdFlagTable.OfRestore.Where(flags.Has)
+        .Where(flag => flag != "data-dir")
+        .Aggregate(ShellCommand.Of($"--data-dir {dataDir}"), (before, flag) => ShellCommand.Of($"{before} --{flag} {flags[flag]}"));
 
     private static async Task<MemberIdentity> JoinAsync(IPEndPoint listen, ForeignTls? tls, ILogger log, CancellationToken cancellation)
     {

@@ -99,13 +99,13 @@ internal sealed class EtcdTls(EtcdFlags flags, string dataDir, Action<string> wa
         return Open(certificate, keyFile);
     }
 
-    private X509Certificate2Collection? Authorities(string flag)
+    internal X509Certificate2Collection? Authorities(string flag)
     {
         if (!flags.Has(flag)) return null;
         var authorities = new X509Certificate2Collection();
         try
         {
-            authorities.ImportFromPemFile(flags[flag]);
+            authorities.ImportFromPem(UserFile.ReadPem(flags[flag]));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or CryptographicException)
         {

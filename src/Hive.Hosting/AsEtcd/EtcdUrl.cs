@@ -30,7 +30,8 @@ internal sealed record EtcdUrl(bool IsTls, string Host, int Port)
 
     /// <exception cref="UsageException">The host has no address.</exception>
     public IPEndPoint ToListenOn() => Resolve().FirstOrDefault()
-        ?? throw new UsageException($"this machine finds no address for the name in {this}; check it with `getent hosts {Host}`");
+        ?? throw new UsageException($"this machine finds no address for the name in {this}; "
+            + $"check it with {ShellCommand.Cite($"getent hosts {Host}")}");
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{(IsTls ? "https" : "http")}://{Host}:{Port}");
 }

@@ -46,7 +46,7 @@ internal sealed record MemberIdentity(int Level, string Cluster, string Member, 
         }
         try
         {
-            using JsonDocument text = JsonDocument.Parse(File.ReadAllBytes(file));
+            using JsonDocument text = JsonDocument.Parse(SystemFile.ReadBytes(file));
             UnknownFormatException.ThrowIfAbove(text.RootElement.GetProperty("level").GetInt32(), file);
             MemberIdentity read = text.Deserialize(MemberIdentityJson.Default.MemberIdentity)!;
             string[] ids = [read.Cluster, read.Member, .. read.Founders.Select(founder => founder?.Id ?? "")];

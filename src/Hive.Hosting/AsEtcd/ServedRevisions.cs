@@ -34,7 +34,7 @@ internal sealed class ServedRevisions(string dataDir)
     private long? Read()
     {
         if (!File.Exists(_file)) return null;
-        return long.TryParse(File.ReadAllText(_file), CultureInfo.InvariantCulture, out long first)
+        return long.TryParse(SystemFile.ReadText(_file), CultureInfo.InvariantCulture, out long first)
             ? first
             : throw new UsageException($"{_file} is damaged; delete it");
     }

@@ -1,5 +1,6 @@
 using Hive.Images.Manifests;
 using Hive.Images.Store;
+using Hive.Platform;
 
 namespace Hive.Images.Registries;
 
@@ -92,7 +93,7 @@ public sealed class ImagePuller(ImageStore store)
                 }
                 await downloads[next];
                 string file = FileOf(next);
-                await intake.UnpackAsync(config, layers[next].Number, () => File.OpenRead(file), cancellation);
+                await intake.UnpackAsync(config, layers[next].Number, () => SystemFile.Open(file), cancellation);
                 File.Delete(file);
                 progress.Unpacked();
             }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Hive.Platform;
 
 namespace Hive.Images.Registries;
 
@@ -29,7 +30,7 @@ internal static class RegistryHandler
         return handler;
     }
 
-    private static X509Certificate2Collection AuthoritiesIn(string? folder)
+    internal static X509Certificate2Collection AuthoritiesIn(string? folder)
     {
         var authorities = new X509Certificate2Collection();
         foreach (string file in Directory.Exists(folder) ? Directory.GetFiles(folder, "*.crt") : [])
@@ -37,7 +38,7 @@ internal static class RegistryHandler
             int before = authorities.Count;
             try
             {
-                authorities.ImportFromPemFile(file);
+                authorities.ImportFromPem(UserFile.ReadPem(file));
             }
             catch (CryptographicException damage)
             {

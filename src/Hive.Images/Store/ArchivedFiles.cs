@@ -1,4 +1,5 @@
 using Hive.Images.Layers;
+using Hive.Platform;
 
 namespace Hive.Images.Store;
 
@@ -14,7 +15,7 @@ internal sealed class ArchivedFiles
     public ArchivedFiles(string path)
     {
         _path = path;
-        using FileStream archive = File.OpenRead(path);
+        using FileStream archive = SystemFile.Open(path);
         var items = new TarItems(archive);
         while (items.Next() is { } item)
         {

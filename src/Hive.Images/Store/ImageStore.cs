@@ -32,7 +32,7 @@ public sealed class ImageStore
     {
         _root = Path.GetFullPath(folder);
         Room = new DiskRoom(freeBytes ?? (() => new DriveInfo(_root).AvailableFreeSpace));
-        _index = File.Exists(IndexFile) ? ImageIndex.Parse(File.ReadAllBytes(IndexFile), IndexFile) : ImageIndex.Empty;
+        _index = File.Exists(IndexFile) ? ImageIndex.Parse(SystemFile.ReadBytes(IndexFile), IndexFile) : ImageIndex.Empty;
         // Layers contain set-user-id programs and devices, which the machine's users must not reach.
         PrivateFiles.CreateFolder(_root);
         Mounts.Clear(ScratchFolder);
@@ -58,7 +58,7 @@ public sealed class ImageStore
         lock (_lock)
         {
             return _index.Names.FirstOrDefault(entry => entry.Name == name)?.Archive is { } archive
-                ? File.OpenRead(Path.Combine(Archives, archive))
+                ? SystemFile.Open(Path.Combine(Archives, archive))
                 : null;
         }
     }

@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Text;
 using Hive.Drone.Dns;
 using Hive.Objects;
+using Hive.Platform;
 
 namespace Hive.Network.Dns;
 
@@ -47,7 +48,7 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
     public static IPEndPoint[] ServersOfMachine(IPAddress self)
     {
         if (!File.Exists(Configuration)) return [];
-        return [.. ResolverConfiguration.Read(File.ReadAllText(Configuration)).Servers.Select(
+        return [.. ResolverConfiguration.Read(SystemFile.ReadText(Configuration)).Servers.Select(
             s => IPAddress.TryParse(s, out IPAddress? address) ? address : null)
             .OfType<IPAddress>().Where(a => !a.Equals(self)).Select(a => new IPEndPoint(a, DnsForwarder.UsualPort))];
     }

@@ -48,7 +48,7 @@ internal sealed class StoredCollection<T>(string file) where T : HiveObject, new
         try
         {
             var objects = new List<T>();
-            ReadOnlyMemory<byte> rest = File.ReadAllBytes(file);
+            ReadOnlyMemory<byte> rest = SystemFile.ReadBytes(file);
             while (rest.Span.IndexOf((byte)'\n') is > 0 and var end && HiveJson.Read<T>(rest[..end]).Value is { } value)
             {
                 objects.Add(value);

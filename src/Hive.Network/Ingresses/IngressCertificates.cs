@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Hive.Client.Kubernetes;
 using Hive.Network.Feed;
 using Hive.Objects;
@@ -52,8 +51,8 @@ internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOp
         return SslStreamCertificateContext.Create(request.CreateSelfSigned(now.AddDays(-1), now + LifeOfOwn), null, offline: true);
     }
 
-    private static string TextOf(Secret secret, string key) =>
-        secret.Data.TryGetValue(key, out Bytes value) ? Encoding.ASCII.GetString(value.Span) : "";
+    internal static string TextOf(Secret secret, string key) =>
+        secret.Data.TryGetValue(key, out Bytes value) ? UserText.Decode(value.Span).Text : "";
 
     /// <summary>Null if the Secret has no usable certificate.</summary>
     private static SslStreamCertificateContext? Read(Secret secret, NodeNetworkOptions options)

@@ -65,7 +65,7 @@ internal sealed class NetworkOwner : IDisposable
     {
         try
         {
-            return File.ReadAllText(MarkOf(folder)) == identity;
+            return SystemFile.ReadText(MarkOf(folder)) == identity;
         }
         catch (IOException missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {

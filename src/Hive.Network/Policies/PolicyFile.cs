@@ -22,7 +22,7 @@ internal sealed record PolicyFile([property: JsonPropertyName("heard")] Received
     {
         try
         {
-            return File.Exists(path) ? JsonSerializer.Deserialize(File.ReadAllBytes(path), PolicyJson.Default.PolicyFile) : null;
+            return File.Exists(path) ? JsonSerializer.Deserialize(SystemFile.ReadBytes(path), PolicyJson.Default.PolicyFile) : null;
         }
         catch (JsonException)
         {

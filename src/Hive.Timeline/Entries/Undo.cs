@@ -7,12 +7,17 @@ namespace Hive.Timeline;
 /// <param name="IsDeleted">The change was the object's deletion.</param>
 public sealed record Undo(ObjectName Target, long Revision, bool IsDeleted = false)
 {
-    public string Command => IsDeleted ? $"hive undelete {Words}" : $"hive rollback {Words} --to {Revision}{Scope}";
+    public string Command => IsDeleted
+        ? ShellCommand.Of($"hive undelete {WordsOf(Target)}").ToString()
+        : ShellCommand.Of($"hive rollback {WordsOf(Target)} --to {Revision} {Scope}").ToString();
 
     /// <summary>The rollback of a namespace would otherwise take back all later changes in it too.</summary>
-    private string Scope => Target is { Group: "", Resource: "namespaces" } ? " --without-content" : "";
+    private ShellCommand Scope =>
+        Target is { Group: "", Resource: "namespaces" } ? ShellCommand.Of($"--without-content") : ShellCommand.None;
 
-    private string Words => Target.Namespace.Length == 0 ? $"{Target}" : $"-n {Target.Namespace} {Target}";
+    /// <summary>The words that name an object for hive and kubectl.</summary>
+    public static ShellCommand WordsOf(ObjectName name) =>
+        name.Namespace.Length == 0 ? ShellCommand.Of($"{name}") : ShellCommand.Of($"-n {name.Namespace} {name}");
 
     /// <summary>The form in the answers of the API server.</summary>
     public JsonObject ToJson() => new() { ["command"] = Command, ["path"] = Target.Path, ["revision"] = Revision };

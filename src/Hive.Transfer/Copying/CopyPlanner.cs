@@ -45,7 +45,7 @@ internal sealed class CopyPlanner
         if (choices.IsUndo && saved.VolumeName.Length > 0 && saved.VolumeName != present.VolumeName)
         {
             return keep.Stopped(CopyAction.Leave, "is a newer claim with other data, and stays; "
-                + $"`hive volume restore {saved.VolumeName} --as NAME` brings the former data back");
+                + $"{ShellCommand.Cite($"hive volume restore {saved.VolumeName} --as NAME")} brings the former data back");
         }
         if (CopyForms.IsUnfinished(saved, present)) return keep with { Action = CopyAction.Finish };
         if (CopyForms.Replacement(saved, present, choices.IsUndo) is not { } next) return keep;
@@ -69,7 +69,7 @@ internal sealed class CopyPlanner
     }
 
     public static CopyStep LeaveFinished(SavedObject saved) => new(CopyAction.Leave, saved, null,
-        $"was complete; `hive undelete -n {saved.Namespace} {saved.Title}` creates it again, and then it runs again");
+        $"was complete; {ShellCommand.Cite($"hive undelete -n {saved.Namespace} {saved.Title}")} creates it again, and then it runs again");
 
     private static (string Namespace, string? Release) ReleaseOf(SavedObject item) => (item.Namespace, HelmRelease.Recorded(item.Json));
 

@@ -29,7 +29,7 @@ internal sealed record ImportChoices
     public IReadOnlyDictionary<string, string> Nodes { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The options with which another <c>hive</c> command reaches the old cluster.</summary>
-    public string OldClusterOptions { get; init; } = "";
+    public ShellCommand OldClusterOptions { get; init; } = ShellCommand.None;
 }
 
 /// <summary>What an import will do. <see cref="ImportRules"/> fills it.</summary>

@@ -65,20 +65,21 @@ internal static class OldData
     /// <summary>Notes the claims that the old cluster may delete when the user stops their pods.</summary>
     public static void NoteEndangered(ImportPlan plan, IEnumerable<KeyValuePair<SavedObject, SavedObject>> awaited, ImportChoices choices)
     {
-        string patch = $"kubectl {choices.OldClusterOptions}".TrimEnd() + " patch";
+        const string KeepClaims = """{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain","whenDeleted":"Retain"}}}""";
+        const string KeepVolume = """{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}""";
+        var patch = ShellCommand.Of($"kubectl {choices.OldClusterOptions} patch");
         SavedObject[] sets = [.. plan.Objects.Where(DeletesClaims)];
         foreach ((SavedObject claim, SavedObject volume) in awaited)
         {
             if (sets.FirstOrDefault(set => set.Namespace == claim.Namespace && IsMadeBy(set, claim.Name)) is { } owner)
             {
                 plan.Safeguards.Add(($"{owner} deletes its claims when it is scaled down or deleted",
-                    $"{patch} statefulset {Word(owner.Name, "NAME")} -n {Word(owner.Namespace, "NAMESPACE")} -p "
-                    + """'{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain","whenDeleted":"Retain"}}}'"""));
+                    ShellCommand.Of($"{patch} statefulset {owner.Name} -n {owner.Namespace} -p {KeepClaims}").ToString()));
             }
             else if (!claim.Owners.Any() && !plan.Doomed.Contains(claim)) continue;
             if ($"{volume.Spec["persistentVolumeReclaimPolicy"]}" is "Retain" or "") continue;
             plan.Safeguards.Add(($"{claim} can be deleted with its workload, and its volume with it",
-                $"{patch} pv {Word(volume.Name, "NAME")} -p " + """'{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'"""));
+                ShellCommand.Of($"{patch} pv {volume.Name} -p {KeepVolume}").ToString()));
         }
     }
 

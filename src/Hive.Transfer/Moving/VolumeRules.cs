@@ -113,14 +113,19 @@ internal static class VolumeRules
     private static AwaitedData Await(SavedObject claim, SavedObject volume, ImportChoices choices)
     {
         string node = NodeOf(volume), path = $"{(volume.Spec["hostPath"] ?? volume.Spec["local"])?["path"]}";
-        string name = $"{claim.Name} -n {claim.Namespace}", place = $"{path} on {(node.Length > 0 ? node : "the old node")}";
-        string load = $"hive volume load {name}{(choices.Nodes.TryGetValue(node, out string? renamed) ? $" --node {renamed}" : "")} -";
-        string release = $"hive volume load {name} --empty";
+        string place = $"{path} on {(node.Length > 0 ? node : "the old node")}";
+        (string host, string folder) = (Word(node, "NODE"), Word(path, "FOLDER"));
+        var name = ShellCommand.Of($"{claim.Name} -n {claim.Namespace}");
+        ShellCommand load = choices.Nodes.TryGetValue(node, out string? renamed)
+            ? ShellCommand.Of($"hive volume load {name} --node {renamed} -")
+            : ShellCommand.Of($"hive volume load {name} -");
+        string release = ShellCommand.Of($"hive volume load {name} --empty").ToString();
         (string origin, string advice, string command) = (IsOfHive(volume), IsFolder(volume), path.Length > 0) switch
         {
-            (true, _, _) => ("the old cluster", "", $"hive volume save {name} - {choices.OldClusterOptions} | {load}"),
+            (true, _, _) => ("the old cluster", "", $"{ShellCommand.Of($"hive volume save {name} - {choices.OldClusterOptions}")} | "
+                + $"{load}"),
             (_, true, _) => (place, "",
-                $"ssh {Word(node, "NODE")} sudo tar -C {Word(path, "FOLDER")} --numeric-owner --xattrs -cf - . | {load}"),
+                $"{ShellCommand.Of($"ssh {host} sudo tar -C {folder} --numeric-owner --xattrs -cf - .")} | {load}"),
             (_, _, true) => (place, $"copy {place} to the same path on its Hive node", release),
             _ => ($"the volume {volume.Name}, which the old cluster may still use", "the data stays in its volume", release),
         };

@@ -62,7 +62,7 @@ internal sealed class ClaimAccount(IEnumerable<ClaimEntry> entries)
 
     /// <summary>The summary, and then each entry. Nothing if there is no claim.</summary>
     public IEnumerable<string> Lines() =>
-        Entries.Count == 0 ? [] : Entries.Select(entry => $"  {entry}".ReplaceLineEndings(" ")).Prepend(Summary);
+        Entries.Count == 0 ? [] : Entries.Select(entry => TerminalText.Line($"  {entry}")).Prepend(Summary);
 
     public void Tell(IReporter reporter)
     {

@@ -21,7 +21,8 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
         NodeFolder folder = NodeFolder.Of(client, volume);
         if (node is not null && node != folder.Node)
         {
-            throw new VolumeFailure($"the volume of {name} is on {folder.Node}; `hive volume move {name} -n {space} --to {node}` moves it");
+            throw new VolumeFailure($"the volume of {name} is on {folder.Node}; "
+                + $"{ShellCommand.Cite($"hive volume move {name} -n {space} --to {node}")} moves it");
         }
         if (VolumeMove.Obstacle(volume) is { } move) throw new VolumeFailure(move);
         FolderFacts facts = await folder.DescribeAsync(cancellation);
@@ -29,7 +30,8 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
         {
             string remedy = LocalStorage.LackOfData(claim) is null
                 ? "Delete the claim and create it again first"
-                : $"`hive volume load {name} -n {space} --empty` adds nothing, and lets its pods start with that data";
+                : $"{ShellCommand.Cite($"hive volume load {name} -n {space} --empty")} adds nothing, "
+                    + "and lets its pods start with that data";
             throw new VolumeFailure($"the claim {name} has data already, which a load never overwrites. {remedy}");
         }
         if (facts.Pod is { } pod) throw new VolumeFailure($"the pod {pod} uses the claim {name}; stop it first");
@@ -88,7 +90,8 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
         PersistentVolume? volume = null;
         await _objects.UntilAsync(
             async () => (volume = await _objects.VolumeOfAsync(await _objects.GetAsync<PersistentVolumeClaim>(space, name))) is not null,
-            VolumeObjects.Patience, $"the claim {name} gets no volume; `hive describe pvc {name} -n {space}` says why");
+            VolumeObjects.Patience, $"the claim {name} gets no volume; "
+                + $"{ShellCommand.Cite($"hive describe pvc {name} -n {space}")} says why");
         return volume!;
     }
 

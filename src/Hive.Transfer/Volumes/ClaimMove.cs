@@ -49,7 +49,8 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
         string? target = VolumeMove.TargetOf(volume);
         if (target is not null && target != node)
         {
-            throw new VolumeFailure($"{name} is being moved to {target}; go on with --to {target}, or end that with --cancel");
+            throw new VolumeFailure($"{name} is being moved to {target}; go on with {ShellCommand.Of($"--to {target}")}, "
+                + "or end that with --cancel");
         }
         if (notes.Get(VolumeMove.From) is { } former) await RemoveSourceAsync(claim, volume, former);
         else if (target is null && LocalStorage.NodeOf(volume) == node) return false;
@@ -210,7 +211,7 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
         if (!LocalStorage.IsNew(volume))
         {
             throw new VolumeFailure($"the folder {source.Name} is missing on {source.Node}. If `hive volume list` shows it on another "
-                + $"node, `hive volume restore {source.Name} --as NAME` gives it a claim");
+                + $"node, {ShellCommand.Cite($"hive volume restore {source.Name} --as NAME")} gives it a claim");
         }
         return volume.Spec.Csi!.VolumeAttributes.ContainsKey(LocalStorage.CopyOf)
             ? throw new VolumeFailure($"{name} is a clone that has not been made yet; start a pod with it first")
@@ -224,11 +225,12 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
         {
             if (volume.Spec.ClaimRef is not { } held || held.Namespace != space || !others.Contains(held.Name)) continue;
             if (volume.Status.Phase != PersistentVolumePhase.Bound || LocalStorage.NodeOf(volume) == node) continue;
-            reporter.Say($"its pods also use {held.Name}, and start after `hive volume move {held.Name} -n {space} --to {node}`");
+            reporter.Say($"its pods also use {held.Name}, "
+                + $"and start after {ShellCommand.Cite($"hive volume move {held.Name} -n {space} --to {node}")}");
         }
     }
 
     private static VolumeFailure InTheWay(string folder, string node, string when) =>
-        new($"{node} has another folder {folder}; {when}`hive volume remove {folder} --node {node}` removes it, and "
-            + $"`hive volume restore {folder} --node {node} --as NAME` gives it a claim");
+        new($"{node} has another folder {folder}; {when}{ShellCommand.Cite($"hive volume remove {folder} --node {node}")} removes it, and "
+            + $"{ShellCommand.Cite($"hive volume restore {folder} --node {node} --as NAME")} gives it a claim");
 }

@@ -27,7 +27,8 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         newName ??= former?.Name ?? throw new VolumeFailure($"the claim of {name} is not known; name a new one with --as");
         if (await _objects.FindAsync<Namespace>("", space) is null)
         {
-            throw new VolumeFailure($"there is no namespace {space}; create it, or run `hive undelete namespace/{space}`");
+            throw new VolumeFailure($"there is no namespace {space}; create it, "
+                + $"or run {ShellCommand.Cite($"hive undelete namespace/{space}")}");
         }
         // The claim comes first, and waits for its volume. So the record is still there if this is interrupted.
         PersistentVolumeClaim claim = await _objects.FindAsync<PersistentVolumeClaim>(space, newName)
@@ -39,7 +40,8 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
         await BringBackAsync(deleted, volume, claim);
         await _objects.UntilAsync(
             async () => (await _objects.GetAsync<PersistentVolumeClaim>(space, newName)).Status.Phase == PersistentVolumeClaimPhase.Bound,
-            VolumeObjects.Patience, $"the claim {newName} is not bound yet; `hive describe pvc {newName} -n {space}` says why");
+            VolumeObjects.Patience, $"the claim {newName} is not bound yet; "
+                + $"{ShellCommand.Cite($"hive describe pvc {newName} -n {space}")} says why");
         return claim;
     }
 

@@ -79,5 +79,5 @@ internal sealed class MovingPods(KubernetesClient client, IReporter reporter, Ca
     private Task UntilAsync(Pod pod, Func<Pod?, bool> condition) => _objects.UntilAsync(
         async () => condition(await _objects.FindAsync<Pod>(pod.Namespace, pod.Name)),
         VolumeObjects.Patience + TimeSpan.FromSeconds(Math.Clamp(pod.Spec.TerminationGracePeriodSeconds ?? 0, 0, int.MaxValue)),
-        $"the pod {pod.Name} does not end; `hive describe pod {pod.Name} -n {pod.Namespace}` may say why");
+        $"the pod {pod.Name} does not end; {ShellCommand.Cite($"hive describe pod {pod.Name} -n {pod.Namespace}")} may say why");
 }

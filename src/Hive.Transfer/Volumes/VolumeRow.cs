@@ -29,7 +29,8 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
             [] => throw new VolumeFailure(
                 $"{name} is not deleted; delete its {(named[0].State == "Released" ? "PersistentVolume" : "claim")} first"),
             var several => throw new VolumeFailure(
-                $"{name} may mean {string.Join(" or ", several.Select(row => $"{row.Folder} --node {row.Node}"))}; name one of these"),
+                $"{name} may mean {string.Join(" or ", several.Select(row => ShellCommand.Of($"{row.Folder} --node {row.Node}")))}; "
+                + "name one of these"),
         };
     }
 

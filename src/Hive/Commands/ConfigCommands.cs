@@ -6,6 +6,7 @@ using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Terminal;
 
 namespace Hive.Commands;
 
@@ -29,10 +30,10 @@ internal static class ConfigCommands
             ApiAnswer answer = await context.Client.GetAsync(SettingsEndpoint.Path, cancellation);
             if (!answer.Ok) return Complain(answer);
             if (only is null) PrintAll(answer);
-            else Console.WriteLine(ValueOf(answer, only));
+            else Output.Lines(ValueOf(answer, only));
             foreach (JsonNode? problem in answer.Body?["problems"] as JsonArray ?? [])
             {
-                await Console.Error.WriteLineAsync(TerminalText.Escape($"Warning: {problem}"));
+                await Console.Error.WriteLineAsync($"Warning: {problem}");
             }
             return 0;
         }));
@@ -64,7 +65,7 @@ internal static class ConfigCommands
         ApiAnswer answer = await context.Client.PatchAsync(
             SettingsEndpoint.Path, new JsonObject { [setting.Name] = text }, KubernetesClient.MergePatch, cancellation);
         if (!answer.Ok) return Complain(answer);
-        Console.WriteLine($"{setting.Name} is {Shown(ValueOf(answer, setting))}. {setting.Description}");
+        Output.Lines($"{setting.Name} is {Shown(ValueOf(answer, setting))}. {setting.Description}");
         if (setting.IsForDrones && text is not null) await WarnOfOldDronesAsync(context, cancellation);
         if (OidcSettings.All.Contains(setting) && text is not null) await WarnOfLoginAsync(context, cancellation);
         return 0;
@@ -73,7 +74,7 @@ internal static class ConfigCommands
     private static async Task WarnOfLoginAsync(CommandContext context, CancellationToken cancellation)
     {
         if (await context.Client.GetAsync(LoginEndpoint.Path, cancellation) is not { Ok: false } failed) return;
-        await Console.Error.WriteLineAsync(TerminalText.Escape($"Warning: nobody can log in yet: {failed.Message}"));
+        await Console.Error.WriteLineAsync($"Warning: nobody can log in yet: {failed.Message}");
     }
 
     private static async Task WarnOfOldDronesAsync(CommandContext context, CancellationToken cancellation)

@@ -123,7 +123,7 @@ internal static class GetCommand
         JsonNode root = single
             ? items[0]!.DeepClone()
             : new JsonObject { ["apiVersion"] = "v1", ["kind"] = "List", ["items"] = items.DeepClone() };
-        if (form == OutputForm.Json) Console.WriteLine(Output.Json(root));
+        if (form == OutputForm.Json) Output.Lines(Output.Json(root));
         else Console.Write(YamlWriter.Write(root));
     }
 

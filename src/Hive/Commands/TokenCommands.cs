@@ -73,7 +73,8 @@ internal static class TokenCommands
             ApiAnswer answer = await context.Client.CreateAsync(Secrets, made, cancellation);
             if (!answer.Ok) return CommandContext.Complain(answer, "token");
             string queens = string.Join(',', context.Settings.Queens.Select(queen => new Uri(queen).Authority));
-            Console.WriteLine($"hive join {queens}{(forQueen ? " --queen" : "")} --token {id}.{secret} --authority {authority}");
+            ShellCommand role = forQueen ? ShellCommand.Of($"--queen") : ShellCommand.None;
+            Console.WriteLine(ShellCommand.Of($"hive join {queens} {role} --token {id}.{secret} --authority {authority}"));
             if (context.Settings.Queens.All(queen => new Uri(queen).IsLoopback))
             {
                 await Console.Error.WriteLineAsync(
@@ -149,7 +150,7 @@ internal static class TokenCommands
 
     private static string AuthorityOf(CommandContext context)
     {
-        if (context.Settings.ReadAuthority() is not { } pem)
+        if (context.Settings.ReadOwnAuthority() is not { } pem)
         {
             throw new UsageException("the client profile contains no certificate authority, so a new machine could not verify the queens");
         }

@@ -67,7 +67,7 @@ internal static class WatchTable
     {
         if (item is null) return;
         if (form == OutputForm.Name) Console.WriteLine(GetCommand.Named(item));
-        else if (form == OutputForm.Json) Console.WriteLine(Output.Json(item));
+        else if (form == OutputForm.Json) Output.Lines(Output.Json(item));
         else Console.Write("---\n" + YamlWriter.Write(item));
     }
 }

@@ -31,10 +31,11 @@ internal static class BrowserLogin
         await using (server)
         {
             string redirect = $"http://localhost:{port}", link = LinkOf(provider, redirect, state, verifier);
-            await Console.Error.WriteLineAsync(TerminalText.Escape($"Log in at {link}"));
+            await Console.Error.WriteLineAsync($"Log in at {link}");
             if (Environment.GetEnvironmentVariable("SSH_CONNECTION") is not null)
             {
-                await Console.Error.WriteLineAsync($"If the browser runs on another machine, connect with ssh -L {port}:localhost:{port}");
+                await Console.Error.WriteLineAsync("If the browser runs on another machine, "
+                    + $"connect with {ShellCommand.Of($"ssh -L {port}:localhost:{port}")}");
             }
             OpenBrowser(link);
             try

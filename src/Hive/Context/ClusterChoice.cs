@@ -72,7 +72,7 @@ internal static class ClusterChoice
         {
             reason = unusable.Message;
         }
-        Console.Error.WriteLine(TerminalText.Escape($"hive: using {usual} and not $KUBECONFIG: {reason}"));
+        Console.Error.WriteLine($"hive: using {usual} and not $KUBECONFIG: {reason}");
         return Load(usual);
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Terminal;
 
 namespace Hive.Context;
 
@@ -93,14 +94,14 @@ internal sealed class CommandContext
     public static int Complain(ApiAnswer answer, string what)
     {
         string refused = answer.Reason.Length > 0 ? $" ({answer.Reason}): " : $": {what}{(what.Length > 0 ? ": " : "")}";
-        Console.Error.WriteLine(TerminalText.Escape($"Error from server{refused}{answer.Message}"));
+        Output.Error($"Error from server{refused}{answer.Message}");
         return Failed;
     }
 
     /// <summary>Prints the server's warnings, as kubectl does.</summary>
     public static void ShowWarnings(ApiAnswer answer)
     {
-        foreach (string warning in answer.Warnings) Console.Error.WriteLine(TerminalText.Escape($"Warning: {warning}"));
+        foreach (string warning in answer.Warnings) Console.Error.WriteLine($"Warning: {warning}");
     }
 
     private static UsageException NoKubernetes(string profile) => new(

@@ -2,6 +2,7 @@ using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Configuration;
 using Hive.Platform;
+using Hive.Terminal;
 using Hive.Transfer;
 using Hive.Transfer.Volumes;
 
@@ -19,7 +20,7 @@ internal static class ErrorEdge
         }
         catch (Exception failure) when (Explain(failure) is (string line, int code))
         {
-            await Console.Error.WriteLineAsync($"hive: {line}");
+            Output.Error($"hive: {line}");
             return code;
         }
         catch (OperationCanceledException) when (interruption?.IsCancellationRequested ?? true)
@@ -31,7 +32,7 @@ internal static class ErrorEdge
     private static (string? Line, int ExitCode) Explain(Exception failure) => failure switch
     {
         UsageException or ClientProfileException or UserFileException => (failure.Message, CommandContext.Misused),
-        BackupException or VolumeFailure => (TerminalText.Escape(failure.Message), CommandContext.Failed),
+        BackupException or VolumeFailure => (failure.Message, CommandContext.Failed),
         MountsKeptException or MemberCommandException or ReadFailure => (failure.Message, CommandContext.Failed),
         _ => (FileRefusal.Explain(failure), CommandContext.Misused),
     };

@@ -1,9 +1,9 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Configuration;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Platform;
 
 namespace Hive.Context;
 
@@ -49,11 +49,12 @@ internal sealed class KubeconfigReader(IEnumerable<string> files)
             CertificatePem = Decode(user, "client-certificate-data"),
             KeyFile = PathOf(user, "client-key"),
             KeyPem = Decode(user, "client-key-data"),
-            Token = PathOf(user, "tokenFile") is { } file ? File.ReadAllText(file).Trim() : Text(user.Fields, "token"),
+            Token = PathOf(user, "tokenFile") is { } file ? UserFile.ReadText(file).Trim() : Text(user.Fields, "token")?.Trim(),
         };
-        // The kubeconfigs that Hive writes have a cluster for each queen.
+        // The kubeconfigs that Hive writes have a cluster for each queen. A bundle of authorities may serve several clusters.
+        bool hasOneAuthority = profile.AuthorityPem is { } pem && pem.AsSpan().Count("-----BEGIN") <= 1;
         IEnumerable<string> others = Entries("cluster")
-            .Where(other => profile.AuthorityPem is not null
+            .Where(other => hasOneAuthority
                 && Text(other.Fields, "certificate-authority-data") == Text(cluster.Fields, "certificate-authority-data"))
             .Select(ServerOf).OfType<Uri>().Where(other => other.AbsolutePath == server.AbsolutePath)
             .Select(other => other.GetLeftPart(UriPartial.Authority));
@@ -64,8 +65,7 @@ internal sealed class KubeconfigReader(IEnumerable<string> files)
 
     private static JsonObject Parse(string file)
     {
-        string text = YamlText.Decode(File.ReadAllBytes(file)) ?? throw new UsageException($"{file}: the text is neither UTF-8 nor UTF-16");
-        YamlDocuments read = YamlReader.Read(text, Bounds, most: 1);
+        YamlDocuments read = YamlReader.Read(UserFile.Read(file), Bounds, most: 1);
         if (read.Error is { } wrong) throw new UsageException($"{file}: line {wrong.Line}, column {wrong.Column}: {wrong.Message}");
         return read.Documents is [] or [null] ? [] : read.Documents[0] as JsonObject
             ?? throw new UsageException($"{file} is not a kubeconfig");
@@ -86,12 +86,15 @@ internal sealed class KubeconfigReader(IEnumerable<string> files)
         if (Text(entry.Fields, name) is not { } text) return null;
         byte[] bytes = new byte[text.Length];
         return Convert.TryFromBase64String(text, bytes, out int length)
-            ? Encoding.UTF8.GetString(bytes, 0, length)
+            ? UserText.Decode(bytes.AsSpan(0, length)).Text
             : throw new UsageException($"{entry.File}: {name} of \"{entry.Name}\" is not base64");
     }
 
+    private static bool IsSet(JsonNode? value) =>
+        value is not (JsonArray { Count: 0 } or JsonObject { Count: 0 }) && $"{value}" is not ("" or "false");
+
     private static Entry Checked(Entry entry, string[] honoured) =>
-        entry.Fields.FirstOrDefault(pair => !honoured.Contains(pair.Key) && $"{pair.Value}" is not ("" or "false")
+        entry.Fields.FirstOrDefault(pair => !honoured.Contains(pair.Key) && IsSet(pair.Value)
             && !(pair.Key == "exec" && LoginPlugin.IsPlugin(pair.Value))).Key is { } field
             ? throw new UsageException($"{entry.File}: \"{entry.Name}\" has {field}, which hive does not support; "
                 + "use a context with the cluster's certificate authority, and a certificate or a token")

@@ -55,7 +55,7 @@ internal static class LoginSession
         if (provider is not { Ok: true, Body: { } described }) throw Failure(provider);
         ApiAnswer answer = await client.CreateAsync(LoginEndpoint.Path, await BrowserLogin.RunAsync(described, cancellation), cancellation);
         SavedLogin login = LoginOf(answer);
-        await Console.Error.WriteLineAsync(TerminalText.Escape($"You are logged in as {answer.Body?["user"]}."));
+        await Console.Error.WriteLineAsync($"You are logged in as {answer.Body?["user"]}.");
         return login;
     }
 

@@ -37,7 +37,7 @@ internal static class PastCluster
     /// <summary>Prints what an answer about the past lacks. Each warning is printed once.</summary>
     public static void Warn(ApiAnswer answer)
     {
-        foreach (string warning in answer.Warnings.Where(Warned.Add)) Console.Error.WriteLine(TerminalText.Escape($"Warning: {warning}"));
+        foreach (string warning in answer.Warnings.Where(Warned.Add)) Console.Error.WriteLine($"Warning: {warning}");
     }
 
     /// <summary>

@@ -45,7 +45,7 @@ internal sealed record SavedLogin(string Token, string? RefreshToken)
     {
         try
         {
-            return Of(JsonNode.Parse(File.ReadAllBytes(Path.Combine(folder, FileName))));
+            return Of(JsonNode.Parse(SystemFile.ReadBytes(Path.Combine(folder, FileName))));
         }
         catch (Exception unusable) when (unusable is FileNotFoundException or DirectoryNotFoundException or JsonException)
         {

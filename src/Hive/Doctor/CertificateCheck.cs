@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Commands.Health;
 using Hive.Configuration;
+using Hive.Platform;
 
 namespace Hive.Doctor;
 
@@ -28,7 +29,7 @@ internal sealed class CertificateCheck : ICheck
         string name = Path.GetFileName(file);
         try
         {
-            using X509Certificate2 certificate = X509Certificate2.CreateFromPem(File.ReadAllText(file));
+            using X509Certificate2 certificate = X509Certificate2.CreateFromPem(SystemFile.ReadText(file));
             double days = (certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow).TotalDays;
             if (days > Soon) return null;
             return days > 0

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Commands.Health;
+using Hive.Platform;
 
 namespace Hive.Doctor;
 
@@ -39,7 +40,8 @@ internal sealed class MachineCheck : ICheck
 
     private static Finding Descriptors()
     {
-        string? line = File.ReadLines("/proc/self/limits").FirstOrDefault(l => l.StartsWith("Max open files", StringComparison.Ordinal));
+        string? line = SystemFile.EachLine("/proc/self/limits")
+            .FirstOrDefault(l => l.StartsWith("Max open files", StringComparison.Ordinal));
         string hard = line?.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2] ?? "";
         if (!long.TryParse(hard, NumberStyles.None, CultureInfo.InvariantCulture, out long most) || most >= FewestDescriptors)
         {

@@ -5,6 +5,7 @@ using Hive.Context;
 using Hive.Local;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Terminal;
 
 namespace Hive.Installation;
 
@@ -102,13 +103,13 @@ internal static class InstallCommand
             await Systemctl.RunAsync("restart", unit);
             Console.WriteLine($"{unit} runs");
         }
-        Console.WriteLine($"""
+        Output.Lines($"""
 
             The cluster file is {InstalledPaths.ClusterFile}; state and certificates are in {InstalledPaths.StateFolder}.
-              journalctl -u {units[0]}
+              {ShellCommand.Of($"journalctl -u {units[0]}")}
             {(cluster.StoreOnly ? "  hive status"
             : cluster.Queens.Any(queen => units.Contains(SystemdUnits.Instance(SystemdUnits.Queen, queen.Name))) ? $"""
-              export KUBECONFIG={InstalledPaths.StateFolder}/kubeconfig
+              {ShellCommand.Of($"export KUBECONFIG={InstalledPaths.StateFolder}/kubeconfig")}
               hive status
               hive token create --queen    (prints the line by which another machine joins as a queen; without --queen as a drone)
             """ : "")}
@@ -149,7 +150,7 @@ internal static class InstallCommand
             foreach (string file in Directory.EnumerateFiles(from))
             {
                 string copy = Path.Combine(to, Path.GetFileName(file));
-                WholeFiles.Write(copy, await System.IO.File.ReadAllBytesAsync(file, cancellation), System.IO.File.GetUnixFileMode(file));
+                WholeFiles.Write(copy, SystemFile.ReadBytes(file), System.IO.File.GetUnixFileMode(file));
             }
             if (new CertificateFolder(to).Has(ClusterCertificates.Admin))
             {

@@ -13,7 +13,8 @@ internal static class Systemctl
     public static async Task RunAsync(params string[] words)
     {
         (int code, _, string error) = await CallAsync(words);
-        if (code != 0) throw new UsageException($"`systemctl {string.Join(' ', words)}` failed: {error.Trim()}");
+        if (code == 0) return;
+        throw new UsageException($"{ShellCommand.Cite($"systemctl {ShellCommand.OfArguments(words)}")} failed: {error.Trim()}");
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Hive.Configuration;
+using Hive.Platform;
 
 namespace Hive.Local;
 
@@ -79,7 +80,7 @@ internal sealed class ChildProcess : IAsyncDisposable
     /// <summary>The last lines of its log, for an error message.</summary>
     public string LogTail(int lines)
     {
-        string[] all = File.Exists(LogFile) ? File.ReadAllLines(LogFile) : [];
+        string[] all = File.Exists(LogFile) ? SystemFile.ReadLines(LogFile) : [];
         return string.Join('\n', all.TakeLast(lines).Select(l => "    " + l));
     }
 

@@ -70,12 +70,12 @@ internal static class DemoCommand
             code = await ShowAsync(local, documents, say, cancellation);
             if (code == 0 && once)
             {
-                Console.WriteLine(
+                Output.Lines(
                     "\nWithout --once, the cluster would continue to run, and commands for another terminal would be printed here.\n");
             }
             if (code == 0 && !once)
             {
-                Console.WriteLine(ShellSetup.Prepare(cluster));
+                Output.Lines(ShellSetup.Prepare(cluster));
                 code = await UpCommand.StayAsync(local, say, cancellation);
             }
         }

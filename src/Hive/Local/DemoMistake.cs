@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Terminal;
 
 namespace Hive.Local;
 
@@ -55,7 +56,7 @@ internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, A
     /// <summary>Runs a command as a user would, and shows it with its output.</summary>
     private async Task<int> RunAsync(string[] words)
     {
-        Console.WriteLine($"\n$ hive {string.Join(' ', words)}");
+        Output.Lines($"\n$ {ShellCommand.OfArguments(["hive", .. words])}");
         using Process command = Process.Start(HiveProgram.Again(["--profile", ClusterCertificates.ProfileOf(local.Cluster), .. words]))!;
         await command.WaitForExitAsync(cancellation);
         return command.ExitCode;

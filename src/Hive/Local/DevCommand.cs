@@ -9,6 +9,7 @@ using Hive.Context;
 using Hive.Hosting;
 using Hive.Platform.Certificates;
 using Hive.Queen;
+using Hive.Terminal;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Local;
@@ -112,7 +113,7 @@ internal static class DevCommand
             await using QueenHost queens = await QueenHost.StartAsync(cluster, queen, Path.Combine(cluster.DataFolder, queen.Name),
                 loggers, lifetime.Stop, parsed.GetValue(Everywhere) ? IPAddress.Any : null);
             await using DroneHost drones = await DroneHost.StartAsync(cluster, drone, Path.Combine(cluster.DataFolder, drone.Name), true,
-                loggers, Console.WriteLine, lifetime.Stop);
+                loggers, Output.Lines, lifetime.Stop);
             Task<Exception> failure = await Task.WhenAny(queens.Failure, drones.Failure,
                 WhenReadyAsync(profile, drone.Name, start, advice, lifetime.Stop));
             if (failure == queens.Failure || failure == drones.Failure)
@@ -141,7 +142,7 @@ internal static class DevCommand
         {
             while (!await IsReadyAsync(client, node, cancellation)) await Task.Delay(Poll, TimeProvider.System, cancellation);
             Console.WriteLine($"[{Stopwatch.GetElapsedTime(start).TotalSeconds,6:0.00} s] {node} is Ready. Ctrl-C stops.");
-            Console.WriteLine(advice);
+            Output.Lines(advice);
         }
         catch (OperationCanceledException)
         {

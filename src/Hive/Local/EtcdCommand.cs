@@ -4,6 +4,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Hosting;
 using Hive.Hosting.AsEtcd;
+using Hive.Platform;
 using Hive.Terminal;
 
 namespace Hive.Local;
@@ -31,7 +32,7 @@ internal static class EtcdCommand
     {
         // The runtime reports the file behind a link, not the name under which it was started.
         const string Started = "/proc/self/cmdline";
-        if (File.Exists(Started) && Path.GetFileName(File.ReadAllText(Started).Split('\0')[0]) == Name) return words;
+        if (File.Exists(Started) && Path.GetFileName(SystemFile.ReadText(Started).Split('\0')[0]) == Name) return words;
         return words is [Name, .. var flags] ? flags : null;
     }
 
@@ -61,7 +62,7 @@ internal static class EtcdCommand
 
     private static Task<int> Print(string text)
     {
-        Console.WriteLine(text);
+        Output.Lines(text);
         return Task.FromResult(0);
     }
 }

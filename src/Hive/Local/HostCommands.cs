@@ -4,6 +4,7 @@ using Hive.Context;
 using Hive.Hosting;
 using Hive.Platform;
 using Hive.Queen;
+using Hive.Terminal;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Local;
@@ -92,7 +93,7 @@ internal static class HostCommands
             string data = parsed.GetValue(Data) ?? Path.Combine(cluster.DataFolder, self.Name);
             using IDisposable? traces = Traces.Start("hive-drone", self.Name);
             await using DroneHost host = await DroneHost.StartAsync(cluster, self, data, parsed.GetValue(RemovePods),
-                loggers, Console.WriteLine, lifetime.Stop);
+                loggers, Output.Lines, lifetime.Stop);
             return await Serving.UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
         }, cancellation);
 
@@ -103,7 +104,7 @@ internal static class HostCommands
             using ILoggerFactory loggers = Logs.Create(LogLevel.Information, Logs.Text);
             using IDisposable? traces = Traces.Start("hive-drone", self.Name);
             await using DroneHost host = await DroneHost.StartAsync(cluster, self, Path.Combine(cluster.DataFolder, self.Name),
-                removePodsAtExit: false, loggers, Console.WriteLine, lifetime.Stop);
+                removePodsAtExit: false, loggers, Output.Lines, lifetime.Stop);
             return await Serving.UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
         }, cancellation);
 
@@ -127,7 +128,7 @@ internal static class HostCommands
             if (ServiceManager.Waits) await Task.WhenAny(host.Failure, host.CatchUpAsync(Serving.CatchUpTimeout, lifetime.Stop));
             if (beside is null) return await Serving.UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
             await using DroneHost drone = await DroneHost.StartAsync(cluster, beside, Path.Combine(cluster.DataFolder, beside.Name),
-                removePodsAtExit: false, loggers, Console.WriteLine, lifetime.Stop);
+                removePodsAtExit: false, loggers, Output.Lines, lifetime.Stop);
             return await Serving.UntilStoppedAsync(self.Name, Task.WhenAny(host.Failure, drone.Failure).Unwrap(), lifetime, loggers);
         }
         catch (QueenStartException refused)

@@ -33,7 +33,7 @@ internal static class ShellSetup
         System.Diagnostics.ProcessStartInfo start = HiveProgram.Again([]);
         yield return Path.GetFileName(start.FileName) == "hive"
             ? $"export PATH={ShellWord.Quote(Path.GetDirectoryName(start.FileName)!)}:\"$PATH\""
-            : $"hive() {{ {string.Join(' ', start.ArgumentList.Prepend(start.FileName).Select(ShellWord.Quote))} \"$@\"; }}";
+            : $"hive() {{ {ShellCommand.OfArguments(start.ArgumentList.Prepend(start.FileName))} \"$@\"; }}";
     }
 
     private static IEnumerable<string> Clients(ClusterFile cluster)
@@ -50,7 +50,7 @@ internal static class ShellSetup
             ("ETCDCTL_KEY", pki.KeyFile(ClusterCertificates.Admin)),
         ];
         return variables.Where(variable => !cluster.StoreOnly || variable.Name != "KUBECONFIG")
-            .Select(variable => $"export {variable.Name}={ShellWord.Quote(variable.Value)}");
+            .Select(variable => ShellCommand.Of($"export {variable.Name}={variable.Value}").ToString());
     }
 
     private static bool IsOnPath(string program) =>

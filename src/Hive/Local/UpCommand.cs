@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Platform;
+using Hive.Terminal;
 
 namespace Hive.Local;
 
@@ -23,7 +24,7 @@ internal static class UpCommand
             Action<string> say = Say(Stopwatch.GetTimestamp());
             await using LocalCluster local = await LocalCluster.StartAsync(cluster, cancellation);
             await local.WaitUntilReadyAsync(say, cancellation);
-            Console.WriteLine(ShellSetup.Prepare(cluster));
+            Output.Lines(ShellSetup.Prepare(cluster));
             return await StayAsync(local, say, cancellation);
         }, cancellation));
         return command;
@@ -41,8 +42,8 @@ internal static class UpCommand
         if (Directory.Exists(Path.Combine(data, "pki")))
         {
             string copy = Path.Combine(data, "cluster.json");
-            string resume = System.IO.File.Exists(copy) ? $"hive up --cluster {ShellWord.Quote(copy)}" : "hive larve --queen";
-            throw new UsageException($"there is no cluster.json, but {data} holds a cluster. Start it with `{resume}`, or delete it");
+            string resume = System.IO.File.Exists(copy) ? ShellCommand.Cite($"hive up --cluster {copy}") : "`hive larve --queen`";
+            throw new UsageException($"there is no cluster.json, but {data} holds a cluster. Start it with {resume}, or delete it");
         }
         WritableFolder.Ensure(".", "Change to a folder that you can write, or name a cluster file with --cluster");
         WholeFiles.Write("cluster.json", BuiltInFiles.ClusterText, WholeFiles.Public);

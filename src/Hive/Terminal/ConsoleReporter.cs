@@ -7,11 +7,11 @@ internal sealed class ConsoleReporter : IReporter
 {
     public static readonly ConsoleReporter Instance = new();
 
-    public void Say(string line) => Console.WriteLine(TerminalText.Escape(line));
+    public void Say(string line) => Console.WriteLine(line);
 
-    public void Warn(string line) => Console.Error.WriteLine(TerminalText.Escape($"Warning: {line}"));
+    public void Warn(string line) => Console.Error.WriteLine($"Warning: {line}");
 
-    public void Complain(string line) => Console.Error.WriteLine(TerminalText.Escape($"hive: {line}"));
+    public void Complain(string line) => Console.Error.WriteLine($"hive: {line}");
 
     public IProgressLine Progress(string done) => new ProgressLine(done);
 }

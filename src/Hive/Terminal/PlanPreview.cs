@@ -13,7 +13,7 @@ internal static class PlanPreview
         foreach (CopyStep step in plan.Steps.Where(shows ?? (_ => true)))
         {
             string title = step.Object.Title + (namesSpaces && step.Object.Namespace.Length > 0 ? $" in {step.Object.Namespace}" : "");
-            foreach (string line in LinesOf(step, title)) output.WriteLine(OneLine(line));
+            foreach (string line in LinesOf(step, title)) output.WriteLine(TerminalText.Line(line));
             if (step.Action == CopyAction.Replace && HelmRelease.Recorded(step.Object.Json) is null)
             {
                 DifferenceText.WriteFields(output, FieldChanges.OfObject(step.Present!.Json, step.Next!));
@@ -28,9 +28,6 @@ internal static class PlanPreview
         bool agrees = Confirmation.Ask("Give these rights back?", "roles and bindings are left out");
         return agrees ? plan : plan.WithoutGrants("it gives rights, which needs --yes");
     }
-
-    /// <summary>A line break in a name could pose as a further step.</summary>
-    public static string OneLine(string text) => TerminalText.Escape(text.ReplaceLineEndings(" "));
 
     private static IEnumerable<string> LinesOf(CopyStep step, string title) => step.Action switch
     {

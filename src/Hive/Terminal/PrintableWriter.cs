@@ -33,8 +33,11 @@ internal sealed class PrintableWriter(TextWriter inner, bool keepsReturns) : Tex
 
     public override void WriteLine(string? value) => WriteLine(value.AsSpan());
 
-    /// <summary>In one write, so that the lines of several processes do not mix.</summary>
-    public override void WriteLine(ReadOnlySpan<char> buffer) => inner.WriteLine(Escaped(buffer));
+    /// <summary>
+    /// Prints exactly one line, so that no name or message can add a line of its own. <see cref="Output.Lines"/>
+    /// prints several. It is one write, so that the lines of several processes do not mix.
+    /// </summary>
+    public override void WriteLine(ReadOnlySpan<char> buffer) => inner.WriteLine(TerminalText.Line(buffer.ToString()));
 
     public override void Flush() => inner.Flush();
 

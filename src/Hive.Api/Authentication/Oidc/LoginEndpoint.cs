@@ -50,7 +50,8 @@ public sealed class LoginEndpoint(IdTokens tokens, ObjectStorage storage) : IEnd
         {
             return StatusErrors.BadRequest("the body must be a JSON object with code, verifier and redirect, or with refreshToken");
         }
-        Outcome<JsonObject> redeemed = await provider.RedeemAsync(document, rules.ClientId, SecretAt(at), form, request.Cancellation);
+        if (!ClientSecret.TryRead(SecretAt(at), out string? secret)) return OidcRules.Refusal(ClientSecret.Undecodable);
+        Outcome<JsonObject> redeemed = await provider.RedeemAsync(document, rules.ClientId, secret, form, request.Cancellation);
         if (!redeemed.TryGet(out JsonObject? given, out error)) return error;
         if (OidcProvider.TextOf(given, "id_token") is not { } token
             || await tokens.AuthenticateAsync(token, at, request.Cancellation) is not { } checkedToken)
@@ -98,7 +99,7 @@ public sealed class LoginEndpoint(IdTokens tokens, ObjectStorage storage) : IEnd
         }
     }
 
-    private string? SecretAt(StoreSnapshot at) =>
+    private ReadOnlySpan<byte> SecretAt(StoreSnapshot at) =>
         storage.Find(at, KindOf<Secret>.Definition, "kube-system", SecretName)?.Value is Secret secret
-            && secret.Data.TryGetValue(SecretKey, out Bytes value) ? value.ToString().Trim() : null;
+            && secret.Data.TryGetValue(SecretKey, out Bytes value) ? value.Span : [];
 }

@@ -89,7 +89,7 @@ internal static class PodLinkage
     /// <summary>Leaves a file with the same content alone: several drones may share a containerd, and a program may be running.</summary>
     private static void Put(string path, byte[] content, bool isProgram)
     {
-        if (File.Exists(path) && File.ReadAllBytes(path).AsSpan().SequenceEqual(content)) return;
+        if (File.Exists(path) && SystemFile.ReadBytes(path).AsSpan().SequenceEqual(content)) return;
         if (isProgram) ProgramFile.Write(path, content);
         else WholeFiles.Write(path, content, WholeFiles.Public, isShared: true);
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process;
 
@@ -102,7 +103,7 @@ internal sealed class CellSpec
     private static List<MountSpec> HostMounts()
     {
         var mounts = new List<MountSpec>();
-        foreach (string line in File.ReadLines("/proc/self/mountinfo"))
+        foreach (string line in SystemFile.EachLine("/proc/self/mountinfo"))
         {
             string[] fields = line.Split(' ');
             if (fields.Length < 5) continue;

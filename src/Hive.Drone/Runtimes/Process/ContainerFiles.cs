@@ -61,7 +61,7 @@ internal sealed class ContainerFiles(ProcessPaths paths)
         if (state.Length < 3 || File.Exists(paths.Exit(id))) return null;
         try
         {
-            string command = File.ReadAllText($"/proc/{state[0]}/cmdline");
+            string command = SystemFile.ReadText($"/proc/{state[0]}/cmdline");
             return command.Contains(paths.CellSpec(id), StringComparison.Ordinal) ? (Number(state[0]), Number(state[1])) : null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -134,7 +134,7 @@ internal sealed class ContainerFiles(ProcessPaths paths)
     {
         try
         {
-            return File.Exists(path) ? File.ReadAllText(path).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) : [];
+            return File.Exists(path) ? SystemFile.ReadText(path).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) : [];
         }
         catch (IOException)
         {

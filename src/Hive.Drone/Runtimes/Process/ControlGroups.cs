@@ -30,7 +30,7 @@ internal sealed class ControlGroups
         string[] roots = unified ? [Mount] : [$"{Mount}/memory", $"{Mount}/cpuacct", .. optional.Where(Directory.Exists), $"{Mount}/cpu"];
         try
         {
-            string[] levels = unified ? LevelsOf(File.ReadAllText("/proc/self/cgroup"), node) : [UsualParent(node)];
+            string[] levels = unified ? LevelsOf(SystemFile.ReadText("/proc/self/cgroup"), node) : [UsualParent(node)];
             foreach (string root in roots)
             {
                 if (!Directory.Exists(root)) throw new IOException($"{root} does not exist");
@@ -156,7 +156,7 @@ internal sealed class ControlGroups
     {
         try
         {
-            return File.Exists(Path.Combine(group, file)) ? File.ReadAllLines(Path.Combine(group, file)) : [];
+            return File.Exists(Path.Combine(group, file)) ? SystemFile.ReadLines(Path.Combine(group, file)) : [];
         }
         catch (IOException)
         {
@@ -167,7 +167,7 @@ internal sealed class ControlGroups
     /// <summary>One write with a missing controller would enable none.</summary>
     internal static void EnableControllers(string group)
     {
-        string[] offered = File.ReadAllText(Path.Combine(group, "cgroup.controllers")).Split([' ', '\n']);
+        string[] offered = SystemFile.ReadText(Path.Combine(group, "cgroup.controllers")).Split([' ', '\n']);
         if (!offered.Contains("cpu")) throw new IOException($"{group} does not have the controller cpu");
         File.WriteAllText(Path.Combine(group, "cgroup.subtree_control"), string.Concat(
             offered.Where(name => name is "cpu" or "memory" or "io" or "pids").Select(name => $"+{name} ")));

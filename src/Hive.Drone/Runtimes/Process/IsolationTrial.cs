@@ -24,7 +24,7 @@ internal static class IsolationTrial
         if (new DriveInfo(paths.Root).AvailableFreeSpace < RoomNeeded && File.Exists(Path.Combine(trial, "exit"))) return "";
         FileTree.Delete(trial);
         Directory.CreateDirectory(Path.Combine(trial, "root"));
-        ProgramFile.Write(Path.Combine(trial, "root", "cell"), await File.ReadAllBytesAsync(cell, cancellation));
+        ProgramFile.Write(Path.Combine(trial, "root", "cell"), SystemFile.ReadBytes(cell));
         var spec = new CellSpec();
         spec.Add("log", Path.Combine(trial, "log")).Add("exit", Path.Combine(trial, "exit")).Add("state", Path.Combine(trial, "state"));
         spec.Root(trial, new ProcessImage("", [Path.Combine(trial, "root")], new()), []);

@@ -52,7 +52,7 @@ internal sealed class ProcessImages(ProcessPaths paths, bool isolated)
         byte[] bytes = BuiltInImages.Cell();
         lock (_writing)
         {
-            if (!File.Exists(cell) || !File.ReadAllBytes(cell).AsSpan().SequenceEqual(bytes))
+            if (!File.Exists(cell) || !SystemFile.ReadBytes(cell).AsSpan().SequenceEqual(bytes))
             {
                 Directory.CreateDirectory(root);
                 ProgramFile.Write(cell, bytes);

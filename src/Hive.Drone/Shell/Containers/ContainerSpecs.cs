@@ -6,6 +6,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Variables;
 using Hive.Drone.Volumes;
 using Hive.Objects;
+using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
@@ -120,9 +121,9 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
         }
         if (UserRules.Problem(order.Of, container, imageUser) is { } refused) return Unready(refused);
         SeccompProfile? profile = own?.SeccompProfile ?? shared?.SeccompProfile;
-        if (!TrySeccomp(profile, out string? seccomp))
+        if (LoadSeccomp(seccompFolder, profile, out string? seccomp) is { } unusable)
         {
-            return Unready($"cannot load seccomp profile \"{profile!.LocalhostProfile}\" from {seccompFolder}");
+            return Unready($"cannot load seccomp profile \"{profile!.LocalhostProfile}\" from {seccompFolder}: {unusable}");
         }
         return (new ContainerSpec
         {
@@ -174,14 +175,23 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
     }
 
     /// <summary>A profile of type Localhost is a file in the drone's folder for profiles.</summary>
-    private bool TrySeccomp(SeccompProfile? profile, out string? calls)
+    /// <returns>Null, or why the profile cannot be loaded.</returns>
+    internal static string? LoadSeccomp(string folder, SeccompProfile? profile, out string? calls)
     {
         calls = profile?.Type == SeccompProfileType.Unconfined ? "" : null;
-        if (profile?.Type != SeccompProfileType.Localhost) return true;
+        if (profile?.Type != SeccompProfileType.Localhost) return null;
         string name = FileSet.Clean(profile.LocalhostProfile ?? "");
-        if (!FileSet.IsInside(name) || !File.Exists(Path.Combine(seccompFolder, name))) return false;
-        calls = File.ReadAllText(Path.Combine(seccompFolder, name));
-        return true;
+        if (!FileSet.IsInside(name)) return "it is outside that folder";
+        try
+        {
+            // All names in a profile are ASCII. Other letters stand in its fields for comments.
+            calls = UserFile.Read(Path.Combine(folder, name)).Text;
+            return calls.Length > 0 ? null : "it is empty";
+        }
+        catch (UserFileException unreadable)
+        {
+            return unreadable.Reason;
+        }
     }
 
     private static string? AppArmorOf(AppArmorProfile? profile) => profile?.Type switch

@@ -21,7 +21,7 @@ internal sealed class KeptObjects(string folder)
         string file = Path.Combine(folder, $"{kind}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}");
         lock (Gate)
         {
-            byte[]? stored = File.Exists(file) ? File.ReadAllBytes(file) : null;
+            byte[]? stored = File.Exists(file) ? SystemFile.ReadBytes(file) : null;
             if (answer.Fate == LinkFate.Unreachable && stored is not null)
             {
                 if (stored.AsSpan().SequenceEqual(Missing)) return LinkAnswer<T>.Failed(LinkFate.NotFound, "not found");

@@ -73,7 +73,7 @@ internal sealed class CsiMounts
     {
         try
         {
-            if (JsonSerializer.Deserialize(File.ReadAllBytes(file), CsiJson.Default.CsiMount) is { } mount
+            if (JsonSerializer.Deserialize(SystemFile.ReadBytes(file), CsiJson.Default.CsiMount) is { } mount
                 && mount.Level <= (int)FormatTable.Newest)
             {
                 return mount;

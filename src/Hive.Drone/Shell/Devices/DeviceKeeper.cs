@@ -112,5 +112,6 @@ internal sealed class DeviceKeeper(DevicePlugins plugins, Func<PodUid, string> p
 
     private string FileOf(PodUid pod) => Path.Combine(podFolder(pod), "devices");
 
-    private Assignments Read(PodUid pod) => File.Exists(FileOf(pod)) ? Assignments.Parser.ParseFrom(File.ReadAllBytes(FileOf(pod))) : new();
+    private Assignments Read(PodUid pod) =>
+        File.Exists(FileOf(pod)) ? Assignments.Parser.ParseFrom(SystemFile.ReadBytes(FileOf(pod))) : new();
 }

@@ -24,7 +24,7 @@ internal sealed class DevicePlugins
     public DevicePlugins(DroneOptions options)
     {
         (_options, _namesFile) = (options, Path.Combine(options.DataDirectory, "device-resources"));
-        _plugins = (File.Exists(_namesFile) ? File.ReadAllLines(_namesFile) : []).Where(IsResourceName).Distinct()
+        _plugins = (File.Exists(_namesFile) ? SystemFile.ReadLines(_namesFile) : []).Where(IsResourceName).Distinct()
             .ToImmutableSortedDictionary(name => name, DevicePlugin? (_) => null, StringComparer.Ordinal);
     }
 

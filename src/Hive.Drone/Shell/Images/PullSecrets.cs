@@ -12,24 +12,35 @@ internal sealed class PullSecrets
 {
     private const string DockerHub = "index.docker.io";
 
+    private static readonly UTF8Encoding Exact = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
     /// <summary>By host and path. The logins of one place are in the order of their Secrets.</summary>
     private readonly SortedDictionary<string, List<RegistryCredential>> _logins = new(StringComparer.Ordinal);
 
-    /// <summary>Takes the logins of a Secret. Returns null, or why it has none. Earlier releases took any type of Secret.</summary>
+    /// <summary>Takes the logins of a Secret. Returns null, or why one is unusable. Earlier releases took any type of Secret.</summary>
     public string? Add(Secret secret)
     {
         bool isWrapped = secret.Data.TryGetValue(".dockerconfigjson", out Bytes bytes);
         if (!isWrapped && !secret.Data.TryGetValue(".dockercfg", out bytes)) return "it has no key .dockerconfigjson";
         try
         {
-            JsonNode? root = JsonNode.Parse(bytes.Memory.Span);
+            string? problem = null;
+            JsonNode? root = JsonNode.Parse(UserText.SecretBytes(bytes.Span));
             foreach ((string server, JsonNode? entry) in (isWrapped ? root?["auths"] : root)?.AsObject() ?? [])
             {
-                if (LoginOf(server, entry) is not { } login) continue;
-                _logins.TryAdd(PlaceOf(server), []);
-                _logins[PlaceOf(server)].Add(login);
+                try
+                {
+                    if (LoginOf(server, entry) is not { } login) continue;
+                    _logins.TryAdd(PlaceOf(server), []);
+                    _logins[PlaceOf(server)].Add(login);
+                }
+                catch (Exception failure) when (failure.GetBaseException() is DecoderFallbackException)
+                {
+                    // The runtimes take a login only as text. Those for other registries still count.
+                    problem = $"in its login for {server}, {UserText.WrongEncoding}";
+                }
             }
-            return null;
+            return problem;
         }
         catch (Exception failure) when (failure is JsonException or FormatException or InvalidOperationException or ArgumentException)
         {
@@ -47,14 +58,14 @@ internal sealed class PullSecrets
         return _logins.GetValueOrDefault(DockerHub) ?? _logins.GetValueOrDefault("registry-1.docker.io") ?? [];
     }
 
-    /// <summary><c>auth</c> wins over <c>username</c> and <c>password</c>. Its padding is optional.</summary>
+    /// <summary><c>auth</c> wins over <c>username</c> and <c>password</c>. Its padding is optional, and it may be wrapped.</summary>
     private static RegistryCredential? LoginOf(string server, JsonNode? entry)
     {
-        if (((string?)entry?["auth"])?.Trim() is not { Length: > 0 } auth)
+        if (string.Concat(((string?)entry?["auth"] ?? "").Split()) is not { Length: > 0 } auth)
         {
             return (string?)entry?["username"] is { } user ? new RegistryCredential(server, user, (string?)entry["password"] ?? "") : null;
         }
-        string pair = Encoding.UTF8.GetString(Convert.FromBase64String(auth.PadRight((auth.Length + 3) / 4 * 4, '=')));
+        string pair = Exact.GetString(UserText.SecretBytes(Convert.FromBase64String(auth.PadRight((auth.Length + 3) / 4 * 4, '='))));
         return pair.Split(':', 2) is [var name, var password]
             ? new RegistryCredential(server, name, password)
             : throw new FormatException("auth has no colon");

@@ -34,7 +34,7 @@ internal sealed class SharedImages(string folder)
     [
         .. new DirectoryInfo(folder).EnumerateFiles().Where(file => file.Extension != WholeFiles.Unfinished)
             .OrderByDescending(file => file.LastWriteTimeUtc).Take(Listed)
-            .Select(file => File.ReadAllText(file.FullName).Split('\n')).Where(lines => lines.Length == 2)
+            .Select(file => SystemFile.ReadText(file.FullName).Split('\n')).Where(lines => lines.Length == 2)
             .Select(lines => new ContainerImage { Names = [lines[0]], SizeBytes = long.Parse(lines[1], CultureInfo.InvariantCulture) }),
     ];
 

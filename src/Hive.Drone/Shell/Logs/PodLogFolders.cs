@@ -96,7 +96,7 @@ public sealed class PodLogFolders(string root)
         Path.Combine(FolderOf(log.Pod), Path.GetFileName(log.Container.Name), $"{log.Container.Attempt}{Extension}");
 
     private IEnumerable<string> OwnedBy(Func<string, bool> isOwner) => !Directory.Exists(_pods) ? [] : Directory.GetDirectories(_pods)
-        .Where(pod => Path.Combine(pod, OwnerFile) is var file && File.Exists(file) && isOwner(File.ReadAllText(file)));
+        .Where(pod => Path.Combine(pod, OwnerFile) is var file && File.Exists(file) && isOwner(SystemFile.ReadText(file)));
 
     /// <summary>Removes what these folders of pods hold beside the logs to keep. The names in <c>containers</c> go first.</summary>
     private void Remove(HashSet<string> pods, HashSet<string> keep)

@@ -23,7 +23,8 @@ internal static class HugePages
         {
             string digits = new([.. Path.GetFileName(size).Where(char.IsAsciiDigit)]);
             if (!long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out long kibibytes)) continue;
-            if (!long.TryParse(File.ReadAllText(Path.Combine(size, "nr_hugepages")).Trim(), NumberStyles.None, CultureInfo.InvariantCulture,
+            string reserved = SystemFile.ReadText(Path.Combine(size, "nr_hugepages")).Trim();
+            if (!long.TryParse(reserved, NumberStyles.None, CultureInfo.InvariantCulture,
                 out long pages))
             {
                 continue;

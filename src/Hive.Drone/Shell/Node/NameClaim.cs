@@ -91,7 +91,7 @@ internal sealed class NameClaim
     private string? Read(string name)
     {
         string file = Path.Combine(_options.DataDirectory, name);
-        return File.Exists(file) ? File.ReadAllText(file).Trim() : null;
+        return File.Exists(file) ? SystemFile.ReadText(file).Trim() : null;
     }
 
     private void Store(string name, ref string? stored, string? value)

@@ -4,6 +4,7 @@ using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Usage;
 using Hive.Objects;
+using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
@@ -127,7 +128,7 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
 
     private static long ReadMemory()
     {
-        foreach (string line in File.ReadLines("/proc/meminfo"))
+        foreach (string line in SystemFile.EachLine("/proc/meminfo"))
         {
             if (!line.StartsWith("MemTotal:", StringComparison.Ordinal)) continue;
             string digits = new([.. line.Where(char.IsAsciiDigit)]);
@@ -140,14 +141,13 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
     {
         const string Key = "PRETTY_NAME=";
         if (!File.Exists("/etc/os-release")) return "Linux";
-        return File.ReadLines("/etc/os-release")
+        return SystemFile.EachLine("/etc/os-release")
             .FirstOrDefault(l => l.StartsWith(Key, StringComparison.Ordinal))?[Key.Length..].Trim('"') ?? "Linux";
     }
 
     private static string ReadLine(string path)
     {
         if (!File.Exists(path)) return "";
-        using var reader = new StreamReader(path);
-        return reader.ReadLine()?.Trim() ?? "";
+        return SystemFile.EachLine(path).FirstOrDefault()?.Trim() ?? "";
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Hive.Drone.Usage;
+using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
@@ -18,7 +19,7 @@ internal sealed record GroupFiles(string Memory, string Accounting, string Cpu, 
         string path = Path.Combine(folder, file);
         try
         {
-            return folder.Length > 0 && File.Exists(path) ? File.ReadAllText(path) : null;
+            return folder.Length > 0 && File.Exists(path) ? SystemFile.ReadText(path) : null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Drone.Usage;
+using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
@@ -28,7 +29,7 @@ internal sealed class UsageReader
     public static UsageCounters Machine()
     {
         // user, nice, system, idle, iowait, irq, softirq, steal
-        long[] times = [.. File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8)
+        long[] times = [.. SystemFile.EachLine("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8)
             .Select(t => long.Parse(t, CultureInfo.InvariantCulture))];
         long busy = times[0] + times[1] + times[2] + times[5] + times[6];
         return new UsageCounters(busy * NanosecondsOfJiffy, MemoryTotal - MemoryAvailable);

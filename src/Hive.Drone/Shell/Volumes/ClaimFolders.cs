@@ -122,7 +122,7 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
         Mounts.Clear(view);
         await programs.BindAsync(original, view, ["ro", "nodev", NoLinks], cancellation);
         string point = Mounts.Below(view)[0];
-        if (!File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(' '))
+        if (!SystemFile.EachLine("/proc/self/mountinfo").Select(line => line.Split(' '))
             .Any(fields => fields[4].Replace("\\040", " ", StringComparison.Ordinal) == point && fields[5].Split(',').Contains(NoLinks)))
         {
             throw new VolumeException("a copy of a volume needs Linux 5.10 and util-linux 2.37 or later");

@@ -144,7 +144,7 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
     public string DomainOf(PodUid pod)
     {
         string folder = Directory.CreateDirectory(volumes.PodDirectory(pod)).FullName, file = Path.Combine(folder, "domain");
-        string? earlier = File.Exists(file) ? File.ReadAllText(file)
+        string? earlier = File.Exists(file) ? SystemFile.ReadText(file)
             : Directory.EnumerateFiles(folder, "etc-*").Any() ? ClusterDomains.Usual : null;
         string domain = PodDomain.Of(settings(), earlier);
         if (domain != (earlier ?? ClusterDomains.Usual)) File.WriteAllText(file, domain);
@@ -159,7 +159,7 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
     {
         if (clusterDns is null && order.Of.Pod.Spec.DnsPolicy != DNSPolicy.None) return null;
         ResolverConfiguration machine = File.Exists(ResolverPath)
-            ? ResolverConfiguration.Read(File.ReadAllText(ResolverPath))
+            ? ResolverConfiguration.Read(SystemFile.ReadText(ResolverPath))
             : ResolverConfiguration.Empty;
         string file = Path.Combine(volumes.PodDirectory(order.Pod), "etc-resolv.conf");
         File.WriteAllText(file, PodResolver.Of(order.Of.Pod, clusterDns, machine, domain).ToString());
@@ -173,7 +173,7 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
     private string HostsFile(Order.StartContainer order, AddressPair podAddress, string domain)
     {
         string file = Path.Combine(volumes.PodDirectory(order.Pod), "etc-hosts");
-        string ofMachine = order.Of.Pod.Spec.HostNetwork && File.Exists(HostsPath) ? File.ReadAllText(HostsPath) : "";
+        string ofMachine = order.Of.Pod.Spec.HostNetwork && File.Exists(HostsPath) ? SystemFile.ReadText(HostsPath) : "";
         File.WriteAllText(file, HostsText.Of(order.Of.Pod, podAddress, ContainerSpecs.HostnameOf(order.Of.Pod), ofMachine, domain));
         return file;
     }

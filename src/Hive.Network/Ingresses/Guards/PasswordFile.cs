@@ -7,12 +7,14 @@ namespace Hive.Network.Ingresses.Guards;
 /// <summary>One version of a Secret with passwords, in both forms that an Ingress can ask for.</summary>
 internal sealed class PasswordSecret(Secret secret)
 {
-    private readonly PasswordFile _map = new(secret.Data.Select(entry => $"{entry.Key}:{Encoding.Latin1.GetString(entry.Value.Span)}"));
+    private readonly PasswordFile _map = new(secret.Data.Select(entry => $"{entry.Key}:{TextOf(entry.Value)}"));
     private readonly PasswordFile? _file =
-        secret.Data.TryGetValue("auth", out Bytes text) ? new(Encoding.Latin1.GetString(text.Span).Split('\n')) : null;
+        secret.Data.TryGetValue("auth", out Bytes text) ? new(TextOf(text).Split('\n', '\r')) : null;
 
     /// <summary>Null if the Secret lacks the key of the file.</summary>
     public PasswordFile? FileOf(BasicAuth basic) => basic.IsMap ? _map : _file;
+
+    private static string TextOf(Bytes value) => Encoding.Latin1.GetString(UserText.SecretBytes(value.Span));
 }
 
 /// <summary>Lines <c>user:hash[:comment]</c>, as htpasswd writes them. Texts have one character for each byte.</summary>
@@ -22,7 +24,7 @@ internal sealed class PasswordFile
 
     public PasswordFile(IEnumerable<string> lines)
     {
-        foreach (string line in lines.Select(line => line.TrimEnd('\r', '\n')).Where(line => line.Length > 0 && line[0] != '#'))
+        foreach (string line in lines.Select(Trimmed).Where(line => line.Length > 0 && line[0] != '#'))
         {
             if (line.Split(':') is [var user, var hash, ..] && PasswordHashes.IsUsable(hash)) _hashes.TryAdd(user, hash);
             else Unusable++;
@@ -36,4 +38,11 @@ internal sealed class PasswordFile
     public ConcurrentDictionary<string, byte[]> Verified { get; } = new(StringComparer.Ordinal);
 
     public string? HashOf(string user) => _hashes.GetValueOrDefault(user);
+
+    /// <summary>Files that were joined have a byte order mark in a later line. Only a plain password can end with a blank.</summary>
+    private static string Trimmed(string line)
+    {
+        line = (line is ['\u00EF', '\u00BB', '\u00BF', .. var rest] ? rest : line).TrimStart(' ', '\t').TrimEnd('\r', '\n');
+        return line.Contains(":{PLAIN}", StringComparison.Ordinal) ? line : line.TrimEnd(' ', '\t');
+    }
 }

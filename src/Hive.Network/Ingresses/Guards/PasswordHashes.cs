@@ -33,7 +33,7 @@ internal static class PasswordHashes
             password => $"${form}${option}${salt}${UnixCrypt.Sha(password, salt, rounds, isLong: form == "6")}",
         ["", "2a" or "2b" or "2y", { Length: 2 } cost, var rest] when hash.Length == BcryptLength && Number(cost) is >= 4 and <= HighestCost
             && rest.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '/') =>
-            password => BCrypt.Net.BCrypt.HashPassword(Encoding.UTF8.GetString(password), hash),
+            password => BcryptHash.Of(password, hash, Number(cost)),
         _ => null,
     };
 

@@ -46,7 +46,7 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
 
     private static int Skip(Manifest manifest, string reason)
     {
-        Console.Error.WriteLine(TerminalText.Escape($"hive: {reason} (object \"{manifest.Name}\"); it was skipped"));
+        Console.Error.WriteLine($"hive: {reason} (object \"{manifest.Name}\"); it was skipped");
         return CommandContext.Failed;
     }
 
@@ -80,7 +80,7 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
             Applied?.Add(new AppliedObject(label, resource.Namespaced ? space : "", live is not { Ok: true },
                 live is { Ok: true, Body: { } before } && answer.Body is { } after ? FieldChanges.OfObject(before, after) : []));
             string suffix = dryRun switch { DryRun.Client => " (dry run)", DryRun.Server => " (server dry run)", _ => "" };
-            await output.WriteLineAsync($"{label} {result}{suffix}");
+            await output.WriteLineAsync(TerminalText.Line($"{label} {result}{suffix}"));
             return 0;
         }
     }

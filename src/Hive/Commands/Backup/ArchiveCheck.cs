@@ -31,7 +31,7 @@ internal static class ArchiveCheck
             spans.Add(span);
             expected = span.AtNext;
         }
-        if (form == "table") foreach (Span span in spans) Console.WriteLine(span.Text);
+        if (form == "table") foreach (Span span in spans) Output.Lines(span.Text);
         else Print(spans, form);
         return spans.Exists(s => s.Problem is not null) ? CommandContext.Failed : 0;
     }
@@ -70,7 +70,7 @@ internal static class ArchiveCheck
     private static void Print(List<Span> spans, string form)
     {
         var told = new JsonObject { ["chains"] = new JsonArray([.. spans.Select(s => s.ToJson())]) };
-        if (form == "json") Console.WriteLine(Output.Json(told));
+        if (form == "json") Output.Lines(Output.Json(told));
         else Console.Write(YamlWriter.Write(told));
     }
 

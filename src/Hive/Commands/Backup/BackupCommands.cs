@@ -139,9 +139,9 @@ internal static class BackupCommands
             }));
         foreach (ClaimEntry entry in manifest.Claims ?? [])
         {
-            if (entry is { Outcome: not ClaimOutcome.Copied, IsProblem: false }) Console.Error.WriteLine(TerminalText.Escape($"{entry}"));
+            if (entry is { Outcome: not ClaimOutcome.Copied, IsProblem: false }) Console.Error.WriteLine($"{entry}");
         }
-        foreach (string problem in manifest.Problems) Console.Error.WriteLine(TerminalText.Escape($"Warning: {problem}"));
+        foreach (string problem in manifest.Problems) Console.Error.WriteLine($"Warning: {problem}");
     }
 
     /// <param name="document">Gets the rows under <paramref name="name"/>, for the forms that programs read.</param>

@@ -51,7 +51,7 @@ internal static class ClaimRestore
         }
         using Restic restic = await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation);
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
-            restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
+            restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadOwnAuthority(), ConsoleReporter.Instance, cancellation);
         VolumeCopy copy = backup.Manifest.Find(space, saved) ?? throw NoCopy(backup, space, saved);
         if (copy.HadDataIn is { } former && parsed.GetValue(RepositoryOptions.Backup) is null)
         {
@@ -96,7 +96,7 @@ internal static class ClaimRestore
 
     private static UsageException NoCopy(ChosenBackup backup, string space, string name) =>
         new($"this backup has no data of {backup.Manifest.Account?.Find(space, name)?.ToString() ?? $"{space}/{name}"}; "
-            + $"`hive backup list {backup.Id}` shows its volumes, and --backup chooses another");
+            + $"{ShellCommand.Cite($"hive backup list {backup.Id}")} shows its volumes, and --backup chooses another");
 
     private static async Task<bool> IsEmptyAsync(NodeFolder folder, CancellationToken cancellation)
     {

@@ -77,7 +77,7 @@ internal static class ClusterRestore
             ? ClusterOption.Load(file, isFounded: true)
             : throw new UsageException("--address cannot be combined with --cluster, whose file has the addresses");
         string mark = Path.Combine(cluster.DataFolder, MarkName);
-        string? begun = File.Exists(mark) && (await File.ReadAllTextAsync(mark, cancellation)).Split(' ') is [var id, var identity]
+        string? begun = File.Exists(mark) && SystemFile.ReadText(mark).Split(' ') is [var id, var identity]
             && identity == cluster.RestoredAs ? id : null;
         if (begun is null) RestoredQueens.CheckEmpty(cluster);
         else if (parsed.GetValue(RepositoryOptions.Backup) is { } other && other != begun)
@@ -99,7 +99,7 @@ internal static class ClusterRestore
         if (installs) await InstallCommand.OfJoinedAsync(parsed, file, cancellation);
         else
         {
-            Console.WriteLine($"Start it with `hive up --cluster {file}`, or each queen on its machine with {file}, "
+            Console.WriteLine($"Start it with {ShellCommand.Cite($"hive up --cluster {file}")}, or each queen on its machine with {file}, "
                 + $"its folder and pki/ in {cluster.DataFolder}.");
         }
         bool isComplete = true;

@@ -35,7 +35,7 @@ internal static class NamespaceRestore
         string space = parsed.GetRequiredValue(Name);
         using Restic restic = await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation);
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
-            restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
+            restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadOwnAuthority(), ConsoleReporter.Instance, cancellation);
         var state = new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec);
         RestoredClaim[] claims = backup.ClaimsOf(state, space);
         SavedObject[] saved = [.. SavedNamespace.ObjectsOf(space, state, claims).Select(json => new SavedObject(json))];
@@ -54,7 +54,7 @@ internal static class NamespaceRestore
             await ObjectCopier.RunAsync(context.Client, plan, new CopyOptions { Waiting = Console.WriteLine }, cancellation);
         foreach (CopyResult result in results.Where(result => result is { Note.Length: > 0, Outcome: not CopyOutcome.Derived }))
         {
-            Console.WriteLine(PlanPreview.OneLine($"{result.Object}: {result.Note}"));
+            Console.WriteLine($"{result.Object}: {result.Note}");
         }
         int Count(params CopyOutcome[] outcomes) => results.Count(result => outcomes.Contains(result.Outcome));
         Console.WriteLine(
@@ -79,7 +79,7 @@ internal static class NamespaceRestore
             }
             if (step.Action == CopyAction.Create && claim.Entry.IsProblem)
             {
-                Console.WriteLine(PlanPreview.OneLine($"! {step.Object.Title}: gets no data, so its pods will wait: {claim.Entry.Reason}"));
+                Console.WriteLine($"! {step.Object.Title}: gets no data, so its pods will wait: {claim.Entry.Reason}");
             }
         }
     }

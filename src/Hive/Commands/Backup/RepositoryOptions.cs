@@ -6,6 +6,7 @@ using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Platform;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
@@ -62,7 +63,7 @@ internal static class RepositoryOptions
         foreach ((string entry, Option<string?> option) in Files)
         {
             string? file = parsed.GetValue(option) ?? (entry == RepositoryAccess.Password ? Variable("RESTIC_PASSWORD_FILE") : null);
-            if (file is not null) entries[entry] = Read(file);
+            if (file is not null) entries[entry] = UserFile.ReadBytes(file);
         }
         var access = new RepositoryAccess(address, entries);
         return access.Problem(hasOwnSsh: !isForQueens) is { } problem ? throw new UsageException(problem) : access;
@@ -112,16 +113,4 @@ internal static class RepositoryOptions
         (entry, new(RepositoryAccess.FileOptions[entry]) { Description = description });
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
-
-    private static byte[] Read(string file)
-    {
-        try
-        {
-            return File.ReadAllBytes(file);
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            throw new UsageException($"{file} cannot be read: {FileRefusal.Reason(unreadable)}");
-        }
-    }
 }

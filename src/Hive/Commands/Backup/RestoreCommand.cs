@@ -81,7 +81,7 @@ internal static class RestoreCommand
         Revision? above = AboveOf(state, parsed);
         string revisions = Continue(state, above, etcd is null ? RevisionAdvance.Past(state.Revision, saved, saved) : null);
         string next = member.Place(state.Snapshot(), own, isOfEtcd: etcd is not null, parsed.GetValue(Above));
-        Console.WriteLine($"The member begins with {held}.\n{revisions}\n{next}");
+        Output.Lines($"The member begins with {held}.\n{revisions}\n{next}");
         return 0;
     }
 
@@ -105,11 +105,12 @@ internal static class RestoreCommand
         string revisions = Continue(state, above, etcd is null ? RevisionAdvance.Past(state.Revision, state.LastStamp.Wall, now) : null);
         ClusterFile restored = RestoredQueens.Write(file, cluster, state);
         string names = string.Join(", ", restored.Queens.Select(q => q.Name));
-        Console.WriteLine($"""
+        string start = ShellCommand.Cite($"hive up --cluster {file}");
+        Output.Lines($"""
             {names} begin with {held}.
             {revisions}
             This is a new cluster. Never run {(etcd is null ? "queens" : "members")} of the old cluster at the same time.
-            Start it with `hive up --cluster {file}`, or each queen on its machine with {file} and its folder in {restored.DataFolder}.
+            Start it with {start}, or each queen on its machine with {file} and its folder in {restored.DataFolder}.
             """);
         return 0;
     }

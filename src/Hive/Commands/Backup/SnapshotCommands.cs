@@ -87,7 +87,7 @@ internal static class SnapshotCommands
             }
             switch (parsed.GetValue(Form))
             {
-                case "json": Console.WriteLine(Output.Json(told)); break;
+                case "json": Output.Lines(Output.Json(told)); break;
                 case "yaml": Console.Write(YamlWriter.Write(told)); break;
                 case "table": Console.WriteLine($"{file} is complete: {SnapshotFile.Describe(state, etcd)}"); break;
                 case var other: throw new UsageException($"unknown output format \"{other}\"; use json or yaml");

@@ -51,7 +51,7 @@ internal static class VerifyCommand
         try
         {
             backup = await ChosenBackup.OpenAsync(
-                repository, parsed.GetValue(Id), cluster?.Settings.ReadAuthority(), ConsoleReporter.Instance, cancellation);
+                repository, parsed.GetValue(Id), cluster?.Settings.ReadOwnAuthority(), ConsoleReporter.Instance, cancellation);
         }
         catch (BackupException unreadable) when (unreadable.IsOfData && store is not null)
         {

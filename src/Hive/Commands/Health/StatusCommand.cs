@@ -57,11 +57,11 @@ internal static class StatusCommand
                 ["drones"] = drones,
                 ["backups"] = backups.ToJson(),
             };
-            if (chosen == OutputForm.Json) Console.WriteLine(Output.Json(all));
+            if (chosen == OutputForm.Json) Output.Lines(Output.Json(all));
             else if (chosen == OutputForm.Yaml) Console.Write(YamlWriter.Write(all));
             else
             {
-                Console.WriteLine(TerminalText.Escape(verdict.Text));
+                Console.WriteLine(verdict.Text);
                 Console.WriteLine();
                 PrintQueens(queens, isDown);
                 if (store is { Advice.Length: > 0 }) Console.WriteLine($"Warning: {store.Found}; {store.Advice}");
@@ -122,7 +122,7 @@ internal static class StatusCommand
         {
             foreach (JsonNode? problem in queen?["problems"] as JsonArray ?? [])
             {
-                Console.WriteLine(TerminalText.Escape($"{queen!["name"]} {queen["address"]}: {problem}".TrimStart()));
+                Console.WriteLine($"{queen!["name"]} {queen["address"]}: {problem}".TrimStart());
             }
         }
     }
@@ -132,7 +132,7 @@ internal static class StatusCommand
         ApiAnswer[] answers = await Task.WhenAll(
             client.GetAsync("/hive/v1/why", cancellation), client.GetAsync("/hive/v1/timeline?limit=1", cancellation));
         Console.WriteLine();
-        Console.WriteLine(StatusSummary.Workloads(answers[0]));
+        Output.Lines(StatusSummary.Workloads(answers[0]));
         Console.WriteLine(StatusSummary.History(answers[1], TimeProvider.System.GetUtcNow()));
     }
 

@@ -36,26 +36,26 @@ internal static class StatusSummary
     /// <param name="why">The answer of <c>/hive/v1/why</c>.</param>
     public static string Workloads(ApiAnswer why)
     {
-        if (!why.Ok) return TerminalText.Escape($"workloads: unknown: {why.Message}");
+        if (!why.Ok) return TerminalText.Line($"workloads: unknown: {why.Message}");
         JsonNode?[] found = [.. why.Body?["diagnoses"] as JsonArray ?? []];
         if (found.Length == 0)
         {
             return (string?)why.Body?["verdict"] == "healthy" ? "workloads: no trouble found"
-                : TerminalText.Escape($"workloads: unknown: {why.Body?["note"]}");
+                : TerminalText.Line($"workloads: unknown: {why.Body?["note"]}");
         }
         const int Named = 3;
         string[] names = [.. found.Select(one => $"{one?["object"]?["namespace"]}/{one?["object"]?["name"]}".TrimStart('/')).Distinct()];
-        return TerminalText.Escape($"workloads: {found.Length} {(found.Length == 1 ? "trouble" : "troubles")} "
+        return TerminalText.Line($"workloads: {found.Length} {(found.Length == 1 ? "trouble" : "troubles")} "
             + $"({string.Join(", ", names.Take(Named))}{(names.Length > Named ? ", ..." : "")}); `hive why` names the causes")
             + string.Concat(found.Where(one => (string?)one?["rule"] == "node-disputed")
-                .Select(one => "\nWarning: " + TerminalText.Escape($"{one?["cause"]}")));
+                .Select(one => "\nWarning: " + TerminalText.Line($"{one?["cause"]}")));
     }
 
     /// <param name="timeline">The answer of <c>/hive/v1/timeline</c>.</param>
     public static string History(ApiAnswer timeline, DateTimeOffset now)
     {
-        if (!timeline.Ok) return TerminalText.Escape($"history: unknown: {timeline.Message}");
-        string note = $"{timeline.Body?["note"]}" is { Length: > 0 } told ? TerminalText.Escape($"; {told}") : "";
+        if (!timeline.Ok) return TerminalText.Line($"history: unknown: {timeline.Message}");
+        string note = $"{timeline.Body?["note"]}" is { Length: > 0 } told ? TerminalText.Line($"; {told}") : "";
         string? begin = (string?)(timeline.Body?["oldestTime"] ?? timeline.Body?["exactTime"]);
         if (!DateTimeOffset.TryParse(begin, CultureInfo.InvariantCulture, out DateTimeOffset oldest)) return $"history: none yet{note}";
         TimeSpan span = now - oldest;

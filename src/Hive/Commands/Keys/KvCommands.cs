@@ -6,6 +6,7 @@ using Hive.Client.Etcd;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
+using Hive.Platform;
 using Hive.Terminal;
 
 namespace Hive.Commands.Keys;
@@ -40,7 +41,7 @@ internal static class KvCommands
             if (answer.Error is { } error) return Complain(revision == 0 ? error : await ExplainAsync(travel, error, cancellation));
             if (IsJson(parsed))
             {
-                Console.WriteLine(Output.Json(new JsonObject
+                Output.Lines(Output.Json(new JsonObject
                 {
                     ["revision"] = answer.Revision,
                     ["count"] = answer.Count,
@@ -50,8 +51,8 @@ internal static class KvCommands
             }
             foreach (EtcdPair pair in answer.Pairs)
             {
-                Console.WriteLine(Encoding.UTF8.GetString(pair.Key));
-                if (!parsed.GetValue(keysOnly)) Console.WriteLine(Encoding.UTF8.GetString(pair.Value));
+                Output.Lines(Encoding.UTF8.GetString(pair.Key));
+                if (!parsed.GetValue(keysOnly)) Output.Lines(Encoding.UTF8.GetString(pair.Value));
             }
             return 0;
         }));
@@ -75,8 +76,8 @@ internal static class KvCommands
         command.SetAction((parsed, cancellation) => RunAsync(parsed, async client =>
         {
             string text = parsed.GetValue(value) ?? "";
-            if (text == "-") text = await Console.In.ReadToEndAsync(cancellation);
-            EtcdAnswer answer = await client.PutAsync(Bytes(parsed.GetValue(Key)), Encoding.UTF8.GetBytes(text), cancellation);
+            byte[] bytes = text == "-" ? UserFile.ReadBytes(Console.OpenStandardInput(), "standard input") : Encoding.UTF8.GetBytes(text);
+            EtcdAnswer answer = await client.PutAsync(Bytes(parsed.GetValue(Key)), bytes, cancellation);
             if (answer.Error is { } error) return Complain(error);
             Console.WriteLine("OK");
             return 0;
@@ -116,8 +117,8 @@ internal static class KvCommands
                         continue;
                     }
                     Console.WriteLine(change.Deleted ? "DELETE" : "PUT");
-                    Console.WriteLine(Encoding.UTF8.GetString(change.Pair.Key));
-                    Console.WriteLine(Encoding.UTF8.GetString(change.Pair.Value));
+                    Output.Lines(Encoding.UTF8.GetString(change.Pair.Key));
+                    Output.Lines(Encoding.UTF8.GetString(change.Pair.Value));
                 }
             }
             catch (EtcdWatchException ended)

@@ -76,7 +76,7 @@ internal sealed record Person(string Name, string[] Groups, TimeSpan Life, strin
         if (!signed.Ok) return Refused(signed);
         if ((string?)signed.Body?["status"]?["certificate"] is not { } certificate)
         {
-            await Console.Error.WriteLineAsync(TerminalText.Escape($"hive: {Failure(signed) ?? "no queen has signed in time; try again"}"));
+            await Console.Error.WriteLineAsync($"hive: {Failure(signed) ?? "no queen has signed in time; try again"}");
             return null;
         }
         if (Role is not null && !await TryBindAsync(client, cancellation)) return null;

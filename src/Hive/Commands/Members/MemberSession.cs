@@ -28,7 +28,7 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
     /// <summary>Prints the result as a table or in a machine-readable format.</summary>
     public void Print(JsonObject result, Action<TextWriter> table)
     {
-        if (form == OutputForm.Json) Console.WriteLine(Output.Json(result));
+        if (form == OutputForm.Json) Output.Lines(Output.Json(result));
         else if (form == OutputForm.Yaml) Console.Write(YamlWriter.Write(result));
         else table(Console.Out);
     }
@@ -41,7 +41,7 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
     public async Task<QueenEntry> AddAsync(QueenEntry wanted, bool learner, CancellationToken cancellation)
     {
         (QueenEntry entry, bool isNew, MemberFiles files) = await EnterAsync(wanted, learner, cancellation);
-        string start = $"{HiveProgram.Path} queen --cluster {files.File} --name {entry.Name}";
+        string start = ShellCommand.Of($"{HiveProgram.Path} queen --cluster {files.File} --name {entry.Name}").ToString();
         Print(
             new JsonObject
             {
@@ -51,12 +51,13 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
                 ["clusterFile"] = files.File,
                 ["start"] = start,
             },
-            output => output.WriteLine($"""
+            output => output.Write($"""
                 {entry.Name} ({MemberTable.Id(entry.Id.Value)}) is a member {(isNew ? "now" : "already")}. It gets the log as soon as it runs{(learner ? ", and stays a learner" : ", and votes once it has caught up")}.
                 It was added to {files.File}; its certificate is in {files.Certificates}.
                 Start it (on another machine: copy both there first, to the same places):
 
                   {start}
+
 
                 """));
         return entry;

@@ -5,6 +5,7 @@ using Hive.Context;
 using Hive.Installation;
 using Hive.Platform;
 using Hive.Queen;
+using Hive.Terminal;
 
 namespace Hive.Commands.Members;
 
@@ -54,7 +55,7 @@ internal static class RecoverCommand
         try
         {
             var now = new WallTime(TimeProvider.System.GetUtcNow().UtcTicks);
-            Console.WriteLine(Describe(self, data, QueenRecovery.Inspect(options, now), now));
+            Output.Lines(Describe(self, data, QueenRecovery.Inspect(options, now), now));
             if (!parsed.GetValue(Yes) && !Confirmed())
             {
                 throw new UsageException("nothing was changed; --yes continues without the question");
@@ -66,11 +67,12 @@ internal static class RecoverCommand
             throw new UsageException($"{self.Name} cannot be recovered: {refused.Message}");
         }
         MemberFiles.KeepOnly(file, cluster, self);
-        Console.WriteLine($"""
+        ShellCommand api = cluster.StoreOnly ? ShellCommand.None : ShellCommand.Of($"--api ADDRESS:PORT");
+        Output.Lines($"""
             The cluster now consists of {self.Name} alone, in {data} and in {file}. Start it, and add other queens:
 
               {StartOf(file, self.Name, data, Path.Combine(cluster.DataFolder, self.Name))}
-              {HiveProgram.Path} member add NAME --peer ADDRESS:PORT --etcd ADDRESS:PORT{(cluster.StoreOnly ? "" : " --api ADDRESS:PORT")}
+              {ShellCommand.Of($"{HiveProgram.Path} member add NAME --peer ADDRESS:PORT --etcd ADDRESS:PORT {api}")}
             """);
         return 0;
     }
@@ -81,9 +83,10 @@ internal static class RecoverCommand
     internal static string StartOf(string file, string name, string data, string usual)
     {
         bool isUsual = Path.TrimEndingDirectorySeparator(data) == usual;
+        ShellCommand folder = isUsual ? ShellCommand.None : ShellCommand.Of($"--data {data}");
         return isUsual && file == InstalledPaths.ClusterFile && Systemctl.IsHere
-            ? $"systemctl start {SystemdUnits.Instance(SystemdUnits.Queen, name)}"
-            : $"{HiveProgram.Path} queen --cluster {file} --name {name}{(isUsual ? "" : $" --data {data}")}";
+            ? ShellCommand.Of($"systemctl start {SystemdUnits.Instance(SystemdUnits.Queen, name)}").ToString()
+            : ShellCommand.Of($"{HiveProgram.Path} queen --cluster {file} --name {name} {folder}").ToString();
     }
 
     private static bool Confirmed()

@@ -53,7 +53,8 @@ internal static class ExportCommand
         foreach (SavedObject claim in claims)
         {
             await Console.Error.WriteLineAsync(
-                $"Warning: the data of {claim} is not exported; `hive volume save {claim.Name} -n {claim.Namespace} FILE` writes it");
+                $"Warning: the data of {claim} is not exported; "
+                + $"{ShellCommand.Cite($"hive volume save {claim.Name} -n {claim.Namespace} FILE")} writes it");
         }
         foreach (var (resource, error) in content.Unread) await Console.Error.WriteLineAsync($"hive: {resource} are missing: {error}");
         return content.Unread.Count == 0 ? 0 : CommandContext.Failed;
@@ -77,7 +78,7 @@ internal static class ExportCommand
             // kubectl refuses a file without objects.
             if (!manifests.Contains(file)) continue;
             WholeFiles.Write(path, TextOf(manifests[file]), durability: Durability.Cache("the cluster still has the objects"));
-            Console.WriteLine($"  kubectl apply --server-side -f {path}");
+            Console.WriteLine($"  {ShellCommand.Of($"kubectl apply --server-side -f {path}")}");
         }
     }
 

@@ -100,7 +100,6 @@ internal static class ImportCommand
 
     private static ImportChoices ChoicesOf(ParseResult parsed)
     {
-        static string Quoted(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
         var nodes = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (string pair in parsed.GetValue(Nodes) ?? [])
         {
@@ -113,8 +112,9 @@ internal static class ImportCommand
         {
             SkippedNamespaces = parsed.GetValue(Skipped) ?? [],
             Nodes = nodes,
-            OldClusterOptions = $"--kubeconfig {Quoted(parsed.GetValue(From) ?? "")}"
-                + (parsed.GetValue(FromContext) is { } context ? $" --context {Quoted(context)}" : ""),
+            OldClusterOptions = parsed.GetValue(FromContext) is { } context
+                ? ShellCommand.Of($"--kubeconfig {parsed.GetValue(From)} --context {context}")
+                : ShellCommand.Of($"--kubeconfig {parsed.GetValue(From)}"),
         };
     }
 
@@ -144,7 +144,8 @@ internal static class ImportCommand
                 throw new UsageException($"{kubeconfig} names the cluster that would get the objects; --from-kubeconfig takes the old one");
             }
             JsonObject version = await ClusterContent.GetAsync(old.GetAsync, "/version", cancellation);
-            Console.WriteLine($"Reading {old.Server} ({version["gitVersion"]}). Nothing is changed there.\n");
+            Console.WriteLine($"Reading {old.Server} ({version["gitVersion"]}). Nothing is changed there.");
+        Console.WriteLine();
             using var progress = new CountProgress("read", "kinds");
             return await ClusterContent.ReadAsync(old.GetAsync, progress.Tell, cancellation);
         }

@@ -84,7 +84,7 @@ internal static class ImportReport
         if (lines.Length == 0) return;
         output.WriteLine(title + ":");
         // A line break in a text of the old cluster could pose as a command to run.
-        foreach (string line in lines) output.WriteLine("  " + line.ReplaceLineEndings(" "));
+        foreach (string line in lines) output.WriteLine("  " + TerminalText.Line(line));
         output.WriteLine();
     }
 }

@@ -84,7 +84,7 @@ internal sealed class OldCluster : IDisposable
         var http = new HttpClient(handler) { Timeout = RequestTimeout };
         http.DefaultRequestHeaders.Accept.Add(new(KubernetesClient.Json));
         http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("hive-import", HiveVersion.Text));
-        if (profile.Token is { } token) http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        if (profile.ReadToken() is { } token) http.DefaultRequestHeaders.Authorization = new("Bearer", token);
         // The handshake takes the server's name from this header.
         if ($"{cluster["tls-server-name"]}" is { Length: > 0 } name) http.DefaultRequestHeaders.Host = name;
         return http;

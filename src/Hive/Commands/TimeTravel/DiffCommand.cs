@@ -72,7 +72,8 @@ internal static class DiffCommand
             if (name is null || objects.Any(found => found.Key.Resource == resource && found.Key.Name == name)) continue;
             string key = $"{resource.QualifiedSingular}/{name}";
             throw new UsageException(
-                $"{key} existed at neither of the two points in time, or a controller made it; `hive history {key}` shows its versions");
+                $"{key} existed at neither of the two points in time, or a controller made it; "
+                + $"{ShellCommand.Cite($"hive history {key}")} shows its versions");
         }
         var changes = new JsonArray();
         foreach ((ObjectKey key, JsonObject? then, JsonObject? now) in objects)

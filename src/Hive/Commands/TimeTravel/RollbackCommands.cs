@@ -102,8 +102,9 @@ internal static class RollbackCommands
             throw new UsageException((bool?)versions[0]["ending"] == true
                 ? $"{key} is still being deleted; try again later"
                 : versions.FirstOrDefault(version => (bool?)version["deleted"] == true) is { } deletion
-                ? $"{key} exists again; `hive rollback {key.Words} --to {(long)deletion["revision"]! - 1}` gives it the deleted content"
-                : $"{key} exists; `hive rollback {key.Words} --to WHEN` restores an earlier state");
+                ? $"{key} exists again; "
+                    + $"{ShellCommand.Cite($"hive rollback {key.Words} --to {RevisionBefore(deletion)}")} gives it the deleted content"
+                : $"{key} exists; {ShellCommand.Cite($"hive rollback {key.Words} --to WHEN")} restores an earlier state");
         }
         int whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true && (bool?)version["ending"] != true);
         if (whole < 0) whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true);
@@ -115,4 +116,6 @@ internal static class RollbackCommands
         // Use the revision just before the deletion, when dependent objects still existed.
         return $"{(long)versions[whole - 1]["revision"]! - 1}";
     }
+
+    private static long RevisionBefore(JsonNode entry) => (long)entry["revision"]! - 1;
 }

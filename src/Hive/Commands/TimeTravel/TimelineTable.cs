@@ -38,7 +38,7 @@ internal sealed class TimelineTable(bool objects, bool namespaces, bool wide)
     {
         if (subject is null) return "";
         var name = new ObjectName($"{subject["group"]}", "", "", $"{subject["kind"]}", $"{subject["namespace"]}", $"{subject["name"]}");
-        return namespaces && name.Namespace.Length > 0 ? $"-n {name.Namespace} {name}" : $"{name}";
+        return $"{Undo.WordsOf(namespaces ? name : name with { Namespace = "" })}";
     }
 
     private IEnumerable<string> What(JsonObject entry)
@@ -56,10 +56,13 @@ internal sealed class TimelineTable(bool objects, bool namespaces, bool wide)
 
     private IEnumerable<string> Describe(JsonObject change)
     {
-        if (change["omitted"] is not null) return [$"{change["path"]}"];
+        string path = $"{change["path"]}";
+        // A custom resource may have a field whose row would look like that of the command.
+        if (path.TrimStart().StartsWith("undo", StringComparison.OrdinalIgnoreCase)) path = "." + path;
+        if (change["omitted"] is not null) return [path];
         return change["lines"] is JsonArray lines
-            ? [$"{change["path"]}:", .. lines.Select(line => $"  {Cut($"{line}", LongestLine)}")]
-            : [$"{change["path"]}: {Value(change["before"])} -> {Value(change["after"])}"];
+            ? [$"{path}:", .. lines.Select(line => $"  {Cut($"{line}", LongestLine)}")]
+            : [$"{path}: {Value(change["before"])} -> {Value(change["after"])}"];
     }
 
     private string Value(JsonNode? value) => Cut(FieldChange.Show(value), LongestValue);

@@ -55,7 +55,7 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
         static bool HasFailed(CopyResult result) => result.Outcome is CopyOutcome.Differs or CopyOutcome.Waits or CopyOutcome.Failed;
         foreach (CopyResult result in results.Where(result => result.Note.Length > 0))
         {
-            Console.WriteLine(PlanPreview.OneLine($"! {result.Object.Title}: {(HasFailed(result) ? "not restored: " : "")}{result.Note}"));
+            Console.WriteLine($"! {result.Object.Title}: {(HasFailed(result) ? "not restored: " : "")}{result.Note}");
         }
         int deleted = results.Count(result => result.Outcome == CopyOutcome.Deleted), failed = results.Count(HasFailed);
         Console.WriteLine(
@@ -70,7 +70,7 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
             plan.Changes.Where(step => step.Saved is not null).Select(step => HelmRelease.Installing(step.Object.Json));
         foreach (string release in changed.Except(plan.Steps.Select(step => HelmRelease.Recorded(step.Object.Json))).OfType<string>())
         {
-            Console.WriteLine(PlanPreview.OneLine(HelmRelease.Reminder(release)));
+            Console.WriteLine(HelmRelease.Reminder(release));
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
     {
         CopyStep[] lost = [.. changes.Where(step => step.LostVolume is not null)];
         string fate = NewVolumes ? "gets a new, empty volume" : "cannot get its data back";
-        foreach (CopyStep step in lost) Console.WriteLine(PlanPreview.OneLine($"! {step.Object.Title}: {fate}: {step.LostVolume}"));
+        foreach (CopyStep step in lost) Console.WriteLine($"! {step.Object.Title}: {fate}: {step.LostVolume}");
         if (NewVolumes || lost.Length == 0) return true;
         Console.WriteLine("Nothing was changed, so that no program starts on an empty volume. --new-volumes goes on without the data.");
         return false;

@@ -33,8 +33,8 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
         if (now is { IsLeaving: true }) throw StillLeaving(now);
         if (then is null)
         {
-            throw new UsageException($"{key} did not exist then; `hive history {key.Words}` shows its versions"
-                + (now is null ? "" : $", and `hive delete {key.Words}` removes it"));
+            throw new UsageException($"{key} did not exist then; {ShellCommand.Cite($"hive history {key.Words}")} shows its versions"
+                + (now is null ? "" : $", and {ShellCommand.Cite($"hive delete {key.Words}")} removes it"));
         }
         _choices.Named.Add(then.Key);
         _saved.Add(then);

@@ -40,11 +40,12 @@ internal static class ArchiveCommands
 
     private static async Task<string> LoadAsync(ClaimData data, string path, string? node, CancellationToken cancellation)
     {
-        if (path != "-" && !File.Exists(path)) throw new UsageException($"there is no file {path}");
-        await using Stream input = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);
+        await using Stream input = path == "-" ? Console.OpenStandardInput() : UserFile.Open(path);
         var reader = PipeReader.Create(input, new StreamPipeReaderOptions(bufferSize: 128 << 10, leaveOpen: true));
-        ReadOnlySequence<byte> start = (await reader.ReadAtLeastAsync(2, cancellation)).Buffer;
-        bool isCompressed = start.Length >= 2 && start.Slice(0, 2).ToArray() is [0x1F, 0x8B];
+        ReadOnlySequence<byte> start = (await reader.ReadAtLeastAsync(ArchiveFormat.HeadBytes, cancellation)).Buffer;
+        byte[] head = start.Slice(0, Math.Min(start.Length, ArchiveFormat.HeadBytes)).ToArray();
+        if (ArchiveFormat.Refusal(head) is { } refusal) throw new VolumeFailure($"the archive cannot be loaded: {refusal}");
+        bool isCompressed = head is [0x1F, 0x8B, ..];
         reader.AdvanceTo(start.Start);
         await using Stream archive = isCompressed ? new GZipStream(reader.AsStream(), CompressionMode.Decompress) : reader.AsStream();
         using var progress = new ProgressLine("sent");

@@ -72,5 +72,5 @@ internal static class DiagnosisText
 
     private static void Line(string label, string text) => Write($"  {label,-10} {text}");
 
-    private static void Write(string line) => Console.WriteLine(TerminalText.Escape(line));
+    private static void Write(string line) => Console.WriteLine(line);
 }

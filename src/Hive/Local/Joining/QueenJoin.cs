@@ -86,7 +86,8 @@ internal static class QueenJoin
                 cancellation) is { Code: not 404 } taken && !(taken.Ok && NodeNames.IsVacant(VolumeObjects.Read<Node>(taken.Body))))
             {
                 throw new UsageException(taken.Ok
-                    ? $"the node {drone.Name} already exists: choose another name with --drone, or run `hive node remove {drone.Name}` first"
+                    ? $"the node {drone.Name} already exists: choose another name with --drone, "
+                        + $"or run {ShellCommand.Cite($"hive node remove {drone.Name}")} first"
                     : taken.Message);
             }
             await AddMemberAsync(context, self, unfinished, cancellation);
@@ -128,7 +129,8 @@ internal static class QueenJoin
                 member.ClientUrls.Count > 0 && (member.Name == self.Name || member.PeerUrls.Contains("https://" + self.Peer))) is { } known)
             {
                 throw new UsageException(
-                    $"{MemberTable.Title(known)} at {string.Join(',', known.PeerUrls)} is already a queen: choose another name with --name, or run `hive member remove {known.Name}` first");
+                    $"{MemberTable.Title(known)} at {string.Join(',', known.PeerUrls)} is already a queen: "
+                    + $"choose another name with --name, or run {ShellCommand.Cite($"hive member remove {known.Name}")} first");
             }
             await session.EnterAsync(self, learner: false, cancellation);
         }

@@ -17,7 +17,7 @@ export async function apply(content, words, signal, namespace) {
   const applied = name => output.append(make('p', { className: 'good' }, `${name} applied`));
   content.append(make('h1', {}, 'Apply'), make('div', { className: 'split' }, make('div', {}, text, make('div', { className: 'row' },
     action('Plan', () => plan(text.value, namespace, output), 'primary'),
-      action('Apply', () => write(text.value, namespace, '', applied)))), output));
+      action('Apply', () => write(text.value, namespace, '', output, applied)))), output));
   output.append(soft('Plan runs the controllers and the scheduler on a copy of the cluster, and tells what the manifests would do.'));
 }
 
@@ -25,9 +25,10 @@ export async function apply(content, words, signal, namespace) {
  * Applies every document below a path: that of the cluster, or of a branch.
  * In a branch, `written` also gets the changed fields: null for a new object, and undefined if the caller may not read the old one.
  */
-async function write(text, namespace, prefix, written) {
+async function write(text, namespace, prefix, output, written) {
   if (!source.isCurrent) throw new ApiError(503, 'Nothing can be planned or changed without a majority.');
   const documents = await send('POST', '/hive/v1/manifests', text, 'application/yaml');
+  for (const warning of documents.warnings ?? []) output.append(make('p', { className: 'wait' }, `Warning: ${warning}`));
   for (const document of documents.items) {
     const { apiVersion, kind, metadata: { name } } = document, space = document.metadata.namespace ?? (namespace || 'default');
     const [group, version] = apiVersion.includes('/') ? apiVersion.split('/') : ['', apiVersion];
@@ -47,7 +48,7 @@ async function write(text, namespace, prefix, written) {
 async function plan(text, namespace, output) {
   const branch = await send('POST', '/branches'), objects = [];
   try {
-    await write(text, namespace, branch.path, (name, changes) => objects.push({ name, changes }));
+    await write(text, namespace, branch.path, output, (name, changes) => objects.push({ name, changes }));
     output.append(forecast(await send('POST', branch.path), objects));
   } finally {
     await send('DELETE', branch.path);

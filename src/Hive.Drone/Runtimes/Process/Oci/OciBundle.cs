@@ -17,7 +17,7 @@ internal static class OciBundle
     private static readonly string[] OwnDevices = ["/dev/console", "/dev/ptmx", "/dev/pts", "/dev/shm", "/dev/mqueue"];
 
     private static readonly ulong BoundingSet = ulong.Parse(
-        File.ReadLines("/proc/self/status").First(line => line.StartsWith("CapBnd:", StringComparison.Ordinal))["CapBnd:".Length..],
+        SystemFile.EachLine("/proc/self/status").First(line => line.StartsWith("CapBnd:", StringComparison.Ordinal))["CapBnd:".Length..],
         NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
     /// <param name="join">Adds what the container shares with its pod.</param>
@@ -52,7 +52,7 @@ internal static class OciBundle
         string file = root + RootedPath.Resolve(root, path);
         if (HostCalls.TypeOf(file) != UnixFileType.Regular) return "";
         return new FileInfo(file).Length <= LargestAccountFile
-            ? File.ReadAllText(file)
+            ? SystemFile.ReadText(file)
             : throw new ContainerRefusedException($"the image's {path} has more than {LargestAccountFile} bytes");
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process.Oci;
 
@@ -20,7 +21,7 @@ internal sealed record OciProgram(string File, ProcessPaths Paths)
 
     /// <summary>The last error in the bundle's log. Null if it has none.</summary>
     public static string? ErrorIn(string bundle) => System.IO.File.Exists(Path.Combine(bundle, Log))
-        ? System.IO.File.ReadLines(Path.Combine(bundle, Log)).Select(ErrorOf).LastOrDefault(error => error is not null)
+        ? SystemFile.EachLine(Path.Combine(bundle, Log)).Select(ErrorOf).LastOrDefault(error => error is not null)
         : null;
 
     public static void ClearLog(string bundle) => System.IO.File.Delete(Path.Combine(bundle, Log));

@@ -1,0 +1,24 @@
+using System.Text.Json.Nodes;
+using Hive.Api.Http;
+using Hive.Objects;
+using Hive.Objects.Yaml;
+
+namespace Hive.Api.Dashboard;
+
+/// <summary>Reads the text of the page Apply as <c>hive apply</c> reads a file.</summary>
+internal static class PastedManifests
+{
+    public static Outcome<JsonObject> Read(ReadOnlySpan<byte> body, ApiLimits limits)
+    {
+        var file = ManifestFile.Read(UserText.Decode(body), new YamlBounds(limits.YamlNodes, ObjectLimits.Depth, limits.BodyBytes));
+        if (file.Problem is { } problem) return StatusErrors.BadRequest(problem);
+        if (file.Objects.Count == 0) return StatusErrors.BadRequest("the text contains no manifest");
+        var items = new JsonArray();
+        foreach (Manifest manifest in file.Objects)
+        {
+            if (manifest.Name.Length == 0) return StatusErrors.BadRequest($"object {items.Count + 1}: metadata.name is missing");
+            items.Add(manifest.Document.DeepClone());
+        }
+        return new JsonObject { ["items"] = items, ["warnings"] = new JsonArray([.. file.Warnings.Select(line => (JsonNode)line)]) };
+    }
+}
