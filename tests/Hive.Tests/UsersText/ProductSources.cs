@@ -1,0 +1,20 @@
+using System.Text.RegularExpressions;
+using Hive.EndToEnd.World;
+
+namespace Hive.Tests.UsersText;
+
+/// <summary>The C# files below <c>src</c>, without their lines of comments.</summary>
+internal static partial class ProductSources
+{
+    public static readonly string Root = Path.Combine(Tool.Repository, "src");
+
+    public static readonly (string Name, string Code)[] All =
+    [
+        .. Directory.EnumerateFiles(Root, "*.cs", SearchOption.AllDirectories)
+            .Where(file => Path.GetRelativePath(Root, file).Split('/')[1] is not ("obj" or "bin")).Order(StringComparer.Ordinal)
+            .Select(file => (Path.GetFileNameWithoutExtension(file), Comment().Replace(File.ReadAllText(file), ""))),
+    ];
+
+    [GeneratedRegex("^ *//.*", RegexOptions.Multiline)]
+    private static partial Regex Comment();
+}
