@@ -7,7 +7,8 @@ namespace Hive.Api.Admission;
 
 /// <summary>
 /// A backup runs the commands of a pod's annotations in its container. So a user who sets or moves one on an existing
-/// pod needs the right to <c>exec</c>. The creator of a pod chooses its commands anyway.
+/// pod needs the right to <c>exec</c>. The creator of a pod chooses its commands anyway, and so does the writer of
+/// a template. But a suspended Job's template takes new annotations and no new commands, so it counts like a pod.
 /// </summary>
 public sealed class BackupHookRights(Authorizer authorizer) : IAdmissionRule
 {
@@ -15,14 +16,21 @@ public sealed class BackupHookRights(Authorizer authorizer) : IAdmissionRule
 
     public Status? Admit(AdmissionCall call)
     {
-        if (call is not { New: Pod pod, Old: Pod old, Writer: CallerAsWriter { Caller: var user } }) return null;
-        StringMap notes = pod.Metadata.Annotations;
-        bool Differs(string name) => notes.Get(name) != old.Metadata.Annotations.Get(name);
+        if (call.Writer is not CallerAsWriter { Caller: var user }) return null;
+        if (NotesOf(call.New) is not { } notes || NotesOf(call.Old) is not { } old) return null;
+        bool Differs(string name) => notes.Get(name) != old.Get(name);
         bool IsNew(string hook) => notes.ContainsKey(hook) && (Differs(hook) || Differs(Container));
         if (!IsNew(Before) && !IsNew(After)) return null;
-        var exec = new AccessRequest("create", "", "pods", "exec", pod.Metadata.Namespace, pod.Metadata.Name);
+        var exec = new AccessRequest("create", "", "pods", "exec", call.New.Metadata.Namespace, call.New is Pod pod ? pod.Name : "");
         return authorizer.Decide(user, exec).Allowed ? null : AdmissionErrors.Forbidden(call,
             "a backup hook runs a command in the pod, so setting or changing one needs the right to create pods/exec, "
             + $"which \"{user.Name}\" lacks");
     }
+
+    private static StringMap? NotesOf(HiveObject? value) => value switch
+    {
+        Pod pod => pod.Metadata.Annotations,
+        Job job => job.Spec.Template.Metadata.Annotations,
+        _ => null,
+    };
 }
