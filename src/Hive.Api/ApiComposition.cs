@@ -99,7 +99,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         var reviews = new RequestReviews(storage, store, webhooks, time);
         var turns = new WriteTurns(storage, admission, () => queen.Status.Members.Length > 1, limits, time);
         var writer = new ObjectWriter(storage, objects, store, webhooks, new FieldOwners(objects, time),
-            new EventLeases(store, time), turns, limits, time);
+            new EventLeases(store, time), turns, limits, time, isCopy ? null : new StoreShares(queen, _served, authorizer));
         _proxy = new ProxySubresource(routes, reviews, _dialer);
         _extensions = new ExtensionServers(queen, storage);
         _extensionClient = new ExtensionClient(routes, _dialer, storage, options.Tls);
@@ -121,7 +121,7 @@ internal sealed class ApiComposition : IAsyncDisposable
                 new ObjectRemover(storage, objects, store, writer, limits, time), _dialer, time, _log).RunAsync),
         ];
         var metrics = new RequestMetrics(_served, options.MetricsSources);
-        var shares = new FairShares(limits, time);
+        var shares = new FairShares(authorizer, limits, time);
         IEndpoint[] endpoints =
         [
             health,
@@ -133,7 +133,7 @@ internal sealed class ApiComposition : IAsyncDisposable
                 authenticator),
             new DiscoveryEndpoint(_served, _extensions, () => options.Listen.ToString(), limits),
             new OpenApiEndpoint(_served, _extensions, limits),
-            new LoginEndpoint(_people, storage),
+            new LoginEndpoint(_people, storage, limits, time),
             new DashboardEndpoint(),
             new DashboardData(queen, limits),
             new TimelineEndpoint(queen, options.Timeline, timeline, authorizer, time),
@@ -161,7 +161,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         Endpoints = endpoints;
         Pipeline = new Pipeline(authenticator, new Impersonation(authorizer), shares, authorizer, store, queen,
             new CopyEndpoint(queen, ofCopies, _branches, new VersionEndpoint(_served, storage, store, options.Timeline), endpoints),
-            endpoints, limits, metrics,
+            endpoints, _served, limits, metrics,
             options.Audit is { } file ? new Auditor(file, options.AuditPolicy, time, _log) : null, time, _log, _stopping.Token);
     }
 

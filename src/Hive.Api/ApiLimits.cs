@@ -22,7 +22,7 @@ public sealed record ApiLimits
 
     /// <summary>
     /// Maximum size of all bodies in progress that are larger than <see cref="AnonymousBodyBytes"/>.
-    /// More than one caller can have in progress, unless it is an administrator.
+    /// A tenant gets a quarter of it, but always one body.
     /// </summary>
     public long BodiesBytes { get; init; } = 256L * 1024 * 1024;
 
@@ -293,8 +293,26 @@ public sealed record ApiLimits
     /// <summary>A branch counts as in use for this long after its last request.</summary>
     public TimeSpan BranchInUse { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Maximum number of questions to <c>/hive/v1/why</c> that are worked on at a time. The others wait.</summary>
-    public int WhyAtOnce { get; init; } = 2;
+    /// <summary>Maximum number of users' questions that are worked on at a time, one for each tenant. The others wait.</summary>
+    public int QuestionsAtOnce { get; init; } = 4;
+
+    /// <summary>Further turns for questions, which only administrators can take.</summary>
+    public int AdministratorQuestions { get; init; } = 2;
+
+    /// <summary>The answer to a question is cut after this time of work.</summary>
+    public TimeSpan QuestionTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The estimated memory of users' large requests in progress. A tenant gets half of it, but always one request.</summary>
+    public long WorkBytes { get; init; } = 1L << 30;
+
+    /// <summary>Maximum number of values in a user's body, so that one request fits into <see cref="WorkBytes"/>.</summary>
+    public int BodyValues { get; init; } = 1 << 20;
+
+    /// <summary>Maximum number of logins in a minute that the provider does not accept.</summary>
+    public int FailedLogins { get; init; } = 300;
+
+    /// <summary>The same for one address. More than one address can have in progress.</summary>
+    public int FailedLoginsPerAddress { get; init; } = 20;
 
     /// <summary>If no majority confirms the state in this time, <c>/hive/v1/why</c> answers from the queen's own state.</summary>
     public TimeSpan WhyMajorityTimeout { get; init; } = TimeSpan.FromSeconds(4);

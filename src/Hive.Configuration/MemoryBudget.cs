@@ -62,6 +62,9 @@ internal sealed record MemoryBudget(long Bytes)
     public ApiLimits Fit(ApiLimits limits) => limits with
     {
         BodiesBytes = Math.Clamp(Bytes / 32, SmallestQueue, limits.BodiesBytes),
+        WorkBytes = Math.Min(Bytes / 8, limits.WorkBytes),
+        BodyValues = (int)Math.Min(Bytes / (8 << 10), limits.BodyValues),
+        QuestionsAtOnce = (int)Math.Clamp(Bytes / (256 << 20), 1, limits.QuestionsAtOnce),
         DecodedBytes = Share(limits.DecodedBytes),
         EncodedBytes = Share(limits.EncodedBytes),
     };

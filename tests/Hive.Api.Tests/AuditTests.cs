@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Api.Auditing;
+using Hive.Api.Authorization;
 using Hive.Api.Tests.Hosting;
 using Hive.Platform;
 using Xunit;
@@ -55,6 +56,36 @@ public sealed class AuditTests : IAsyncLifetime
         await _api.Admin.AskAsync($"{method} {path}", 200);
 
         Assert.Equal("admin", (string?)(await RecordAsync(path))!["user"]!["username"]);
+    }
+
+    [Fact]
+    public async Task Routes_that_return_secrets_are_recorded()
+    {
+        const string Secrets = "/api/v1/namespaces/default/secrets", Records = "/hive/v1/timeline/records?after=1&last=2";
+        await _api.PostAsync(Secrets, """{"metadata":{"name":"s"}}""");
+        string undo = $"/hive/v1/undo?path={Secrets}/s&revision={_api.Queen.Store.Revision}";
+
+        await _api.GetAsync(undo);
+        await _api.GetAsync(Records, HttpStatusCode.NoContent);
+
+        JsonNode read = (await RecordAsync(undo))!["objectRef"]!;
+        Assert.Equal("""{"resource":"secrets","namespace":"default","name":"s"}""", read.ToJsonString());
+        Assert.NotNull(await RecordAsync(Records));
+    }
+
+    [Theory]
+    [InlineData("/hive/v1/undo", "secrets", AuditLevel.Metadata)]
+    [InlineData("/hive/v1/undo", "configmaps", AuditLevel.None)]
+    [InlineData("/hive/v1/timeline/records", "", AuditLevel.Metadata)]
+    [InlineData("/hive/v1/keys", "", AuditLevel.Metadata)]
+    public void Rule_for_secrets_covers_the_routes_that_return_them(string path, string resource, AuditLevel expected)
+    {
+        var policy = new AuditPolicy { Rules = [new() { Level = AuditLevel.Metadata, Resources = [new("", ["secrets"])] }] };
+
+        AuditDecision decision =
+            policy.Decide(new("alice", []), AccessRequest.ForPath("get", path), Routes.Find(path)!.Audit, new("", resource, "a", "s"));
+
+        Assert.Equal(expected, decision.Level);
     }
 
     [Fact]

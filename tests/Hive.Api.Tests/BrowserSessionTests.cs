@@ -29,6 +29,20 @@ public sealed class BrowserSessionTests : IAsyncLifetime
     public Task DisposeAsync() => _api.DisposeAsync();
 
     [Fact]
+    public async Task Log_out_ends_the_streams_of_that_session_only()
+    {
+        HttpClient leaving = await OpenAsync(_api.Admin), staying = await OpenAsync(_api.Admin);
+        await using WatchReader ended = await WatchReader.OpenAsync(leaving, $"{Space}/secrets?watch=true");
+        await using WatchReader open = await WatchReader.OpenAsync(staying, $"{Space}/secrets?watch=true");
+
+        await leaving.AskAsync($"DELETE {Session}", 200);
+
+        Assert.Null(await ended.NextAsync());
+        await _api.PostAsync($"{Space}/secrets", """{"metadata":{"name":"later"}}""");
+        Assert.Equal("ADDED", (string?)(await open.NextAsync())!["type"]);
+    }
+
+    [Fact]
     public async Task Session_has_the_name_and_the_rights_of_its_user()
     {
         HttpClient browser = await OpenAsync(await _api.GrantAsync("alice", "shop", Rule("list", "", "pods")));

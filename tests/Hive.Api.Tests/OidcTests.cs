@@ -76,6 +76,24 @@ public sealed class OidcTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_failed_logins_use_up_the_attempts_of_an_address()
+    {
+        HttpClient anybody = _api.Client();
+        _clock.Stop();
+        for (int attempt = 0; attempt < _api.Limits.FailedLoginsPerAddress; attempt++)
+        {
+            await anybody.AskAsync($"POST {Login}", 200, Code);
+            await anybody.AskAsync($"POST {Login}", 401, """{"refreshToken":"wrong"}""");
+        }
+
+        await anybody.AskAsync($"POST {Login}", 429, """{"refreshToken":"withheld"}""");
+
+        Assert.DoesNotContain("withheld", _provider.Redeemed, StringComparison.Ordinal);
+        _clock.Skip(TimeSpan.FromMinutes(1));
+        await anybody.AskAsync($"POST {Login}", 200, Code);
+    }
+
+    [Fact]
     public async Task Forged_tokens_are_refused_and_do_not_each_cause_a_fetch()
     {
         using var other = RSA.Create(2048);
@@ -203,10 +221,10 @@ public sealed class OidcTests : IAsyncLifetime
     {
         private long _skipped, _stoppedAt;
 
-        public override long GetTimestamp() => _stoppedAt > 0 ? _stoppedAt : base.GetTimestamp() + _skipped;
+        public override long GetTimestamp() => (_stoppedAt > 0 ? _stoppedAt : base.GetTimestamp()) + _skipped;
 
         public void Skip(TimeSpan span) => _skipped += (long)span.TotalSeconds * TimestampFrequency;
 
-        public void Stop() => _stoppedAt = GetTimestamp();
+        public void Stop() => _stoppedAt = base.GetTimestamp();
     }
 }

@@ -19,7 +19,7 @@ public sealed class RequestBodyTests
         context.Features.Set<IRequestBodyPipeFeature>(new Body(pipe.Reader));
 
         await Assert.ThrowsAsync<ConnectionAbortedException>(
-            () => RequestBody.ReadAsync(context, 100, TimeSpan.FromMinutes(1), CancellationToken.None).AsTask());
+            () => RequestBody.ReadAsync(context, 100, TimeSpan.FromMinutes(1), _ => true, CancellationToken.None).AsTask());
     }
 
     private sealed class Body(PipeReader reader) : IRequestBodyPipeFeature

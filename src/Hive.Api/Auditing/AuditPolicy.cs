@@ -58,9 +58,6 @@ public sealed record AuditPolicy
                 Level = AuditLevel.None,
                 Resources = [new("", ["events"]), new("events.k8s.io", ["events"]), new("coordination.k8s.io", ["leases"])],
             },
-            new AuditRule { Level = AuditLevel.None, UserGroups = [Caller.Nodes], NonResourceUrls = ["/hive/v1/drones/*"] },
-            // It shows the values of all keys, Secrets too.
-            new AuditRule { Level = AuditLevel.Metadata, NonResourceUrls = ["/hive/v1/keys"] },
             new AuditRule { Level = AuditLevel.None, UserGroups = [Caller.Nodes], Resources = [new("", ["*/status"])] },
             new AuditRule { Level = AuditLevel.Metadata, Resources = [new("", ["secrets"])] },
             new AuditRule { Level = AuditLevel.None, Verbs = ["get", "list", "watch", "head", "options"] },
@@ -76,6 +73,20 @@ public sealed record AuditPolicy
 
     /// <summary>True if refused requests are always recorded.</summary>
     public bool RecordsRefusals { get; private init; }
+
+    /// <summary>Decides about a request to one of Hive's own routes. The higher level of its path and of what it reads counts.</summary>
+    public AuditDecision Decide(Caller user, AccessRequest path, RouteAudit form, RouteSubject? subject)
+    {
+        if (form == RouteAudit.Reports && ReferenceEquals(this, Default) && user.IsIn(Caller.Nodes)) return new(AuditLevel.None, Stages);
+        AccessRequest? read = form switch
+        {
+            RouteAudit.AsRead => subject?.Access,
+            RouteAudit.AsSecrets => new("list", "", "secrets", "", "", ""),
+            _ => null,
+        };
+        AuditDecision ofPath = Decide(user, path), ofRead = read is null ? ofPath : Decide(user, read);
+        return ofRead.Level > ofPath.Level ? ofRead : ofPath;
+    }
 
     public AuditDecision Decide(Caller user, AccessRequest request)
     {

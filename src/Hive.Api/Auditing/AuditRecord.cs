@@ -17,7 +17,7 @@ internal static class AuditRecord
     public static byte[] Write(
         ApiRequest request, AuditDecision decision, AuditStages stage, int code, DateTimeOffset received, DateTimeOffset now)
     {
-        AccessRequest? access = request.Access;
+        AccessRequest? access = request.Subject?.Access ?? request.Access;
         Caller caller = request.Authenticated ?? request.User;
         // Bodies with credentials are recorded only if the rule names their resource explicitly.
         AuditLevel level = decision.Level > AuditLevel.Metadata && HoldsCredentials(access) && !decision.NamesResource

@@ -14,14 +14,14 @@ internal sealed class Auditor(AuditFile file, AuditPolicy policy, TimeProvider t
     /// <summary>Called after the request was analysed and before anything was done.</summary>
     public void Begin(ApiRequest request, AccessRequest access, DateTimeOffset received)
     {
-        AuditDecision decision = policy.Decide(request.Authenticated ?? request.User, access);
+        AuditDecision decision = Decide(request, request.Authenticated ?? request.User, access);
         request.Audit = decision;
         if (decision.Level == AuditLevel.None) return;
         if (decision.Stages.HasFlag(AuditStages.RequestReceived))
         {
             Write(request, decision with { Level = AuditLevel.Metadata }, AuditStages.RequestReceived, 0, received);
         }
-        if (!decision.Stages.HasFlag(AuditStages.ResponseStarted) || !IsLong(access)) return;
+        if (!decision.Stages.HasFlag(AuditStages.ResponseStarted) || !access.IsLong) return;
         request.Http.Response.OnStarting(() =>
         {
             if (request.Http.Response.StatusCode < 400)
@@ -39,7 +39,7 @@ internal sealed class Auditor(AuditFile file, AuditPolicy policy, TimeProvider t
     public void End(ApiRequest request, AccessRequest access, DateTimeOffset received, bool failed)
     {
         int code = request.Http.Response.StatusCode;
-        AuditDecision decision = request.Audit ?? policy.Decide(request.User, access);
+        AuditDecision decision = request.Audit ?? Decide(request, request.User, access);
         if (policy.RecordsRefusals && code is 401 or 403 && decision.Level == AuditLevel.None)
         {
             decision = decision with { Level = AuditLevel.Metadata };
@@ -48,8 +48,8 @@ internal sealed class Auditor(AuditFile file, AuditPolicy policy, TimeProvider t
         if (decision.Level != AuditLevel.None && decision.Stages.HasFlag(stage)) Write(request, decision, stage, code, received);
     }
 
-    private static bool IsLong(AccessRequest access) =>
-        access.Verb == "watch" || access.Subresource is "log" or "exec" or "attach" or "portforward" or "proxy";
+    private AuditDecision Decide(ApiRequest request, Caller user, AccessRequest access) =>
+        request.Route is { } route ? policy.Decide(user, access, route.Audit, request.Subject) : policy.Decide(user, access);
 
     /// <summary>
     /// If the audit log cannot be written, the error is logged, and the response is not affected.

@@ -39,12 +39,16 @@ public sealed class Authenticator(
         // A link is good only for opening a session.
         bool isOfBrowser = BrowserSessions.IsSession(token) || (BrowserSessions.IsLink(token) && request.Path == SessionEndpoint.Path);
         if (!isOfBrowser) return await ByTokenAsync(token, request.Cancellation);
-        return browsers.Find(token) switch
+        LentCredential? session = browsers.Find(token);
+        Outcome<Caller> lender = session switch
         {
             { Token: { } lent } => await ByTokenAsync(lent, request.Cancellation),
             { Certificate: { } lent } => ByCertificate(lent),
             _ => StatusErrors.Unauthorized,
         };
+        if (!lender.TryGet(out Caller? user, out StatusError? error)) return error;
+        Credential credential = user.Credential ?? new([], _ => null);
+        return user with { Credential = credential with { LoggedOut = session!.LoggedOut.Task } };
     }
 
     /// <summary>The token in the header Authorization. Null if there is none.</summary>

@@ -6,7 +6,11 @@ using System.Text;
 namespace Hive.Api.Authentication;
 
 /// <summary>The credential with which a user has asked for a link: a token, or else a certificate.</summary>
-public sealed record LentCredential(string User, string? Token, X509Certificate2? Certificate);
+public sealed record LentCredential(string User, string? Token, X509Certificate2? Certificate)
+{
+    /// <summary>Completes when the session is ended. Its mere expiry does not count.</summary>
+    internal TaskCompletionSource LoggedOut { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+}
 
 /// <summary>
 /// The links of <c>hive ui</c>, and the sessions that browsers get for them. Each stands for the
@@ -29,6 +33,7 @@ public sealed class BrowserSessions(ApiLimits limits, TimeProvider time)
     /// <param name="isSuperuser">Other users cannot lock an administrator out.</param>
     public string? CreateLink(LentCredential credential, bool isSuperuser)
     {
+        string tenant = Caller.TenantOf(credential.User);
         DateTimeOffset now = time.GetUtcNow();
         lock (_gate)
         {
@@ -36,8 +41,8 @@ public sealed class BrowserSessions(ApiLimits limits, TimeProvider time)
             {
                 if (ends <= now) _byHash.Remove(hash);
             }
-            var own = _byHash.Where(entry => entry.Value.Credential.User == credential.User).ToList();
-            if (own.Count >= limits.BrowserSessionsPerUser) _byHash.Remove(own.MinBy(entry => entry.Value.Ends).Key);
+            var own = _byHash.Where(entry => Caller.TenantOf(entry.Value.Credential.User) == tenant).ToList();
+            if (own.Count >= limits.BrowserSessionsPerUser) Revoke(own.MinBy(entry => entry.Value.Ends).Key);
             return _byHash.Count >= limits.BrowserSessions && !isSuperuser ? null : Add(LinkPrefix, credential, limits.BrowserLinkLife);
         }
     }
@@ -48,7 +53,7 @@ public sealed class BrowserSessions(ApiLimits limits, TimeProvider time)
         lock (_gate)
         {
             if (!IsLink(link) || Find(link) is not { } credential) return null;
-            End(link);
+            _byHash.Remove(Hash(link));
             return Add(SessionPrefix, credential, limits.BrowserSessionLife);
         }
     }
@@ -61,7 +66,12 @@ public sealed class BrowserSessions(ApiLimits limits, TimeProvider time)
 
     public void End(string token)
     {
-        lock (_gate) _byHash.Remove(Hash(token));
+        lock (_gate) Revoke(Hash(token));
+    }
+
+    private void Revoke(string hash)
+    {
+        if (_byHash.Remove(hash, out var ended)) ended.Credential.LoggedOut.TrySetResult();
     }
 
     private string Add(string prefix, LentCredential credential, TimeSpan life)

@@ -42,6 +42,16 @@ public sealed record Caller(
     /// <summary>True for administrators and queens, who may do everything.</summary>
     public bool IsSuperuser => IsIn(Masters) || IsIn(Queens);
 
+    /// <summary>True for superusers, drones, and the service accounts of kube-system.</summary>
+    public bool IsSystem => IsSuperuser || NodeName.Length > 0 || IsIn("system:serviceaccounts:kube-system");
+
+    /// <inheritdoc cref="TenantOf"/>
+    public string Tenant => TenantOf(Name);
+
+    /// <summary>The owner of a share. All service accounts of a namespace have one, because its editors can make any number.</summary>
+    public static string TenantOf(string user) =>
+        user.StartsWith("system:serviceaccount:", StringComparison.Ordinal) ? user[..user.LastIndexOf(':')] : user;
+
     /// <summary>The caller in the form that admission rules use.</summary>
     public Writer AsWriter() => new CallerAsWriter(this);
 }

@@ -16,6 +16,9 @@ public sealed record AccessRequest(
 
     public bool IsRead => Verb is "get" or "list" or "watch";
 
+    /// <summary>True for a request that can become a stream.</summary>
+    public bool IsLong => Verb == "watch" || Subresource is "log" or "exec" or "attach" or "portforward" or "proxy";
+
     public static AccessRequest ForPath(string verb, string path) => new(verb, "", "", "", "", "", path);
 
     /// <summary>The error with Kubernetes' text.</summary>

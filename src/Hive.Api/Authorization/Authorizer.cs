@@ -11,6 +11,8 @@ namespace Hive.Api.Authorization;
 /// </summary>
 public sealed class Authorizer(NodeRestriction nodes, Published<AccessPolicy> policy, bool anonymousTasksFromLoopback)
 {
+    private static readonly AccessRequest Everything = new("*", "*", "*", "", "", "");
+
     /// <summary>Completes at the next change of a role or a binding.</summary>
     public Task RolesChanged => policy.Changed;
 
@@ -25,6 +27,9 @@ public sealed class Authorizer(NodeRestriction nodes, Published<AccessPolicy> po
 
     /// <summary>True if a role names the path, or the caller is a superuser. False if only the route's own rule admits them.</summary>
     public bool IsGrantedByRole(Caller user, AccessRequest request) => user.IsSuperuser || policy.Current.Decide(user, request).Allowed;
+
+    /// <summary>True if the caller may do everything with all objects of the cluster.</summary>
+    public bool IsAdministrator(Caller user) => IsGrantedByRole(user, Everything);
 
     /// <summary>Null if the roles decide.</summary>
     private AccessVerdict? DecideOwnPath(Caller user, AccessRequest request, bool loopback) => Routes.Find(request.Path)?.Rule switch

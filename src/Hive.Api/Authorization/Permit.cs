@@ -14,16 +14,27 @@ internal sealed class Permit(ApiRequest request, AccessRequest access, Authorize
 {
     private readonly Caller _caller = request.Authenticated ?? request.User, _user = request.User;
     private readonly bool _isLoopback = request.IsLoopback;
+    private readonly AccessRequest? _subject = request.Subject?.Access;
     private long _allowedAt = request.JudgedAt.Value;
 
     /// <summary>False for administrators and queens, whose certificates nothing revokes.</summary>
     public bool CanBeRevoked => _caller.Credential is not null || !_caller.IsSuperuser || !_user.IsSuperuser;
 
+    private bool IsLoggedOut => _caller.Credential?.LoggedOut is { IsCompleted: true };
+
+    /// <summary>Decides about the path, and then about the object that it names. Returns the last decision.</summary>
+    public (AccessRequest Judged, AccessVerdict Verdict) Decide()
+    {
+        AccessVerdict verdict = authorizer.Decide(_user, access, _isLoopback);
+        return verdict.Allowed && _subject is not null ? (_subject, authorizer.Decide(_user, _subject)) : (access, verdict);
+    }
+
     /// <summary>
     /// Why the request is no longer allowed, or null. Call it after reading data and before sending
     /// it. Then nothing is sent that was written after a revocation.
     /// </summary>
-    public StatusError? Revocation() => CanBeRevoked && store.Revision.Value != Volatile.Read(ref _allowedAt) ? Judge() : null;
+    public StatusError? Revocation() =>
+        IsLoggedOut || (CanBeRevoked && store.Revision.Value != Volatile.Read(ref _allowedAt)) ? Judge() : null;
 
     /// <summary>Completes with the reason as soon as the request is no longer allowed.</summary>
     public async Task<StatusError> UntilRevokedAsync(CancellationToken cancellation)
@@ -46,7 +57,7 @@ internal sealed class Permit(ApiRequest request, AccessRequest access, Authorize
                     }
                 }
                 if (Judge() is { } revoked) return revoked;
-                if (await Task.WhenAny(roles, woken) == roles) continue;
+                if (await Task.WhenAny(roles, _caller.Credential?.LoggedOut ?? roles, woken) != woken) continue;
                 await woken;
                 woken = wake.WaitAsync(cancellation).AsTask();
             }
@@ -63,21 +74,23 @@ internal sealed class Permit(ApiRequest request, AccessRequest access, Authorize
     /// </summary>
     public long OldestRevision()
     {
-        if (access.Namespace.Length == 0 || authorizer.Decide(_user, access with { Namespace = "" }).Allowed) return 0;
+        AccessRequest read = _subject ?? access;
+        if (read.Namespace.Length == 0 || authorizer.Decide(_user, read with { Namespace = "" }).Allowed) return 0;
         StoreSnapshot now = store.Snapshot();
-        string key = ObjectStorage.KeyOf(KindOf<Namespace>.Definition, "", access.Namespace);
+        string key = ObjectStorage.KeyOf(KindOf<Namespace>.Definition, "", read.Namespace);
         return (now.Get(KeySpace.Bytes(key))?.CreateRevision ?? now.Revision).Value;
     }
 
     private StatusError? Judge()
     {
+        if (IsLoggedOut) return StatusErrors.Unauthorized;
         long revision = store.Revision.Value;
         if (_caller.Credential?.Revocation(store.Snapshot()) is { } revoked) return revoked;
         foreach (AccessRequest assumed in request.Assumed)
         {
             if (!authorizer.Decide(_caller, assumed).Allowed) return assumed.Forbidden(_caller.Name);
         }
-        if (authorizer.Decide(_user, access, _isLoopback) is { Allowed: false } verdict) return access.Forbidden(_user.Name, verdict.Why);
+        if (Decide() is (var judged, { Allowed: false } verdict)) return judged.Forbidden(_user.Name, verdict.Why);
         Volatile.Write(ref _allowedAt, revision);
         return null;
     }

@@ -1,116 +1,64 @@
 using System.Collections.Immutable;
+using static Hive.Api.Authorization.RouteAudit;
+using static Hive.Api.Authorization.RouteCost;
+using static Hive.Api.Authorization.RouteRule;
 
 namespace Hive.Api.Authorization;
 
-/// <summary>Who may use a route, besides administrators and queens.</summary>
-public enum RouteRule : byte
-{
-    /// <summary>Callers whose roles name the path.</summary>
-    Roles,
-    Anybody,
-    Authenticated,
-
-    /// <summary>By roles, and callers on this machine without credentials.</summary>
-    Tasks,
-    JoinToken,
-    QueenToken,
-
-    /// <summary>By roles, and any drone for a GET.</summary>
-    DronesRead,
-
-    /// <summary>By roles, and the drone that the path names.</summary>
-    OwnDrone,
-
-    /// <summary>By roles, and for a GET the drone that the path names.</summary>
-    OwnDroneReads,
-
-    /// <summary>Only administrators and queens. Roles do not count.</summary>
-    Superusers,
-
-    /// <summary>By roles, and users who may write objects. The endpoint limits what these see and do.</summary>
-    Writers,
-}
-
-/// <summary>A path of the API server outside /api and /apis.</summary>
-/// <param name="Path">A segment <c>*</c> stands for one name. <c>/**</c> at the end stands for any further segments.</param>
-public sealed record Route(string Path, RouteRule Rule)
-{
-    private readonly string[] _segments = Path.Split('/');
-
-    public bool Matches(ReadOnlySpan<string> segments)
-    {
-        for (int at = 0; at < _segments.Length; at++)
-        {
-            if (_segments[at] == "**") return true;
-            if (at == segments.Length || (_segments[at] != "*" && _segments[at] != segments[at])) return false;
-        }
-        return segments.Length == _segments.Length;
-    }
-}
-
 /// <summary>
-/// All paths outside /api and /apis. The pipeline serves no others, so an endpoint cannot be added
-/// without a decision about who may use it.
+/// All paths outside /api and /apis. The pipeline serves no others, and takes the rights, the turn
+/// and the audit form of a request from its row.
 /// </summary>
 public static class Routes
 {
     public static readonly ImmutableArray<Route> All =
     [
-        new("/hive/v1/drones/*/renew", RouteRule.OwnDrone),
-        new("/hive/v1/drones/*/status", RouteRule.OwnDrone),
-        new("/hive/v1/drones/*/session", RouteRule.OwnDrone),
-        new("/hive/v1/drones/*/policies", RouteRule.OwnDrone),
-        new("/hive/v1/drones/*/certificate", RouteRule.OwnDrone),
-        new("/hive/v1/drones/*/image-sources", RouteRule.OwnDrone),
-        new("/hive/v1/drones/*/peer", RouteRule.OwnDrone),
-        new("/hive/v1/drones/*/remove", RouteRule.OwnDroneReads),
-        new("/hive/v1/settings", RouteRule.DronesRead),
-        new("/hive/v1/authority", RouteRule.Anybody),
-        new("/hive/v1/login", RouteRule.Anybody),
-        new("/hive/v1/join", RouteRule.JoinToken),
-        new("/hive/v1/join-queen", RouteRule.QueenToken),
-        new("/hive/v1/nodes/*/image", RouteRule.Roles),
-        new("/hive/v1/nodes/*/volumes/**", RouteRule.Roles),
-        new("/hive/v1/encryption", RouteRule.Roles),
-        new("/hive/v1/encryption/keys", RouteRule.Roles),
-        new("/hive/v1/encryption/keys/*/use", RouteRule.Roles),
-        new("/hive/v1/encryption/keys/*/forget", RouteRule.Roles),
-        new("/hive/v1/encryption/rewrite", RouteRule.Roles),
-        new("/hive/v1/queens", RouteRule.Roles),
-        // It names the queens only to callers who may read the route above.
-        new("/hive/v1/verdict", RouteRule.Authenticated),
-        // A session has the rights of its caller.
-        new("/hive/v1/browser-session", RouteRule.Authenticated),
-        new("/hive/v1/keys", RouteRule.Roles),
-        // It shows only entries of objects that the caller may read.
-        new("/hive/v1/timeline", RouteRule.Authenticated),
-        // It has all objects as they are stored.
-        new("/hive/v1/timeline/records", RouteRule.Superusers),
-        // It only converts the text that it gets.
-        new("/hive/v1/manifests", RouteRule.Authenticated),
-        // It only compares the objects that it gets.
-        new("/hive/v1/difference", RouteRule.Authenticated),
-        // They read each object with the caller's own permissions.
-        new("/hive/v1/undo", RouteRule.Authenticated),
-        new("/hive/v1/why", RouteRule.Authenticated),
-        new("/hive/v1/why/connection", RouteRule.Authenticated),
-        new("/submit_task", RouteRule.Tasks),
-        // It only explains that a queen takes no tasks.
-        new("/do_task", RouteRule.Anybody),
-        // The dashboard's files contain no data of the cluster. The dashboard reads the data with the user's own permissions.
-        new("/ui/**", RouteRule.Anybody),
-        new("/branches", RouteRule.Writers),
-        new("/branches/*", RouteRule.Writers),
-        new("/why/*/*", RouteRule.Roles),
-        new("/", RouteRule.Roles),
-        new("/healthz/**", RouteRule.Roles),
-        new("/livez/**", RouteRule.Roles),
-        new("/readyz/**", RouteRule.Roles),
-        new("/version/**", RouteRule.Roles),
-        new("/metrics", RouteRule.Roles),
-        new("/openapi/**", RouteRule.Roles),
-        new("/.well-known/openid-configuration", RouteRule.Roles),
-        new("/openid/v1/jwks", RouteRule.Roles),
+        new("POST", "/hive/v1/drones/*/renew", OwnDrone, Plain, Reports, "the node's session"),
+        new("POST", "/hive/v1/drones/*/status", OwnDrone, Plain, Reports, "the status of the node's pods"),
+        new("POST", "/hive/v1/drones/*/session", OwnDrone, Plain, Reports, "the node's session"),
+        new("GET", "/hive/v1/drones/*/policies", OwnDrone, Plain, Reports, "the node's network policies"),
+        new("POST", "/hive/v1/drones/*/certificate", OwnDrone, Plain, Reports, "the drone's certificate"),
+        new("GET", "/hive/v1/drones/*/image-sources", OwnDrone, Plain, Reports, "the nodes that have an image"),
+        new("POST", "/hive/v1/drones/*/peer", OwnDrone, Plain, Reports, "whether another drone is a member"),
+        new("GET POST", "/hive/v1/drones/*/remove", OwnDroneReads, Plain, Reports, "the node's removal"),
+        new("GET PATCH", "/hive/v1/settings", DronesRead, Plain, Writes, "the cluster's settings"),
+        new("GET", "/hive/v1/authority", Anybody, Plain, Writes, "the authority's certificate"),
+        new("GET POST", "/hive/v1/login", Anybody, Plain, Writes, "a login at the provider"),
+        new("POST", "/hive/v1/join", JoinToken, Plain, Writes, "a new drone's certificate"),
+        new("POST", "/hive/v1/join-queen", QueenToken, Plain, Writes, "the cluster's keys"),
+        new("GET PUT POST DELETE", "/hive/v1/nodes/*/image", Roles, Plain, Writes, "the node's images"),
+        new("GET PUT POST DELETE", "/hive/v1/nodes/*/volumes/**", Roles, Plain, Writes, "the files of the node's volumes"),
+        new("GET", "/hive/v1/encryption", Roles, Plain, Writes, "the names of the encryption keys"),
+        new("POST", "/hive/v1/encryption/keys", Roles, Plain, Writes, "an encryption key"),
+        new("POST", "/hive/v1/encryption/keys/*/use", Roles, Plain, Writes, "an encryption key"),
+        new("POST", "/hive/v1/encryption/keys/*/forget", Roles, Plain, Writes, "an encryption key"),
+        new("POST", "/hive/v1/encryption/rewrite", Roles, Plain, Writes, "the stored form of all Secrets"),
+        new("GET", "/hive/v1/queens", Roles, Plain, Writes, "the state of each queen"),
+        new("GET", "/hive/v1/verdict", Authenticated, Plain, Writes, "whether the queens have a majority"),
+        new("POST DELETE", "/hive/v1/browser-session", Authenticated, Plain, Writes, "a session with the caller's rights"),
+        new("GET", "/hive/v1/keys", Roles, Plain, AsSecrets, "all keys and values of the store"),
+        new("GET", "/hive/v1/timeline", Authenticated, Question, Writes, "entries of objects that the caller may read"),
+        new("GET", "/hive/v1/timeline/records", Superusers, Plain, AsSecrets, "all records of the timeline"),
+        new("POST", "/hive/v1/manifests", Authenticated, Plain, Writes, "only the body"),
+        new("POST", "/hive/v1/difference", Authenticated, Question, Writes, "only the body"),
+        new("GET", "/hive/v1/undo", Authenticated, Question, AsRead, "two versions of one object", RouteSubject.OfUndo),
+        new("GET", "/hive/v1/why", Authenticated, Question, AsRead, "objects that the caller may read", RouteSubject.OfWhy),
+        new("GET", "/hive/v1/why/connection", Authenticated, Question, AsRead, "a pod's way to a Service", RouteSubject.OfConnection),
+        new("POST", "/submit_task", RouteRule.Tasks, Plain, Writes, "a task") { TakesAnyMethod = true },
+        new("POST", "/do_task", Anybody, Plain, Writes, "nothing") { TakesAnyMethod = true },
+        new("GET", "/ui/**", Anybody, Plain, Writes, "the dashboard's files"),
+        new("POST", "/branches", Writers, Question, Writes, "a new branch"),
+        new("POST DELETE", "/branches/*", Writers, Plan, Writes, "a branch, as far as the caller may read it"),
+        new("GET", "/why/*/*", Roles, Placement, AsRead, "each node's verdict about a pod", RouteSubject.OfPlacement),
+        new("GET", "/", Roles, Plain, Writes, "the list of paths") { TakesAnyMethod = true },
+        new("GET", "/healthz/**", Roles, Plain, Writes, "the queen's health") { TakesAnyMethod = true },
+        new("GET", "/livez/**", Roles, Plain, Writes, "the queen's health") { TakesAnyMethod = true },
+        new("GET", "/readyz/**", Roles, Plain, Writes, "the queen's health") { TakesAnyMethod = true },
+        new("GET", "/version/**", Roles, Plain, Writes, "the version") { TakesAnyMethod = true },
+        new("GET", "/metrics", Roles, Plain, Writes, "the queen's metrics") { TakesAnyMethod = true },
+        new("GET", "/openapi/**", Roles, Plain, Writes, "the schemas"),
+        new("GET", "/.well-known/openid-configuration", Roles, Plain, Writes, "the issuer of tokens"),
+        new("GET", "/openid/v1/jwks", Roles, Plain, Writes, "the public keys of tokens"),
     ];
 
     /// <summary>Null if the path is not served.</summary>

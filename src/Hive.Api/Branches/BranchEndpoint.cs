@@ -22,9 +22,6 @@ internal sealed class BranchEndpoint(
 {
     private readonly Planner _planner = new(queen, branches, rehearsals, authorizer, options);
 
-    // A plan and an explanation each decode all objects, so only one of each runs at a time. Others do not wait for guests.
-    private readonly SemaphoreSlim _planning = new(1, 1), _planningForGuests = new(1, 1), _explaining = new(1, 1);
-
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
         string[] parts = request.Path.Split('/', StringSplitOptions.RemoveEmptyEntries);
@@ -47,8 +44,8 @@ internal sealed class BranchEndpoint(
             case ["branches", ..]:
                 error = StatusErrors.MethodNotAllowed;
                 break;
-            case ["why", var space, var pod] when request.IsMethod("GET"):
-                error = await ExplainAsync(request, space, pod);
+            case ["why", _, _] when request.IsMethod("GET"):
+                error = await ExplainAsync(request, request.Subject!.Namespace, request.Subject.Name);
                 break;
             default:
                 return false;
@@ -65,7 +62,8 @@ internal sealed class BranchEndpoint(
         string? guest = GuestOf(request);
         if (isTransaction && guest is not null) return request.Access!.Forbidden(guest, "a transaction needs a role that names this path");
         if (isTransaction && !(await store.FreshAsync(request.Cancellation)).TryGet(out _, out StatusError? unread)) return unread;
-        if (!branches.Create(isTransaction, guest).TryGet(out string? name, out StatusError? error)) return error;
+        Outcome<string> created = await request.Account.WorkAsync(_ => branches.Create(isTransaction, guest));
+        if (!created.TryGet(out string? name, out StatusError? error)) return error;
         var answer = new JsonObject { ["name"] = name, ["path"] = $"/branches/{name}" };
         if (isTransaction) answer["transaction"] = true;
         await request.AnswerLineAsync(201, answer);
@@ -110,9 +108,8 @@ internal sealed class BranchEndpoint(
             {
                 if (GuestOf(request) is { } guest && !authorizer.Decide(request.User, node).Allowed) return node.Forbidden(guest);
             }
-            JsonObject forecast = await InTurnAsync(GuestOf(request) is null ? _planning : _planningForGuests,
-                () => branch.Queen.Alone(state => _planner.Run(branch, state, lost, request.User, request.Cancellation)),
-                request.Cancellation);
+            JsonObject forecast = await request.Account.WorkAsync(
+                budget => branch.Queen.Alone(state => _planner.Run(branch, state, lost, request.User, budget)));
             await request.AnswerJsonAsync(200, EndpointJson.Write(forecast));
             return null;
         }
@@ -122,25 +119,11 @@ internal sealed class BranchEndpoint(
         }
     }
 
-    /// <summary>For a large cluster the work takes seconds, so it gets a thread of its own.</summary>
-    private static async Task<T> InTurnAsync<T>(SemaphoreSlim turn, Func<T> work, CancellationToken cancellation)
-    {
-        await turn.WaitAsync(cancellation);
-        try
-        {
-            return await Task.Factory.StartNew(work, cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        }
-        finally
-        {
-            turn.Release();
-        }
-    }
-
     private async ValueTask<StatusError?> ExplainAsync(ApiRequest request, string space, string pod)
     {
         ReadResult read = await queen.ReadAsync(request.Cancellation);
         if (read.Snapshot is not { } now) return StatusErrors.Unavailable($"the state cannot be read now: {read.Code}");
-        byte[]? report = await InTurnAsync(_explaining, () => rehearsals.Explain(now, space, pod), request.Cancellation);
+        byte[]? report = await request.Account.WorkAsync(_ => rehearsals.Explain(now, space, pod));
         if (report is null) return StatusErrors.NotFound("pods", "", pod);
         await request.AnswerJsonAsync(200, report);
         return null;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
@@ -68,6 +69,7 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
             var branch = new ServedBranch(Copy(now), queen, options with { IsTransaction = isTransaction }, Decoded, () => HasRoom)
             {
                 UsedAt = options.Time.GetTimestamp(),
+                MadeAt = now.Revision.Value,
                 Guest = guest,
             };
             string name = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
@@ -127,10 +129,11 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
     /// <summary>Null if the guest may have another branch. One that the guest has left is removed for it.</summary>
     private StatusError? MakeRoomForGuest(string guest)
     {
+        bool IsOwn(ServedBranch branch) => branch.Guest is { } maker && Caller.TenantOf(maker) == Caller.TenantOf(guest);
         lock (_gate)
         {
-            if (_branches.Values.Count(branch => branch.Guest == guest) < Limits.BranchesOfGuest) return null;
-            if (RemoveOneUnusedFor(Limits.BranchInUse, branch => branch.Guest == guest)) return null;
+            if (_branches.Values.Count(IsOwn) < Limits.BranchesOfGuest) return null;
+            if (RemoveOneUnusedFor(Limits.BranchInUse, IsOwn)) return null;
         }
         return StatusErrors.NoSpace($"you have {Limits.BranchesOfGuest} plans in progress on this queen; try again in a minute");
     }

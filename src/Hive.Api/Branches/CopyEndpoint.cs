@@ -61,6 +61,10 @@ internal sealed class CopyEndpoint(
         if (!branches.Use(name).TryGet(out ServedBranch? branch, out StatusError? error)) return error;
         try
         {
+            if (branch.MadeAt < request.Permit?.OldestRevision())
+            {
+                return StatusErrors.Expired($"{ApiRequest.BeforeNamespace}, and this branch is older; make a new one");
+            }
             return await ServeAsync(request, branch.Endpoints);
         }
         finally

@@ -2,9 +2,11 @@ using System.Text.Json.Nodes;
 using Hive.Api.Authentication;
 using Hive.Api.Authorization;
 using Hive.Api.Diagnoses;
+using Hive.Api.History;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
 
@@ -17,8 +19,11 @@ namespace Hive.Api.Branches;
 internal sealed class Planner(IQueen queen, BranchTable branches, IRehearsals rehearsals, Authorizer authorizer, ApiServerOptions options)
 {
     /// <summary>Blocks for up to <see cref="ApiLimits.PlanTimeout"/>.</summary>
-    public JsonObject Run(ServedBranch branch, StoreBranch changed, string[] lost, Caller user, CancellationToken cancellation)
+    public JsonObject Run(ServedBranch branch, StoreBranch changed, string[] lost, Caller user, WorkBudget budget)
     {
+        CancellationToken cancellation = budget.Cancellation;
+        var rights = new EntryRights(authorizer, user, queen.Store.Snapshot());
+        bool Allows(AccessRequest access) => rights.Allows(access, branch.MadeAt);
         ApiLimits limits = options.Limits;
         long begun = options.Time.GetTimestamp();
         StoreBranch unchanged = branches.Copy(branch.Origin);
@@ -26,18 +31,23 @@ internal sealed class Planner(IQueen queen, BranchTable branches, IRehearsals re
         // Each branch has a cache of its own, because one revision means different objects in them.
         ObjectStorage ofChanged = new(queen, limits, options.Storage), ofUnchanged = new(queen, limits, options.Storage);
         CallerObjects Objects(StoreBranch of) =>
-            new(of == changed ? ofChanged : ofUnchanged, of.Store.Snapshot(), branch.Kinds, authorizer, user);
-        ClusterView View(StoreBranch of) =>
-            new(Objects(of), of.Now.Wall.ToDateTime()) { IsPlan = true, Dns = ServiceRange.Dns(options.ServiceRanges.Primary) };
+            new(of == changed ? ofChanged : ofUnchanged, of.Store.Snapshot(), branch.Kinds, Allows, budget);
+        ClusterView View(StoreBranch of) => new(Objects(of), of.Now.Wall.ToDateTime())
+        {
+            IsPlan = true,
+            Dns = ServiceRange.Dns(options.ServiceRanges.Primary),
+            Budget = budget,
+        };
 
-        var plan = (JsonObject)JsonNode.Parse(rehearsals.Run(new PlanRun(changed, unchanged, lost,
+        var plan = (JsonObject)DeepJson.Parse(rehearsals.Run(new PlanRun(changed, unchanged, lost,
             writes => branch.Reviews.ReviewAsync(writes, cancellation).AsTask().GetAwaiter().GetResult(),
             (of, pod) => PodNeeds.Lack(Objects(of), pod), LimitReached)))!;
         // In a rehearsal that has not ended, pods would seem to hang that only had no turn yet.
         bool isWhole = $"{plan["stopped"]}".Length == 0;
         (ClusterView without, ClusterView with) = (View(unchanged), View(changed));
         plan["diagnoses"] = new JsonArray(isWhole ? [.. Diagnoser.Caused(without, with).Select(found => found.ToJson())] : []);
-        Restrict(plan, user);
+        if (isWhole && with.Omission.Length > 0) plan["stopped"] = with.Omission;
+        Restrict(plan, Allows);
         return plan;
 
         string? LimitReached()
@@ -51,14 +61,11 @@ internal sealed class Planner(IQueen queen, BranchTable branches, IRehearsals re
 
     private static long Count(StoreBranch branch) => branch.Store.Snapshot().KeyCount;
 
-    private void Restrict(JsonObject plan, Caller user)
+    private static void Restrict(JsonObject plan, Func<AccessRequest, bool> allows)
     {
-        var allowed = new Dictionary<string, bool>(StringComparer.Ordinal);
         (plan["pods"] as JsonArray)?.RemoveAll(row => !MaySeePods($"{row?["namespace"]}"));
         (plan["refused"] as JsonArray)?.RemoveAll(row => !MaySeePods($"{row?["namespace"]}"));
 
-        bool MaySeePods(string space) => allowed.TryGetValue(space, out bool known)
-            ? known
-            : allowed[space] = authorizer.Decide(user, new AccessRequest("list", "", "pods", "", space, "")).Allowed;
+        bool MaySeePods(string space) => allows(new AccessRequest("list", "", "pods", "", space, ""));
     }
 }

@@ -30,6 +30,9 @@ internal sealed class ServedBranch : IAsyncDisposable
     /// <summary>The state before the first write to the branch.</summary>
     public StoreSnapshot Origin { get; }
 
+    /// <summary>The cluster's revision that was copied. Rights are checked as for that past state.</summary>
+    public required long MadeAt { get; init; }
+
     /// <summary>The user who made it, if no role gives that user the path <c>/branches</c>. Otherwise null.</summary>
     public string? Guest { get; init; }
 

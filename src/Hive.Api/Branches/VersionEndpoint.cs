@@ -3,6 +3,7 @@ using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Store;
 using Hive.Store.Reads;
 using Hive.Timeline;
@@ -46,6 +47,7 @@ internal sealed class VersionEndpoint(
         if (timeline is not null) await timeline.SettleAsync(timeline.Limits.SettleTimeout, request.Cancellation);
         // Each step is described at once, so that at most two versions are in memory.
         JsonArray versions = [];
+        var budget = new WorkBudget { Cancellation = request.Cancellation };
         Step? newer = null;
         string key = ObjectStorage.KeyOf(kind, target.Namespace, target.Name);
         foreach (Step? step in StepsOf(now, key, before > 0 ? before.Value : long.MaxValue).TakeWhile(step => step.Revision >= oldest)
@@ -53,7 +55,8 @@ internal sealed class VersionEndpoint(
         {
             if (newer is not null) versions.Add(Describe(kind, newer, step));
             newer = step;
-            if (versions.Count == VersionsAtOnce) break;
+            budget.Charge(0, step?.Value?.Value.Length ?? 0);
+            if (versions.Count == VersionsAtOnce || budget.IsSpent) break;
         }
         var reach = HistoryReach.Of(now, timeline);
         return new JsonObject

@@ -59,6 +59,6 @@ internal sealed class DashboardData(IQueen queen, ApiLimits limits) : IEndpoint
     {
         Outcome<byte[]> body = await request.ReadBodyAsync();
         if (!body.TryGet(out byte[]? bytes, out StatusError? error)) return error;
-        return PastedManifests.Read(bytes, limits);
+        return PastedManifests.Read(bytes, limits with { YamlNodes = Math.Min(limits.YamlNodes, request.Account.MostValues) });
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
+using Hive.Primitives;
 using Hive.Timeline;
 
 namespace Hive.Api.Dashboard;
@@ -26,12 +27,18 @@ internal sealed class DifferenceEndpoint : IEndpoint
     private static async ValueTask<Outcome<JsonObject>> CompareAsync(ApiRequest request)
     {
         if (!(await request.ReadBodyAsync()).TryGet(out byte[]? body, out StatusError? error)) return error;
+        return await request.Account.WorkAsync(budget => Compare(body, budget));
+    }
+
+    private static Outcome<JsonObject> Compare(byte[] body, WorkBudget budget)
+    {
         try
         {
             if (ComparisonBudget.HasTooManyTokens(body)) return TooLarge;
-            if (JsonNode.Parse(body) is not JsonObject both) return Malformed;
+            if (DeepJson.Parse(body) is not JsonObject both) return Malformed;
             if ((both["before"], both["after"]) is not (JsonObject before, JsonObject after)) return Malformed;
-            return new JsonObject { ["changes"] = new JsonArray([.. FieldChanges.OfObject(before, after).Select(one => one.ToJson())]) };
+            JsonArray changes = new([.. FieldChanges.OfObject(before, after, budget).Select(one => one.ToJson())]);
+            return new JsonObject { ["changes"] = changes };
         }
         catch (Exception malformed) when (malformed is JsonException or ArgumentException or InvalidOperationException or FormatException)
         {

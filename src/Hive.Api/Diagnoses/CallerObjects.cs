@@ -1,16 +1,16 @@
 using System.Text;
-using Hive.Api.Authentication;
 using Hive.Api.Authorization;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Store;
 
 namespace Hive.Api.Diagnoses;
 
 /// <summary>The objects of a snapshot and the rights of a caller, in the form that diagnoses use.</summary>
-internal sealed class CallerObjects(ObjectStorage storage, StoreSnapshot at, ResourceCatalog kinds, Authorizer authorizer, Caller user)
-    : IObjectSource
+internal sealed class CallerObjects(
+    ObjectStorage storage, StoreSnapshot at, ResourceCatalog kinds, Func<AccessRequest, bool> allows, WorkBudget budget) : IObjectSource
 {
     public ResourceCatalog Kinds => kinds;
 
@@ -24,16 +24,17 @@ internal sealed class CallerObjects(ObjectStorage storage, StoreSnapshot at, Res
     }
 
     public bool MayRead(KindDefinition kind, string space, string name, string subresource = "") =>
-        authorizer.Decide(user, Access(kind, space, name, subresource)).Allowed;
+        allows(Access(kind, space, name, subresource));
 
     /// <summary>As in a request for a Namespace, the roles within that namespace count.</summary>
-    public static AccessRequest Access(KindDefinition kind, string space, string name, string subresource = "") =>
+    private static AccessRequest Access(KindDefinition kind, string space, string name, string subresource = "") =>
         new(name.Length == 0 ? "list" : "get", kind.Group, kind.Plural, subresource,
             kind == KindOf<Namespace>.Definition ? name : space, name);
 
     /// <summary>One Secret that this queen cannot decrypt must not hide all other diagnoses.</summary>
     private HiveObject Decode(KindDefinition kind, string space, KeyValue pair)
     {
+        budget.Charge(pair.Value.Length / WorkBudget.BytesPerStep);
         try
         {
             return storage.Decode(kind, pair);

@@ -1,4 +1,5 @@
 using Hive.Api.Authentication;
+using Hive.Api.Authorization;
 using Hive.Api.Drones;
 using Hive.Api.Http;
 
@@ -8,16 +9,15 @@ namespace Hive.Api.Fairness;
 /// Divides this queen's capacity, similar to API priority and fairness in Kubernetes.
 /// Administrators and queens are always served. The cluster's own components share one level,
 /// workloads and users another, and callers without credentials a small third one. Renewals of
-/// drones' sessions have their own.
+/// drones' sessions have their own, and so have users whose roles allow everything.
 /// </summary>
-internal sealed class FairShares(ApiLimits limits, TimeProvider time)
+internal sealed class FairShares(Authorizer authorizer, ApiLimits limits, TimeProvider time)
 {
-    private const string SystemAccounts = "system:serviceaccounts:kube-system";
-
     private readonly PriorityLevel _superusers = new(limits.SuperuserShare, limits, time);
     private readonly PriorityLevel _system = new(limits.SystemShare, limits, time);
     private readonly PriorityLevel _sessions = new(limits.SessionShare, limits, time);
     private readonly PriorityLevel _workloads = new(limits.WorkloadShare, limits, time);
+    private readonly PriorityLevel _administrators = new(limits.WorkloadShare, limits, time);
     private readonly PriorityLevel _anonymous = new(limits.AnonymousShare, limits, time);
 
     /// <summary>The time over which the drones of this queen should spread their watches if it fails.</summary>
@@ -35,7 +35,7 @@ internal sealed class FairShares(ApiLimits limits, TimeProvider time)
         // Superusers have no limit for each caller. The limit of their level is as high as the process allows.
         if (user.IsSuperuser) return _superusers.EnterAsync(request.Http.Connection.Id, request.Cancellation);
         if (user.NodeName.Length > 0 && DroneEndpoint.IsRenewal(request.Path)) return _sessions.EnterAsync(user.Name, request.Cancellation);
-        PriorityLevel level = user.NodeName.Length > 0 || user.IsIn(SystemAccounts) ? _system : _workloads;
-        return level.EnterAsync(user.Name, request.Cancellation);
+        if (user.IsSystem) return _system.EnterAsync(user.Name, request.Cancellation);
+        return (authorizer.IsAdministrator(user) ? _administrators : _workloads).EnterAsync(user.Tenant, request.Cancellation);
     }
 }

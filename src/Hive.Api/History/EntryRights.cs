@@ -19,6 +19,9 @@ internal sealed class EntryRights(Authorizer authorizer, Caller user, StoreSnaps
         ? SeesQueens
         : Allows(slot.Family.Group, slot.Family.Resource, slot.Family.Namespace, slot.Name, slot.Revision);
 
+    /// <summary>True if the access is allowed in the state of this revision.</summary>
+    public bool Allows(AccessRequest access, long revision) => revision >= OldestFor(access);
+
     /// <summary>The entry as the caller may see it. Null if the caller may not read its object.</summary>
     public TimelineEntry? Shown(TimelineEntry entry) => entry.Subject is not { } subject ? (SeesQueens ? entry : null)
         : Allows(subject.Group, subject.Resource, subject.Namespace, subject.Name, entry.Revision) ? WithAllowedLines(entry)

@@ -16,9 +16,16 @@ internal sealed record PastState(KeyValueStore Store, PastKeys? Keys)
         KeyValueStore store, TimelineKeeper? timeline, Moment moment, CancellationToken cancellation)
     {
         StoreSnapshot now = store.Snapshot();
+        bool isInStore = InStore(now, moment)?.Value >= now.OldestKept.Value;
+        if (timeline is not null && !isInStore) await timeline.SettleAsync(timeline.Limits.SettleTimeout, cancellation);
+        return Open(now, timeline, moment);
+    }
+
+    /// <summary>For a caller that has waited for the timeline's disk.</summary>
+    public static Outcome<PastState> Open(StoreSnapshot now, TimelineKeeper? timeline, Moment moment)
+    {
         if (moment.Revision > now.Revision.Value) return StatusErrors.TooNew(moment.Revision.Value, now.Revision.Value);
         if (InStore(now, moment) is { } kept && KeyValueStore.AsOf(now, kept) is { } past) return new PastState(past, null);
-        if (timeline is not null) await timeline.SettleAsync(timeline.Limits.SettleTimeout, cancellation);
         var reach = HistoryReach.Of(now, timeline);
         if (timeline is null || reach.Revision >= now.OldestKept.Value || moment.Revision < reach.Revision || moment.Time < reach.Time)
         {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Api.Authorization;
 using Hive.Api.Http;
+using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
 using Hive.Timeline;
@@ -52,13 +53,18 @@ internal sealed class TimelineEndpoint(
         }
         bool isCurrent = await CatchUpAsync(request.Cancellation);
         bool isSettled = keeper is null || await keeper.SettleAsync(_limits.SettleTimeout, request.Cancellation);
+        return await request.Account.WorkAsync(budget => Read(request, asked, isCurrent, isSettled, budget));
+    }
+
+    private Outcome<JsonObject> Read(ApiRequest request, TimelineRequest asked, bool isCurrent, bool isSettled, WorkBudget budget)
+    {
         StoreSnapshot now = queen.Store.Snapshot();
         var rights = new EntryRights(authorizer, request.User, now);
         TimelineEntry? outage = isCurrent ? null : Outage(now, asked, rights);
         int? gaps = keeper?.Store.Coverage.Spans.Length;
-        JsonObject answer = Page(asked, rights, outage);
+        JsonObject answer = Page(asked, rights, outage, budget);
         // A damaged record becomes a gap when it is read.
-        if (keeper?.Store.Coverage.Spans.Length > gaps) answer = Page(asked, rights, outage);
+        if (keeper?.Store.Coverage.Spans.Length > gaps) answer = Page(asked, rights, outage, budget);
         (HistoryReach reach, HistoryReach exact) = (HistoryReach.Of(now, keeper), HistoryReach.Of(now));
         (answer["oldestRevision"], answer["oldestTime"]) = (reach.Revision, HistoryReach.Text(reach.Time));
         (answer["exactRevision"], answer["exactTime"]) = (exact.Revision, HistoryReach.Text(exact.Time));
@@ -97,23 +103,24 @@ internal sealed class TimelineEndpoint(
     }
 
     /// <summary>The entries up to the limits, and the cursor for the rest.</summary>
-    private JsonObject Page(TimelineRequest asked, EntryRights rights, TimelineEntry? outage)
+    private JsonObject Page(TimelineRequest asked, EntryRights rights, TimelineEntry? outage, WorkBudget budget)
     {
         JsonArray entries = [];
         if (outage is not null) entries.Add((JsonNode)ToJson(outage));
         Position last = new(queen.Store.Revision.Value, long.MaxValue - 1);
-        long bytes = 0, steps = 0;
+        long bytes = 0, lastStep = budget.Steps + ComparisonBudget.MaxSteps;
         foreach ((Position position, Slot? slot, TimelineEntry? gap) in Candidates(asked, rights))
         {
-            if (entries.Count >= asked.Limit || bytes >= _limits.AnswerBytes || steps >= ComparisonBudget.MaxSteps)
+            // Each page passes at least one record, so that the cursor advances.
+            bool isSpent = bytes > 0 && (budget.IsSpent || budget.Steps >= lastStep);
+            if (entries.Count >= asked.Limit || bytes >= _limits.AnswerBytes || isSpent)
             {
                 return new JsonObject { ["entries"] = entries, ["next"] = last.ToString() };
             }
             (last, bytes) = (position, bytes + (slot?.Place.Length ?? 0));
-            if ((gap ?? reader.EntryOf(slot!)) is not { } entry) continue;
+            if ((gap ?? reader.EntryOf(slot!, budget)) is not { } entry) continue;
             // The paths can be much longer than the record.
             bytes += entry.Changes.Sum(change => change.Path.Length);
-            steps += entry.Changes.Sum(change => change.Steps);
             entries.Add((JsonNode)ToJson(rights.WithAllowedLines(entry)));
         }
         return new JsonObject { ["entries"] = entries };

@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Timeline;
 
 namespace Hive.Api.History;
@@ -11,7 +12,8 @@ internal sealed class TimelineReader(TimelineKeeper? keeper, StorageCodec codec)
 
     /// <summary>It has no gaps as entries, and may lack the changes of the last <see cref="TimelineLimits.WriteEvery"/>.</summary>
     public IEnumerable<TimelineEntry> Read(TimelineQuery query) =>
-        SlotsOf(query, Position.End).Where(slot => slot.Type != RecordType.Thinned).Select(EntryOf).OfType<TimelineEntry>();
+        SlotsOf(query, Position.End).Where(slot => slot.Type != RecordType.Thinned).TakeWhile(_ => query.Budget?.IsSpent != true)
+            .Select(slot => EntryOf(slot, query.Budget)).OfType<TimelineEntry>();
 
     /// <summary>The records before a position that may be entries, newest first.</summary>
     public IEnumerable<Slot> SlotsOf(TimelineQuery query, Position before)
@@ -24,6 +26,7 @@ internal sealed class TimelineReader(TimelineKeeper? keeper, StorageCodec codec)
     }
 
     /// <summary>Null if the record has nothing to show, or cannot be read.</summary>
-    public TimelineEntry? EntryOf(Slot slot) =>
-        keeper?.Store.Read(slot) is { } record ? RecordEntries.Of(record, slot.Family, slot.Name, codec.Keys) : null;
+    public TimelineEntry? EntryOf(Slot slot, WorkBudget? budget) => keeper?.Store.Read(slot) is { } record
+        ? RecordEntries.Of(RecordEncryption.RevealLines(record, codec.Keys), slot.Family, slot.Name, codec.Keys, budget)
+        : null;
 }

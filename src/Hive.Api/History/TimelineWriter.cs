@@ -14,6 +14,9 @@ internal sealed class TimelineWriter(
     private const int SegmentsPerSize = 16;
     private const long LargestSegment = 32 << 20;
 
+    /// <summary>Follows the key's name in the state. A release that stores the lines of crashes as text writes the name alone.</summary>
+    private const string WithLines = " with lines";
+
     private long _syncedAt = time.GetTimestamp(), _segmentBegunAt = time.GetTimestamp(), _keptAt;
     private (long Seconds, long Size) _bounds;
 
@@ -88,7 +91,7 @@ internal sealed class TimelineWriter(
             store.Shrink(isFull ? (long)(size * (1 + Thinning.Target) / 2) : size, limits.Segments);
             Sync();
         }
-        if (codec.Keys.Writing is { } key && key.Name != store.EncryptedWith) Encrypt(key.Name);
+        if (codec.Keys.Writing is { } key && key.Name + WithLines != store.EncryptedWith) Encrypt(key.Name + WithLines);
         if (store.HasUnsynced && time.GetElapsedTime(_syncedAt) >= limits.SyncEvery) Sync();
     }
 
@@ -138,11 +141,11 @@ internal sealed class TimelineWriter(
         if (store.Look(index => Thinning.LastTooMany(index, size)) is { } last) store.Expire(last.Position, last.Time);
     }
 
-    /// <summary>Encrypts all kept Secrets with the key that the store now writes with, and removes their earlier forms.</summary>
+    /// <summary>Encrypts Secrets and crash lines with the key that the store now writes with, and removes their earlier forms.</summary>
     private void Encrypt(string key)
     {
-        Slot[] secrets =
-            store.Look(index => index.All.Where(slot => slot.IsVersion && RecordEncryption.IsConfidential(slot.Key)).ToArray());
+        Slot[] secrets = store.Look(index => index.All
+            .Where(slot => slot.Type == RecordType.Crashed || (slot.IsVersion && RecordEncryption.IsConfidential(slot.Key))).ToArray());
         store.Append(secrets.Select(store.Load).OfType<TimelineRecord>().Select(record => RecordEncryption.Protect(record, codec.Keys)));
         store.Purge();
         store.EncryptedWith = key;

@@ -3,6 +3,7 @@ using Hive.Api.Authorization;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
 using Hive.Timeline;
@@ -30,30 +31,23 @@ internal sealed class UndoEndpoint(
     private async ValueTask<Outcome<JsonObject>> PrepareAsync(ApiRequest request)
     {
         if (!request.Query.Number("revision").TryGet(out long? revision, out StatusError? error)) return error;
-        if (RequestTarget.Parse(Uri.UnescapeDataString(request.Query.Text("path"))) is not { Name.Length: > 0, Subresource: "" } target
-            || revision is not > 0)
+        if (revision is not > 0) return RouteSubject.MalformedUndo;
+        if ((await store.FreshAsync(request.Cancellation)).Error is { } unread) return unread;
+        if (options.Timeline is { } timeline && revision < storage.Local.OldestKept.Value)
         {
-            return StatusErrors.BadRequest("give the path of one object, and a revision");
+            await timeline.SettleAsync(timeline.Limits.SettleTimeout, request.Cancellation);
         }
-        // A binding in a namespace also applies to the Namespace object itself.
-        bool isNamespace = target is { Group: "", Resource: "namespaces" };
-        string scope = isNamespace ? target.Name : target.Namespace;
-        var access = new AccessRequest("get", target.Group, target.Resource, "", scope, target.Name);
-        if (!authorizer.Decide(request.User, access).Allowed) return access.Forbidden(request.User.Name);
-        if (revision < new Permit(request, access, authorizer, queen.Store).OldestRevision())
-        {
-            return StatusErrors.Expired(ApiRequest.BeforeNamespace);
-        }
-        if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? now, out error)) return error;
-        if (served.Current.Stored.FirstOrDefault(one => one.Group == target.Group && one.Plural == target.Resource) is not { } kind)
-        {
-            return StatusErrors.NoSuchResource;
-        }
-        // A right in a namespace says nothing about an object of the whole cluster.
-        if (!kind.Namespaced && !isNamespace && scope.Length > 0) return StatusErrors.NoSuchResource;
-        var name = new ObjectName(kind.Group, kind.Version, kind.Plural, kind.Kind, kind.Namespaced ? target.Namespace : "", target.Name);
-        Outcome<PastState> opened = await PastState.OpenAsync(queen.Store, options.Timeline, new(revision, null), request.Cancellation);
-        if (!opened.TryGet(out PastState? past, out error)) return error;
+        return await request.Account.WorkAsync(budget => Prepare(request, request.Subject!, revision.Value, budget));
+    }
+
+    private Outcome<JsonObject> Prepare(ApiRequest request, RouteSubject subject, long revision, WorkBudget budget)
+    {
+        StoreSnapshot now = storage.Local;
+        if (request.Permit!.Revocation() is { } revoked) return revoked;
+        if (revision < request.Permit.OldestRevision()) return StatusErrors.Expired(ApiRequest.BeforeNamespace);
+        if (subject.KindIn(served.Current) is not { } kind) return StatusErrors.NoSuchResource;
+        var name = new ObjectName(kind.Group, kind.Version, kind.Plural, kind.Kind, subject.Namespace, subject.Name);
+        if (!PastState.Open(now, options.Timeline, new(revision, null)).TryGet(out PastState? past, out StatusError? error)) return error;
         // The cache of decoded objects must not get a version from the timeline, whose status may be a newer one.
         var old = new ObjectStorage(queen, options.Limits, options.Storage);
         HiveObject? then = old.Find(past.Store.Snapshot(), kind, name.Namespace, name.Name)?.Value;
@@ -64,6 +58,10 @@ internal sealed class UndoEndpoint(
         }
         HiveObject? present = storage.Find(now, kind, name.Namespace, name.Name)?.Value;
         if (present?.Metadata.DeletionTimestamp is not null) return Refusal($"{name} is still being deleted; try again later");
+        if (HasTooManyValues(then) || HasTooManyValues(present))
+        {
+            return Refusal($"{name} has too many values to compare here; run `{new Undo(name, revision, present is null).Command}`");
+        }
         (JsonObject former, JsonObject? current) = (Json(kind, then), present is null ? null : Json(kind, present));
         bool IsGone(PersistentVolumeClaim claim) => StatefulClaims.Uses(former, claim.Name, orIdle: present is null)
             && storage.Find<PersistentVolumeClaim>(now, name.Namespace, claim.Name) is not { Value.Metadata.DeletionTimestamp: null };
@@ -82,20 +80,20 @@ internal sealed class UndoEndpoint(
         };
         if (rest is not null)
         {
-            return Refusal($"{name} must come back with {rest}; run `{new Undo(name, revision.Value, present is null).Command}`");
+            return Refusal($"{name} must come back with {rest}; run `{new Undo(name, revision, present is null).Command}`");
         }
         bool HasPod(string pod) => storage.Find<Pod>(now, name.Namespace, pod) is not null;
         string[] dropped = then is not StatefulSet ? [] : [.. storage.Scan<PersistentVolumeClaim>(now, name.Namespace)
             .Select(claim => claim.Name).Where(claim => StatefulClaims.Drops(current, former, claim, HasPod))];
         if (dropped.Length > 0) return Refusal($"{name} cannot go back: {StatefulClaims.Refusal(dropped)}");
-        return Describe(name, former, current);
+        return Describe(name, former, current, budget);
     }
 
-    private static JsonObject Describe(ObjectName name, JsonObject then, JsonObject? now)
+    private static JsonObject Describe(ObjectName name, JsonObject then, JsonObject? now, WorkBudget budget)
     {
         var answer = new JsonObject
         {
-            ["changes"] = new JsonArray(now is null ? [] : [.. FieldChanges.OfObject(now, then).Select(change => change.ToJson())]),
+            ["changes"] = new JsonArray(now is null ? [] : [.. FieldChanges.OfObject(now, then, budget).Select(one => one.ToJson())]),
         };
         if (now is not null && JsonNode.DeepEquals(ObjectContent.Of(then), ObjectContent.Of(now))) return answer;
         answer["request"] = RestoreRequest.Of(name.Path, then, now).ToJson();
@@ -109,6 +107,9 @@ internal sealed class UndoEndpoint(
         }.OfType<string>().Select(note => JsonValue.Create(note))]);
         return answer;
     }
+
+    private static bool HasTooManyValues(HiveObject? value) =>
+        value is not null && ComparisonBudget.HasTooManyTokens(HiveJson.Write(value));
 
     private static JsonObject Json(KindDefinition kind, HiveObject value)
     {

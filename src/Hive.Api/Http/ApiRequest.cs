@@ -5,6 +5,7 @@ using Hive.Api.Authorization;
 using Hive.Api.Branches;
 using Hive.Api.Fairness;
 using Hive.Objects;
+using Hive.Objects.Yaml;
 using Hive.Store;
 using Microsoft.AspNetCore.Http;
 
@@ -19,6 +20,8 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     public const string BeforeNamespace = "rights in a namespace do not reach back before its creation";
 
     private string? _auditId;
+    private RequestAccount? _account;
+    private long _reserved;
 
     public HttpContext Http { get; } = http;
 
@@ -74,8 +77,23 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     /// <summary>The budget for large bodies. Null: there is no limit.</summary>
     internal BodyBudget? Bodies { get; init; }
 
-    /// <summary>Bytes that the request has taken from <see cref="Bodies"/>.</summary>
-    internal long Reserved { get; private set; }
+    /// <summary>The row of the path. Null below /api and /apis, and for a path that is not served.</summary>
+    internal Route? Route { get; set; }
+
+    /// <summary>The object that the request names, if its route has one. An endpoint sees it only if the caller may read it.</summary>
+    internal RouteSubject? Subject { get; set; }
+
+    /// <summary>The turn and the budget. Only an allowed request has them.</summary>
+    internal RequestAccount Account
+    {
+        get => _account ?? throw new InvalidOperationException("the request was not allowed yet");
+        set => _account = value;
+    }
+
+    /// <summary>The limits of a body in YAML.</summary>
+    internal YamlBounds YamlBounds => new(Math.Min(Limits.YamlNodes, Account.MostValues), ObjectLimits.Depth, Limits.BodyBytes);
+
+    private string BodyOwner => Account.IsMetered ? User.Tenant : "";
 
     /// <summary>The access that authorization checked. Null until it is known.</summary>
     public AccessRequest? Access { get; set; }
@@ -127,20 +145,28 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     public async ValueTask<Outcome<byte[]>> ReadBodyAsync()
     {
         int most = User.IsAuthenticated ? Limits.BodyBytes : Limits.AnonymousBodyBytes;
-        long? announced = Http.Request.ContentLength;
-        if (announced <= most && !TryReserve(announced.Value)) return StatusErrors.Overloaded;
-        Outcome<byte[]> read = await RequestBody.ReadAsync(Http, most, Limits.BodyTimeout, Cancellation);
+        // A slow client must not hold a turn.
+        Account.Dispose();
+        Outcome<byte[]> read = await RequestBody.ReadAsync(Http, most, Limits.BodyTimeout, TryReserve, Cancellation);
         if (read.Error is not null) return read;
-        if (announced is null && !TryReserve(read.Value.Length)) return StatusErrors.Overloaded;
+        if (await Account.AdmitBodyAsync(read.Value) is { } refused) return refused;
         Body = read.Value;
         return read;
     }
 
+    /// <summary>Gives back the turn and the room of the body.</summary>
+    internal void Release()
+    {
+        _account?.Dispose();
+        if (_reserved > 0) Bodies?.Release(BodyOwner, _reserved);
+    }
+
     private bool TryReserve(long bytes)
     {
-        long? taken = Bodies is null ? 0 : Bodies.TryTake(bytes);
-        Reserved += taken ?? 0;
-        return taken is not null;
+        if (Bodies is null || bytes <= Math.Max(_reserved, Limits.AnonymousBodyBytes)) return true;
+        if (!Bodies.TryGrow(BodyOwner, _reserved, bytes)) return false;
+        _reserved = bytes;
+        return true;
     }
 
     /// <summary>
@@ -151,6 +177,7 @@ public sealed class ApiRequest(HttpContext http, string path, ApiLimits limits, 
     public bool TryBecomeStream()
     {
         if (Place?.TryBecomeStream() == false) return false;
+        Account.Dispose();
         Lifetime?.EndWithServer();
         EndWhenRevoked();
         return true;

@@ -7,19 +7,35 @@ namespace Hive.Api.Http;
 /// </summary>
 internal sealed class BodyBudget(ApiLimits limits)
 {
+    /// <summary>A tenant gets this part of the budget, but always one body.</summary>
+    private const int TenantPart = 4;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, long> _byTenant = new(StringComparer.Ordinal);
     private long _bytes;
 
-    /// <summary>Reserves the bytes of a body. Returns what must be released, or null if there is no room.</summary>
-    public long? TryTake(long bytes)
+    /// <summary>Raises what a request has reserved. False if there is no room.</summary>
+    /// <param name="tenant">Empty for callers who may use all of the budget.</param>
+    public bool TryGrow(string tenant, long reserved, long wanted)
     {
-        if (bytes <= limits.AnonymousBodyBytes) return 0;
-        if (Interlocked.Add(ref _bytes, bytes) <= limits.BodiesBytes) return bytes;
-        Release(bytes);
-        return null;
+        lock (_gate)
+        {
+            long others = _byTenant.GetValueOrDefault(tenant) - reserved;
+            bool exceedsShare = tenant.Length > 0 && others > 0 && others + wanted > limits.BodiesBytes / TenantPart;
+            if (exceedsShare || _bytes - reserved + wanted > limits.BodiesBytes) return false;
+            _byTenant[tenant] = others + wanted;
+            _bytes += wanted - reserved;
+            return true;
+        }
     }
 
-    public void Release(long bytes)
+    public void Release(string tenant, long bytes)
     {
-        if (bytes > 0) Interlocked.Add(ref _bytes, -bytes);
+        lock (_gate)
+        {
+            _bytes -= bytes;
+            _byTenant[tenant] -= bytes;
+            if (_byTenant[tenant] == 0) _byTenant.Remove(tenant);
+        }
     }
 }

@@ -28,16 +28,17 @@ public interface IEndpoint
 
 /// <summary>
 /// Processes every request in these steps: path, authentication, waiting for a slot, authorization,
-/// endpoint. This is the only place that catches unexpected exceptions. They are logged, and the
-/// client gets status 500.
+/// accounting, endpoint. This is the only place that catches unexpected exceptions. They are logged,
+/// and the client gets status 500.
 /// </summary>
 internal sealed class Pipeline(
     Authenticator authenticator, Impersonation impersonation, FairShares shares, Authorizer authorizer, StoreClient store,
     IQueen queen, CopyEndpoint copies, IReadOnlyList<IEndpoint> endpoints,
-    ApiLimits limits,
+    ServedResources served, ApiLimits limits,
     RequestMetrics metrics, Auditor? audit, TimeProvider time, ILogger log, CancellationToken stopping)
 {
     private readonly BodyBudget _bodies = new(limits);
+    private readonly Lanes _lanes = new(limits);
 
     public async Task HandleAsync(HttpContext http)
     {
@@ -54,6 +55,7 @@ internal sealed class Pipeline(
             Lifetime = lifetime,
             JudgedAt = queen.Store.Revision,
         };
+        if (request.Target is null) request.Route = Routes.Find(request.Path);
         long start = Stopwatch.GetTimestamp();
         DateTimeOffset received = time.GetUtcNow();
         bool failed = false, isGone = false;
@@ -91,7 +93,7 @@ internal sealed class Pipeline(
         finally
         {
             if (http.Response.StatusCode == 503 && queen.Alarm.Stall.IsOutdated) SendOn(http);
-            _bodies.Release(request.Reserved);
+            request.Release();
             bool unanswered = (isGone || http.RequestAborted.IsCancellationRequested) && !http.Response.HasStarted;
             metrics.End(request, unanswered ? RequestMetrics.ClientGone : http.Response.StatusCode, Stopwatch.GetElapsedTime(start));
             audit?.End(request, request.Access ?? Describe(request), received, failed);
@@ -145,14 +147,16 @@ internal sealed class Pipeline(
         request.Access = access;
         using var trace = RequestTrace.Begin(request, access);
         metrics.Begin(access);
+        StatusError? malformed = ReadRoute(request);
         audit?.Begin(request, access, received);
-        AccessVerdict verdict = authorizer.Decide(user, access, request.IsLoopback);
+        var permit = new Permit(request, access, authorizer, queen.Store);
+        (AccessRequest judged, AccessVerdict verdict) = permit.Decide();
         if (!verdict.Allowed && user.IsAuthenticated)
         {
             // A role or a binding may just have been written through another queen. So access is refused only after checking a
             // fresh state.
             await store.FreshAsync(request.Cancellation);
-            verdict = authorizer.Decide(user, access, request.IsLoopback);
+            (judged, verdict) = permit.Decide();
         }
         request.Verdict = verdict;
         if (!verdict.Allowed)
@@ -160,17 +164,37 @@ internal sealed class Pipeline(
             bool nobody = !user.IsAuthenticated && !request.IsSecure;
             await request.RefuseAsync(nobody ? StatusErrors.Unauthorized
                 with
-            { Message = "Unauthorized: credentials are accepted only over TLS" } : access.Forbidden(user.Name, verdict.Why));
+            { Message = "Unauthorized: credentials are accepted only over TLS" } : judged.Forbidden(user.Name, verdict.Why));
             return;
         }
-        request.Permit = new Permit(request, access, authorizer, queen.Store);
+        if (malformed is not null)
+        {
+            await request.RefuseAsync(malformed);
+            return;
+        }
+        request.Permit = permit;
+        request.Account = new RequestAccount(request, _lanes, authorizer.IsAdministrator(user), time);
+        if (request.Account.IsMetered && access.IsResource)
+        {
+            await request.Account.AdmitStoredAsync(RequestWeight.OfStored(request, access, served.Current, queen.Store.Snapshot()));
+        }
         if (await copies.TryServeAsync(request)) return;
         // The last endpoint answers unknown paths.
-        foreach (IEndpoint room in request.Target is null && Routes.Find(request.Path) is null ? [endpoints[^1]] : endpoints)
+        foreach (IEndpoint room in request.Target is null && request.Route is null ? [endpoints[^1]] : endpoints)
         {
             if (await room.TryServeAsync(request)) return;
         }
         await request.RefuseAsync(StatusErrors.PageNotFound);
+    }
+
+    /// <summary>Checks the method, and finds the object that the request names. Only an allowed caller gets the error.</summary>
+    private StatusError? ReadRoute(ApiRequest request)
+    {
+        if (request is not { Route: { } route, Copy: null }) return null;
+        if (!route.Takes(request.Http.Request.Method)) return StatusErrors.MethodNotAllowed;
+        if (route.Subject is null) return null;
+        if (route.Subject(request, served.Current).TryGet(out RouteSubject? subject, out StatusError? error)) request.Subject = subject;
+        return error;
     }
 
     /// <summary>

@@ -14,9 +14,10 @@ public static class RequestBody
     /// </summary>
     /// <exception cref="ConnectionAbortedException">The client has cancelled the request.</exception>
     public static async ValueTask<Outcome<byte[]>> ReadAsync(
-        HttpContext context, int most, TimeSpan timeout, CancellationToken cancellation)
+        HttpContext context, int most, TimeSpan timeout, Func<long, bool> tryReserve, CancellationToken cancellation)
     {
         if (context.Request.ContentLength > most) return StatusErrors.TooLarge(most);
+        if (!tryReserve(context.Request.ContentLength ?? 0)) return StatusErrors.Overloaded;
         PipeReader reader = context.Request.BodyReader;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         ending.CancelAfter(timeout);
@@ -25,10 +26,11 @@ public static class RequestBody
             while (true)
             {
                 ReadResult read = await reader.ReadAsync(ending.Token);
-                if (read.Buffer.Length > most)
+                bool isTooLarge = read.Buffer.Length > most;
+                if (isTooLarge || !tryReserve(read.Buffer.Length))
                 {
                     reader.AdvanceTo(read.Buffer.End);
-                    return StatusErrors.TooLarge(most);
+                    return isTooLarge ? StatusErrors.TooLarge(most) : StatusErrors.Overloaded;
                 }
                 if (read.IsCompleted)
                 {

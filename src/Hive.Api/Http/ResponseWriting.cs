@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Hive.Objects;
 using Hive.Objects.Yaml;
+using Hive.Primitives;
 using Microsoft.AspNetCore.Http;
 
 namespace Hive.Api.Http;
@@ -18,8 +19,11 @@ public static class ResponseWriting
     /// <summary>Writes a JSON text in the requested format.</summary>
     public static ValueTask WriteJsonAsync(HttpContext context, int code, ReadOnlyMemory<byte> json, WireFormat format, ApiLimits limits)
     {
-        if (format == WireFormat.Yaml) return WriteAsync(context, code, YamlWriter.FromJson(json), MediaTypes.Yaml, limits);
-        return WriteAsync(context, code, WantsPretty(context) ? Pretty(json) : WithNewline(json), MediaTypes.Json, limits);
+        bool isYaml = format == WireFormat.Yaml;
+        // JSON on one line is YAML too.
+        bool indents = (isYaml || WantsPretty(context)) && IsCheapToIndent(json.Span, limits);
+        ReadOnlyMemory<byte> body = !indents ? WithNewline(json) : isYaml ? YamlWriter.FromJson(json) : Pretty(json);
+        return WriteAsync(context, code, body, isYaml ? MediaTypes.Yaml : MediaTypes.Json, limits);
     }
 
     public static async ValueTask WriteAsync(HttpContext context, int code, ReadOnlyMemory<byte> body, string contentType, ApiLimits limits)
@@ -76,6 +80,21 @@ public static class ResponseWriting
         string agent = context.Request.Headers.UserAgent.ToString();
         return agent.StartsWith("curl", StringComparison.Ordinal) || agent.StartsWith("Wget", StringComparison.Ordinal)
             || agent.StartsWith("Mozilla/5.0", StringComparison.Ordinal);
+    }
+
+    /// <summary>Indentation can make a deeply nested object a hundred times as large.</summary>
+    private static bool IsCheapToIndent(ReadOnlySpan<byte> json, ApiLimits limits)
+    {
+        const int IndentedPart = 16;
+        long room = (limits.WorkBytes / IndentedPart) - json.Length;
+        Utf8JsonReader reader = DeepJson.Reader(json);
+        while (room >= 0 && reader.Read())
+        {
+            if (reader.TokenType == JsonTokenType.PropertyName) continue;
+            // YAML also indents each line of a text.
+            room -= 2L * reader.CurrentDepth * (1 + reader.ValueSpan.Count("\\n"u8));
+        }
+        return room >= 0;
     }
 
     private static bool TakesGzip(HttpContext context) =>

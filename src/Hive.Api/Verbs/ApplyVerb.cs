@@ -80,7 +80,7 @@ public sealed class ApplyVerb(
         }
         Outcome<byte[]> body = await call.Request.ReadBodyAsync();
         if (!body.TryGet(out byte[]? bytes, out StatusError? error)) return error;
-        if (!YamlBody.Read(bytes, call.Request.Limits).TryGet(out YamlBody? yaml, out error)) return error;
+        if (!YamlBody.Read(bytes, call.Request.YamlBounds).TryGet(out YamlBody? yaml, out error)) return error;
         if (BodyDecoding.Judge(call.Request, options.Validation, apiVersion, kind, yaml.Duplicates) is { } twice) return twice;
         if (HiveJson.ParseNode(yaml.Json) is not JsonObject document || document["apiVersion"] is null || document["kind"] is null)
         {

@@ -29,7 +29,7 @@ public static class BodyDecoding
         IReadOnlyList<string> duplicates = [];
         if (format == WireFormat.Yaml)
         {
-            if (!YamlBody.Read(body, request.Limits).TryGet(out YamlBody? yaml, out StatusError? wrong)) return wrong;
+            if (!YamlBody.Read(body, request.YamlBounds).TryGet(out YamlBody? yaml, out StatusError? wrong)) return wrong;
             (body, duplicates) = yaml;
         }
         BodyFormat form = format == WireFormat.Protobuf ? BodyFormat.Protobuf : BodyFormat.Json;

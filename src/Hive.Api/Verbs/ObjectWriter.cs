@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Hive.Admission;
 using Hive.Api.Admission;
+using Hive.Api.Fairness;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Webhooks;
@@ -22,7 +23,7 @@ public readonly record struct WriteAnswer(HiveObject Value, bool Removed = false
 /// </summary>
 public sealed class ObjectWriter(
     ObjectStorage storage, VersionedObjects objects, StoreClient store, WebhookAdmission admission, FieldOwners fields, EventLeases leases,
-    WriteTurns turns, ApiLimits limits, TimeProvider time)
+    WriteTurns turns, ApiLimits limits, TimeProvider time, StoreShares? shares = null)
 {
     /// <summary>Bounds what a node can add to a full store by many small updates.</summary>
     private const int EssentialNodeBytes = 64 * 1024;
@@ -185,6 +186,7 @@ public sealed class ObjectWriter(
     {
         string key = ObjectStorage.KeyOf(call.Kind, call.New.Metadata.Namespace, call.New.Metadata.Name);
         var put = new PutOperation(KeySpace.Bytes(key), encoded, lease);
+        if (!isEssential && shares?.Check(intent.User, call.New.Metadata.Namespace, put, at) is { } crowded) return crowded;
         return await turns.CommitAsync(call, at, async guards =>
         {
             var transaction = new TxnOperation([ObjectStorage.Unchanged(key, expected), .. guards], [put], []);

@@ -7,6 +7,8 @@ namespace Hive.Api.Verbs;
 /// <summary>Parses a patch once, and applies it to the current state of an object.</summary>
 public sealed class PatchApplication
 {
+    private const long CopiedBytesPerValue = 4;
+
     /// <summary>
     /// Returns the patch as a function of the current object. Schema, version and kind are those of
     /// the patched document (the object or its scale).
@@ -23,17 +25,28 @@ public sealed class PatchApplication
         if (type == MediaTypes.StrategicPatch && schema is CustomSchema) return StatusErrors.UnsupportedPatchType;
         Outcome<byte[]> read = await call.Request.ReadBodyAsync();
         if (!read.TryGet(out byte[]? body, out StatusError? error)) return error;
+        int most = call.Request.Account.MostValues;
         var reported = new ReportedProblems();
         return new Outcome<Func<HiveObject, Outcome<HiveObject>>>(current =>
         {
-            PatchOutcome patched = Apply(type, HiveJson.ToNode(current), body, schema);
-            return patched.Ok ? Decode(call, options, schema, apiVersion, kind, patched.Value!, reported) : Refuse(patched);
+            PatchOutcome patched = Apply(type, HiveJson.ToNode(current), body, schema, most);
+            if (!patched.Ok) return Refuse(patched);
+            byte[] json = HiveJson.WriteNode(patched.Value!);
+            if (GrowsBeyond(most, current, json)) return BodyValues.TooMany(most);
+            return Decode(call, options, schema, apiVersion, kind, json, reported);
         });
     }
 
-    private static PatchOutcome Apply(string type, JsonObject current, byte[] body, TypeSchema schema) => type switch
+    /// <summary>Patches must not build an object that no body could hold. Its managed fields repeat each value.</summary>
+    private static bool GrowsBeyond(int most, HiveObject current, byte[] patched)
     {
-        MediaTypes.JsonPatch => JsonPatch.Apply(current, body),
+        int values = patched.Length > most ? BodyValues.OfJson(patched, out _) : 0;
+        return values > 2L * most && values > BodyValues.OfJson(HiveJson.Write(current), out _);
+    }
+
+    private static PatchOutcome Apply(string type, JsonObject current, byte[] body, TypeSchema schema, int mostValues) => type switch
+    {
+        MediaTypes.JsonPatch => JsonPatch.Apply(current, body, mostValues * CopiedBytesPerValue),
         MediaTypes.MergePatch => MergePatch.Apply(current, body),
         _ => StrategicMergePatch.Apply(current, body, schema),
     };
@@ -47,10 +60,9 @@ public sealed class PatchApplication
         };
 
     private static Outcome<HiveObject> Decode(
-        ResourceCall call, WriteOptions options, TypeSchema schema, string apiVersion, string kind, JsonObject patched,
+        ResourceCall call, WriteOptions options, TypeSchema schema, string apiVersion, string kind, byte[] json,
         ReportedProblems reported)
     {
-        byte[] json = HiveJson.WriteNode(patched);
         Decoded<object> decoded = BodyReader.Read(schema, apiVersion, kind, json, BodyFormat.Json,
             strict: options.Validation != FieldValidation.Ignore);
         if (!decoded.Ok) return InvalidPatch(decoded.Error);

@@ -1,3 +1,4 @@
+using Hive.Api.Fairness;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
@@ -88,28 +89,50 @@ public sealed class WatchVerb(
         WatchSession session, StoreSnapshot present, WatchOutput output, CancellationToken cancellation)
     {
         byte[] prefix = KeySpace.Bytes(ObjectStorage.PrefixOf(session.Call.Kind, session.Call.Namespace));
-        int unsent = 0;
-        foreach (KeyValue[] some in present.Scan(prefix, KeySpace.End(prefix)).Chunk(limits.ListChunk))
+        foreach (KeyValue[] some in InBatches(present.Scan(prefix, KeySpace.End(prefix))))
         {
-            if (!(await objects.ReadAsync(session.Call.Kind, some, cancellation)).TryGet(out IReadOnlyList<HiveObject>? values,
-                out StatusError? error))
-            {
-                return error;
-            }
-            foreach (HiveObject value in values)
-            {
-                if (!session.Selection.Matches(value)) continue;
-                unsent += Put(session, output, WatchEventType.Added, value);
-                if (unsent < limits.WatchTurnBytes / 16) continue;
-                await output.FlushAsync(cancellation);
-                unsent = 0;
-            }
+            if (await SendAddedAsync(session, some, output, cancellation) is { } error) return error;
         }
         if (session.Options is { InitialEvents: true, Bookmarks: true })
         {
             output.Put(frames.Bookmark(session.Call.Kind, present.Revision.Value, session.Media, endOfInitial: true));
         }
         await output.FlushAsync(cancellation);
+        return null;
+    }
+
+    private IEnumerable<KeyValue[]> InBatches(IEnumerable<KeyValue> pairs)
+    {
+        var batch = new List<KeyValue>();
+        long bytes = 0;
+        foreach (KeyValue pair in pairs)
+        {
+            batch.Add(pair);
+            bytes += pair.Value.Length;
+            if (batch.Count < limits.ListChunk && bytes < limits.WatchTurnBytes / 4) continue;
+            yield return [.. batch];
+            batch.Clear();
+            bytes = 0;
+        }
+        if (batch.Count > 0) yield return [.. batch];
+    }
+
+    private async ValueTask<StatusError?> SendAddedAsync(
+        WatchSession session, KeyValue[] pairs, WatchOutput output, CancellationToken cancellation)
+    {
+        using Turn? turn = await session.Call.Request.Account.AdmitEventsAsync(pairs, cancellation);
+        Outcome<IReadOnlyList<HiveObject>> read = await objects.ReadAsync(session.Call.Kind, pairs, cancellation);
+        if (!read.TryGet(out IReadOnlyList<HiveObject>? values, out StatusError? error)) return error;
+        turn?.EndWork();
+        int unsent = 0;
+        foreach (HiveObject value in values.Where(session.Selection.Matches))
+        {
+            unsent += Put(session, output, WatchEventType.Added, value);
+            if (unsent < limits.WatchTurnBytes / 16) continue;
+            await output.FlushAsync(cancellation);
+            unsent = 0;
+        }
+        if (unsent > 0) await output.FlushAsync(cancellation);
         return null;
     }
 
@@ -126,6 +149,7 @@ public sealed class WatchVerb(
             {
                 if (session.Definition.IsReplaced) return null;
                 KeyValue[] pairs = [.. batch.Changes.SelectMany(changes => changes.Events).SelectMany(StatesOf)];
+                using Turn? turn = await session.Call.Request.Account.AdmitEventsAsync(pairs, cancellation);
                 if (!(await objects.ReadAsync(session.Call.Kind, pairs, cancellation)).TryGet(out IReadOnlyList<HiveObject>? states,
                     out StatusError? error))
                 {
@@ -142,6 +166,7 @@ public sealed class WatchVerb(
                         sent += Put(session, output, before, after, change.Kv.ModRevision);
                     }
                 }
+                turn?.EndWork();
                 if (sent > 0) await output.FlushAsync(cancellation);
             }
             if (watcher.CompactedAt is { } compacted) return StatusErrors.Expired($"too old resource version: {from} ({compacted})");

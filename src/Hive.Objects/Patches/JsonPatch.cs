@@ -9,14 +9,18 @@ namespace Hive.Objects;
 /// </summary>
 public sealed class JsonPatch
 {
+    private readonly long _mostCopied;
     private JsonNode? _root;
     private long _copiedBytes;
     private long _steps;
 
-    private JsonPatch(JsonNode? root) => _root = root;
+    private JsonPatch(JsonNode? root, long mostCopied) => (_root, _mostCopied) = (root, mostCopied);
 
-    public static PatchOutcome Apply(JsonObject document, ReadOnlyMemory<byte> patch) =>
-        PatchOutcome.Run(document, patch, static (target, parsed) =>
+    public static PatchOutcome Apply(JsonObject document, ReadOnlyMemory<byte> patch) => Apply(document, patch, long.MaxValue);
+
+    /// <param name="mostCopied">A lower limit than <see cref="ObjectLimits.JsonPatchCopiedBytes"/>.</param>
+    public static PatchOutcome Apply(JsonObject document, ReadOnlyMemory<byte> patch, long mostCopied) =>
+        PatchOutcome.Run(document, patch, (target, parsed) =>
         {
             if (parsed is not JsonArray operations)
             {
@@ -28,7 +32,7 @@ public sealed class JsonPatch
                 throw new PatchException(PatchFailure.Malformed,
                     $"The allowed maximum operations in a JSON patch is {ObjectLimits.JsonPatchOperations}, got {operations.Count}");
             }
-            var run = new JsonPatch(target);
+            var run = new JsonPatch(target, Math.Min(mostCopied, ObjectLimits.JsonPatchCopiedBytes));
             foreach (var operation in operations) run.Apply(operation as JsonObject ?? throw Bad("an operation must be an object"));
             return run._root;
         });
@@ -143,8 +147,8 @@ public sealed class JsonPatch
     private JsonNode? Copy(JsonNode? value)
     {
         _copiedBytes += Size(value);
-        if (_copiedBytes <= ObjectLimits.JsonPatchCopiedBytes) return value?.DeepClone();
-        throw Fails($"Unable to complete the copy, the accumulated size increase of copy is {_copiedBytes}, exceeding the limit {ObjectLimits.JsonPatchCopiedBytes}");
+        if (_copiedBytes <= _mostCopied) return value?.DeepClone();
+        throw Fails($"Unable to complete the copy, the accumulated size increase of copy is {_copiedBytes}, exceeding the limit {_mostCopied}");
     }
 
     /// <summary>The size of the value as JSON, without counting escapes.</summary>

@@ -1,9 +1,13 @@
+using System.Text;
 using Hive.Objects;
 using Hive.Store;
 
 namespace Hive.Timeline;
 
-/// <summary>Keeps the Secrets in records encrypted with the key that the store writes with.</summary>
+/// <summary>
+/// Keeps Secrets and the lines of crashes encrypted with the key that the store writes with. A crash has
+/// no versions, so its encrypted lines take the place of the new one. Older releases show it without lines.
+/// </summary>
 public static class RecordEncryption
 {
     private static readonly string[] Prefixes =
@@ -14,10 +18,27 @@ public static class RecordEncryption
     /// <summary>Returns the same record if there is nothing to do. A version that no key decrypts stays as it is.</summary>
     public static TimelineRecord Protect(TimelineRecord record, EncryptionKeys keys)
     {
-        if (keys.Writing is not { } writing || !IsConfidential(record.Head.Key)) return record;
+        bool isCrash = record.Head.Type == RecordType.Crashed;
+        if (keys.Writing is not { } writing || !(isCrash || IsConfidential(record.Head.Key))) return record;
+        if (isCrash && record.Lines.Count > 0)
+        {
+            byte[] key = Encoding.UTF8.GetBytes(record.Head.Key);
+            byte[] lines = writing.Encrypt(key, Encoding.UTF8.GetBytes(string.Join('\n', record.Lines)));
+            return record with { Lines = [], After = new KeyValue(key, lines, Revision.Zero, Revision.Zero, 1, LeaseId.None) };
+        }
         KeyValue? before = Protect(record.Before, keys, writing), after = Protect(record.After, keys, writing);
         bool isSame = ReferenceEquals(before, record.Before) && ReferenceEquals(after, record.After);
         return isSame ? record : record with { Before = before, After = after };
+    }
+
+    /// <summary>Decrypts the lines of a crash. If that fails, the only line says why.</summary>
+    public static TimelineRecord RevealLines(TimelineRecord record, EncryptionKeys keys)
+    {
+        if (record is not { Head.Type: RecordType.Crashed, After: { } stored }) return record;
+        string text = keys.Decrypt(stored.Key.Span, stored.Value, out string? problem) is { } plain
+            ? Encoding.UTF8.GetString(plain.Span)
+            : $"(the log cannot be read: {problem})";
+        return record with { Lines = text.Split('\n'), After = null };
     }
 
     private static KeyValue? Protect(KeyValue? version, EncryptionKeys keys, EncryptionKey writing) =>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
+using Hive.Api.Branches;
 using Hive.Api.Encryption;
 using Hive.Api.History;
 using Hive.Objects;
@@ -18,11 +19,11 @@ public sealed class TimelineFixture : IAsyncDisposable, ILogger
 
     private readonly string _root = Directory.CreateTempSubdirectory("hive-timeline-").FullName;
 
-    private TimelineFixture(TimeProvider time)
+    private TimelineFixture(TimeProvider time, IRehearsals? rehearsals)
     {
         var keys = new EncryptionKeyFile(Path.Combine(_root, EncryptionKeyFile.FileName));
         keys.Save(EncryptionKeys.None.With(new EncryptionKey("one", new byte[EncryptionKey.Bytes])).WritingWith("one"));
-        Api = new ApiFixture { Storage = new StorageCodec(keys.Load()), KeyFile = keys, Time = time };
+        Api = new ApiFixture { Storage = new StorageCodec(keys.Load()), KeyFile = keys, Time = time, Rehearsals = rehearsals };
     }
 
     public ApiFixture Api { get; }
@@ -36,9 +37,10 @@ public sealed class TimelineFixture : IAsyncDisposable, ILogger
     public ConcurrentQueue<string> Logged { get; } = new();
 
     /// <param name="prepare">Gets the folder before the timeline opens it.</param>
-    public static async Task<TimelineFixture> StartAsync(TimeProvider? time = null, Action<string>? prepare = null)
+    public static async Task<TimelineFixture> StartAsync(
+        TimeProvider? time = null, Action<string>? prepare = null, IRehearsals? rehearsals = null)
     {
-        var fixture = new TimelineFixture(time ?? TimeProvider.System);
+        var fixture = new TimelineFixture(time ?? TimeProvider.System, rehearsals);
         prepare?.Invoke(fixture.Folder);
         fixture.Open();
         await fixture.Api.InitializeAsync();

@@ -12,7 +12,7 @@ namespace Hive.Api.Authentication.Oidc;
 /// POST changes a code or a refresh token for an ID token. The queen does this for them, because it
 /// has the client's secret and the provider's authority, and a browser may not call another site.
 /// </summary>
-public sealed class LoginEndpoint(IdTokens tokens, ObjectStorage storage) : IEndpoint
+public sealed class LoginEndpoint(IdTokens tokens, ObjectStorage storage, ApiLimits limits, TimeProvider time) : IEndpoint
 {
     public const string Path = "/hive/v1/login";
 
@@ -23,6 +23,11 @@ public sealed class LoginEndpoint(IdTokens tokens, ObjectStorage storage) : IEnd
 
     private static readonly StatusError NoProvider = new(404, "NotFound",
         "this cluster has no login provider; an administrator names one with the settings oidcIssuer and oidcClientId");
+
+    private static readonly StatusError TooManyFailures =
+        StatusErrors.Overloaded with { Message = "too many logins have failed; try again in a minute" };
+
+    private readonly LoginAttempts _attempts = new(limits, time);
 
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
@@ -51,8 +56,10 @@ public sealed class LoginEndpoint(IdTokens tokens, ObjectStorage storage) : IEnd
             return StatusErrors.BadRequest("the body must be a JSON object with code, verifier and redirect, or with refreshToken");
         }
         if (!ClientSecret.TryRead(SecretAt(at), out string? secret)) return OidcRules.Refusal(ClientSecret.Undecodable);
+        if (!_attempts.TryBegin(request.Http.Connection.RemoteIpAddress)) return TooManyFailures;
         Outcome<JsonObject> redeemed = await provider.RedeemAsync(document, rules.ClientId, secret, form, request.Cancellation);
         if (!redeemed.TryGet(out JsonObject? given, out error)) return error;
+        _attempts.Succeeded(request.Http.Connection.RemoteIpAddress);
         if (OidcProvider.TextOf(given, "id_token") is not { } token
             || await tokens.AuthenticateAsync(token, at, request.Cancellation) is not { } checkedToken)
         {
