@@ -5,6 +5,7 @@ internal static class Dependents
 {
     public static void Add(NamespaceView space, IReadOnlyList<Trouble> troubles)
     {
+        ObjectIndex<string, ObjectName>? ingresses = null;
         foreach (Trouble trouble in troubles)
         {
             trouble.Affected.AddRange(Owners(space, trouble));
@@ -15,10 +16,16 @@ internal static class Dependents
             string[] services = [.. trouble.Affected.Prepend(trouble.Subject)
                 .Where(name => name is { Group: "", Resource: "services" }).Select(name => name.Name)];
             if (services.Length == 0) continue;
-            trouble.Affected.AddRange(space.All<Ingress>()
-                .Where(ingress => IngressRule.Backends(ingress).Any(backend => services.Contains(backend.Name)))
-                .Select(space.Cluster.NameOf));
+            ingresses ??= IngressesByService(space);
+            trouble.Affected.AddRange(services.SelectMany(service => ingresses[service]).Distinct());
+            space.Budget.Spend(trouble.Affected.Count * (long)Cost.Examination);
         }
+    }
+
+    private static ObjectIndex<string, ObjectName> IngressesByService(NamespaceView space)
+    {
+        Dictionary<ObjectName, Ingress> all = space.All<Ingress>().ToDictionary(space.Cluster.NameOf);
+        return new(all.Keys, name => IngressRule.Backends(all[name]).Select(backend => backend.Name), space.Budget);
     }
 
     /// <summary>The controllers of the pods and of the workload, as far as their references name them.</summary>

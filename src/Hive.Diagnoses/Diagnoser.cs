@@ -5,7 +5,36 @@ public static class Diagnoser
 {
     /// <summary>Examines all that the caller may read.</summary>
     /// <param name="space">Only this namespace. Empty for the whole cluster.</param>
-    public static Report Examine(ClusterView cluster, ITimeline timeline, string space = "")
+    public static Report Examine(ClusterView cluster, ITimeline timeline, string space = "") =>
+        Bounded(cluster, () => ExamineAll(cluster, timeline, space));
+
+    /// <summary>Finds the troubles that affect one object, or that it causes.</summary>
+    public static Report Examine(ClusterView cluster, ITimeline timeline, HiveObject subject) =>
+        Bounded(cluster, () => ExamineOne(cluster, timeline, subject));
+
+    /// <summary>Makes a report that says what was left out. Such a report never says "healthy".</summary>
+    internal static Report Bounded(ClusterView cluster, Func<Report> examine)
+    {
+        Report report;
+        try
+        {
+            report = examine();
+        }
+        catch (BudgetSpentException)
+        {
+            cluster.Omitted.Add($"what was asked about ({ClusterView.TooMuchWork})");
+            report = new Report([], Health.Unknown, "", cluster.Unreadable);
+        }
+        if (cluster.Omitted.Count == 0) return report;
+        return report with
+        {
+            IsCut = true,
+            Verdict = report.Diagnoses.Count > 0 ? Health.Troubled : Health.Unknown,
+            Note = $"{report.Note} Not everything was examined: {Words.List(cluster.Omitted)}.".TrimStart(),
+        };
+    }
+
+    private static Report ExamineAll(ClusterView cluster, ITimeline timeline, string space)
     {
         NamespaceView[] spaces = space.Length > 0 ? [cluster.In(space)] : [.. cluster.Namespaces()];
         List<Trouble> troubles = Confirmed(cluster, timeline, Find(cluster, spaces, space.Length == 0));
@@ -13,54 +42,58 @@ public static class Diagnoser
         bool seesPods = spaces.Any(one => one.MayList<Pod>());
         if (!seesPods) notes.Add($"You may not list pods {(space.Length > 0 ? $"in {space}" : "in any namespace")}.");
         else if (space.Length == 0 && !cluster.MayList(KindOf<Pod>.Definition, "")) notes.Add("Only namespaces that you may read count.");
-        int starting = troubles.Count > 0 ? 0 : spaces.Sum(one => one.All<Pod>().Count(PodStates.IsAwaited));
+        int starting = troubles.Count + cluster.Omitted.Count > 0 ? 0 : spaces.Sum(one => one.All<Pod>().Count(PodStates.IsAwaited));
         if (starting > 0) notes.Add($"{Words.Count(starting, "pod")} not ready yet, without a sign of failure.");
         return Explain(cluster, timeline, troubles, seesPods ? Health.Healthy : Health.Unknown, notes);
     }
 
-    /// <summary>Finds the troubles that affect one object, or that it causes.</summary>
-    public static Report Examine(ClusterView cluster, ITimeline timeline, HiveObject subject)
+    internal static Report ExamineOne(ClusterView cluster, ITimeline timeline, HiveObject subject)
     {
         cluster.Asked = subject;
-        if (subject is Namespace) return Examine(cluster, timeline, subject.Name);
+        if (subject is Namespace) return ExamineAll(cluster, timeline, subject.Name);
         ObjectName name = cluster.NameOf(subject);
         bool isGlobal = name.Namespace.Length == 0;
         List<Trouble> troubles = Find(cluster, isGlobal ? [.. cluster.Namespaces()] : [cluster.In(name.Namespace)], isGlobal);
-        troubles = Confirmed(cluster, timeline, troubles.Where(trouble => trouble.Concerns(name)));
-        (Health health, string note) = troubles.Count > 0 ? (Health.Troubled, "") : Wellbeing.Of(cluster, subject);
+        troubles = Confirmed(cluster, timeline, [.. troubles.Where(trouble => trouble.Concerns(name))]);
+        (Health health, string note) = troubles.Count + cluster.Omitted.Count > 0 ? (Health.Unknown, "") : Wellbeing.Of(cluster, subject);
         return Explain(cluster, timeline, troubles, health, note.Length > 0 ? [note] : []);
     }
 
-    /// <summary>The diagnoses that a plan causes. Both views must have <see cref="ClusterView.IsPlan"/>.</summary>
+    /// <summary>
+    /// The diagnoses that a plan causes. Both views must have <see cref="ClusterView.IsPlan"/>.
+    /// The <see cref="ClusterView.Omission"/> of the second then says what was left out.
+    /// </summary>
     public static IReadOnlyList<Diagnosis> Caused(ClusterView before, ClusterView after)
     {
-        var known = new HashSet<string>(Find(before, [.. before.Namespaces()], true).Select(one => one.Id), StringComparer.Ordinal);
-        return [.. Find(after, [.. after.Namespaces()], true).Where(trouble => !known.Contains(trouble.Id))
+        Examination[] earlier = Examination.Run(before, before.Namespaces(), withCluster: true);
+        HashSet<string> known = [.. earlier.SelectMany(part => part.Troubles).Select(one => one.Id)];
+        // Where the earlier troubles are not all known, none can be called new.
+        HashSet<string> unknown = [.. earlier.Where(part => part.IsCut).Select(part => part.Namespace)];
+        NamespaceView[] spaces = [.. after.Namespaces().Where(space => !unknown.Contains(space.Name))];
+        List<Trouble> caused = [.. Find(after, spaces, true)
+            .Where(trouble => !known.Contains(trouble.Id) && !unknown.Contains(trouble.Subject.Namespace))
             // That a lost node is down with its daemons is the question of a plan, not its answer.
-            .Where(trouble => trouble is not { Finding.Rule: NodeRule.NotReady, Subject.Resource: "nodes" or "daemonsets" })
-            .Select(trouble => Of(after, trouble, Blame.Nobody) with { Summary = $"would {trouble.Finding.Would}" })];
+            .Where(trouble => trouble is not { Finding.Rule: NodeRule.NotReady, Subject.Resource: "nodes" or "daemonsets" })];
+        after.Omitted.AddRange(before.Omitted);
+        if (caused.Count > DiagnosisLimits.Troubles) after.Omitted.Add($"{caused.Count - DiagnosisLimits.Troubles} more troubles");
+        return [.. Shown(caused).Select(trouble => Of(after, trouble, Blame.Nobody) with { Summary = $"would {trouble.Finding.Would}" })];
     }
 
-    private static List<Trouble> Confirmed(ClusterView cluster, ITimeline timeline, IEnumerable<Trouble> troubles) =>
-        [.. troubles.Where(one => !one.Finding.NeedsChange || one.Finding.Blame(new(cluster, timeline, one)).Since is not null)];
+    private static List<Trouble> Confirmed(ClusterView cluster, ITimeline timeline, List<Trouble> troubles)
+    {
+        var blames = new Blames(cluster, timeline, troubles.Where(one => one.Finding.NeedsChange));
+        bool HasChange(Trouble trouble)
+        {
+            Blame? blame = blames.Find(trouble);
+            if (blame is null) cluster.Omitted.Add($"the timeline of namespace {trouble.Subject.Namespace}");
+            return blame?.Since is not null;
+        }
+        return [.. troubles.Where(one => !one.Finding.NeedsChange || HasChange(one))];
+    }
 
     private static List<Trouble> Find(ClusterView cluster, NamespaceView[] spaces, bool withCluster)
     {
-        List<Trouble> all = withCluster ? [.. RuleCatalog.OfCluster.SelectMany(rule => rule(cluster))] : [];
-        foreach (NamespaceView space in spaces)
-        {
-            List<Trouble> found = space.Found;
-            found.Clear();
-            foreach (NamespaceRule rule in RuleCatalog.OfNamespaces)
-            {
-                Trouble[] more = [.. rule(space)];
-                found.AddRange(more);
-                // Whatever else fails in a namespace that is being deleted is an effect of that.
-                if (space.IsEnding) break;
-            }
-            Dependents.Add(space, found);
-            all.AddRange(found);
-        }
+        List<Trouble> all = [.. Examination.Run(cluster, spaces, withCluster).SelectMany(part => part.Troubles)];
         return cluster.IsPlan ? all : JoinByNode(cluster, all);
     }
 
@@ -68,7 +101,7 @@ public static class Diagnoser
     private static List<Trouble> JoinByNode(ClusterView cluster, List<Trouble> all) =>
     [
         .. all.Where(trouble => trouble.Finding.Rule == NodeRule.NotReady).GroupBy(trouble => trouble.Finding.Root!).Select(node =>
-            NodeRule.Lost(cluster, cluster.Find<Node>("", node.Key.Name)!)! with
+            NodeRule.Lost(cluster, cluster.NodeOf(node.Key))! with
             {
                 Pods = [.. node.SelectMany(trouble => trouble.Pods)],
                 Affected = [.. node.SelectMany(trouble => trouble.Affected.Prepend(trouble.Subject)).Where(name => name != node.Key)],
@@ -82,15 +115,25 @@ public static class Diagnoser
         {
             notes.Add($"{troubles.Count - DiagnosisLimits.Troubles} more troubles are left out. Ask about one namespace or one object.");
         }
+        Trouble[] shown = Shown(troubles);
+        var blames = new Blames(cluster, timeline, shown);
+        Blame unknown = Blame.Nobody.With(["the search for its change in the timeline was cut short"]);
         Diagnosis[] diagnoses =
         [
-            .. troubles.Take(DiagnosisLimits.Troubles)
-                .Select(trouble => (trouble.Finding, Own: Of(cluster, trouble, trouble.Finding.Blame(new(cluster, timeline, trouble)))))
+            .. shown.Select(trouble => (trouble.Finding, Own: Of(cluster, trouble, blames.Find(trouble) ?? unknown)))
                 .GroupBy(one => (one.Finding.Rule, Root: one.Finding.Root ?? one.Own.Subject, one.Finding.Key, one.Own.Undo))
                 .Select(same => Join(same.Key.Root, same.Key.Key, [.. same.Select(one => one.Own)])),
         ];
         return new Report(diagnoses, diagnoses.Length > 0 ? Health.Troubled : otherwise, string.Join(' ', notes), cluster.Unreadable);
     }
+
+    /// <summary>The namespaces take turns, so that the troubles of one do not push out those of the others.</summary>
+    private static Trouble[] Shown(List<Trouble> troubles) =>
+    [
+        .. troubles.Index().GroupBy(one => one.Item.Subject.Namespace)
+            .SelectMany(same => same.Select((one, turn) => (one.Index, Turn: turn)))
+            .OrderBy(one => one.Turn).Take(DiagnosisLimits.Troubles).OrderBy(one => one.Index).Select(one => troubles[one.Index]),
+    ];
 
     /// <summary>Names one cause once, if several objects suffer from it.</summary>
     private static Diagnosis Join(ObjectName root, string key, Diagnosis[] same) => same.Length == 1 ? same[0] : same[0] with

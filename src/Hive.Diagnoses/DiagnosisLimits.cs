@@ -6,6 +6,15 @@ public static class DiagnosisLimits
     /// <summary>Maximum number of troubles that one answer explains. Each costs reads of the timeline.</summary>
     public const int Troubles = 200;
 
+    /// <summary>Maximum steps of the rules for one namespace, in an answer for all namespaces and in one for it alone.</summary>
+    public const long StepsAmongAll = 10_000_000, StepsAlone = 50_000_000;
+
+    /// <summary>Maximum steps of the searches in the timeline for one namespace.</summary>
+    public const long StepsInTimeline = 5_000_000;
+
+    /// <summary>Maximum number of searches for a similar selector in a namespace, and of labels tried in each.</summary>
+    public const int Hints = 10;
+
     /// <summary>Maximum number of affected objects that the JSON of a diagnosis lists.</summary>
     public const int Affected = 50;
 

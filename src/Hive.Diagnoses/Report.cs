@@ -15,12 +15,16 @@ public enum Health : byte
 /// <param name="Unreadable">Resources that were skipped, because the caller may not read them.</param>
 public sealed record Report(IReadOnlyList<Diagnosis> Diagnoses, Health Verdict, string Note, IReadOnlyList<string> Unreadable)
 {
+    /// <summary>Not everything was examined. The note says what was left out.</summary>
+    public bool IsCut { get; init; }
+
     /// <summary>The form in the answers of the API server.</summary>
     public JsonObject ToJson() => new()
     {
         ["diagnoses"] = new JsonArray([.. Diagnoses.Select(diagnosis => diagnosis.ToJson())]),
         ["verdict"] = Verdict.ToString().ToLowerInvariant(),
         ["note"] = Note,
+        ["cut"] = IsCut,
         ["unreadable"] = Words.Json(Unreadable),
     };
 }

@@ -14,6 +14,12 @@ public static class ImageLimits
 
     public const int LayerEntries = 1_000_000;
 
+    /// <summary>The paths that one layer writes or hides, with the folders that it only implies.</summary>
+    public const int LayerSteps = 4 * LayerEntries;
+
+    /// <summary>The length of all paths of one layer, which are held in memory.</summary>
+    public const int LayerPathLength = 128 << 20;
+
     /// <summary>The largest extended header of one file in a layer.</summary>
     public const int HeaderBytes = 1 << 20;
 

@@ -37,7 +37,7 @@ internal sealed class World : IObjectSource, ITimeline
     /// <summary>Creates or replaces an object, and records what a user has changed. Its UID is its name.</summary>
     public HiveObject Put(string yaml)
     {
-        var json = (JsonObject)YamlReader.Read(yaml, new YamlBounds(10_000, 100, 1 << 20)).Documents.Single()!;
+        var json = (JsonObject)YamlReader.Read(yaml, new YamlBounds(100_000, 100, 1 << 20)).Documents.Single()!;
         KindDefinition kind = Kinds.Stored.Single(one => one.Kind == (string?)json["kind"]);
         json["apiVersion"] = kind.ApiVersion;
         Decoded<HiveObject> read = kind.Read(HiveJson.WriteNode(json), BodyFormat.Json, strict: true);
@@ -120,8 +120,11 @@ internal sealed class World : IObjectSource, ITimeline
 
     public HiveObject? Find(KindDefinition kind, string space, string name) => _objects.GetValueOrDefault(kind.StorageKey(space, name));
 
-    public IEnumerable<HiveObject> Scan(KindDefinition kind, string space, string prefix) =>
-        _objects.Where(pair => pair.Key.StartsWith(kind.StorageKey(space, prefix), StringComparison.Ordinal)).Select(pair => pair.Value);
+    public IEnumerable<HiveObject> Scan(KindDefinition kind, string space, string prefix)
+    {
+        string start = kind.StorageKey(space, prefix);
+        return _objects.Where(pair => pair.Key.StartsWith(start, StringComparison.Ordinal)).Select(pair => pair.Value);
+    }
 
     public bool MayRead(KindDefinition kind, string space, string name, string subresource = "") =>
         !Denied.Contains(kind.Plural) && !Denied.Contains(subresource);

@@ -138,6 +138,7 @@ internal sealed class TimelineWriter(
         if (store.Look(index => index.Weight) <= size) return;
         store.Append(store.Look(index => Thinning.OfObjects(index, size)));
         store.Append(store.Look(index => Thinning.OfFamilies(index, size)));
+        store.Append(store.Look(index => Thinning.OfNamespaces(index, size)));
         if (store.Look(index => Thinning.LastTooMany(index, size)) is { } last) store.Expire(last.Position, last.Time);
     }
 

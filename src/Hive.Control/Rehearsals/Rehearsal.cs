@@ -95,7 +95,7 @@ public sealed class Rehearsal
             var ready = _node.TakeReady();
             foreach (var batch in ready.Propose) Decide(batch);
             foreach (var review in ready.Review) _node.Step(Review(review));
-            var acted = _nodes.Act(View) || !ready.Propose.IsEmpty || !ready.Review.IsEmpty;
+            var acted = _nodes.Act(View, mustStop) || !ready.Propose.IsEmpty || !ready.Review.IsEmpty;
             any |= acted;
             // A key that is due now is taken in the next iteration.
             if (!acted && _feed.Count == 0 && !(ready.WakeAt <= _branch.Now.Log)) return any;

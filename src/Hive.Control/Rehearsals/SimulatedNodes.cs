@@ -33,7 +33,7 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
     }
 
     /// <summary>Updates the pods that have changed. False if there was nothing to do.</summary>
-    public bool Act(IView view)
+    public bool Act(IView view, Func<bool>? mustStop)
     {
         if (_failing is null)
         {
@@ -42,10 +42,11 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
         }
         if (_changed.Count == 0) return false;
         ObjectKey[] changed = [.. _changed];
-        _changed.Clear();
         var any = false;
         foreach (var key in changed)
         {
+            if (any && mustStop?.Invoke() == true) break;
+            _changed.Remove(key);
             if (view.Find<Pod>(key) is not { Value: { Spec.NodeName.Length: > 0 } pod } || !IsAlive(view, pod.Spec.NodeName)) continue;
             any |= pod.Metadata.DeletionTimestamp is null ? Start(key, pod) : Remove(key, pod);
         }
@@ -68,7 +69,7 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
     {
         if (PodRules.IsFinished(pod) || PodRules.IsReady(pod)) return false;
         if (PodRules.Condition(pod, PodConditionType.Ready)?.Reason == WouldFail) return false;
-        if (Lack(pod) is { } lack) return Fail(key, pod, pod.Status, $"would wait for {lack}");
+        if (FindObstacle(pod) is { } obstacle) return Fail(key, pod, pod.Status, obstacle);
         if (_failing!.ExampleFor(pod) is { } example) return Fail(key, pod, example.Status, $"its template fails now, in {example.Name}");
         var now = branch.Now.Wall.ToTime();
         var conditions = pod.Status.Conditions.Where(condition => condition.Type == PodConditionType.PodScheduled)
@@ -76,6 +77,19 @@ internal sealed class SimulatedNodes(StoreBranch branch, SortedSet<string> lost)
                 .Select(type => new PodCondition { Type = type, Status = ConditionStatus.True, LastTransitionTime = now }));
         var status = pod.Status with { Phase = PodPhase.Running, StartTime = now, PodIP = NewAddress(), Conditions = [.. conditions] };
         return Put(key, pod, status with { InitContainerStatuses = [], ContainerStatuses = [] });
+    }
+
+    /// <summary>An object that cannot be read spoils only the forecast for the pods that need it.</summary>
+    private string? FindObstacle(Pod pod)
+    {
+        try
+        {
+            return Lack(pod) is { } lack ? $"would wait for {lack}" : null;
+        }
+        catch (Exception failure) when (failure is not (OperationCanceledException or OutOfMemoryException))
+        {
+            return $"Hive cannot read what it needs ({failure.GetType().Name})";
+        }
     }
 
     private bool Fail(in ObjectKey key, Pod pod, PodStatus like, string why)

@@ -11,7 +11,7 @@ internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble t
     public IEnumerable<TimelineEntry> EntriesOf(ObjectName name)
     {
         if (!cluster.MayRead(name)) yield break;
-        foreach (TimelineEntry entry in timeline.Read(TimelineQuery.Of(name)).Take(DiagnosisLimits.Entries))
+        foreach (TimelineEntry entry in Read(TimelineQuery.Of(name)))
         {
             yield return entry;
             if (entry.Type == EntryType.Created) yield break;
@@ -35,8 +35,8 @@ internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble t
     public Suspect? Deleted(ObjectName name) => Happened(name, EntryType.Deleted);
 
     /// <summary>The objects of a kind that were deleted and are still missing, the newest first.</summary>
-    public IEnumerable<Suspect> Deleted<T>(string space) where T : HiveObject => timeline
-        .Read(new TimelineQuery(space, KindOf<T>.Definition.Group, KindOf<T>.Definition.Plural)).Take(DiagnosisLimits.Entries)
+    public IEnumerable<Suspect> Deleted<T>(string space) where T : HiveObject =>
+        Read(new TimelineQuery(space, KindOf<T>.Definition.Group, KindOf<T>.Definition.Plural))
         .Where(entry => entry is { Type: EntryType.Deleted, Subject: { } name } && cluster.MayRead(name)
             && cluster.Lacks<T>(space, name.Name))
         .DistinctBy(entry => entry.Subject).Select(entry => new Suspect(entry, []));
@@ -69,4 +69,14 @@ internal sealed class Inquiry(ClusterView cluster, ITimeline timeline, Trouble t
         .SelectMany(pod => EntriesOf(cluster.NameOf(pod))
             .Where(entry => entry.Lines.Count > 0 && Time.From(entry.Time) >= pod.Metadata.CreationTimestamp))
         .Take(1).SelectMany(entry => entry.Lines.TakeLast(DiagnosisLimits.Lines)).Select(line => $"log: {Words.Quote(line)}");
+
+    private IEnumerable<TimelineEntry> Read(TimelineQuery query)
+    {
+        cluster.Budget.Spend(Cost.Examination);
+        foreach (TimelineEntry entry in timeline.Read(query with { Budget = cluster.Budget }).Take(DiagnosisLimits.Entries))
+        {
+            cluster.Budget.Spend(1 + entry.Changes.Count);
+            yield return entry;
+        }
+    }
 }

@@ -33,7 +33,7 @@ internal sealed class TemplateSearch
         _onset = onset(_first)?.ToDateTimeOffset() is { } began && began > _born ? began : _born;
         var failing = new HashSet<string>(trouble.Pods.Select(pod => pod.Name), StringComparer.Ordinal);
         _working = trouble.Workload is { } workload
-            ? [.. _space.PodsOf(workload).Where(pod => PodStates.IsReady(pod) && !failing.Contains(pod.Name))]
+            ? [.. _space.ReadyPodsOf(workload).Where(pod => !failing.Contains(pod.Name))]
             : [];
     }
 
@@ -55,9 +55,9 @@ internal sealed class TemplateSearch
             return changes.FirstOrDefault(one => IsShortlyBefore(one, _born));
         }
         // The undo must lead to the template that works, also if somebody has tried another wrong value meanwhile.
-        return FieldChanges.Between(HiveJson.ToNode(good.Spec), HiveJson.ToNode(failing.Spec.Template.Spec))
+        return FieldChanges.Between(HiveJson.ToNode(good.Spec), HiveJson.ToNode(failing.Spec.Template.Spec), _space.Budget)
             .Select(change => change with { Path = $"{TemplatePath}.spec{change.Path}" }).Where(matters)
-            .Select(differs => changes.FirstOrDefault(one => one.Fields.Any(field => Fields.Touches(field, differs.Path)
+            .Select(differs => changes.FirstOrDefault(one => _space.Budget.Each(one.Fields).Any(field => Fields.Touches(field, differs.Path)
                 && (field.Path != differs.Path || JsonNode.DeepEquals(field.Before, differs.Before)))))
             .OfType<Suspect>().MinBy(one => one.Entry.Revision);
     }
@@ -77,7 +77,7 @@ internal sealed class TemplateSearch
         foreach (var used in References.Of(_first.Spec, container).GroupBy(one => ClusterView.NameOf(one.Kind, _space.Name, one.Name)))
         {
             // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
-            Suspect[] changes = [.. _inquiry.Changes(used.Key, change => used.Any(one => one.Reads(change)))];
+            Suspect[] changes = [.. _inquiry.Changes(used.Key, change => _space.Budget.Each(used).Any(one => one.Reads(change)))];
             Suspect? suspect = changes.FirstOrDefault(one => proven is { } started
                 ? Time.From(one.Entry.Time) >= started && one.Entry.Time <= _onset + Skew
                 : IsShortlyBefore(one, _onset));
@@ -88,7 +88,7 @@ internal sealed class TemplateSearch
             }
             yield return suspect;
         }
-        string[] hosts = [.. container.Env.Select(variable => variable.Value).Concat(container.Args).Concat(container.Command)
+        HashSet<string> hosts = [.. container.Env.Select(variable => variable.Value).Concat(container.Args).Concat(container.Command)
             .SelectMany(text => text.Split([' ', '/', ':', '@', '=', ',', '"', '\''])).Select(host => host.Split('.')[0])];
         foreach (Suspect gone in _inquiry.Deleted<Service>(_space.Name))
         {

@@ -8,7 +8,9 @@ namespace Hive.Diagnoses;
 /// <param name="Dns">The address of the cluster's DNS.</param>
 public sealed record Connection(Pod From, string Namespace, string Service, string Port, IPAddress Dns)
 {
-    public Report Examine(ClusterView cluster, ITimeline timeline)
+    public Report Examine(ClusterView cluster, ITimeline timeline) => Diagnoser.Bounded(cluster, () => Trace(cluster, timeline));
+
+    private Report Trace(ClusterView cluster, ITimeline timeline)
     {
         NamespaceView there = cluster.In(Namespace);
         ObjectName name = ClusterView.NameOf<Service>(Namespace, Service);
@@ -37,7 +39,7 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
         Pod[] ready = [.. there.PodsOf(service).Where(pod => service.Spec.PublishNotReadyAddresses || PodStates.IsReady(pod))];
         if (ready.Length == 0)
         {
-            Report causes = Diagnoser.Examine(cluster, timeline, service);
+            Report causes = Diagnoser.ExamineOne(cluster, timeline, service);
             return causes.Diagnoses.Count > 0
                 ? causes with { Note = "The Service has no ready pod." }
                 : Stopped(new Finding("no-ready-pod", "none of its pods is ready yet", "Wait for its pods."));
@@ -53,7 +55,7 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
                 ? $"{stopped} of its {targets.Length} pods cannot be reached"
                 : "cannot be reached");
         }
-        if (!targets.Any(pod => TargetPortRule.MayListen(pod, port)))
+        if (!new PortSet(targets).Serves(port))
         {
             return Stopped(TargetPortRule.Explain(there, port, targets), "probably refuses connections");
         }
@@ -73,10 +75,10 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
         NamespaceView there = cluster.In(Namespace);
         if (there.Find<Service>(Service) is not { } service || !SelectorRule.HasSelector(service)) return null;
         Finding? found = null;
-        foreach (ServicePort port in service.Spec.Ports.Where(IsAsked))
+        foreach (ServicePort port in cluster.Budget.Each(service.Spec.Ports).Where(IsAsked))
         {
-            Pod[] targets =
-                [.. there.PodsOf(service).Where(pod => TargetPortRule.NumberIn(pod, port) is not null).DistinctBy(Workload.VersionOf)];
+            Pod[] targets = there.Once("targets", (Service, port.Name, port.Port), () => there.PodsOf(service)
+                .Where(pod => TargetPortRule.NumberIn(pod, port) is not null).DistinctBy(Workload.VersionOf).ToArray());
             if (targets.Length == 0 || CheckPolicies(cluster, port, targets) is not ({ } blocked, var stopped, _)) return null;
             if (stopped < targets.Length) return null;
             found = blocked;
@@ -90,7 +92,8 @@ public sealed record Connection(Pod From, string Namespace, string Service, stri
     private (Finding? Blocked, int Stopped, string Doubt) CheckPolicies(ClusterView cluster, ServicePort port, Pod[] targets)
     {
         NamespaceView here = cluster.In(From.Namespace), there = cluster.In(Namespace);
-        NetworkPolicy[] policies = [.. here.All<NetworkPolicy>().Union(there.All<NetworkPolicy>())];
+        NetworkPolicy[] policies =
+            [.. here.PoliciesOf(From).UnionBy(targets.SelectMany(there.PoliciesOf), policy => (policy.Namespace, policy.Name))];
         if (!here.MayList<NetworkPolicy>() || !there.MayList<NetworkPolicy>()) return (null, 0, "You may not list the network policies.");
         if (policies.Length == 0) return (null, 0, "");
         bool needsLabels = policies.SelectMany(policy => PolicyText.RulesOf(policy, true).Concat(PolicyText.RulesOf(policy, false)))

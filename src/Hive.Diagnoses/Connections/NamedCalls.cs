@@ -13,7 +13,7 @@ internal static class NamedCalls
     {
         ClusterView cluster = space.Cluster;
         if (pod.Spec.HostNetwork) return null;
-        foreach ((string name, string there, string port) in Addresses(container, space.Name).Distinct())
+        foreach (var (name, there, port) in space.Budget.Each(Addresses(container, space.Name).Distinct(), Cost.Examination))
         {
             if (cluster.MayList(KindOf<Service>.Definition, there)
                 && new Connection(pod, there, name, port, cluster.Dns).BlockingPolicy(cluster) is { } blocked)
@@ -27,7 +27,7 @@ internal static class NamedCalls
             }
         }
         if (!space.MayList<NetworkPolicy>() || PolicyText.Selecting(space, pod, isIngress: false).Length == 0
-            || new PolicyCheck(cluster, space.All<NetworkPolicy>(), [space.Name, "kube-system"], [pod], cluster.Dns).AllowsDns(pod))
+            || new PolicyCheck(cluster, [.. space.PoliciesOf(pod)], [space.Name, "kube-system"], [pod], cluster.Dns).AllowsDns(pod))
         {
             return null;
         }
@@ -38,7 +38,7 @@ internal static class NamedCalls
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         if (!space.Cluster.IsPlan) yield break;
-        foreach (Workload workload in space.Workloads)
+        foreach (Workload workload in space.EachWorkload())
         {
             if (space.PodsOf(workload).Where(PodStates.IsReady).MaxBy(pod => pod.Metadata.CreationTimestamp) is not { } pod) continue;
             if (pod.Spec.Containers.Select(one => Blocked(space, pod, one)).OfType<Finding>().FirstOrDefault() is not { } blocked) continue;

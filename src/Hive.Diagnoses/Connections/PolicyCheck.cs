@@ -7,6 +7,11 @@ namespace Hive.Diagnoses;
 internal sealed class PolicyCheck
 {
     private readonly PolicyPlanner _planner;
+    private readonly WorkBudget _budget;
+
+    /// <summary>The steps of one look at all policies.</summary>
+    private readonly long _size;
+
     private readonly Dictionary<string, Pod> _pods = new(StringComparer.Ordinal);
 
     public PolicyCheck(ClusterView cluster, IReadOnlyList<NetworkPolicy> policies, string[] spaces, IEnumerable<Pod> pods, IPAddress dns)
@@ -17,6 +22,9 @@ internal sealed class PolicyCheck
             string address = pod.Status.PodIP.Length > 0 ? pod.Status.PodIP : $"2001:db8::{_pods.Count >> 16:x}:{_pods.Count & 0xFFFF:x}";
             _pods[KeyOf(pod)] = pod with { Spec = pod.Spec with { NodeName = KeyOf(pod) }, Status = pod.Status with { PodIP = address } };
         }
+        (_budget, _size) = (cluster.Budget, policies.Sum(Cost.Of));
+        // The planner cannot be stopped, so its matching of each peer with each pod is paid in advance.
+        _budget.Spend(_size * (Cost.Examination + _pods.Count));
         _planner = new PolicyPlanner(policies, spaces.Distinct().Select(name => cluster.Find<Namespace>("", name) ?? new Namespace
         {
             Metadata = new ObjectMeta { Name = name, Labels = StringMap.Of(("kubernetes.io/metadata.name", name)) },
@@ -38,17 +46,19 @@ internal sealed class PolicyCheck
 
     private bool Allows(Pod own, bool isIngress, string protocol, int port, Func<Allowance, IEnumerable<PeerGroup>, bool> hasPeer)
     {
+        _budget.Spend(_size * Cost.Of(own));
         NodePolicies plan = _planner.For(KeyOf(own));
+        Dictionary<string, PeerGroup> byId = plan.Groups.ToDictionary(group => group.Id, StringComparer.Ordinal);
         return RulesOf(plan, isIngress)?.SelectMany(rules => rules.Allowed).Any(allowance =>
             (allowance.Ports.IsEmpty || allowance.Ports.Any(span =>
                 span.Transport.Equals(protocol, StringComparison.OrdinalIgnoreCase) && span.First <= port && port <= span.Last))
-            && hasPeer(allowance, plan.Groups.Where(group => allowance.Groups.Contains(group.Id)))) ?? true;
+            && hasPeer(allowance, allowance.Groups.Select(id => byId[id]))) ?? true;
     }
 
     /// <summary>Null if no policy restricts the pod in that direction.</summary>
     private static IEnumerable<PolicyRules>? RulesOf(NodePolicies plan, bool isIngress) =>
         plan.Pods is [var pod] && (isIngress ? pod.Ingress : pod.Egress) is ImmutableArray<string> ids
-            ? plan.Rules.Where(rules => ids.Contains(rules.Id))
+            ? plan.Rules.IntersectBy(ids, rules => rules.Id)
             : null;
 
     private static IEnumerable<AddressBlock> BlocksOf(Allowance allowance) => allowance.Blocks.Concat(allowance.BlocksIPv6 ?? []);

@@ -4,8 +4,7 @@ namespace Hive.Diagnoses;
 internal static class PolicyText
 {
     public static NetworkPolicy[] Selecting(NamespaceView space, Pod pod, bool isIngress) =>
-        [.. space.All<NetworkPolicy>().Where(policy => policy.Spec.PolicyTypes.Contains(isIngress ? PolicyType.Ingress : PolicyType.Egress)
-            && LabelQuery.TryCompile(policy.Spec.PodSelector, out LabelQuery? query) && query.Matches(pod.Metadata.Labels))];
+        [.. space.PoliciesOf(pod).Where(policy => policy.Spec.PolicyTypes.Contains(isIngress ? PolicyType.Ingress : PolicyType.Egress))];
 
     /// <param name="verdict">What the policies do, as the end of a sentence.</param>
     public static Finding Blocked(NamespaceView space, Pod pod, bool isIngress, string verdict)

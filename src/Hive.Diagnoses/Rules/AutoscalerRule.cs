@@ -5,7 +5,7 @@ internal static class AutoscalerRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (HorizontalPodAutoscaler scaler in space.All<HorizontalPodAutoscaler>())
+        foreach (HorizontalPodAutoscaler scaler in space.Each<HorizontalPodAutoscaler>())
         {
             ClusterView cluster = space.Cluster;
             if (!cluster.HasLasted(scaler.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace)) continue;
@@ -30,7 +30,7 @@ internal static class AutoscalerRule
             bool lacksRequest = failed.Message.Contains("missing request", StringComparison.Ordinal);
             if (!lacksRequest && !cluster.HasLasted(failed.LastTransitionTime, DiagnosisLimits.StartGrace)) continue;
             // Pods that are down have no metrics.
-            if (space.Found.FirstOrDefault(trouble => trouble.Subject == root) is { } first && !lacksRequest) first.Affected.Add(name);
+            if (space.Found.About(root) is { } first && !lacksRequest) first.Affected.Add(name);
             else
             {
                 yield return new Trouble(name, "does not scale", new Finding("autoscaler", Words.Quote(failed.Message),

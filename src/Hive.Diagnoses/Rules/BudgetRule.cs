@@ -5,14 +5,13 @@ internal static class BudgetRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (PodDisruptionBudget budget in space.All<PodDisruptionBudget>())
+        foreach (PodDisruptionBudget budget in space.Each<PodDisruptionBudget>())
         {
             PodDisruptionBudgetStatus status = budget.Status;
             if (status.ExpectedPods == 0 || status.DesiredHealthy < status.ExpectedPods) continue;
-            if (!LabelQuery.TryCompile(budget.Spec.Selector, out LabelQuery? query)) continue;
-            Node[] nodes = [.. space.All<Pod>().Where(pod => !PodStates.IsFinished(pod) && query.Matches(pod.Metadata.Labels))
-                .Select(pod => space.Cluster.Find<Node>("", pod.Spec.NodeName)).OfType<Node>().Where(node => node.Spec.Unschedulable)
-                    .Distinct()];
+            LabelIndex<Pod> cordoned = space.Once("cordoned pods", "", () => CordonedPods(space));
+            Node[] nodes = [.. cordoned.Matching(budget.Spec.Selector).Select(pod => pod.Spec.NodeName).Distinct()
+                .Select(name => space.Cluster.Find<Node>("", name)!)];
             if (nodes.Length == 0) continue;
             string names = Words.List(nodes.Select(node => node.Name));
             yield return new Trouble(space.Cluster.NameOf(budget), $"blocks the drain of {names}",
@@ -24,4 +23,10 @@ internal static class BudgetRule
             };
         }
     }
+
+    private static LabelIndex<Pod> CordonedPods(NamespaceView space) => new(
+        space.All<Pod>().Where(pod => !PodStates.IsFinished(pod))
+            .Where(pod => space.Cluster.Find<Node>("", pod.Spec.NodeName) is { Spec.Unschedulable: true })
+            .DistinctBy(pod => (pod.Spec.NodeName, pod.Metadata.Labels)),
+        pod => pod.Metadata.Labels, space.Budget);
 }

@@ -5,9 +5,9 @@ internal static class ClaimRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (PersistentVolumeClaim claim in space.All<PersistentVolumeClaim>())
+        foreach (PersistentVolumeClaim claim in space.Each<PersistentVolumeClaim>())
         {
-            if (Explain(space, claim) is not { } finding || space.Found.Any(trouble => trouble.Finding.Root == finding.Root)) continue;
+            if (Explain(space, claim) is not { } finding || space.Found.HasRoot(finding.Root)) continue;
             yield return new Trouble(finding.Root!, $"has no volume ({claim.Status.Phase})", finding);
         }
     }

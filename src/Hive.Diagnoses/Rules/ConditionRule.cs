@@ -11,7 +11,7 @@ internal static class ConditionRule
 
     public static IEnumerable<Trouble> Examine(NamespaceView space) =>
         Among(space.Cluster, CustomObjects(space.Cluster, space.Name))
-            .Where(own => !space.Found.Any(trouble => Dependents.Owners(space, trouble).Contains(own.Subject)));
+            .Where(own => !space.Found.HasOwner(own.Subject));
 
     public static IEnumerable<Trouble> Examine(ClusterView cluster) =>
         Among(cluster, CustomObjects(cluster, "").Concat(cluster.All<APIService>())
@@ -31,7 +31,7 @@ internal static class ConditionRule
 
     private static IEnumerable<Trouble> Among(ClusterView cluster, IEnumerable<HiveObject> objects)
     {
-        foreach (HiveObject value in objects.Where(one => one.Metadata.DeletionTimestamp is null))
+        foreach (HiveObject value in cluster.Each(objects).Where(one => one.Metadata.DeletionTimestamp is null))
         {
             JsonObject[] failing = [.. ConditionsOf(value).Where(Fails)];
             if (failing.Length == 0) continue;

@@ -8,27 +8,38 @@ internal static class CutOffRule
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         if (space.All<NetworkPolicy>().Count == 0 || !space.MayList<Pod>()) yield break;
-        (Service Service, Pod[] Pods)[] targets =
-            [.. space.All<Service>().Where(one => SelectorRule.HasSelector(one) && one.Spec.Ports.Count > 0)
-            .Select(service => (service, space.PodsOf(service).Where(PodStates.IsReady).DistinctBy(Workload.VersionOf).ToArray()))
-            .Where(target => target.Item2.Length > 0)];
-        if (targets.Length == 0) yield break;
-        NetworkPolicy[] all = [.. space.All<NetworkPolicy>().Select(policy => WithOpenStrangers(space.Cluster, policy))];
-        var check = new PolicyCheck(space.Cluster, all, [space.Name],
-            targets.SelectMany(target => target.Pods).Concat(Callers(space)), IPAddress.None);
-        foreach ((Service service, Pod[] pods) in targets)
+        foreach (Service service in space.Each<Service>().Where(one => SelectorRule.HasSelector(one) && one.Spec.Ports.Count > 0))
         {
-            if (pods.Any(pod => service.Spec.Ports.Any(port =>
-                TargetPortRule.NumberIn(pod, port) is not { } number || check.AdmitsAnybody(pod, port.Protocol, number))))
-            {
-                continue;
-            }
+            Pod[] pods = space.Once("ready versions", service.Spec.Selector,
+                () => space.PodsOf(service).Where(PodStates.IsReady).DistinctBy(Workload.VersionOf).ToArray());
+            if (pods.Length == 0 || pods.Any(pod => IsOpen(space, service, pod))) continue;
             NetworkPolicy[] policies = PolicyText.Selecting(space, pods[0], isIngress: true);
             if (!policies.All(one => space.Cluster.HasLasted(one.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))) continue;
             Finding finding = PolicyText.Blocked(space, pods[0], isIngress: true, "admits no pod that exists");
             yield return new Trouble(space.Cluster.NameOf(service), "is cut off from all callers",
                 finding with { Would = "be cut off from all callers" });
         }
+    }
+
+    /// <summary>Policies add up, so the first one that admits a caller decides.</summary>
+    private static bool IsOpen(NamespaceView space, Service service, Pod pod)
+    {
+        NetworkPolicy[] policies = PolicyText.Selecting(space, pod, isIngress: true);
+        long steps = Cost.Of(pod);
+        return policies.Length == 0 || policies.Select(policy => CheckOf(space, policy, pod)).Any(check =>
+            space.Budget.Each(service.Spec.Ports, steps).Any(port =>
+                TargetPortRule.NumberIn(pod, port) is not { } number || check.AdmitsAnybody(pod, port.Protocol, number)));
+    }
+
+    /// <summary>One caller for each peer is enough to tell whether the peer exists.</summary>
+    private static PolicyCheck CheckOf(NamespaceView space, NetworkPolicy policy, Pod target)
+    {
+        LabelIndex<Pod> all =
+            space.Once("callers", "", () => new LabelIndex<Pod>(Callers(space), pod => pod.Metadata.Labels, space.Budget));
+        Pod[] callers = space.Once("admitted callers", policy.Name, () => policy.Spec.Ingress.SelectMany(rule => rule.From)
+            .Where(peer => peer.PodSelector is not null).SelectMany(peer => all.Matching(peer.PodSelector).Take(1)).ToArray());
+        NetworkPolicy opened = space.Once("opened policy", policy.Name, () => WithOpenStrangers(space.Cluster, policy));
+        return new PolicyCheck(space.Cluster, [opened], [space.Name], callers.Prepend(target), IPAddress.None);
     }
 
     /// <summary>One pod for each set of labels. Workloads without pods count, because a CronJob may be the only caller.</summary>

@@ -5,7 +5,7 @@ internal static class DisputedNodeRule
 {
     public static IEnumerable<Trouble> Examine(ClusterView cluster)
     {
-        foreach (Node node in cluster.All<Node>())
+        foreach (Node node in cluster.Each(cluster.All<Node>()))
         {
             if (NodeDispute.Of(node) is not { } dispute) continue;
             string remedy = "Stop Hive on the copy, or let it join with another name. "

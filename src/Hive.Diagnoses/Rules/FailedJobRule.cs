@@ -8,12 +8,12 @@ internal static class FailedJobRule
 
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (var runs in space.All<Job>()
+        foreach (var runs in space.Cluster.Examination.Each(space.All<Job>()
             .Where(job => job.Metadata.DeletionTimestamp is null && (Fails(job) || job.Status.Succeeded > 0))
-            .GroupBy(job => (space.ParentOf(job) ?? job).Metadata.Uid))
+            .GroupBy(job => (space.ParentOf(job) ?? job).Metadata.Uid), same => same.First()))
         {
             Job job = runs.MaxBy(one => one.Metadata.CreationTimestamp)!;
-            if (!Fails(job) || space.Found.Any(trouble => trouble.Workload?.Uid == job.Metadata.Uid)) continue;
+            if (!Fails(job) || space.Found.HasWorkload(job.Metadata.Uid)) continue;
             Workload workload = Workload.Of(job)!;
             Pod[] pods = [.. space.PodsOf(workload).Where(pod => pod.Status.Phase == PodPhase.Failed)
                 .OrderByDescending(pod => pod.Metadata.CreationTimestamp)];
@@ -50,8 +50,8 @@ internal static class FailedJobRule
 
         PodSpec spec = failed.Spec.Template.Spec;
         List<Suspect[]> suspects = [.. References.Of(spec).GroupBy(one => ClusterView.NameOf(one.Kind, failed.Namespace, one.Name))
-            .Select(used => Since(used.Key, change => used.Any(one => one.Reads(change))))];
-        if (FieldChanges.Between(HiveJson.ToNode(good.Spec.Template.Spec), HiveJson.ToNode(spec)).Count > 0)
+            .Select(used => Since(used.Key, change => past.Cluster.Budget.Each(used).Any(one => one.Reads(change))))];
+        if (FieldChanges.Between(HiveJson.ToNode(good.Spec.Template.Spec), HiveJson.ToNode(spec), past.Cluster.Budget).Count > 0)
         {
             suspects.Add(Since(past.Trouble.Subject, change => Fields.Touches(change, ".spec.jobTemplate.spec.template.spec")));
         }

@@ -36,7 +36,8 @@ internal static class FinalizerRule
     {
         IEnumerable<HiveObject> all = builtIn.Concat(ConditionRule.CustomObjects(cluster, space));
         if (cluster.Asked is { } asked and not (Pod or Namespace) && asked.Namespace == space) all = all.Append(asked);
-        foreach (HiveObject value in all.Where(one => one.Metadata.DeletionTimestamp is not null).DistinctBy(one => one.Metadata.Uid))
+        all = all.Where(one => one.Metadata.DeletionTimestamp is not null).DistinctBy(one => one.Metadata.Uid);
+        foreach (HiveObject value in cluster.Each(all))
         {
             Finding? finding = IsHeld(cluster, value) ? Held(cluster, value)
                 : value is PersistentVolumeClaim ? InUse(cluster, value)
@@ -49,8 +50,8 @@ internal static class FinalizerRule
 
     private static Finding? InUse(ClusterView cluster, HiveObject claim)
     {
-        string[] users = [.. cluster.All<Pod>(claim.Namespace).Where(pod => pod.Metadata.DeletionTimestamp is null
-            && pod.Spec.Volumes.Any(volume => volume.PersistentVolumeClaim?.ClaimName == claim.Name)).Select(pod => pod.Name)];
+        string[] users = [.. cluster.In(claim.Namespace).PodsUsing(claim.Name)
+            .Where(pod => pod.Metadata.DeletionTimestamp is null).Select(pod => pod.Name)];
         if (users.Length == 0 || !cluster.HasLasted(claim.Metadata.DeletionTimestamp, DiagnosisLimits.ShortGrace)) return null;
         return new Finding("claim-in-use", $"claim {claim.Name} was deleted, but pod {Words.List(users)} still uses it",
             "The claim goes when the pod ends. If you need its data, copy it first.")

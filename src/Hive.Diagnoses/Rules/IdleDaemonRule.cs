@@ -8,7 +8,7 @@ internal static class IdleDaemonRule
 {
     private static readonly TimeSpan Recent = TimeSpan.FromDays(1);
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.All<DaemonSet>()
+    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.Each<DaemonSet>()
         .Where(set => set is { Status.DesiredNumberScheduled: 0, Metadata.DeletionTimestamp: null }
             && set.Status.ObservedGeneration == set.Metadata.Generation)
         .Select(set => new Trouble(space.Cluster.NameOf(set), "runs on no node",

@@ -7,7 +7,7 @@ internal static class IngressRule
         ingress.Spec.Rules.SelectMany(rule => rule.Http?.Paths ?? []).Select(path => path.Backend).Append(ingress.Spec.DefaultBackend)
             .Select(backend => backend?.Service).OfType<IngressServiceBackend>();
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.All<Ingress>()
+    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.Each<Ingress>()
         .Where(ingress => space.Cluster.HasLasted(ingress.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))
         .SelectMany(ingress => Examine(space, ingress).DistinctBy(trouble => trouble.Id));
 
@@ -65,10 +65,13 @@ internal static class IngressRule
     private static Finding? WrongPort(NamespaceView space, IngressServiceBackend backend, Service service)
     {
         bool isNamed = backend.Port.Name.Length > 0;
-        if (service.Spec.Ports.Any(port => isNamed ? port.Name == backend.Port.Name : port.Port == backend.Port.Number)) return null;
+        (HashSet<string> names, HashSet<int> numbers, string ports) = space.Once("ports", service.Name, () => (
+            service.Spec.Ports.Select(port => port.Name).ToHashSet(), service.Spec.Ports.Select(port => port.Port).ToHashSet(),
+            PortsOf(service)));
+        if (isNamed ? names.Contains(backend.Port.Name) : numbers.Contains(backend.Port.Number)) return null;
         string asked = isNamed ? backend.Port.Name : $"{backend.Port.Number}";
         ObjectName root = space.Cluster.NameOf(service);
-        return new Finding("ingress-port", $"Service {service.Name} has no port {asked}; it has {PortsOf(service)}",
+        return new Finding("ingress-port", $"Service {service.Name} has no port {asked}; it has {ports}",
             "Name a port of the Service.")
         {
             Key = $"{service.Name}:{asked}",

@@ -5,7 +5,7 @@ internal static class LoadBalancerRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (Service service in space.All<Service>())
+        foreach (Service service in space.Each<Service>())
         {
             if (service is not { Spec.Type: "LoadBalancer", Status.LoadBalancer.Ingress.Count: 0 }) continue;
             if (service.Metadata.DeletionTimestamp is not null) continue;

@@ -9,7 +9,7 @@ internal static class NodeRule
     private const int LongestMessage = 600;
 
     public static IEnumerable<Trouble> Examine(ClusterView cluster) =>
-        cluster.All<Node>().SelectMany(node => Lost(cluster, node) is { } lost ? [lost] : Pressures(cluster, node));
+        cluster.Each(cluster.All<Node>()).SelectMany(node => Lost(cluster, node) is { } lost ? [lost] : Pressures(cluster, node));
 
     public static bool IsReady(Node node) => node.Status.Conditions.Find("Ready")?.Status == ConditionStatus.True;
 

@@ -5,7 +5,7 @@ internal static class RefusedPodsRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (Workload workload in space.Workloads.Where(one => one.Wanted > 0))
+        foreach (Workload workload in space.EachWorkload().Where(one => one.Wanted > 0))
         {
             string? refusal = RefusalOf(space, workload);
             if ((MissingAccount(space, workload) ?? (refusal is null ? null : Refused(space, refusal))) is not { } finding) continue;
@@ -16,8 +16,8 @@ internal static class RefusedPodsRule
             yield return new Trouble(space.Cluster.NameOf(workload.Object), summary, finding)
             {
                 Workload = workload,
-                Affected = [.. space.All<ReplicaSet>().Where(set => Workload.ControllerOf(set)?.Uid == workload.Uid
-                    && set.Status.Conditions.Find("ReplicaFailure") is not null).Select(space.Cluster.NameOf)],
+                Affected = [.. space.SetsOf(workload)
+                    .Where(set => set.Status.Conditions.Find("ReplicaFailure") is not null).Select(space.Cluster.NameOf)],
             };
         }
     }

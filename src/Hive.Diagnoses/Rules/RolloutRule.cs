@@ -5,12 +5,12 @@ internal static class RolloutRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (Deployment deployment in space.All<Deployment>())
+        foreach (Deployment deployment in space.Each<Deployment>())
         {
             if (deployment.Status.Conditions.Find("Progressing") is not { Status: not ConditionStatus.True } progress) continue;
             ObjectName name = space.Cluster.NameOf(deployment);
             int wanted = deployment.Spec.Replicas ?? 1, updated = deployment.Status.UpdatedReplicas;
-            if (space.Found.Any(trouble => trouble.Subject == name)) continue;
+            if (space.Found.About(name) is not null) continue;
             Finding? finding = null;
             if (deployment.Spec.Paused && updated < wanted && space.Cluster.HasLasted(progress.LastTransitionTime, DiagnosisLimits.Grace))
             {

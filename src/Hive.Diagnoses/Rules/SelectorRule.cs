@@ -7,7 +7,7 @@ internal static class SelectorRule
 
     public static bool HasSelector(Service service) => !service.Spec.Selector.IsEmpty && service.Spec.Type != "ExternalName";
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.All<Service>()
+    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.Each<Service>()
         .Where(service => space.Cluster.HasLasted(service.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))
         .Select(service => Explain(space, service) is { } finding ? new Trouble(space.Cluster.NameOf(service), "has no endpoints", finding)
             : null)
@@ -18,17 +18,23 @@ internal static class SelectorRule
         if (!HasSelector(service) || !space.MayList<Pod>() || service.Metadata.DeletionTimestamp is not null) return null;
         if (space.PodsOf(service).Any(pod => pod.Metadata.DeletionTimestamp is null)) return null;
         StringMap selector = service.Spec.Selector;
-        Workload[] makers = [.. space.Workloads.Concat(space.All<CronJob>().Select(job => Workload.Of(job)!))
-            .Where(workload => NamespaceView.Selects(selector, workload.Template.Metadata.Labels))];
+        (bool isAwaited, Workload? idle) = space.Once("makers", selector, () => MakersOf(space, selector));
         // The pods are on their way, or their workload has a diagnosis of its own.
-        if (makers.Any(workload => workload.Wanted > 0 || workload.Object is Job or CronJob)) return null;
-        if (makers.Length > 0) return ScaledToZero(space.Cluster.NameOf(makers[0].Object), makers[0].Object is DaemonSet);
-        string similar = Similar(space, selector) is { } other ? $"; {other} would" : "";
+        if (isAwaited) return null;
+        if (idle is not null) return ScaledToZero(space.Cluster.NameOf(idle.Object), idle.Object is DaemonSet);
+        bool getsHint = space.Cluster.Asked is Service asked ? asked.Name == service.Name : space.Found.TryTakeHint();
+        string similar = getsHint && Similar(space, selector) is { } other ? $"; {other} would" : "";
         return new Finding("selector", $"its selector {selector} matches no pod{similar}", "Correct the selector, or start the pods.")
         {
             Would = "lose all its endpoints",
             Blame = past => past.Newest(Suspects(past, space, service)),
         };
+    }
+
+    private static (bool IsAwaited, Workload? First) MakersOf(NamespaceView space, StringMap selector)
+    {
+        Workload[] makers = [.. space.Makers.With(selector)];
+        return (makers.Any(workload => workload.Wanted > 0 || workload.Object is Job or CronJob), makers.FirstOrDefault());
     }
 
     private static Finding ScaledToZero(ObjectName workload, bool isDaemon) =>
@@ -44,13 +50,13 @@ internal static class SelectorRule
     /// <summary>A selector that differs in one label and matches pods.</summary>
     private static StringMap? Similar(NamespaceView space, StringMap selector)
     {
-        foreach ((string key, string value) in selector)
+        foreach ((string key, string value) in selector.Take(DiagnosisLimits.Hints))
         {
             StringMap rest = selector.Without(key);
-            Pod[] pods = [.. rest.IsEmpty ? space.All<Pod>().Where(pod => !PodStates.IsFinished(pod)) : space.PodsWith(rest)];
+            Pod[] pods = [.. space.LivePods.With(rest)];
             IEnumerable<string> values = pods.Select(pod => pod.Metadata.Labels.Get(key)).OfType<string>().Distinct()
                 .Where(one => one != value);
-            if (Spelling.Nearest(value, values) is { } near) return selector.With(key, near);
+            if (Spelling.Nearest(value, space.Budget.Each(values, Cost.OfSpelling(value))) is { } near) return selector.With(key, near);
             if (!rest.IsEmpty && pods.Length > 0 && pods.DistinctBy(pod => Workload.ControllerOf(pod)?.Uid).Count() == 1) return rest;
         }
         return null;
@@ -72,8 +78,12 @@ internal static class SelectorRule
         {
             if (IsNamed(gone.Entry.Subject!.Name) && gone.Entry.Revision > selected) yield return gone;
         }
-        foreach (Workload workload in space.Workloads.Where(one => one.Object is not Job
-            && (IsNamed(one.Object.Name) || selector.Intersect(one.Template.Metadata.Labels).Any())).Take(DiagnosisLimits.Names))
+        // A workload's name counts as a label with an empty key.
+        ObjectIndex<(string, string), Workload> related = space.Once("related workloads", "",
+            () => new ObjectIndex<(string, string), Workload>(space.Workloads.Where(one => one.Object is not Job),
+                one => NamespaceView.Pairs(one.Template.Metadata.Labels).Append(("", one.Object.Name)), space.Budget));
+        var traits = selector.Values.Prepend(service.Name).Select(name => ("", name)).Concat(NamespaceView.Pairs(selector));
+        foreach (Workload workload in traits.SelectMany(trait => related[trait]).DistinctBy(one => one.Uid).Take(DiagnosisLimits.Names))
         {
             yield return past.Changes(space.Cluster.NameOf(workload.Object), change => Fields.Touches(change, LabelsPath))
                 .FirstOrDefault(one => one.Entry.Revision > selected

@@ -5,11 +5,13 @@ internal static class TargetPortRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        foreach (Service service in space.All<Service>().Where(SelectorRule.HasSelector))
+        foreach (Service service in space.Each<Service>().Where(SelectorRule.HasSelector))
         {
-            Pod[] pods = [.. space.PodsOf(service).Where(pod => pod.Metadata.DeletionTimestamp is null)];
+            IEnumerable<Pod> staying = space.PodsOf(service).Where(pod => pod.Metadata.DeletionTimestamp is null);
+            Pod[] pods = [.. staying.Take(1)];
             if (pods.Length == 0 || service.Spec.Ports.Count == 0) continue;
-            ServicePort[] wrong = [.. service.Spec.Ports.Where(port => !pods.Any(pod => MayListen(pod, port)))];
+            PortSet open = space.Once("open ports", service.Spec.Selector, () => new PortSet(staying));
+            ServicePort[] wrong = [.. service.Spec.Ports.Where(port => !open.Serves(port))];
             // A program may listen on ports that it does not declare, and a headless Service does not translate ports.
             bool isPlain = wrong.Length == service.Spec.Ports.Count && service.Spec.ClusterIP != "None";
             if ((wrong.FirstOrDefault(port => port.TargetPort.IsText) ?? (isPlain ? wrong[0] : null)) is not { } first) continue;
@@ -23,11 +25,6 @@ internal static class TargetPortRule
     public static int? NumberIn(Pod pod, ServicePort port) => port.TargetPort.Text is { } name
         ? PortsOf(pod).FirstOrDefault(one => one.Name == name && one.Protocol == port.Protocol)?.Port
         : port.TargetPort.Int == 0 ? port.Port : port.TargetPort.Int;
-
-    /// <summary>False if the pod has no port of that name, or if it declares other numbers only.</summary>
-    public static bool MayListen(Pod pod, ServicePort port) => NumberIn(pod, port) is { } number
-        && (!PortsOf(pod).Any() || PortsOf(pod).Any(one => one.Port == number) || pod.Spec.Containers.Any(
-            one => ProbeRule.PortOf(one.ReadinessProbe)?.Int == number || ProbeRule.PortOf(one.LivenessProbe)?.Int == number));
 
     public static Finding Explain(NamespaceView space, ServicePort port, IReadOnlyList<Pod> pods)
     {

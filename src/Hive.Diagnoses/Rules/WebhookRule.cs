@@ -10,7 +10,7 @@ internal static class WebhookRule
             .Concat(cluster.All<MutatingWebhookConfiguration>()
                 .SelectMany(all =>
                     all.Webhooks.Select(one => (Owner: (HiveObject)all, one.Name, one.FailurePolicy, one.ClientConfig.Service))));
-        foreach (var (owner, hook, policy, service) in hooks)
+        foreach (var (owner, hook, policy, service) in cluster.Examination.Each(hooks, one => one.Owner))
         {
             if (policy == "Ignore" || service is null || FindLack(cluster, service.Namespace, service.Name) is not { } lack) continue;
             if (!cluster.HasLasted(owner.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace)) continue;

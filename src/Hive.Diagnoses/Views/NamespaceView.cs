@@ -12,30 +12,51 @@ internal sealed class NamespaceView(ClusterView cluster, string name)
     ];
 
     private readonly Dictionary<string, Workload?> _byOwner = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Event[]> _events = new(StringComparer.Ordinal);
-    private Workload[]? _workloads;
-    private ILookup<string, Pod>? _podsByWorkload;
-    private ILookup<KeyValuePair<string, string>, Pod>? _podsByLabel;
-    private ILookup<KeyValuePair<string, string>, Service>? _servicesByLabel;
+    private readonly Dictionary<string, MeteredList<Event>> _events = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Fact, object Key), object?> _facts = [];
+    private ObjectIndex<string, Pod>? _podsByWorkload, _podsByClaim;
+    private ObjectIndex<string, ReplicaSet>? _setsByOwner;
+    private SelectorIndex<Service>? _services;
+    private SelectorIndex<NetworkPolicy>? _policies;
+
+    public WorkBudget Budget => cluster.Budget;
 
     public ClusterView Cluster => cluster;
 
     public string Name => name;
 
     /// <summary>What the rules that have run so far have found here.</summary>
-    public List<Trouble> Found { get; } = [];
+    public Findings Found { get => field ??= new Findings(this); set; }
 
     public Namespace? Object => cluster.Find<Namespace>("", name);
 
     public bool IsEnding => Object?.Metadata.DeletionTimestamp is not null;
 
     /// <summary>The workloads that are not part of another one. The Jobs of CronJobs are included.</summary>
-    public IReadOnlyList<Workload> Workloads => _workloads ??=
-    [
-        .. All<Deployment>().Concat<HiveObject>(All<StatefulSet>()).Concat(All<DaemonSet>()).Concat(All<Job>())
+    public IReadOnlyList<Workload> Workloads => field ??= new MeteredList<Workload>(
+        All<Deployment>().Concat<HiveObject>(All<StatefulSet>()).Concat(All<DaemonSet>()).Concat(All<Job>())
             .Concat(All<ReplicaSet>().Where(set => ParentOf(set) is null)).Concat(All<ReplicationController>())
-            .Where(value => value.Metadata.DeletionTimestamp is null).Select(value => Workload.Of(value)!),
-    ];
+            .Where(value => value.Metadata.DeletionTimestamp is null).Select(value => Workload.Of(value)!), Budget);
+
+    /// <summary>The workloads and CronJobs, by the labels of their pods.</summary>
+    public LabelIndex<Workload> Makers => field ??=
+        new(Workloads.Concat(All<CronJob>().Select(job => Workload.Of(job)!)), one => one.Template.Metadata.Labels, Budget);
+
+    /// <summary>The pods that have not finished.</summary>
+    public LabelIndex<Pod> LivePods => field ??=
+        new(All<Pod>().Where(pod => !PodStates.IsFinished(pod)), pod => pod.Metadata.Labels, Budget);
+
+    /// <summary>The main loop of a rule: a failure on one of these objects spoils only that one.</summary>
+    public IEnumerable<T> Each<T>() where T : HiveObject => cluster.Each(All<T>());
+
+    public IEnumerable<Workload> EachWorkload() => cluster.Examination.Each(Workloads, one => one.Object);
+
+    /// <summary>Computes a fact once for each key, because many objects may ask for it.</summary>
+    public T Once<T>(string fact, object key, Func<T> compute)
+    {
+        if (!_facts.TryGetValue((fact, key), out object? known)) _facts[(fact, key)] = known = compute();
+        return (T)known!;
+    }
 
     public IReadOnlyList<T> All<T>() where T : HiveObject => cluster.All<T>(name);
 
@@ -63,34 +84,46 @@ internal sealed class NamespaceView(ClusterView cluster, string name)
             : null;
 
     public IEnumerable<Pod> PodsOf(Workload workload) =>
-        (_podsByWorkload ??= All<Pod>().ToLookup(pod => WorkloadOf(pod)?.Uid ?? "", StringComparer.Ordinal))[workload.Uid];
+        (_podsByWorkload ??= new(All<Pod>(), pod => [WorkloadOf(pod)?.Uid ?? ""], Budget))[workload.Uid];
 
-    /// <summary>The pods that have all these labels and have not finished.</summary>
-    public IEnumerable<Pod> PodsWith(StringMap selector)
-    {
-        _podsByLabel ??= All<Pod>().Where(pod => !PodStates.IsFinished(pod))
-            .SelectMany(pod => pod.Metadata.Labels.Select(label => (label, pod))).ToLookup(pair => pair.label, pair => pair.pod);
-        return selector.Select(label => _podsByLabel[label]).MinBy(pods => pods.Count())
-            ?.Where(pod => Selects(selector, pod.Metadata.Labels)) ?? [];
-    }
+    public IEnumerable<Pod> EndingPodsOf(Workload workload) => Once("ending pods", workload.Uid,
+        () => new MeteredList<Pod>(PodsOf(workload).Where(pod => pod.Metadata.DeletionTimestamp is not null), Budget));
+
+    public IEnumerable<Pod> ReadyPodsOf(Workload workload) =>
+        Once("ready pods", workload.Uid, () => new MeteredList<Pod>(PodsOf(workload).Where(PodStates.IsReady), Budget));
+
+    public IEnumerable<Pod> PodsUsing(string claim) => (_podsByClaim ??= new(
+        All<Pod>(), pod => pod.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName).OfType<string>(), Budget))[claim];
+
+    public IEnumerable<ReplicaSet> SetsOf(Workload workload) =>
+        (_setsByOwner ??= new(All<ReplicaSet>(), set => [Workload.ControllerOf(set)?.Uid ?? ""], Budget))[workload.Uid];
+
+    /// <summary>The pods that have all these labels and have not finished. None for an empty selector.</summary>
+    public IEnumerable<Pod> PodsWith(StringMap selector) => selector.IsEmpty ? [] : LivePods.With(selector);
 
     public IEnumerable<Pod> PodsOf(Service service) => PodsWith(service.Spec.Selector);
 
-    public IEnumerable<Service> ServicesOf(StringMap labels)
-    {
-        _servicesByLabel ??= All<Service>().Where(SelectorRule.HasSelector).ToLookup(service => service.Spec.Selector.At(0));
-        return labels.SelectMany(label => _servicesByLabel[label]).Where(service => Selects(service.Spec.Selector, labels));
-    }
+    public IEnumerable<Service> ServicesOf(StringMap labels) =>
+        (_services ??= new(All<Service>().Where(SelectorRule.HasSelector), one => one.Spec.Selector, Budget)).Selecting(labels);
+
+    /// <summary>The network policies that select a pod, sorted by name.</summary>
+    public IEnumerable<NetworkPolicy> PoliciesOf(Pod pod) =>
+        (_policies ??= new(All<NetworkPolicy>(), one => one.Spec.PodSelector.MatchLabels, Budget)).Selecting(pod.Metadata.Labels)
+            .Where(one => LabelQuery.TryCompile(one.Spec.PodSelector, out LabelQuery? query) && query.Matches(pod.Metadata.Labels))
+            .OrderBy(one => one.Name, StringComparer.Ordinal);
+
+    /// <summary>Labels as keys of an index. A KeyValuePair would not do, because its hash ignores the value.</summary>
+    public static IEnumerable<(string, string)> Pairs(StringMap labels) => labels.Select(label => (label.Key, label.Value));
 
     public static bool Selects(StringMap selector, StringMap labels) => selector.All(label => labels.Get(label.Key) == label.Value);
 
     /// <summary>The newest come first. Events are found by their names, which begin with that of the object.</summary>
     public IReadOnlyList<Event> EventsOf(HiveObject value)
     {
-        if (_events.TryGetValue(value.Metadata.Uid, out Event[]? known)) return known;
-        return _events[value.Metadata.Uid] = [.. cluster.Scan(KindOf<Event>.Definition, name, $"{value.Name}.").OfType<Event>()
+        if (_events.TryGetValue(value.Metadata.Uid, out MeteredList<Event>? known)) return known;
+        return _events[value.Metadata.Uid] = new(cluster.Scan(KindOf<Event>.Definition, name, $"{value.Name}.").OfType<Event>()
             .Where(one => one.InvolvedObject.Uid == value.Metadata.Uid).Reverse()
-            .OrderByDescending(one => one.LastTimestamp ?? one.Metadata.CreationTimestamp)];
+            .OrderByDescending(one => one.LastTimestamp ?? one.Metadata.CreationTimestamp), Budget);
     }
 
     /// <summary>The newest warning with one of these reasons, or with any if none is given.</summary>

@@ -24,7 +24,10 @@ internal static class References
 
     /// <summary>Only those that one container reads.</summary>
     public static IEnumerable<Reference> Of(PodSpec spec, Container container) => Of(container)
-        .Concat(spec.Volumes.Where(volume => container.VolumeMounts.Any(mount => mount.Name == volume.Name)).SelectMany(Of));
+        .Concat(spec.Volumes.IntersectBy(container.VolumeMounts.Select(mount => mount.Name), volume => volume.Name).SelectMany(Of));
+
+    public static bool HasKey(HiveObject value, string key) =>
+        value is ConfigMap map ? map.Data.ContainsKey(key) || map.BinaryData.ContainsKey(key) : ((Secret)value).Data.ContainsKey(key);
 
     public static IEnumerable<string> KeysOf(HiveObject value) =>
         value is ConfigMap map ? map.Data.Keys.Concat(map.BinaryData.Keys) : ((Secret)value).Data.Keys;

@@ -1,3 +1,5 @@
+using Hive.Primitives;
+
 namespace Hive.Images.Layers;
 
 /// <summary>Applies one layer to the tree of the layers below it. No other process may change the tree meanwhile.</summary>
@@ -6,13 +8,18 @@ internal sealed class LayerChanges
     private const string Whiteout = ".wh.", Opaque = ".wh..wh..opq", Capabilities = "security.capability";
     private readonly string _root;
     private readonly TreeWriter _tree;
+    private readonly WorkBudget _budget;
 
     /// <summary>The paths of this layer with their parents. Its own whiteouts do not hide them.</summary>
     private readonly HashSet<string> _own = new(StringComparer.Ordinal);
 
+    /// <summary>The folders that have nothing of lower layers any more. A further mark has no work in them.</summary>
+    private readonly HashSet<string> _cleared = new(StringComparer.Ordinal);
+
     /// <param name="reserve">Gets the size of each entry before it is written, and throws if there is no room.</param>
-    public LayerChanges(string root, Action<long> reserve) =>
-        (_root, _tree) = (root, new TreeWriter(root, reserve, (path, item) => Describe(root + path, item), path => _own.Add(path)));
+    /// <param name="budget">Pays a step for each path that is written or hidden, and the length of those that are remembered.</param>
+    public LayerChanges(string root, Action<long> reserve, WorkBudget budget) =>
+        (_root, _budget, _tree) = (root, budget, new TreeWriter(root, reserve, (path, item) => Describe(root + path, item), Own));
 
     /// <exception cref="ImageException">The layer is malformed, or an entry cannot be written.</exception>
     public void Apply(Stream archive)
@@ -41,14 +48,27 @@ internal sealed class LayerChanges
         Hide($"{folder}/{name}");
     }
 
+    private void Own(string path)
+    {
+        if (_own.Add(path)) Spend(path.Length);
+    }
+
+    private void Spend(int bytes)
+    {
+        _budget.Charge(1, bytes);
+        if (_budget.IsSpent) throw new ImageException("a layer has too many or too long paths; split it into several layers");
+    }
+
     private void Hide(string path)
     {
+        Spend(0);
         if (!_own.Contains(path)) _tree.Delete(path);
         else if (_tree.IsFolder(path)) HideContent(path);
     }
 
     private void HideContent(string folder)
     {
+        if (!_cleared.Add(folder)) return;
         foreach (string entry in Directory.GetFileSystemEntries(_root + folder)) Hide($"{folder}/{Path.GetFileName(entry)}");
     }
 

@@ -17,7 +17,7 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
     private readonly Dictionary<string, FileTime> _folderTimes = new(StringComparer.Ordinal);
 
     /// <summary>The folders that were written since the last deletion. Their paths have no links, and need not be resolved.</summary>
-    private readonly HashSet<string> _plainFolders = new(StringComparer.Ordinal);
+    private HashSet<string> _plainFolders = new(StringComparer.Ordinal);
 
     /// <summary>The folder of the previous entry, as it was named and as it was resolved.</summary>
     private (string Named, string Resolved)? _lastFolder;
@@ -93,7 +93,8 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
     public void Delete(string path)
     {
         _lastFolder = null;
-        _plainFolders.Clear();
+        // Clearing a set costs as much as its largest size, however few items it has now.
+        if (_plainFolders.Count > 0) _plainFolders = new(StringComparer.Ordinal);
         using var place = new ShortPath(root + path);
         FileTree.Delete(place.Text);
     }

@@ -1,6 +1,7 @@
 using Hive.Images.Layers;
 using Hive.Images.Manifests;
 using Hive.Platform;
+using Hive.Primitives;
 
 namespace Hive.Images.Store;
 
@@ -31,7 +32,8 @@ internal sealed class ImageIntake(ImageStore store) : IDisposable
         using (DirectoryHandle root = Overlay.OpenDetached(overlay, folders[..layer]))
         using (var content = new LayerContent(open(), ImageLimits.LayerBytes, cancellation))
         {
-            new LayerChanges(root.Path, store.Room.Reserve).Apply(content);
+            var budget = new WorkBudget(ImageLimits.LayerSteps, ImageLimits.LayerPathLength) { Cancellation = cancellation };
+            new LayerChanges(root.Path, store.Room.Reserve, budget).Apply(content);
             config.Layers[layer].Verify(content.Finish(), "an unpacked layer");
         }
         store.Place(Overlay.Changes(overlay), folders[layer]);

@@ -21,6 +21,7 @@ internal sealed class IngressNode : IAsyncDisposable
     private readonly FollowedSecrets<PasswordSecret> _passwords;
     private readonly IngressWarnings _warnings;
     private readonly IngressProxy _proxy;
+    private IngressTable? _table;
     private string? _told, _problem;
 
     public IngressNode(KubernetesClient client, NodeNetworkOptions options, NetworkEvents events)
@@ -43,8 +44,8 @@ internal sealed class IngressNode : IAsyncDisposable
         IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes, CancellationToken cancellation)
     {
         if (!_ingresses.IsComplete) return true;
-        IngressTable table = IngressTable.Build(
-            _ingresses.All(), services, slices, new EndpointReach(_options.Node, nodes), _options.Settings());
+        IngressTable table = _table = IngressTable.Build(
+            _ingresses.All(), services, slices, new EndpointReach(_options.Node, nodes), _options.Settings(), _table);
         await _certificates.ApplyAsync(table.Secrets);
         await _passwords.FollowAsync(table.PasswordSecrets);
         string? problem = await _proxy.ApplyAsync(table, cancellation);

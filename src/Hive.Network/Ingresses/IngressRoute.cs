@@ -48,6 +48,9 @@ public sealed record IngressRoute(string Path, bool IsExact, bool IsDefault, boo
     /// <summary>Null unless the path is a regular expression.</summary>
     public Regex? Pattern { get; init; }
 
+    /// <summary>If set, the Ingress was not parsed, and the route matches all paths with this start.</summary>
+    internal string? ClosedStart { get; init; }
+
     /// <summary>The pods of the external authentication. Null unless its address names a Service.</summary>
     public IngressTarget? AuthService { get; init; }
 
@@ -59,7 +62,8 @@ public sealed record IngressRoute(string Path, bool IsExact, bool IsDefault, boo
     /// </summary>
     /// <exception cref="RegexMatchTimeoutException">The pattern takes too long.</exception>
     public bool Matches(string path) => Pattern?.IsMatch(path)
-        ?? (IsExact ? path == Path : path.StartsWith(Path, StringComparison.Ordinal)
+        ?? (ClosedStart is not null ? path.StartsWith(ClosedStart, StringComparison.OrdinalIgnoreCase)
+        : IsExact ? path == Path : path.StartsWith(Path, StringComparison.Ordinal)
             && (path.Length == Path.Length || path[Path.Length] == '/'));
 }
 

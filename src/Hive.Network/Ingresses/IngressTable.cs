@@ -13,6 +13,12 @@ namespace Hive.Network.Ingresses;
 /// </summary>
 public sealed class IngressTable
 {
+    private static readonly Comparer<Ingress> OldestFirst = Comparer<Ingress>.Create((one, other) =>
+    {
+        int order = (one.Metadata.CreationTimestamp?.UnixSeconds ?? 0).CompareTo(other.Metadata.CreationTimestamp?.UnixSeconds ?? 0);
+        return order != 0 ? order : string.CompareOrdinal($"{one.Namespace}/{one.Name}", $"{other.Namespace}/{other.Name}");
+    });
+
     private readonly ImmutableSortedDictionary<string, ImmutableArray<IngressRoute>> _hosts;
 
     private IngressTable(ImmutableSortedDictionary<string, ImmutableArray<IngressRoute>> hosts) => _hosts = hosts;
@@ -33,25 +39,30 @@ public sealed class IngressTable
     internal IEnumerable<SecretName> PasswordSecrets => Ingresses.Where(one => one.Options.Passwords is not null)
         .Select(one => new SecretName(one.Ingress.Metadata.Namespace, one.Options.Passwords!.Secret));
 
+    private ImmutableArray<ParsedIngress> Parsed { get; init; } = [];
+
     /// <summary>An Ingress that is refused keeps its routes, so that no other route gets their requests.</summary>
     public static IngressTable Build(
         IEnumerable<Ingress> ingresses, IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, EndpointReach reach,
-        ClusterSettings? settings = null)
+        ClusterSettings? settings = null, IngressTable? previous = null)
     {
-        ImmutableArray<(Ingress Ingress, IngressOptions Options)> served = [.. ingresses.Where(HiveIngress.Serves)
-            .Select(ingress => (Ingress: ingress, Options: IngressAnnotations.Read(ingress)))
-            .OrderBy(one => one.Options.IsCanary).ThenBy(one => one.Ingress.Metadata.CreationTimestamp?.UnixSeconds ?? 0)
-            .ThenBy(one => $"{one.Ingress.Metadata.Namespace}/{one.Ingress.Metadata.Name}", StringComparer.Ordinal)];
+        var known = new Dictionary<Ingress, ParsedIngress>(ReferenceEqualityComparer.Instance);
+        foreach (ParsedIngress one in (previous ?? Empty).Parsed.Where(one => !one.IsClosed)) known[one.Ingress] = one;
+        ImmutableArray<ParsedIngress> served = [.. ingresses.Where(HiveIngress.Serves).Order(OldestFirst)
+            .GroupBy(ingress => ingress.Metadata.Namespace, StringComparer.Ordinal)
+            .SelectMany(space => ParsedIngress.OfNamespace(space, known.GetValueOrDefault))
+            .OrderBy(one => one.Options.IsCanary).ThenBy(one => one.Ingress, OldestFirst)];
         if (served.IsEmpty) return Empty;
         settings ??= ClusterSettings.Defaults;
         var targets = new TargetFinder(services, slices, reach, ClusterDomains.Of(settings));
         HashSet<string> patternHosts = [.. served.Where(one => one.Options.UsesPatterns).SelectMany(one => one.Ingress.Spec.Rules)
             .Select(rule => rule.Host.ToLowerInvariant())];
-        return new IngressTable(served.SelectMany(one => RoutesOf(one.Ingress, one.Options, targets, patternHosts))
+        return new IngressTable(served.SelectMany(one => RoutesOf(one, targets, patternHosts))
             .GroupBy(route => route.Host, StringComparer.Ordinal)
             .ToImmutableSortedDictionary(host => host.Key, InOrder, StringComparer.Ordinal))
         {
-            Ingresses = served,
+            Parsed = served,
+            Ingresses = [.. served.Select(one => (one.Ingress, one.Options))],
             Secrets = [.. served.SelectMany(one => SecretsOf(one.Ingress)).DistinctBy(secret => secret.Host)
                 .OrderBy(secret => secret.Host, StringComparer.Ordinal)],
             TrustedProxies = [.. settings.Get(SettingTable.TrustedProxies).Select(IPNetwork.Parse)],
@@ -63,7 +74,7 @@ public sealed class IngressTable
     /// except default backends.
     /// </summary>
     /// <param name="path">One of the readings of a <see cref="RequestTarget"/>.</param>
-    public IngressRoute? Find(string host, string path)
+    public IngressRoute? Find(string host, string path, PatternBudget? budget = null)
     {
         bool hasRules = false;
         foreach (string name in HostNames.Of(host))
@@ -71,7 +82,7 @@ public sealed class IngressTable
             if (!_hosts.TryGetValue(name, out ImmutableArray<IngressRoute> routes)) continue;
             foreach (IngressRoute route in routes)
             {
-                if ((route.IsDefault || !hasRules) && route.Matches(path)) return route;
+                if ((route.IsDefault || !hasRules) && (budget?.Matches(route, path) ?? route.Matches(path))) return route;
             }
             hasRules |= routes.Any(route => !route.IsDefault);
         }
@@ -89,15 +100,14 @@ public sealed class IngressTable
         from host in tls.Hosts.DefaultIfEmpty("")
         select new IngressSecret(host.ToLowerInvariant(), ingress.Metadata.Namespace, tls.SecretName);
 
-    private static IEnumerable<IngressRoute> RoutesOf(
-        Ingress ingress, IngressOptions options, TargetFinder targets, HashSet<string> patternHosts)
+    private static IEnumerable<IngressRoute> RoutesOf(ParsedIngress parsed, TargetFinder targets, HashSet<string> patternHosts)
     {
+        (Ingress ingress, IngressOptions options) = (parsed.Ingress, parsed.Options);
         string space = ingress.Metadata.Namespace;
         IngressTarget? authService = options.External is { } external ? targets.Find(external.Origin) : null;
-        bool ToHttps(string host) => options.RedirectsToHttps
-            && ingress.Spec.Tls.Any(
-                tls => tls.Hosts.Count == 0 || tls.Hosts.Any(
-                    covered => HostNames.Of(host).SkipLast(1).Contains(covered.ToLowerInvariant())));
+        bool coversAll = ingress.Spec.Tls.Any(tls => tls.Hosts.Count == 0);
+        HashSet<string> covered = [.. ingress.Spec.Tls.SelectMany(tls => tls.Hosts).Select(host => host.ToLowerInvariant())];
+        bool ToHttps(string host) => options.RedirectsToHttps && (coversAll || HostNames.Of(host).SkipLast(1).Any(covered.Contains));
         IngressRoute Route(string host, IngressBackend backend) =>
             new("", false, false, ToHttps(host), targets.Find(space, backend, options))
             {
@@ -112,7 +122,13 @@ public sealed class IngressTable
             string host = rule.Host.ToLowerInvariant();
             foreach (HTTPIngressPath path in rule.Http?.Paths ?? [])
             {
-                Regex? pattern = PatternOf(path, options, patternHosts.Contains(host));
+                if (parsed.IsClosed)
+                {
+                    string start = PathPattern.LiteralStart(path.Path).TrimEnd('/');
+                    yield return Route(host, path.Backend) with { Path = PathPattern.BytesOf(path.Path), ClosedStart = start };
+                    continue;
+                }
+                Regex? pattern = parsed.PatternOf(path, patternHosts.Contains(host));
                 bool isExact = pattern is null && path.PathType == PathType.Exact;
                 string text = PathPattern.BytesOf(isExact || pattern is not null ? path.Path : path.Path.TrimEnd('/'));
                 yield return Route(host, path.Backend) with { Path = text, IsExact = isExact, Pattern = pattern };
@@ -123,15 +139,5 @@ public sealed class IngressTable
         {
             yield return Route(host, backend) with { IsDefault = true };
         }
-    }
-
-    /// <summary>
-    /// In nginx, one Ingress with patterns turns all paths of its host into patterns. Here, the
-    /// types <c>Exact</c> and <c>Prefix</c> of other Ingresses keep their meaning.
-    /// </summary>
-    private static Regex? PatternOf(HTTPIngressPath path, IngressOptions options, bool hostHasPatterns)
-    {
-        if (options.UsesPatterns) return PathPattern.TryRead(path.Path) ?? PathPattern.OfLiteralStart(path.Path);
-        return hostHasPatterns && path.PathType is not (PathType.Exact or PathType.Prefix) ? PathPattern.TryRead(path.Path) : null;
     }
 }

@@ -42,7 +42,7 @@ internal sealed class RouteHandler : IDisposable
             return new(400, "the path must not contain #");
         }
         var request = IngressRequest.Of(context, target, table.TrustedProxies);
-        RouteChoice choice = RouteRules.Choose(table, request, httpsPort);
+        RouteChoice choice = RouteRules.Choose(table, request, httpsPort, new PatternBudget(TimeProvider.System));
         if (choice.Route is not { } route) return choice.Answer;
         if (route.Options.BodyBytes is { } most)
         {

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Network.Ingresses;
 
@@ -23,13 +24,13 @@ internal static class RouteRules
     private const int UsualHttpsPort = 443;
 
     /// <param name="httpsPort">Null if this node has none open.</param>
-    public static RouteChoice Choose(IngressTable table, IngressRequest request, int? httpsPort)
+    public static RouteChoice Choose(IngressTable table, IngressRequest request, int? httpsPort, PatternBudget budget)
     {
         try
         {
-            IngressRoute? route = table.Find(request.Host, request.Target.Path);
+            IngressRoute? route = table.Find(request.Host, request.Target.Path, budget);
             if (route is null) return Answer(new(404, $"no Ingress has a rule for {request.Host}{request.Target.RawPath}"));
-            if (IsAmbiguous(table, request, route))
+            if (IsAmbiguous(table, request, route, budget))
             {
                 return Answer(new(400, "the path is ambiguous; remove its encoded or repeated separators"));
             }
@@ -37,7 +38,7 @@ internal static class RouteRules
             if (RedirectOf(route, request, httpsPort) is { } redirect) return Answer(redirect);
             return route.Rewrite is { } rewrite ? Rewritten(route, request, rewrite) : new(route, request.Target.ToString(), null);
         }
-        catch (RegexMatchTimeoutException)
+        catch (Exception slow) when (slow is RegexMatchTimeoutException or BudgetSpentException)
         {
             return Answer(new(503, "the pattern of an Ingress for this host takes too long"));
         }
@@ -46,11 +47,11 @@ internal static class RouteRules
     private static RouteChoice Answer(OwnAnswer answer) => new(null, "", answer);
 
     /// <summary>True if the pod might read the path as one that is protected otherwise, or as one outside of the route.</summary>
-    private static bool IsAmbiguous(IngressTable table, IngressRequest request, IngressRoute route)
+    private static bool IsAmbiguous(IngressTable table, IngressRequest request, IngressRoute route, PatternBudget budget)
     {
         foreach (string reading in request.Target.OtherReadings)
         {
-            IngressRoute? other = table.Find(request.Host, reading);
+            IngressRoute? other = table.Find(request.Host, reading, budget);
             if (ReferenceEquals(other?.Options, route.Options)) continue;
             if (other is { Options.IsGuarded: true } || request.Target.HidesDots) return true;
         }

@@ -12,6 +12,7 @@ internal sealed class TargetFinder(
     private readonly ImmutableSortedDictionary<string, Service> _services =
         services.ToImmutableSortedDictionary(ServiceKeys.Of, service => service, StringComparer.Ordinal);
     private readonly ILookup<string, EndpointSlice> _slices = slices.ToLookup(ServiceKeys.Of, StringComparer.Ordinal);
+    private readonly Dictionary<(string Namespace, IngressServiceBackend? Service), IngressTarget> _found = [];
 
     public IngressTarget Find(string space, IngressBackend backend, IngressOptions options) => options.BackendProtocol is { } asked
         ? Find(space, backend) with { Protocol = ProtocolOf(asked.IsTls, asked.IsHttp2) }
@@ -33,7 +34,23 @@ internal sealed class TargetFinder(
         return Find(space, backend) with { Protocol = ProtocolOf(uri.Scheme == Uri.UriSchemeHttps, isHttp2: false) };
     }
 
+    /// <summary>Many paths share one backend. A Service that cannot be read spoils only the routes to it.</summary>
     private IngressTarget Find(string space, IngressBackend backend)
+    {
+        if (_found.TryGetValue((space, backend.Service), out IngressTarget? target)) return target;
+        try
+        {
+            target = Resolve(space, backend);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            string name = $"{space}/{backend.Service?.Name}";
+            target = new IngressTarget(name, BackendProtocol.Http, [], $"Hive cannot read the Service {name} ({failure.GetType().Name})");
+        }
+        return _found[(space, backend.Service)] = target;
+    }
+
+    private IngressTarget Resolve(string space, IngressBackend backend)
     {
         if (backend.Service is not { } wanted)
         {

@@ -4,6 +4,7 @@ using Hive.Drone.Tests.Support;
 using Hive.Images;
 using Hive.Images.Layers;
 using Hive.Images.Store;
+using Hive.Primitives;
 using Xunit;
 using static Hive.Drone.Tests.Images.TestLayers;
 
@@ -158,6 +159,28 @@ public sealed class LayerTests : IDisposable
         Assert.Equal((name, (uint)entry.Uid), (item.Name, item.User));
     }
 
+    [Theory]
+    [InlineData("a/.wh..wh..opq")]
+    [InlineData(".wh.a")]
+    public void Ten_times_the_files_and_marks_take_at_most_15_times_the_steps(string mark)
+    {
+        long few = Unpack(30, mark, new WorkBudget());
+        Assert.InRange(Unpack(300, mark, new WorkBudget()), few + 1, 15 * few);
+    }
+
+    [Fact]
+    public void Layer_whose_paths_exceed_the_budget_is_refused() => Assert.Contains("too long paths",
+        Assert.Throws<ImageException>(() => Unpack(30, ".wh.a", new WorkBudget(maxBytes: 50))).Message, StringComparison.Ordinal);
+
+    private long Unpack(int files, string mark, WorkBudget budget)
+    {
+        string root = Directory.CreateDirectory(Path.Combine(_store.Folder, $"root-{files}")).FullName;
+        IEnumerable<string> names = Enumerable.Range(0, files).Select(at => $"a/{at}").Concat(Enumerable.Repeat(mark, files / 10));
+        new LayerChanges(root, _ => { }, budget).Apply(new MemoryStream(Of([.. names.Select(name => File(name))])));
+        Assert.Equal(files, Directory.GetFiles(Path.Combine(root, "a")).Length);
+        return budget.Steps;
+    }
+
     private (string Root, string Outside) MakeNeighbours()
     {
         string outside = Directory.CreateDirectory(Path.Combine(_store.Folder, "outside")).FullName;
@@ -166,5 +189,5 @@ public sealed class LayerTests : IDisposable
     }
 
     private static void Apply(string root, params TarEntry[] entries) =>
-        new LayerChanges(root, _ => { }).Apply(new MemoryStream(Of(entries)));
+        new LayerChanges(root, _ => { }, new WorkBudget()).Apply(new MemoryStream(Of(entries)));
 }

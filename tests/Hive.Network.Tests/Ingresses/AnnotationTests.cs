@@ -171,7 +171,8 @@ public sealed class AnnotationTests
     private static string[] Choices(IngressTable table, params string[] targets) => [.. targets.Select(text =>
     {
         if (RequestTarget.TryRead(text) is not { } target) return "400";
-        RouteChoice choice = RouteRules.Choose(table, new IngressRequest("GET", false, Host, 80, target, IPAddress.Loopback), null);
+        RouteChoice choice = RouteRules.Choose(table, new IngressRequest("GET", false, Host, 80, target, IPAddress.Loopback), null,
+            new PatternBudget(TimeProvider.System));
         return choice.Route is { } route
             ? $"{route.Target.Service["default/".Length..^":80".Length]} {choice.Target}"
             : $"{choice.Answer!.Code} {choice.Answer.Location}".Trim();

@@ -77,7 +77,8 @@ internal sealed class ExternalAuthClient(PodClient pods, bool isLocal) : IDispos
     /// </summary>
     private static RouteChoice? OwnRoute(IngressTable table, IngressRequest request, string target) =>
         RequestTarget.TryRead(target) is { } parsed
-        && RouteRules.Choose(table, request with { Target = parsed, IsHttps = true }, null) is { Route.Options: var options } choice
+        && RouteRules.Choose(table, request with { Target = parsed, IsHttps = true }, null, new PatternBudget(TimeProvider.System))
+            is { Route.Options: var options } choice
         && options is { Passwords: null, External: null } && RouteGuard.AdmitsAddress(options, request)
             ? choice
             : null;

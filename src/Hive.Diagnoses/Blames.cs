@@ -1,0 +1,34 @@
+namespace Hive.Diagnoses;
+
+/// <summary>Searches the timeline for the changes behind troubles. Each namespace has its own share of the budget.</summary>
+internal sealed class Blames
+{
+    private readonly ClusterView _cluster;
+    private readonly ITimeline _timeline;
+    private readonly Dictionary<string, (long Steps, long Bytes)> _left;
+
+    public Blames(ClusterView cluster, ITimeline timeline, IEnumerable<Trouble> troubles)
+    {
+        (_cluster, _timeline) = (cluster, timeline);
+        string[] spaces = [.. troubles.Select(trouble => trouble.Subject.Namespace).Distinct()];
+        int shares = spaces.Length + 1;
+        long steps = Math.Min(DiagnosisLimits.StepsInTimeline, cluster.Budget.StepsLeft / shares);
+        _left = spaces.ToDictionary(space => space, _ => (steps, cluster.Budget.BytesLeft / shares), StringComparer.Ordinal);
+    }
+
+    /// <summary>Returns null if the search did not end. It takes at most half of what its namespace has left.</summary>
+    public Blame? Find(Trouble trouble)
+    {
+        WorkBudget budget = _cluster.Budget;
+        (long steps, long bytes) = _left[trouble.Subject.Namespace];
+        (long stepsBefore, long bytesBefore) = (budget.Steps, budget.Bytes);
+        Blame? found = _cluster.Attempt(steps / 2, bytes / 2, () =>
+        {
+            Blame blame = trouble.Finding.Blame(new Inquiry(_cluster, _timeline, trouble));
+            budget.Spend(1, blame.Evidence.Sum(line => (long)line.Length) + (blame.Since?.Text.Length ?? 0));
+            return blame;
+        }, out _);
+        _left[trouble.Subject.Namespace] = (steps - (budget.Steps - stepsBefore), bytes - (budget.Bytes - bytesBefore));
+        return found;
+    }
+}
