@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Backups;
 
@@ -74,7 +75,7 @@ internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
         DamageMarks is [var mark, ..] ? $"{ShellCommand.Cite($"restic dump {mark} {BackupPart.DamageFile}")} says why" : null;
 
     /// <summary>Reads the output of <c>restic snapshots --json</c>, and leaves out the snapshots of other programs.</summary>
-    public static BackupCatalog Read(string json) => new([.. (JsonNode.Parse(json) as JsonArray ?? []).OfType<JsonObject>()
+    public static BackupCatalog Read(string json) => new([.. (DeepJson.Parse(json) as JsonArray ?? []).OfType<JsonObject>()
         .Select(part => new BackupPart($"{part["short_id"]}",
             DateTimeOffset.Parse($"{part["time"]}", CultureInfo.InvariantCulture).UtcDateTime,
             [.. (part["tags"] as JsonArray ?? []).Select(tag => $"{tag}")])

@@ -7,6 +7,7 @@ using Hive.Api.Admission;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Backups;
 
@@ -28,7 +29,7 @@ internal static class BackupHooks
     {
         try
         {
-            if (JsonNode.Parse(text) is JsonArray { Count: > 0 } words) return [.. words.Select(word => $"{word}")];
+            if (DeepJson.Parse(text) is JsonArray { Count: > 0 } words) return [.. words.Select(word => $"{word}")];
         }
         catch (JsonException)
         {
@@ -76,7 +77,7 @@ internal static class BackupHooks
         string[] read = await Task.WhenAll(
             EndOfAsync(channels[Status], short.MaxValue, cancellation), EndOfAsync(channels[Errors], KeptCharacters, cancellation),
             EndOfAsync(channels[Output], 0, cancellation));
-        JsonNode? status = read[0].Length == 0 ? null : JsonNode.Parse(read[0]);
+        JsonNode? status = read[0].Length == 0 ? null : DeepJson.Parse(read[0]);
         if ($"{status?["status"]}" == "Success") return null;
         return $"{status?["message"] ?? "the connection ended before the command did"} {read[1].ReplaceLineEndings(" ")}".Trim();
     }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Hive.Primitives;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups;
@@ -50,7 +51,7 @@ internal sealed record BackupManifest(
     {
         try
         {
-            if (JsonNode.Parse(json)?["level"] is JsonValue stated && stated.TryGetValue(out int level) && level > NewestLevel)
+            if (DeepJson.Parse(json)?["level"] is JsonValue stated && stated.TryGetValue(out int level) && level > NewestLevel)
             {
                 throw new BackupException($"this backup has the format level {level}, which needs a later release of Hive");
             }
@@ -69,7 +70,7 @@ internal sealed record BackupManifest(
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true)]
+    RespectRequiredConstructorParameters = true, MaxDepth = DeepJson.Depth)]
 [JsonSerializable(typeof(BackupManifest))]
 [JsonSerializable(typeof(BackupStatus))]
 internal sealed partial class BackupJson : JsonSerializerContext;

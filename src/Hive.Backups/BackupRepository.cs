@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.Primitives;
 
 namespace Hive.Backups;
 
@@ -118,7 +119,7 @@ internal sealed class BackupRepository(Restic restic)
     private static (string Id, long Bytes) Summary(string output)
     {
         string? line = output.Split('\n').LastOrDefault(one => one.Contains("\"snapshot_id\"", StringComparison.Ordinal));
-        JsonNode summary = JsonNode.Parse(line ?? throw new BackupException("restic backup has not named its snapshot"))!;
+        JsonNode summary = DeepJson.Parse(line ?? throw new BackupException("restic backup has not named its snapshot"))!;
         // Later releases of restic print the whole id.
         return ($"{summary["snapshot_id"]}"[..8], (long)summary["total_bytes_processed"]!);
     }

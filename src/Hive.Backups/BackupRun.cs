@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 
 namespace Hive.Backups;
 
@@ -51,7 +51,7 @@ internal sealed class BackupRun(
         VolumeCopy[] fresh = [.. volumes.Copies.Select(copy => copy.After(before?.Find(copy.Namespace, copy.Claim), last?.Id ?? ""))
             .Select(copy => copy.HadDataIn is { } id && !catalog.Contains(id) ? copy with { HadDataIn = null } : copy)];
         var manifest = new BackupManifest(BackupManifest.NewestLevel, now,
-            JsonNode.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
+            DeepJson.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
             cluster.AuditPolicyFile is { } policy ? UserFile.Read(policy).Text : null, keys,
             [.. fresh, .. earlier], [.. Problems], volumes.Account.Entries);
         Id = await repository.WriteStateAsync(manifest,

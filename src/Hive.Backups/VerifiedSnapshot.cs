@@ -1,8 +1,8 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Etcd.Services.Maintenance;
 using Hive.Platform;
+using Hive.Primitives;
 using Hive.Store;
 
 namespace Hive.Backups;
@@ -59,7 +59,7 @@ internal static class VerifiedSnapshot
         {
             throw new BackupException($"the check of the new snapshot ended with {code}: {check.Errors}");
         }
-        if ((string?)JsonNode.Parse(told)?["digest"] != state.Digest.Value.ToString("x16", CultureInfo.InvariantCulture))
+        if ((string?)DeepJson.Parse(told)?["digest"] != state.Digest.Value.ToString("x16", CultureInfo.InvariantCulture))
         {
             throw new BackupException($"{file} gives another state than the one that was written; check the machine's disk and memory");
         }

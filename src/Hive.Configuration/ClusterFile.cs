@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Hive.Network.Ingresses;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Queen;
 
 namespace Hive.Configuration;
@@ -341,6 +342,7 @@ public sealed record ClusterFile
 }
 
 [JsonSourceGenerationOptions(
+    MaxDepth = DeepJson.Depth,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, ReadCommentHandling = JsonCommentHandling.Skip,
     AllowTrailingCommas = true, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, Converters = [typeof(WrittenSpan)])]
 [JsonSerializable(typeof(ClusterFile))]

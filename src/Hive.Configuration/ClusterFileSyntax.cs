@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Configuration;
 
@@ -14,7 +15,8 @@ namespace Hive.Configuration;
 /// </summary>
 internal sealed partial class ClusterFileSyntax
 {
-    private static readonly JsonReaderOptions Lenient = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+    private static readonly JsonReaderOptions Lenient =
+        new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = DeepJson.Depth };
 
     private readonly string _file;
     private readonly byte[] _text;

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
 
@@ -45,7 +46,7 @@ internal sealed class CurrentCluster(ClusterFile cluster, IQueen queen)
     private static string? ApiOf(QueenMember member, StoreSnapshot now)
     {
         if (now.Get(Encoding.UTF8.GetBytes(HiveKeys.Queen(member.Id))) is not { } announced) return null;
-        JsonNode? api = JsonNode.Parse(announced.Value.Span);
+        JsonNode? api = DeepJson.Parse(announced.Value.Span);
         return new IPEndPoint(IPAddress.Parse($"{api?["address"]}"), (int)api!["port"]!).ToString();
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Configuration;
 
@@ -8,6 +9,7 @@ internal static class ReadableJson
 {
     private static readonly JsonSerializerOptions Indented = new()
     {
+        MaxDepth = DeepJson.Depth,
         WriteIndented = true,
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };

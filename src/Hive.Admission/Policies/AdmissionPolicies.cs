@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Hive.Cel;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Admission;
 
@@ -62,7 +63,7 @@ public sealed class AdmissionPolicies : IAdmissionRule
         AdmissionCall call, ValidatingAdmissionPolicy policy, ValidatingAdmissionPolicyBinding binding, Denial denial)
     {
         const string Key = "validation.policy.admission.k8s.io/validation_failure";
-        JsonArray all = call.Annotations.TryGetValue(Key, out string? before) ? (JsonArray)JsonNode.Parse(before)! : [];
+        JsonArray all = call.Annotations.TryGetValue(Key, out string? before) ? (JsonArray)DeepJson.Parse(before)! : [];
         all.Add((JsonNode)new JsonObject
         {
             ["message"] = denial.Message,

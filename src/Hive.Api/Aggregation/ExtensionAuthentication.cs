@@ -6,6 +6,7 @@ using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 using Hive.Store;
 
 namespace Hive.Api.Aggregation;
@@ -62,7 +63,7 @@ public sealed class ExtensionAuthentication(ObjectStorage storage, ObjectWriter 
     {
         try
         {
-            return list is null ? [] : (JsonNode.Parse(list) as JsonArray ?? []).Select(name => $"{name}");
+            return list is null ? [] : (DeepJson.Parse(list) as JsonArray ?? []).Select(name => $"{name}");
         }
         catch (JsonException)
         {

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using System.Text.Json.Nodes;
 using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Api.Verbs;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Queen;
 
 namespace Hive.Api.Aggregation;
@@ -96,7 +96,7 @@ public sealed class ExtensionMonitor(
         string address;
         try
         {
-            address = (string?)JsonNode.Parse(answer.Body)?["paths"]?[path[1..]]?["serverRelativeURL"] ?? "";
+            address = (string?)DeepJson.Parse(answer.Body)?["paths"]?[path[1..]]?["serverRelativeURL"] ?? "";
         }
         catch (Exception malformed) when (malformed is System.Text.Json.JsonException or InvalidOperationException)
         {

@@ -5,6 +5,7 @@ using Hive.Api.Authentication;
 using Hive.Api.Authorization;
 using Hive.Api.Http;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Api.Auditing;
 
@@ -72,7 +73,7 @@ internal static class AuditRecord
         if (request.Body.Length == 0 || JsonTexts.Problem(request.Body.Span) is not null) return null;
         try
         {
-            return JsonNode.Parse(request.Body.Span);
+            return DeepJson.Parse(request.Body.Span);
         }
         catch (JsonException)
         {
@@ -83,7 +84,7 @@ internal static class AuditRecord
 
     private static JsonNode Shown(TypedDocument document, AuditDecision decision)
     {
-        JsonNode shown = JsonNode.Parse(HiveJson.Write(document))!;
+        JsonNode shown = DeepJson.Parse(HiveJson.Write(document))!;
         if (!decision.OmitManagedFields) return shown;
         foreach (JsonNode? each in (shown["items"] as JsonArray ?? []).Append(shown))
         {

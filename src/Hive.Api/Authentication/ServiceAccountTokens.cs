@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Api.Authentication;
 
@@ -104,7 +105,7 @@ public sealed class ServiceAccountTokens(ECDsa key, string issuer, ImmutableArra
             if (!key.VerifyData(Encoding.ASCII.GetBytes($"{parts[0]}.{parts[1]}"), signature, HashAlgorithmName.SHA256)) return null;
         }
         // The signature is valid, so this cluster has written the rest.
-        using JsonDocument body = JsonDocument.Parse(Base64Url.DecodeFromChars(parts[1]));
+        using JsonDocument body = DeepJson.Document(Base64Url.DecodeFromChars(parts[1]));
         JsonElement root = body.RootElement;
         TokenClaims claims = Read(root);
         bool inTime = claims.Expires > now && claims.IssuedAt <= now + TimeSpan.FromMinutes(5);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Hive.Platform;
+using Hive.Primitives;
 using Hive.Timeline;
 
 namespace Hive.Api.History;
@@ -25,7 +26,7 @@ internal sealed record TimelineState(
         if (!File.Exists(path)) return null;
         try
         {
-            using var document = JsonDocument.Parse(SystemFile.ReadBytes(path));
+            using var document = DeepJson.Document(SystemFile.ReadBytes(path));
             if (document.RootElement.GetProperty("format").GetInt32() > RecordCodec.Version) throw new UnknownFormatException(path);
             return document.Deserialize(TimelineJson.Default.TimelineState);
         }

@@ -8,6 +8,7 @@ using Hive.Api.Queens;
 using Hive.Api.Tasks;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Primitives;
 
 namespace Hive.Api.Http;
 
@@ -43,6 +44,7 @@ public static class EndpointJson
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
+        MaxDepth = DeepJson.Depth,
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         NumberHandling = JsonNumberHandling.Strict,

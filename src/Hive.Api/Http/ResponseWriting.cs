@@ -111,13 +111,13 @@ public static class ResponseWriting
 
     private static byte[] Pretty(ReadOnlyMemory<byte> json)
     {
-        using JsonDocument document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 256 });
+        using JsonDocument document = DeepJson.Document(json);
         var output = new ArrayBufferWriter<byte>(json.Length * 2);
         var options = new JsonWriterOptions
         {
             Indented = true,
             Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-            MaxDepth = 256,
+            MaxDepth = DeepJson.Depth,
         };
         using (var writer = new Utf8JsonWriter(output, options)) document.RootElement.WriteTo(writer);
         output.Write("\n"u8);

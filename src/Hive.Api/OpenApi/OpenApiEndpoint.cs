@@ -4,6 +4,7 @@ using Hive.Api.Health;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Api.OpenApi;
 
@@ -61,7 +62,7 @@ public sealed class OpenApiEndpoint(ServedResources served, ExtensionServers ext
             .. extensions.All.Select(server => (server, extensions.StateOf(server)?.OpenApiHash ?? ""))
                 .Where(other => other.Item2.Length > 0)];
         if (others.Length == 0) return own;
-        JsonNode index = JsonNode.Parse(own)!;
+        JsonNode index = DeepJson.Parse(own)!;
         foreach ((APIService server, string hash) in others)
         {
             string path = $"apis/{server.Spec.Group}/{server.Spec.Version}";

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 using Hive.Queen;
 
 namespace Hive.Api.Queens;
@@ -70,7 +71,7 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
         {
             using HttpResponseMessage answer = await client.PostAsync(target, body, timeout.Token);
             if (!answer.IsSuccessStatusCode) return Silent(member, $"its etcd port answers {(int)answer.StatusCode}");
-            JsonNode? status = JsonNode.Parse(await answer.Content.ReadAsByteArrayAsync(timeout.Token));
+            JsonNode? status = DeepJson.Parse(await answer.Content.ReadAsByteArrayAsync(timeout.Token));
             return Answered(member, Number(status?["leader"]), (long)Number(status?["raftAppliedIndex"] ?? status?["raft_applied_index"]),
                 [.. (status?["errors"] as JsonArray ?? []).Select(error => $"{error}")]);
         }

@@ -5,6 +5,7 @@ using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Store;
 
 namespace Hive.Api.Settings;
@@ -30,7 +31,7 @@ public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits, IPAddr
         }
         await request.AnswerLineAsync(200, new JsonObject
         {
-            ["chosen"] = JsonNode.Parse(settings.ToJson()),
+            ["chosen"] = DeepJson.Parse(settings.ToJson()),
             ["problems"] = new JsonArray([.. settings.Problems.Select(problem => (JsonNode)problem)]),
         });
         return true;
@@ -77,7 +78,7 @@ public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits, IPAddr
         var changes = new List<(Setting, string?)>();
         try
         {
-            using var document = JsonDocument.Parse(body);
+            using var document = DeepJson.Document(body);
             foreach (JsonProperty change in document.RootElement.EnumerateObject())
             {
                 if (SettingTable.Find(change.Name) is not { } setting) return StatusErrors.BadRequest(SettingTable.Unknown(change.Name));

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
 
@@ -142,7 +143,7 @@ public sealed class PodsByNode(IQueen queen)
     {
         try
         {
-            var reader = new Utf8JsonReader(pod);
+            var reader = DeepJson.Reader(pod);
             if (!Enter(ref reader, "spec"u8) || !Find(ref reader, "nodeName"u8)) return "";
             return reader.TokenType == JsonTokenType.String ? reader.GetString() ?? "" : "";
         }

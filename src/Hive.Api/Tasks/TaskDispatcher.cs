@@ -7,6 +7,7 @@ using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
 using Microsoft.Extensions.Logging;
@@ -224,7 +225,7 @@ public sealed class TaskDispatcher(
     {
         try
         {
-            return (string?)(JsonNode.Parse(answer) as JsonObject)?["reason"] ?? answer;
+            return (string?)(DeepJson.Parse(answer) as JsonObject)?["reason"] ?? answer;
         }
         catch (Exception unknown) when (unknown is JsonException or InvalidOperationException or FormatException)
         {

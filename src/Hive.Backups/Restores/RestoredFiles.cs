@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 using Hive.Transfer;
 
 namespace Hive.Backups.Restores;
@@ -15,7 +16,7 @@ internal static class RestoredFiles
     public static void WriteClusterFile(string file, ClusterFile machine, BackupManifest manifest, IReporter reporter)
     {
         JsonObject content = manifest.Cluster.DeepClone().AsObject();
-        JsonNode own = JsonNode.Parse(machine.ToJson())!;
+        JsonNode own = DeepJson.Parse(machine.ToJson())!;
         foreach (string key in new[] { "data", "queens", "drones" }) content[key] = own[key]!.DeepClone();
         foreach (string key in new[] { "apiAddress", "loadBalancerRange" })
         {

@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Hive.Primitives;
 
 namespace Hive.Client.Connections;
 
@@ -364,7 +365,7 @@ public sealed partial class QueenPool : IDisposable
         string status = $"{(int)refusal.StatusCode} {refusal.ReasonPhrase}";
         try
         {
-            var body = JsonNode.Parse(await refusal.Content.ReadAsStringAsync(cancellation)) as JsonObject;
+            var body = DeepJson.Parse(await refusal.Content.ReadAsStringAsync(cancellation)) as JsonObject;
             return body?["message"] is { } message ? $"{status}: {message}" : status;
         }
         catch (Exception unread) when (unread is HttpRequestException or JsonException)

@@ -7,6 +7,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Hive.Client.Connections;
 using Hive.Etcd.Messages;
+using Hive.Primitives;
 
 namespace Hive.Client.Etcd;
 
@@ -179,7 +180,7 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
         if (response is not { IsSuccessStatusCode: true }) return null;
         try
         {
-            var told = JsonNode.Parse(await response.Content.ReadAsStringAsync(cancellation)) as JsonObject;
+            var told = DeepJson.Parse(await response.Content.ReadAsStringAsync(cancellation)) as JsonObject;
             return HiveRelease.Of(told?["hive"]?.ToString(), told?["hiveCommit"]?.ToString());
         }
         catch (Exception broken) when (broken is HttpRequestException or System.Text.Json.JsonException)
@@ -463,7 +464,7 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
     {
         try
         {
-            return JsonNode.Parse(text) as JsonObject;
+            return DeepJson.Parse(text) as JsonObject;
         }
         catch (JsonException)
         {

@@ -8,6 +8,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Hive.Client.Connections;
+using Hive.Primitives;
 
 namespace Hive.Client.Kubernetes;
 
@@ -228,7 +229,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     {
         try
         {
-            return JsonNode.Parse(text) as JsonObject;
+            return DeepJson.Parse(text) as JsonObject;
         }
         catch (JsonException)
         {

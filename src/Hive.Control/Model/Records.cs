@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Primitives;
 
 namespace Hive.Control;
 
@@ -9,7 +10,7 @@ internal static class SessionRecords
 {
     internal static SessionRecord? Read(ReadOnlyMemory<byte> json)
     {
-        using var document = JsonDocument.Parse(json);
+        using var document = DeepJson.Document(json);
         var root = document.RootElement;
         return root.ValueKind == JsonValueKind.Object
             ? new SessionRecord(root.Text("nodeUid"), root.Text("bootId"), root.Text("lease"))
@@ -26,7 +27,7 @@ public sealed record QueenRecord(string Address, int Port)
 {
     internal static QueenRecord? Read(ReadOnlyMemory<byte> json)
     {
-        using var document = JsonDocument.Parse(json);
+        using var document = DeepJson.Document(json);
         var root = document.RootElement;
         if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty("port", out var port) || !port.TryGetInt32(out int number))
         {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Control;
 
@@ -34,7 +35,7 @@ internal sealed class UnreadEvent(byte[] json, ObjectMeta metadata)
 
     private static ObjectMeta? ReadMetadata(in ObjectKey key, ReadOnlySpan<byte> json)
     {
-        var reader = new Utf8JsonReader(json);
+        var reader = DeepJson.Reader(json);
         if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject) return null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName && !reader.ValueTextEquals("metadata"u8)) reader.Skip();
         if (reader.TokenType != JsonTokenType.PropertyName || !reader.Read() || reader.TokenType != JsonTokenType.StartObject) return null;

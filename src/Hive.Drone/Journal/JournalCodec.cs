@@ -6,6 +6,7 @@ using System.Text.Json.Serialization;
 using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Drone.Journal;
 
@@ -138,7 +139,7 @@ internal sealed record JournalLine
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
-    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault, MaxDepth = DeepJson.Depth)]
 [JsonSerializable(typeof(JournalLine))]
 [JsonSerializable(typeof(JsonElement))]
 internal sealed partial class JournalJson : JsonSerializerContext;

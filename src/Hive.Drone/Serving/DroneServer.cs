@@ -10,6 +10,7 @@ using Hive.Drone.Shell;
 using Hive.Drone.Usage;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -27,6 +28,7 @@ internal sealed class DroneServer : IAsyncDisposable
     /// <summary>Does not escape quotation marks, because the text is meant for users.</summary>
     private static readonly JsonSerializerOptions PlainText = new()
     {
+        MaxDepth = DeepJson.Depth,
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
     private readonly WebApplication _app;

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Hive.Configuration;
 using Hive.Journal;
 using Hive.Platform;
+using Hive.Primitives;
 using Hive.Queen;
 
 namespace Hive.Hosting.AsEtcd;
@@ -46,7 +47,7 @@ internal sealed record MemberIdentity(int Level, string Cluster, string Member, 
         }
         try
         {
-            using JsonDocument text = JsonDocument.Parse(SystemFile.ReadBytes(file));
+            using JsonDocument text = DeepJson.Document(SystemFile.ReadBytes(file));
             UnknownFormatException.ThrowIfAbove(text.RootElement.GetProperty("level").GetInt32(), file);
             MemberIdentity read = text.Deserialize(MemberIdentityJson.Default.MemberIdentity)!;
             string[] ids = [read.Cluster, read.Member, .. read.Founders.Select(founder => founder?.Id ?? "")];

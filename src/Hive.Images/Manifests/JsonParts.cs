@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Hive.Primitives;
 
 namespace Hive.Images.Manifests;
 
@@ -10,7 +11,7 @@ internal static class JsonParts
     {
         try
         {
-            using var document = JsonDocument.Parse(json);
+            using var document = DeepJson.Document(json);
             return read(document.RootElement);
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException or FormatException)

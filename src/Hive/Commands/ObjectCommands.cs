@@ -5,6 +5,7 @@ using Hive.Client.Kubernetes;
 using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Primitives;
 
 namespace Hive.Commands;
 
@@ -109,7 +110,7 @@ internal static class ObjectCommands
             JsonObject? status = null;
             try
             {
-                status = JsonNode.Parse(text) as JsonObject;
+                status = DeepJson.Parse(text) as JsonObject;
             }
             catch (System.Text.Json.JsonException)
             {

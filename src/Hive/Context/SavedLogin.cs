@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Platform;
+using Hive.Primitives;
 
 namespace Hive.Context;
 
@@ -15,7 +16,7 @@ internal sealed record SavedLogin(string Token, string? RefreshToken)
 
     /// <summary>When the token ends. The queen has checked the token, so this only reads it.</summary>
     public DateTimeOffset End => DateTimeOffset.UnixEpoch.AddSeconds(
-        (double)JsonNode.Parse(Base64Url.DecodeFromChars(Token.Split('.')[1]))!["exp"]!);
+        (double)DeepJson.Parse(Base64Url.DecodeFromChars(Token.Split('.')[1]))!["exp"]!);
 
     /// <summary>Its name comes from the cluster's authority, so that one login serves all queens.</summary>
     public static string FolderOf(ClientProfile cluster)
@@ -31,7 +32,7 @@ internal sealed record SavedLogin(string Token, string? RefreshToken)
         try
         {
             var login = new SavedLogin((string?)fields?["token"] ?? "", (string?)fields?["refreshToken"]);
-            return login.Token.Count('.') == 2 && JsonNode.Parse(Base64Url.DecodeFromChars(login.Token.Split('.')[1]))?["exp"] is not null
+            return login.Token.Count('.') == 2 && DeepJson.Parse(Base64Url.DecodeFromChars(login.Token.Split('.')[1]))?["exp"] is not null
                 && login.End > DateTimeOffset.UnixEpoch ? login : null;
         }
         catch (Exception malformed) when (malformed is JsonException or FormatException or InvalidOperationException or ArgumentException)
@@ -45,7 +46,7 @@ internal sealed record SavedLogin(string Token, string? RefreshToken)
     {
         try
         {
-            return Of(JsonNode.Parse(SystemFile.ReadBytes(Path.Combine(folder, FileName))));
+            return Of(DeepJson.Parse(SystemFile.ReadBytes(Path.Combine(folder, FileName))));
         }
         catch (Exception unusable) when (unusable is FileNotFoundException or DirectoryNotFoundException or JsonException)
         {

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Commands.Health;
+using Hive.Primitives;
 
 namespace Hive.Doctor;
 
@@ -39,7 +40,7 @@ internal sealed class NetworkCheck : ICheck
     internal static List<Finding> JudgeFirewall(string listing)
     {
         JsonNode[] chains =
-            [.. (JsonNode.Parse(listing)?["nftables"] as JsonArray ?? []).Select(item => item?["chain"]).OfType<JsonNode>()];
+            [.. (DeepJson.Parse(listing)?["nftables"] as JsonArray ?? []).Select(item => item?["chain"]).OfType<JsonNode>()];
         List<Finding> findings =
         [
             .. from chain in chains

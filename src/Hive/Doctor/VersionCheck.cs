@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Commands.Health;
+using Hive.Primitives;
 
 namespace Hive.Doctor;
 
@@ -21,7 +22,7 @@ internal sealed class VersionCheck : ICheck
         }
         var queens = await QueenCalls.AskAllAsync(patient.Profile, "/version", async answer =>
         {
-            JsonNode? told = JsonNode.Parse(await answer.Content.ReadAsStringAsync(cancellation));
+            JsonNode? told = DeepJson.Parse(await answer.Content.ReadAsStringAsync(cancellation));
             return HiveRelease.FromKubernetes((string?)told?["gitVersion"], (string?)told?["gitCommit"]);
         }, cancellation);
         if (queens.All(queen => queen.Answer is null)) return Judge(HiveRelease.Current, queens, []);

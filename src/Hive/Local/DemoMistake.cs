@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Primitives;
 using Hive.Terminal;
 
 namespace Hive.Local;
@@ -17,7 +18,7 @@ internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, A
         ApiAnswer web = await client.GetAsync(DemoCommand.Deployment, cancellation);
         if (!web.Ok) return $"the Deployment cannot be read: {web.Message}";
         string name = $"{web.Body?["spec"]?["template"]?["spec"]?["containers"]?[0]?["name"]}";
-        var patch = (JsonObject)JsonNode.Parse($$"""
+        var patch = (JsonObject)DeepJson.Parse($$"""
             {"spec": {"template": {"spec": {"containers": [
               {"name": "{{name}}", "envFrom": [{"secretRef": {"name": "{{Missing}}"} }] }]} } } }
             """)!;

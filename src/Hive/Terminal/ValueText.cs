@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Terminal;
 
@@ -43,7 +44,7 @@ internal static class ValueText
         if (bytes.Length == 0 || bytes[0] is not ((byte)'{' or (byte)'[')) return null;
         try
         {
-            return JsonNode.Parse(bytes);
+            return DeepJson.Parse(bytes);
         }
         catch (JsonException)
         {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Store;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
@@ -29,7 +30,7 @@ public sealed class IdTokens(TimeProvider time) : IDisposable
             if (!(await provider.NewestAsync(cancellation)).TryGet(out known, out error)) return error;
             if (!await IsSignedAsync(parsed, known)) return OidcRules.Refusal("no key of the provider has signed the token");
         }
-        using JsonDocument claims = JsonDocument.Parse(Base64Url.DecodeFromChars(parsed.EncodedPayload));
+        using JsonDocument claims = DeepJson.Document(Base64Url.DecodeFromChars(parsed.EncodedPayload));
         if (!rules.UserOf(claims.RootElement, time.GetUtcNow()).TryGet(out Caller? user, out error)) return error;
         StatusError? Revocation(StoreSnapshot state) =>
             RulesAt(state) == rules ? null : OidcRules.Refusal("the login settings have changed");

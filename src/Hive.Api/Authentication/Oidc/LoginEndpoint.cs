@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Primitives;
 using Hive.Store;
 
 namespace Hive.Api.Authentication.Oidc;
@@ -93,7 +94,7 @@ public sealed class LoginEndpoint(IdTokens tokens, ObjectStorage storage, ApiLim
     {
         try
         {
-            if (JsonNode.Parse(body) is not JsonObject asked) return null;
+            if (DeepJson.Parse(body) is not JsonObject asked) return null;
             string? Text(string name) => OidcProvider.TextOf(asked, name) is { Length: > 0 } text ? text : null;
             if (Text("refreshToken") is { } refresh) return new() { ["grant_type"] = "refresh_token", ["refresh_token"] = refresh };
             return (Text("code"), Text("verifier"), Text("redirect")) is ({ } code, { } proof, { } redirect)

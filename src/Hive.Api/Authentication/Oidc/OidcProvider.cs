@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Hive.Api.Authentication.Oidc;
@@ -168,7 +169,7 @@ internal sealed class OidcProvider : IDisposable
     {
         try
         {
-            return JsonNode.Parse(json, documentOptions: new JsonDocumentOptions { AllowDuplicateProperties = false }) as JsonObject;
+            return JsonNode.Parse(json, null, new() { AllowDuplicateProperties = false, MaxDepth = DeepJson.Depth }) as JsonObject;
         }
         catch (JsonException)
         {

@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
+using Hive.Primitives;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -133,7 +134,7 @@ internal sealed class BlobStore(ContainerdConnection containerd, string? hold)
             if (text.Length + part.Length > LargestManifest) throw new InvalidDataException($"the manifest {digest} is too large");
             text.Write(part.Span);
         }
-        return JsonNode.Parse(text.ToArray());
+        return DeepJson.Parse(text.ToArray());
     }
 
     private static Blob Of(JsonNode blob) => new((string?)blob["mediaType"] ?? "", (string?)blob["digest"] ?? "", (long?)blob["size"] ?? 0);

@@ -1,5 +1,5 @@
-using System.Text.Json.Nodes;
 using Hive.Drone.Features;
+using Hive.Primitives;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -41,5 +41,5 @@ internal static class ContainerdFeatures
     }
 
     private static bool IsSet(Cri.StatusResponse status, string setting) =>
-        status.Info.TryGetValue("config", out string? config) && (bool?)JsonNode.Parse(config)?[setting] == true;
+        status.Info.TryGetValue("config", out string? config) && (bool?)DeepJson.Parse(config)?[setting] == true;
 }

@@ -9,6 +9,7 @@ using Grpc.Core;
 using Hive.Drone.Features;
 using Hive.Drone.Pods;
 using Hive.Platform;
+using Hive.Primitives;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -95,7 +96,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
                         + "take \"cri\" out of disabled_plugins in /etc/containerd/config.toml and restart it"
                     : $"containerd at {socketPath} refuses: {version.Message}{status.Message}";
             }
-            JsonNode? settings = state.Info.TryGetValue("config", out string? config) ? JsonNode.Parse(config) : null;
+            JsonNode? settings = state.Info.TryGetValue("config", out string? config) ? DeepJson.Parse(config) : null;
             return await answered(known.RuntimeVersion, settings);
         }
         catch (RuntimeUnavailableException silent)
@@ -121,7 +122,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
                 await containerd.AskAsync(containerd.Pods.StatusAsync, new Cri.StatusRequest { Verbose = true }, cancellation, FirstAnswer);
             // The greeting explains a refusal.
             if (status.Value is not { } state) return null;
-            JsonNode? settings = state.Info.TryGetValue("config", out string? config) ? JsonNode.Parse(config) : null;
+            JsonNode? settings = state.Info.TryGetValue("config", out string? config) ? DeepJson.Parse(config) : null;
             return PodLinkage.FindForeignNetwork(settings) is { } file
                 ? $"{file} belongs to another system's pod network. To replace it, set \"runtime\": \"containerd\" for this drone"
                 : null;
@@ -410,7 +411,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
     private static int? ProcessIn(IDictionary<string, string>? info)
     {
         if (info is null || !info.TryGetValue("info", out string? text)) return null;
-        using var details = JsonDocument.Parse(text);
+        using var details = DeepJson.Document(text);
         return details.RootElement.TryGetProperty("pid", out JsonElement pid) && pid.TryGetInt32(out int process) && process > 0
             ? process
             : null;

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Drone.Spdy;
+using Hive.Primitives;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -97,7 +98,7 @@ internal sealed class ContainerdSession : IContainerSession
     {
         try
         {
-            JsonNode? status = JsonNode.Parse(text);
+            JsonNode? status = DeepJson.Parse(text);
             if ((string?)status?["status"] == "Success") _exitCode = 0;
             else if ((string?)status?["reason"] == "NonZeroExitCode"
                 && int.TryParse((string?)status["details"]?["causes"]?[0]?["message"], NumberStyles.None, CultureInfo.InvariantCulture,

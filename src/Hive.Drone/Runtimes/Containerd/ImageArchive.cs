@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using DotNext.IO;
+using Hive.Primitives;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -54,7 +55,7 @@ internal static class ImageArchive
         if (manifest is null) throw new InvalidDataException("this is no archive of images: it has no manifest.json");
         try
         {
-            return [.. JsonNode.Parse(manifest)!.AsArray().Select(image => new ArchivedImage(
+            return [.. DeepJson.Parse(manifest)!.AsArray().Select(image => new ArchivedImage(
                 [.. (image!["RepoTags"] as JsonArray ?? []).Select(t => (string)t!)], Find((string)image["Config"]!) with
                 {
                     MediaType = ConfigType,

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Hive.Drone.Runtimes;
 using Hive.Objects;
+using Hive.Primitives;
 using ApiStatus = Hive.Objects.Status;
 
 namespace Hive.Drone.Serving.Streams;
@@ -123,7 +124,7 @@ internal static class CommandCarrier
         (columns, rows) = (0, 0);
         try
         {
-            var reader = new Utf8JsonReader(json);
+            var reader = DeepJson.Reader(json);
             JsonElement size = JsonElement.ParseValue(ref reader);
             return size.ValueKind == JsonValueKind.Object && size.TryGetProperty("Width", out JsonElement width)
                 && width.TryGetUInt16(out ushort w)

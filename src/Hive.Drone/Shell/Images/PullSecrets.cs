@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Drone.Runtimes;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Drone.Shell;
 
@@ -25,7 +26,7 @@ internal sealed class PullSecrets
         try
         {
             string? problem = null;
-            JsonNode? root = JsonNode.Parse(UserText.SecretBytes(bytes.Span));
+            JsonNode? root = DeepJson.Parse(UserText.SecretBytes(bytes.Span));
             foreach ((string server, JsonNode? entry) in (isWrapped ? root?["auths"] : root)?.AsObject() ?? [])
             {
                 try

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
@@ -9,6 +8,7 @@ using Hive.Drone.Desired;
 using Hive.Drone.Pods;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Primitives;
 
 namespace Hive.Drone.Shell;
 
@@ -141,7 +141,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         ReportedPod[] pods =
         [
             .. batch.Pods.Select(pod => new ReportedPod(
-                pod.Namespace, pod.Name, pod.Uid.Value, JsonElement.Parse(HiveJson.Write(pod.Status)), pod.Removed)),
+                pod.Namespace, pod.Name, pod.Uid.Value, DeepJson.Element(HiveJson.Write(pod.Status)), pod.Removed)),
         ];
         var request = new StatusRequest(batch.Session.ToString(), pods);
         ApiAnswer answer = await PostAsync($"/hive/v1/drones/{node}/status", request, cancellation);

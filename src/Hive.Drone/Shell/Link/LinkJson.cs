@@ -4,11 +4,12 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Hive.Client.Kubernetes;
 using Hive.Objects.Contracts;
+using Hive.Primitives;
 
 namespace Hive.Drone.Shell;
 
 /// <summary>Writes and reads the messages of Hive's own endpoints.</summary>
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, MaxDepth = DeepJson.Depth)]
 [JsonSerializable(typeof(SessionRequest))]
 [JsonSerializable(typeof(SessionAnswer))]
 [JsonSerializable(typeof(RenewRequest))]

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text.Json;
 using Hive.Drone.Pods;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Drone.Shell;
 
@@ -48,7 +49,7 @@ internal sealed class TokenKeeper(IQueenLink link, TimeProvider clock)
     private static bool IsFromOtherTime(string token, DateTimeOffset now)
     {
         if (token.Split('.') is not [_, var claims, _] || !Base64Url.IsValid(claims)) return false;
-        using var document = JsonDocument.Parse(Base64Url.DecodeFromChars(claims));
+        using var document = DeepJson.Document(Base64Url.DecodeFromChars(claims));
         return document.RootElement.TryGetProperty("iat", out JsonElement issued)
             && Math.Abs(issued.GetInt64() - now.ToUnixTimeSeconds()) > UsualSkew.TotalSeconds;
     }

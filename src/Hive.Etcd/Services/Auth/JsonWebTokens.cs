@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 
 namespace Hive.Etcd.Services.Auth;
 
@@ -35,7 +35,7 @@ internal static class JsonWebTokens
         if (!CryptographicOperations.FixedTimeEquals(signature, expected)) return null;
 
         // The signature is valid, so <see cref="Make"/> wrote this text.
-        using var claims = JsonDocument.Parse(Base64Url.DecodeFromChars(token.AsSpan(middle + 1, cut - middle - 1)));
+        using var claims = DeepJson.Document(Base64Url.DecodeFromChars(token.AsSpan(middle + 1, cut - middle - 1)));
         var root = claims.RootElement;
         expires = DateTimeOffset.FromUnixTimeSeconds(root.GetProperty("exp").GetInt64());
         if (expires <= now) return null;

@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Primitives;
 
 namespace Hive.Commands.Logins;
 
@@ -50,7 +51,7 @@ internal static class LoginCommand
     {
         try
         {
-            JsonNode? cluster = JsonNode.Parse(execInfo)?["spec"]?["cluster"];
+            JsonNode? cluster = DeepJson.Parse(execInfo)?["spec"]?["cluster"];
             string? authority = (string?)cluster?["certificate-authority-data"];
             return new ClientProfile
             {

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Configuration;
+using Hive.Primitives;
 using Hive.Transfer.Copying;
 
 namespace Hive.Commands.Moving;
@@ -74,7 +75,7 @@ internal static class CredentialPlugin
     {
         try
         {
-            return (JsonNode.Parse(printed) as JsonObject)?["status"] as JsonObject ?? [];
+            return (DeepJson.Parse(printed) as JsonObject)?["status"] as JsonObject ?? [];
         }
         catch (JsonException)
         {

@@ -12,6 +12,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 
 namespace Hive.Commands.Moving;
 
@@ -146,7 +147,7 @@ internal sealed class OldCluster : IDisposable
     {
         try
         {
-            return JsonNode.Parse(body, null, new JsonDocumentOptions { MaxDepth = ObjectLimits.StoredDepth }) as JsonObject;
+            return DeepJson.Parse(body) as JsonObject;
         }
         catch (JsonException)
         {

@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Client.Streams;
 using Hive.Context;
+using Hive.Primitives;
 
 namespace Hive.Commands.Streams;
 
@@ -96,7 +97,7 @@ internal static class ExecCommand
 
     private static int ExitCode(string text)
     {
-        JsonNode? status = text.Length == 0 ? null : JsonNode.Parse(text);
+        JsonNode? status = text.Length == 0 ? null : DeepJson.Parse(text);
         if ((string?)status?["status"] == "Success") return 0;
         string? code = (string?)(status?["details"]?["causes"] as JsonArray)?.FirstOrDefault(
             cause => (string?)cause?["reason"] == "ExitCode")?["message"];

@@ -1,10 +1,10 @@
 using System.Net;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Drone.Shell;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 
 namespace Hive.Local.Joining;
 
@@ -47,7 +47,7 @@ internal static class DroneJoin
         {
             throw new UsageException(refused.Message);
         }
-        var cluster = JsonNode.Parse(grant.ClusterFile) as JsonObject
+        var cluster = DeepJson.Parse(grant.ClusterFile) as JsonObject
             ?? throw new UsageException("the queens are too old for `hive join`; upgrade them first");
         PrivateFiles.CreateFolder(place.Folder);
         var certificates = new CertificateFolder(Path.Combine(place.Folder, "pki"));

@@ -5,6 +5,7 @@ using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 
 namespace Hive.Local.Joining;
 
@@ -37,7 +38,7 @@ internal static class DroneRejoin
             JoinTarget target = await find();
             JsonObject current = await DroneJoin.FetchCertificateAsync(target, place with { Name = self.Name }, cancellation);
             if (hasMoved) self = self with { Listen = listen ?? new IPEndPoint(target.Own, address.Port).ToString() };
-            JsonObject own = JsonNode.Parse((cluster with { Drones = [self] }).ToJson())!.AsObject();
+            JsonObject own = DeepJson.Parse((cluster with { Drones = [self] }).ToJson())!.AsObject();
             own["queens"] = current["queens"]?.DeepClone();
             DroneJoin.Write(place, own);
             await Console.Error.WriteLineAsync($"{self.Name} has a new certificate. Its volumes stay.");

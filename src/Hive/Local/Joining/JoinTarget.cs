@@ -3,10 +3,10 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Primitives;
 
 namespace Hive.Local.Joining;
 
@@ -84,6 +84,6 @@ internal sealed record JoinTarget(Uri[] Queens, X509Certificate2 Authority, IPAd
         };
         using var http = new HttpClient(handler) { Timeout = ConnectPatience * 2 };
         string answer = await http.GetStringAsync(new Uri($"http://{queen.Authority}/hive/v1/authority"), cancellation);
-        return (X509Certificate2.CreateFromPem((string?)JsonNode.Parse(answer)?["ca"] ?? ""), own);
+        return (X509Certificate2.CreateFromPem((string?)DeepJson.Parse(answer)?["ca"] ?? ""), own);
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Images.Layers;
 using Hive.Images.Manifests;
 using Hive.Platform;
+using Hive.Primitives;
 using static Hive.Drone.Runtimes.Process.Oci.OciJson;
 
 namespace Hive.Drone.Runtimes.Process.Oci;
@@ -142,7 +143,7 @@ internal static class OciConfiguration
     {
         try
         {
-            return JsonNode.Parse(json) is JsonObject profile && profile["defaultAction"] is not null
+            return DeepJson.Parse(json) is JsonObject profile && profile["defaultAction"] is not null
                 ? profile
                 : throw new ContainerRefusedException("the seccomp profile has no defaultAction");
         }

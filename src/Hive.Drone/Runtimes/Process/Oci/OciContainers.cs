@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Hive.Drone.Pods;
 using Hive.Images.Layers;
 using Hive.Platform;
+using Hive.Primitives;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Drone.Runtimes.Process.Oci;
@@ -62,7 +63,7 @@ internal sealed class OciContainers
     /// <summary>The runtime's command line for a further process in a container, and a file to close afterwards.</summary>
     public (string[] Line, SafeFileHandle File) CommandIn(ContainerId id, string runtime, IEnumerable<string> command, bool terminal)
     {
-        JsonNode configuration = JsonNode.Parse(SystemFile.ReadBytes(Path.Combine(_paths.Container(id), OciProgram.Configuration)))!;
+        JsonNode configuration = DeepJson.Parse(SystemFile.ReadBytes(Path.Combine(_paths.Container(id), OciProgram.Configuration)))!;
         string description = OciConfiguration.CommandOf(configuration, command, terminal).ToJsonString();
         // Probes and an operator's shell must work on a full disk too.
         SafeFileHandle file = MemoryFile.Create(Encoding.UTF8.GetBytes(description));

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Platform;
+using Hive.Primitives;
 
 namespace Hive.Drone.Runtimes.Process.Oci;
 
@@ -30,7 +31,7 @@ internal sealed record OciProgram(string File, ProcessPaths Paths)
     {
         try
         {
-            return JsonNode.Parse(line) is JsonObject entry && $"{entry["level"]}" is "error" or "fatal" ? $"{entry["msg"]}" : null;
+            return DeepJson.Parse(line) is JsonObject entry && $"{entry["level"]}" is "error" or "fatal" ? $"{entry["msg"]}" : null;
         }
         catch (JsonException)
         {
