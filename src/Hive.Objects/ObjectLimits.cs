@@ -10,6 +10,9 @@ public static class ObjectLimits
     /// </summary>
     public const int Depth = 96;
 
+    /// <summary>Maximum nesting within metadata, so that the deepest object can be sent back with its <c>managedFields</c>.</summary>
+    public const int MetadataDepth = Depth + 4;
+
     /// <summary>
     /// Maximum nesting of JSON that Hive reads and writes itself. It is higher than
     /// <see cref="Depth"/>, because <c>managedFields</c> repeats an object's paths four levels

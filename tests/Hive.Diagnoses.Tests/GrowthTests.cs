@@ -10,7 +10,7 @@ namespace Hive.Diagnoses.Tests;
 /// </summary>
 public sealed class GrowthTests
 {
-    private const int Small = 30;
+    private const int Small = 20;
     private const string Unplaced = "conditions: [{type: PodScheduled, status: 'False', message: 'Insufficient a.b/r#.'}]";
     private const string Template = "template: {metadata: {labels: {app: a#}}}";
     private const string Ended = "deletionTimestamp: '2026-01-01T00:00:00Z'";

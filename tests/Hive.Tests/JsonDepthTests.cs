@@ -43,6 +43,17 @@ public sealed partial class JsonDepthTests
         Assert.Empty(carriers.Where(context => context.Options.MaxDepth != DeepJson.Depth).Select(context => context.GetType().Name));
     }
 
+    [Theory]
+    [InlineData("spec", ObjectLimits.Depth, true)]
+    [InlineData("spec", ObjectLimits.Depth + 1, false)]
+    [InlineData("metadata", ObjectLimits.MetadataDepth, true)]
+    [InlineData("metadata", ObjectLimits.MetadataDepth + 1, false)]
+    public void Only_metadata_may_be_deeper_than_an_object(string field, int depth, bool isAccepted)
+    {
+        string json = $"{{\"{field}\":{{\"a\":{new string('[', depth - 2)}{new string(']', depth - 2)}}}}}";
+        Assert.Equal(isAccepted, KindOf<Pod>.Definition.Read(System.Text.Encoding.UTF8.GetBytes(json), BodyFormat.Json, strict: false).Ok);
+    }
+
     [Fact]
     public async Task Commands_handle_the_deepest_objects()
     {
@@ -60,7 +71,7 @@ public sealed partial class JsonDepthTests
         await ShowsAsync("sand", "get", "wells", "-o", "json");
         await ShowsAsync("sand", "history", "-A", "-o", "json");
         await ShowsAsync("sand", "export", "-n", "default");
-        Assert.Contains("sand", (await cluster.HiveAsync("diff", "-A", "--since", then)).Output, StringComparison.Ordinal);
+        Assert.Contains("sand", (await cluster.HiveAsync("diff", "-A", "--from", then)).Output, StringComparison.Ordinal);
         (await cluster.HiveAsync("rollback", "namespace/default", "--to", then, "--yes")).Must();
         await ShowsAsync("water", "get", "wells", "-o", "yaml");
 

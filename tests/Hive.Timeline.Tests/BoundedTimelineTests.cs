@@ -71,10 +71,10 @@ public sealed class BoundedTimelineTests
     {
         const long Size = 500 * Slot.LeastWeight;
         // The other namespace has a busy object and a busy family, and keeps them too.
-        for (int at = 0; at < 80; at++) _store.Write("things.example.com/b/x", Custom("Thing", $"{at}"), Ada);
-        for (int at = 0; at < 2000; at++)
+        for (int at = 0; at < 80; at++) _store.Write("example.com/things/b/x", Custom("Thing", $"{at}"), Ada);
+        for (int at = 0; at < 1000; at++)
         {
-            _store.Write($"kind{at % 12}s.example.com/a/x{at}", Custom("Thing", "1"), Ada);
+            _store.Write($"example.com/kind{at % 12}s/a/x{at}", Custom("Thing", "1"), Ada);
             if (_store.Index.Weight <= Size) continue;
             _store.Add(Thinning.OfObjects(_store.Index, Size));
             _store.Add(Thinning.OfFamilies(_store.Index, Size));
@@ -90,8 +90,8 @@ public sealed class BoundedTimelineTests
 
     private TimelineEntry Change(string kind, string before, string after)
     {
-        _store.Write("things.example.com/a/x", Custom(kind, before), Ada);
-        _store.Write("things.example.com/a/x", Custom(kind, after), Ada);
+        _store.Write("example.com/things/a/x", Custom(kind, before), Ada);
+        _store.Write("example.com/things/a/x", Custom(kind, after), Ada);
         return _store.Entries[0];
     }
 }

@@ -37,6 +37,7 @@ namespace Hive.Api.Http;
 [JsonSerializable(typeof(StatusAnswer))]
 [JsonSerializable(typeof(SubmitRequest))]
 [JsonSerializable(typeof(TaskRecord))]
+[JsonSourceGenerationOptions(MaxDepth = DeepJson.Depth)]
 internal sealed partial class EndpointTypes : JsonSerializerContext;
 
 /// <summary>JSON format of Hive's own endpoints: camel case, without null values.</summary>

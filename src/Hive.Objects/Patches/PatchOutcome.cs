@@ -58,7 +58,7 @@ public sealed class PatchOutcome
         {
             var parsed = JsonNode.Parse(patch.Span, null, new JsonDocumentOptions
             {
-                MaxDepth = ObjectLimits.Depth,
+                MaxDepth = ObjectLimits.MetadataDepth,
                 AllowDuplicateProperties = false,
             });
             return Of(apply(document.DeepClone(), parsed));

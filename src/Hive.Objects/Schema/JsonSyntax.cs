@@ -10,7 +10,7 @@ internal static class JsonSyntax
     private const int ShownBytes = 100;
 
     // Each body passes this check first, so later readers see no deeper nesting than this.
-    private static readonly JsonReaderOptions BodyOptions = HiveJson.ReaderOptions with { MaxDepth = ObjectLimits.Depth };
+    private static readonly JsonReaderOptions BodyOptions = HiveJson.ReaderOptions with { MaxDepth = ObjectLimits.MetadataDepth };
 
     internal static string Describe(JsonException error, ReadOnlySpan<byte> utf8)
     {
@@ -51,10 +51,15 @@ internal static class JsonSyntax
             {
                 var isVersion = reader.ValueTextEquals("apiVersion"u8);
                 var isKind = reader.ValueTextEquals("kind"u8);
+                int depth = reader.ValueTextEquals("metadata"u8) ? ObjectLimits.MetadataDepth : ObjectLimits.Depth;
                 reader.Read();
                 if (reader.TokenType == JsonTokenType.String && isVersion) apiVersion = reader.GetString();
                 else if (reader.TokenType == JsonTokenType.String && isKind) kind = reader.GetString();
-                else reader.Skip();
+                else if (!TrySkip(ref reader, depth))
+                {
+                    error = "exceeded max depth";
+                    return false;
+                }
             }
             reader.Read();
             return true;
@@ -82,5 +87,17 @@ internal static class JsonSyntax
             start += next + 1;
         }
         return (int)Math.Min(start + (error.BytePositionInLine ?? 0), utf8.Length);
+    }
+
+    /// <summary>Skips a value. Returns false if it is nested too deeply.</summary>
+    private static bool TrySkip(ref Utf8JsonReader reader, int maxDepth)
+    {
+        if (reader.TokenType is not (JsonTokenType.StartObject or JsonTokenType.StartArray)) return true;
+        int start = reader.CurrentDepth;
+        while (reader.Read() && reader.CurrentDepth > start)
+        {
+            if (reader.CurrentDepth >= maxDepth && reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray) return false;
+        }
+        return true;
     }
 }

@@ -15,7 +15,7 @@ public static class JsonTexts
     /// </summary>
     public static string? Problem(ReadOnlySpan<byte> json)
     {
-        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = ObjectLimits.Depth });
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = ObjectLimits.MetadataDepth });
         try
         {
             while (reader.Read())

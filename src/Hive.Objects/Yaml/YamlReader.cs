@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Hive.Primitives;
 using SharpYaml;
 using SharpYaml.Events;
 
@@ -31,7 +32,7 @@ public sealed class YamlReader
     private YamlReader(UserText text, YamlBounds bounds, bool lettersAreText)
     {
         _source = text;
-        _parser = Parser.CreateParser(new StringReader(text.Text));
+        _parser = Parser.CreateParser(new StringReader(text.Text), DeepJson.Depth);
         _bounds = bounds;
         _lettersAreText = lettersAreText;
     }

@@ -3,6 +3,7 @@ using Hive.Drone.Journal;
 using Hive.Drone.Pods;
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
+using Hive.Objects;
 using Xunit;
 
 namespace Hive.Drone.Tests.Journal;
@@ -20,6 +21,16 @@ public sealed class JournalTests
         new JournalEntry.Accepted(Pod with { Uid = new PodUid("u2"), At = new Revision(9) }),
         new JournalEntry.Forgotten(new PodUid("u2")),
     ];
+
+    [Fact]
+    public void Pod_with_deep_managed_fields_is_kept()
+    {
+        string fields = string.Concat(Enumerable.Repeat("{\"f:a\":", 90)) + "{}" + new string('}', 90);
+        byte[] json = System.Text.Encoding.UTF8.GetBytes($$$"""{"metadata":{"managedFields":[{"fieldsV1":{{{fields}}} }]}}""");
+        DesiredPod deep = Pod with { Pod = HiveJson.Read<Pod>(json).Value! };
+        JournalEntry read = Assert.Single(JournalCodec.Decode(JournalCodec.Encode(new JournalEntry.Accepted(deep)), out _));
+        Assert.Equal(HiveJson.Write(deep.Pod), HiveJson.Write(Assert.IsType<JournalEntry.Accepted>(read).Pod.Pod));
+    }
 
     [Fact]
     public void Truncated_journal_returns_all_complete_entries()
