@@ -46,7 +46,10 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
     {
         Core.Follow(heartbeat.From);
         // The commit index of a heartbeat relies on earlier acknowledgements, whose entries a rebuilding member may have lost.
-        if (Core.Rebuild is null) Core.Log.CommitTo(heartbeat.Commit < Core.Log.LastIndex ? heartbeat.Commit : Core.Log.LastIndex);
+        // They may also be those of a copy of this member. Only a log that ends in the leader's term is known to match.
+        bool matches = Core.Log.LastTerm == Core.Term || Core.Is(RaftMutant.HeartbeatCommitsBeyondMatch);
+        LogIndex committed = heartbeat.Commit < Core.Log.LastIndex ? heartbeat.Commit : Core.Log.LastIndex;
+        if (Core.Rebuild is null && matches) Core.Log.CommitTo(committed);
         if (heartbeat.Round == Heartbeat.NoRound) return;
         // An answer without a round confirms nothing. It only tells the leader to send entries.
         Core.Outbox.Send(ConfirmsReads

@@ -23,6 +23,18 @@ public class ElectionTests
         Assert.Contains(cluster.Taken, t => t.Member == 1 && t.Ready.HardState == new HardState(new Term(9), MemberId.None));
     }
 
+    [Fact]
+    public void Heartbeat_that_relies_on_the_acknowledgements_of_a_copy_commits_no_other_entries()
+    {
+        var cluster = Plain(3);
+        cluster.Do(1, node => node.Campaign());
+        cluster.Step(1, new VoteResponse(Three, One, new Term(1), true));
+        LogIndex committed = cluster[1].Node.CommitIndex, last = cluster[1].Node.LastIndex;
+        Assert.True(last > committed);
+        cluster.Step(1, new Heartbeat(Two, One, new Term(2), last, 1));
+        Assert.Equal(committed, cluster[1].Node.CommitIndex);
+    }
+
     // §3.3: "If a server receives a request with a stale term number, it rejects the request."
     [Fact]
     public void An_append_of_an_older_term_changes_nothing()
