@@ -39,6 +39,9 @@ public sealed record QueenLimits
     /// <summary>A copy of a member is reported for this long after its last call. Many times <see cref="PeerRetryLongest"/>.</summary>
     public TimeSpan CopyReported { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>A member's former machine counts again when its present one has been silent for this long.</summary>
+    public TimeSpan HolderLapse => CopyReported * 2;
+
     /// <summary>Maximum number of read confirmations in progress. Further reads join the next one.</summary>
     public int ReadRounds { get; init; } = 8;
 

@@ -286,6 +286,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         Start("hive-queen-apply", _apply.Run);
         Start("hive-queen-watch", () => _watches.Run(_watchdog.Period, () => _watchdog.Look(_loop.View)));
         Start("hive-queen-loop", _loop.Run);
+        _peers.Leads = () => _loop.View.Role == RaftRole.Leader;
         _publication = Publication.RunAsync(this, _options, _stopping.Token);
         _comparing = _comparison.RunAsync(_stopping.Token);
         _spaceKeeping = _space.RunAsync(_stopping.Token);

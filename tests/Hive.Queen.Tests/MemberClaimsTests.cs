@@ -10,7 +10,7 @@ public sealed class MemberClaimsTests
 
     private bool? _runs = true;
 
-    private MemberClaims Claims() => new(new QueenLimits(), (_, _) => _runs, _ => "https://" + Original.Address);
+    private MemberClaims Claims() => new(new QueenLimits(), (_, _) => _runs, _ => "https://" + Original.Address, () => false);
 
     [Theory]
     [InlineData(true, false, true)]
@@ -39,12 +39,7 @@ public sealed class MemberClaimsTests
         await using LocalCluster cluster = await LocalCluster.StartAsync(3, later: 1);
         await cluster.MustPutAsync(2, "key", "before");
         await cluster.KillAsync(2);
-        foreach (string file in Directory.GetFiles(cluster.DirectoryOf(2), "*", SearchOption.AllDirectories))
-        {
-            string copy = Path.Combine(cluster.DirectoryOf(3), Path.GetRelativePath(cluster.DirectoryOf(2), file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
+        CopyThirdMember(cluster);
         cluster.OptionsOf = (at, options) => options with { Self = LocalCluster.IdOf(Math.Min(at, 2)), PeerAddresses = [] };
         for (int at = 0; at < 2; at++) await cluster.KillAsync(at);
         for (int at = 0; at < 3; at++) await cluster.StartMemberAsync(at);
@@ -60,5 +55,68 @@ public sealed class MemberClaimsTests
 
         Assert.Equal("after", await cluster.ReadAsync(2, "key"));
         Assert.Equal(0, cluster[3].Status.Elections.LeadersSeen);
+    }
+
+    [Theory]
+    [InlineData(true, true, false, true)]
+    [InlineData(true, true, null, true)]
+    [InlineData(true, true, true, false)]
+    [InlineData(false, true, false, false)]
+    [InlineData(true, false, false, false)]
+    public void Only_the_leader_admits_a_former_machine_again_and_only_while_the_holder_is_silent(
+        bool leads, bool wasMember, bool? holderRuns, bool isAdmitted)
+    {
+        string published = Original.Address;
+        var claims = new MemberClaims(new() { CopyReported = TimeSpan.Zero }, (_, _) => _runs, _ => "https://" + published, () => leads);
+        if (wasMember) Assert.Null(claims.Admit(Original));
+        published = Other.Address;
+        Assert.Null(claims.Admit(Other));
+        Assert.NotNull(claims.Admit(Original));
+
+        _runs = holderRuns;
+
+        Assert.Equal((isAdmitted, isAdmitted), (claims.Admit(Original) is null, claims.IsCopy(Other)));
+    }
+
+    [Fact]
+    public async Task Original_returns_when_the_copy_that_took_its_place_is_gone()
+    {
+        var limits = new QueenLimits { CopyReported = TimeSpan.FromSeconds(1) };
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, limits, later: 1, start: false);
+        cluster.OptionsOf = (at, options) => options with
+        {
+            Self = LocalCluster.IdOf(Math.Min(at, 2)),
+            ClientUrls = [$"http://127.0.0.{at + 1}:2379"],
+            PeerAddresses = [KeyValuePair.Create(LocalCluster.IdOf(Math.Min(at, 2)), $"{cluster.EndPointOf(at)}")],
+        };
+        Task UntilPublishedAsync(int at) => cluster.Eventually(async () =>
+        {
+            await cluster.MustPutAsync(0, "turn", $"{at}");
+            return cluster[0].Status.Members.Any(member => member.ClientUrls.Contains($"http://127.0.0.{at + 1}:2379"));
+        }, $"machine {at} is in the membership");
+        for (int at = 0; at < 3; at++) await cluster.StartMemberAsync(at);
+        for (int at = 0; at < 3; at++) await UntilPublishedAsync(at);
+        await cluster.KillAsync(2);
+        CopyThirdMember(cluster);
+        await cluster.StartMemberAsync(3);
+        await UntilPublishedAsync(3);
+        await cluster.MustPutAsync(3, "key", "written at the copy");
+        await cluster.StartMemberAsync(2);
+        await cluster.Eventually(() => cluster.Running.Count(member => member.Status.Copies.Any()) >= 2, "the original is refused");
+
+        await cluster.KillAsync(3);
+
+        await UntilPublishedAsync(2);
+        Assert.Equal("written at the copy", await cluster.ReadAsync(2, "key"));
+    }
+
+    private static void CopyThirdMember(LocalCluster cluster)
+    {
+        foreach (string file in Directory.GetFiles(cluster.DirectoryOf(2), "*", SearchOption.AllDirectories))
+        {
+            string copy = Path.Combine(cluster.DirectoryOf(3), Path.GetRelativePath(cluster.DirectoryOf(2), file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
     }
 }

@@ -8,9 +8,15 @@ namespace Hive.Queen.Peers;
 /// member no longer runs at the old one. A copy stays refused when the original stops, because it
 /// lacks the votes and entries that the original has promised.
 /// </summary>
+/// <remarks>
+/// A copy that starts while the original is off looks like a move. If it then goes away, the leader admits
+/// the original again. The others wait until their log has its address, and so all that the copy acknowledged.
+/// </remarks>
 /// <param name="runsAt">Calls a member at an address. Null if a process listens there but is silent.</param>
 /// <param name="published">A member's address in the membership.</param>
-internal sealed class MemberClaims(QueenLimits limits, Func<MemberId, string, bool?> runsAt, Func<MemberId, string?> published)
+/// <param name="leads">True while this member is the leader.</param>
+internal sealed class MemberClaims(
+    QueenLimits limits, Func<MemberId, string, bool?> runsAt, Func<MemberId, string?> published, Func<bool> leads)
 {
     private readonly ConcurrentDictionary<MemberId, Claim> _claims = new();
 
@@ -25,7 +31,8 @@ internal sealed class MemberClaims(QueenLimits limits, Func<MemberId, string, bo
         lock (claim.Gate)
         {
             if (claim.Holder != hello.Address && Contest(claim, hello) is { } refusal) return refusal;
-            claim.Holder = hello.Address;
+            if (IsPublished(hello)) claim.OncePublished.Add(hello.Address);
+            (claim.Holder, claim.SilentSince) = (hello.Address, null);
             claim.Connections.Add(hello.Address);
             return null;
         }
@@ -54,21 +61,26 @@ internal sealed class MemberClaims(QueenLimits limits, Func<MemberId, string, bo
     private static string Describe(string name, string holder, string copy) =>
         $"{QueenStatus.CopyPrefix}{name}: {holder} and {copy}. The one at {copy} is refused; stop it, and let it join as a new queen";
 
+    private bool IsPublished(PeerHello hello) =>
+        published(hello.From) is { } address && PeerWhereabouts.HostAndPort(address) == PeerWhereabouts.HostAndPort(hello.Address);
+
     private string? Contest(Claim claim, PeerHello hello)
     {
-        bool isPublished = published(hello.From) is { } address
-            && PeerWhereabouts.HostAndPort(address) == PeerWhereabouts.HostAndPort(hello.Address);
-        if (!isPublished && IsCopy(hello)) return Refuse(claim, hello);
+        bool isPublished = IsPublished(hello);
+        bool mayReturn = claim.OncePublished.Contains(hello.Address) && leads();
+        if (!isPublished && !mayReturn && IsCopy(hello)) return Refuse(claim, hello);
         // The connections of a machine that lost its power stay open, so they alone prove nothing.
         bool? holderRuns = claim.Connections.Contains(claim.Holder) ? runsAt(hello.From, claim.Holder) : false;
-        if (isPublished)
+        claim.SilentSince = holderRuns == true ? null : claim.SilentSince ?? Environment.TickCount64;
+        bool hasLapsed = Environment.TickCount64 - claim.SilentSince >= limits.HolderLapse.TotalMilliseconds;
+        if (isPublished || (mayReturn && hasLapsed))
         {
-            if (holderRuns != false) NoteCopy(hello.From, claim.Holder);
+            if (holderRuns != false || hasLapsed) NoteCopy(hello.From, claim.Holder);
             ImmutableInterlocked.TryRemove(ref _copies, (hello.From, hello.Address), out _);
             return null;
         }
-        if (holderRuns is null) return $"it claims to be member {hello.From}, which may still run at {claim.Holder}";
-        return holderRuns.Value ? Refuse(claim, hello) : null;
+        if (holderRuns == true || IsCopy(hello)) return Refuse(claim, hello);
+        return holderRuns is null ? $"it claims to be member {hello.From}, which may still run at {claim.Holder}" : null;
     }
 
     private string Refuse(Claim claim, PeerHello copy)
@@ -86,6 +98,12 @@ internal sealed class MemberClaims(QueenLimits limits, Func<MemberId, string, bo
 
         /// <summary>The address of the machine that counts as the member.</summary>
         public required string Holder { get; set; }
+
+        /// <summary>Since when the holder has not answered, as far as calls of other machines have shown.</summary>
+        public long? SilentSince { get; set; }
+
+        /// <summary>The addresses that have called while the membership had them.</summary>
+        public HashSet<string> OncePublished { get; } = [];
 
         /// <summary>The address that each open connection has named.</summary>
         public List<string> Connections { get; } = [];

@@ -61,7 +61,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         _whereabouts = new PeerWhereabouts(options.PeerAddresses);
         _peers = new PeerTable<Peer>(
             (member, address) => new Peer(Link(member, PeerLane.Urgent, address), Link(member, PeerLane.Bulk, address)), Close);
-        Claims = new MemberClaims(options.Limits, RunsAt, _peers.AddressOf);
+        Claims = new MemberClaims(options.Limits, RunsAt, _peers.AddressOf, () => Leads());
         if (options.PeerListen is { } endPoint)
         {
             _listener = new PeerListener(endPoint, _transport, options, traffic, hello => new Receiver(this, hello));
@@ -69,6 +69,9 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     }
 
     public MemberClaims Claims { get; }
+
+    /// <summary>Tells whether this member is the leader.</summary>
+    public Func<bool> Leads { get; set; } = () => false;
 
     public IPEndPoint? EndPoint => _listener?.EndPoint;
 

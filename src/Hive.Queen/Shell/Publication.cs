@@ -10,7 +10,7 @@ namespace Hive.Queen.Shell;
 /// </summary>
 internal static class Publication
 {
-    /// <summary>Tries until the membership contains the current values.</summary>
+    /// <summary>Tries until the membership contains the current values, and again after a copy has published its own.</summary>
     public static async Task RunAsync(QueenServer queen, QueenOptions options, CancellationToken stopping)
     {
         if (options.Name.Length == 0) return;
@@ -18,8 +18,10 @@ internal static class Publication
         {
             while (!stopping.IsCancellationRequested)
             {
-                if (await TryAsync(queen, options, stopping)) return;
-                await Task.Delay(options.Limits.PublicationRetry, stopping);
+                while (!await TryAsync(queen, options, stopping)) await Task.Delay(options.Limits.PublicationRetry, stopping);
+                if (options.ClientUrls.IsDefault) return;
+                do await Task.Delay(options.Limits.CopyReported, stopping);
+                while (Own(queen.Status, options) is not { } known || !HasMoved(known.ClientUrls, options.ClientUrls));
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
