@@ -11,6 +11,8 @@ namespace Hive.Drone.Shell;
 /// </summary>
 internal sealed class EventSender(IQueenLink link, string node, TimeProvider clock)
 {
+    private const int SessionWaits = 5;
+
     private readonly Channel<PodEvent> _waiting = Channel.CreateBounded<PodEvent>(
         new BoundedChannelOptions(DroneLimits.EventsWaiting) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
     private readonly Dictionary<string, Event> _sent = new(StringComparer.Ordinal);
@@ -28,6 +30,12 @@ internal sealed class EventSender(IQueenLink link, string node, TimeProvider clo
         {
             Event known = Count(news);
             LinkAnswer<Event> answer = await link.PostEventAsync(known, cancellation);
+            // After a start, the session of the drone's last run may not have ended yet.
+            for (int attempt = 0; answer.Fate == LinkFate.Conflict && attempt < SessionWaits; attempt++)
+            {
+                await Task.Delay(DroneLimits.FirstRetry, clock, cancellation);
+                answer = await link.PostEventAsync(known, cancellation);
+            }
             // Events only inform users. If the queens refuse one, it is dropped.
             if (!answer.Ok && answer.Fate == LinkFate.Unreachable) await Task.Delay(DroneLimits.FirstRetry, clock, cancellation);
         }

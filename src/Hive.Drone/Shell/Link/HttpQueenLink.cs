@@ -196,7 +196,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
             },
         };
         ApiAnswer answer = await client.CreateAsync(
-            $"/api/v1/namespaces/{pod.Namespace}/serviceaccounts/{Uri.EscapeDataString(account)}/token",
+            Bound($"/api/v1/namespaces/{pod.Namespace}/serviceaccounts/{Uri.EscapeDataString(account)}/token"),
             HiveJson.ToNode(request), cancellation);
         return answer.Ok && (string?)answer.Body?["status"]?["token"] is { Length: > 0 } token
             ? LinkAnswer<string>.Of(token)
@@ -240,11 +240,11 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
                 ["message"] = news.Message,
                 ["lastTimestamp"] = news.LastTimestamp?.ToString(),
             };
-            ApiAnswer counted = await client.PatchAsync($"{collection}/{Uri.EscapeDataString(news.Name)}", patch,
+            ApiAnswer counted = await client.PatchAsync(Bound($"{collection}/{Uri.EscapeDataString(news.Name)}"), patch,
                 KubernetesClient.MergePatch, cancellation);
             if (counted.Code != 404) return counted.Ok ? LinkAnswer<Event>.Of(news) : Fail<Event>(counted);
         }
-        ApiAnswer answer = await client.CreateAsync(collection, HiveJson.ToNode(news), cancellation);
+        ApiAnswer answer = await client.CreateAsync(Bound(collection), HiveJson.ToNode(news), cancellation);
         return answer.Ok ? LinkAnswer<Event>.Of(news) : Fail<Event>(answer);
     }
 
