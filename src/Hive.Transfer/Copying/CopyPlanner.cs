@@ -44,6 +44,8 @@ internal sealed class CopyPlanner
         if (present.IsLeaving) return keep.Stopped(CopyAction.Refuse, "it is still being deleted; try again later");
         if (choices.IsUndo && saved.VolumeName.Length > 0 && saved.VolumeName != present.VolumeName)
         {
+            // The name in a claim that was not bound is only its user's wish, perhaps for the volume of another namespace.
+            if ($"{saved.Json["status"]?["phase"]}" == "Pending") return keep.Stopped(CopyAction.Leave, "is a newer claim, and stays");
             return keep.Stopped(CopyAction.Leave, "is a newer claim with other data, and stays; "
                 + $"{ShellCommand.Cite($"hive volume restore {saved.VolumeName} --as NAME")} brings the former data back");
         }

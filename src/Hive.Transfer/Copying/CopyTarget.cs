@@ -107,7 +107,7 @@ internal sealed class CopyTarget(KubernetesClient client, CancellationToken canc
     public Task<string?> ReserveVolumeAsync(SavedObject claim, bool isDryRun) =>
         new DeletedVolumes(client, cancellation).ReserveForAsync(VolumeObjects.Read<Objects.PersistentVolumeClaim>(claim.Json), isDryRun);
 
-    public Task PauseAsync() => Task.Delay(Pause, cancellation);
+    public Task PauseAsync(TimeSpan? time = null) => Task.Delay(time ?? Pause, cancellation);
 
     public Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> step, int atOnce = Parallelism) => Parallel.ForEachAsync(
         items.ToArray(), new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellation },

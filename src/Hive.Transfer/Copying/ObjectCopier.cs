@@ -21,8 +21,11 @@ internal sealed class ObjectCopier
     private readonly CopyOptions _options;
     private readonly SingleCopy[] _copies;
 
-    /// <summary>The UID in the target for each saved UID. Null for an owner that is neither saved nor in the target.</summary>
-    private readonly ConcurrentDictionary<string, string?> _uids = new(StringComparer.Ordinal);
+    /// <summary>The UID in the target for each saved UID.</summary>
+    private readonly ConcurrentDictionary<string, string> _uids = new(StringComparer.Ordinal);
+
+    /// <summary>The UIDs of the owners that the plan does not bring. Null for one that the target lacks.</summary>
+    private readonly ConcurrentDictionary<OwnerName, string?> _otherOwners = new();
     private readonly HashSet<NeededService> _serving = [];
     private readonly int _changes;
     private TimeSpan _patience;
@@ -82,14 +85,21 @@ internal sealed class ObjectCopier
         NeededService[] mutators = [.. _copies.Where(copy => copy.IsOpen).SelectMany(copy => CopyOrder.PodMutators(copy.Saved))];
         bool IsEarly(SingleCopy copy) => mutators.Any(service => service.Namespace == copy.Saved.Namespace);
         await RunStagesAsync(CopyStage.Revisions, CopyStage.Workloads, IsEarly);
+        await RunServersAsync(mutators);
         await AwaitServicesAsync(mutators);
         await RunStagesAsync(CopyStage.Revisions, CopyStage.Workloads, copy => !IsEarly(copy));
 
-        await AwaitServicesAsync([.. _copies.Where(copy => copy.Result is null).SelectMany(copy => copy.Needs)]);
+        NeededService[] needed = [.. _copies.Where(copy => copy.Result is null).SelectMany(copy => copy.Needs)];
+        await RunServersAsync(needed);
+        await AwaitServicesAsync(needed);
         await RunStagesAsync(CopyStage.Guards, CopyStage.Guards, copy => !MissingServices(copy).Any());
-        await RunStagesAsync(CopyStage.Deletions, CopyStage.Deletions, _ => true);
+        await RunStagesAsync(CopyStage.GuardedRevisions, CopyStage.Deletions, _ => true);
         foreach (SingleCopy copy in _copies.Where(copy => copy.Result is null)) copy.End(CopyOutcome.Waits, WhyItWaits(copy));
     }
+
+    /// <summary>A workload in the namespace of a guard's own server cannot wait for that guard.</summary>
+    private Task RunServersAsync(NeededService[] services) => RunStagesAsync(
+        CopyStage.GuardedRevisions, CopyStage.GuardedWorkloads, copy => services.Any(service => service.Namespace == copy.Saved.Namespace));
 
     private string WhyItWaits(SingleCopy copy)
     {
@@ -116,15 +126,25 @@ internal sealed class ObjectCopier
     {
         for (CopyStage stage = first; stage <= last; stage++)
         {
-            SingleCopy[] left = [.. _copies.Where(copy => copy.Result is null && copy.Stage == stage && takesPart(copy))];
-            // A Service gets another address only after all others have taken theirs.
-            for (; left.Length > 0; left = [.. left.Where(copy => copy is { Result: null, Present: null })])
+            SingleCopy[] due = [.. _copies.Where(copy => copy is { Result: null, IsBegun: false } && copy.Stage == stage).Where(takesPart)];
+            var rounds = Seniority.RoundsOf(due.Where(copy => copy.Step.Action == CopyAction.Create).Select(copy => copy.Saved));
+            foreach (var round in due.GroupBy(copy => rounds.GetValueOrDefault(copy.Saved)).OrderBy(round => round.Key))
             {
-                ILookup<bool, SingleCopy> allocating = left.ToLookup(IsService);
-                await Task.WhenAll(
-                    _target.ForEachAsync(allocating[false], BeginAsync), _target.ForEachAsync(allocating[true], BeginAsync, Allocations));
+                if (round.Key > 0) await _target.PauseAsync(Seniority.Gap);
+                await BeginAllAsync([.. round]);
             }
             await _target.ForEachAsync(_copies.Where(copy => copy.IsOpen), TryFinishAsync);
+        }
+    }
+
+    private async Task BeginAllAsync(SingleCopy[] left)
+    {
+        // A Service gets another address only after all others have taken theirs.
+        for (; left.Length > 0; left = [.. left.Where(copy => copy is { Result: null, Present: null })])
+        {
+            ILookup<bool, SingleCopy> allocating = left.ToLookup(IsService);
+            await Task.WhenAll(
+                _target.ForEachAsync(allocating[false], BeginAsync), _target.ForEachAsync(allocating[true], BeginAsync, Allocations));
         }
     }
 
@@ -147,7 +167,8 @@ internal sealed class ObjectCopier
         var owners = new JsonArray();
         foreach (JsonObject owner in copy.Saved.Owners)
         {
-            if (!_uids.TryGetValue($"{owner["uid"]}", out string? uid)) return null;
+            OwnerName name = OwnerName.Of(owner, copy.Saved);
+            if (!_otherOwners.TryGetValue(name, out string? uid) && !_uids.TryGetValue(name.Uid, out uid)) return null;
             if (uid is null) continue;
             JsonNode mapped = owner.DeepClone();
             mapped["uid"] = uid;
@@ -163,21 +184,24 @@ internal sealed class ObjectCopier
             .Where(step => step is { Saved: not null, Action: not (CopyAction.Derive or CopyAction.Leave) })
                 .Select(step => step.Object.Uid)];
         HashSet<string> going = [.. plan.Steps.SelectMany(step => step.Ends).Select(item => item.Uid)];
-        var links = _copies.Where(copy => copy.Step is { Changes: true, Saved: not null })
-            .SelectMany(copy => copy.Saved.Owners.Select(owner => (Uid: $"{owner["uid"]}", Owner: owner, Copy: copy)))
-            .Where(link => !brought.Contains(link.Uid)).ToArray();
-        await _target.ForEachAsync(links.DistinctBy(link => link.Uid), async link =>
+        ILookup<OwnerName, SingleCopy> dependents = _copies.Where(copy => copy.Step is { Changes: true, Saved: not null })
+            .SelectMany(copy => copy.Saved.Owners.Select(owner => (Owner: OwnerName.Of(owner, copy.Saved), Copy: copy)))
+            .Where(link => !brought.Contains(link.Owner.Uid)).ToLookup(link => link.Owner, link => link.Copy);
+        var failures = new ConcurrentDictionary<OwnerName, string>();
+        await _target.ForEachAsync(dependents.Select(group => group.Key), async name =>
         {
-            ApiResource? kind = _target.Catalog.FindKind($"{link.Owner["apiVersion"]}", $"{link.Owner["kind"]}");
-            ApiAnswer? answer =
-                kind is null ? null : await _target.GetAsync(kind.ObjectPath(link.Copy.Saved.Namespace, $"{link.Owner["name"]}"));
-            if (answer is { Ok: false, Code: not (403 or 404) }) throw new ReadFailure($"an owner of {link.Copy.Saved}: {answer.Message}");
+            ApiResource? kind = name.IsPossible ? _target.Catalog.FindKind(name.ApiVersion, name.Kind) : null;
+            ApiAnswer? answer = kind is null ? null : await _target.GetAsync(kind.ObjectPath(name.Namespace, name.Name));
+            if (answer is { Code: 0 }) throw new ReadFailure($"an owner of {dependents[name].First().Saved}: {answer.Message}");
+            if (answer is { Ok: false, Code: not (403 or 404) }) failures[name] = answer.Message;
             SavedObject? owner = answer is { Ok: true, Body: { } body } ? new(body) : null;
-            _uids[link.Uid] = owner is { IsLeaving: false } && !going.Contains(owner.Uid) ? owner.Uid : null;
+            _otherOwners[name] = owner is { IsLeaving: false, Uid.Length: > 0 } && !going.Contains(owner.Uid) ? owner.Uid : null;
         });
-        foreach (var (_, owner, copy) in links.Where(link => plan.Choices.IsUndo && link.Copy.Present is null && _uids[link.Uid] is null))
+        foreach (var (name, copy) in dependents.SelectMany(group => group.Select(copy => (group.Key, copy))))
         {
-            copy.Lose($"is back without its owner {owner["kind"]} {owner["name"]}, which is missing");
+            bool isOrphan = plan.Choices.IsUndo && copy.Present is null && _otherOwners[name] is null;
+            if (failures.TryGetValue(name, out string? failure)) copy.End(CopyOutcome.Failed, $"its owner cannot be read: {failure}");
+            else if (isOrphan) copy.Lose($"is back without its owner {name.Kind} {name.Name}, which is missing");
         }
     }
 

@@ -82,13 +82,18 @@ internal sealed class Components
 
     public Components(IReadOnlyList<SavedObject> all)
     {
-        _controllerAccounts = [.. all.Where(IsDefault).SelectMany(binding => binding.Json.Items("subjects"))
+        static bool SpeaksForRelease(SavedObject item) =>
+            item.IsWorkload && ReleaseOf(item) is var (space, _) && (space == item.Namespace || IsOfCluster(item));
+        _controllerAccounts = [.. all.Where(IsOfCluster).Where(IsDefault).SelectMany(binding => binding.Json.Items("subjects"))
             .Where(subject => $"{subject["kind"]}" == "ServiceAccount" && $"{subject["namespace"]}" == "kube-system")
             .Select(subject => $"{subject["name"]}")];
-        _hasOwnTraefik = all.Any(item => item.Kind == "HelmChart" && Traefik.Has(item));
-        _releases = all.Where(item => item.IsWorkload && ReleaseOf(item) is not null).GroupBy(item => ReleaseOf(item)!.Value)
+        _hasOwnTraefik = all.Where(IsOfCluster).Any(item => item.Kind == "HelmChart" && Traefik.Has(item));
+        _releases = all.Where(SpeaksForRelease).GroupBy(item => ReleaseOf(item)!.Value)
             .ToDictionary(release => release.Key, release => release.Select(ByMarks).Distinct().ToArray() is [var only] ? only : null);
     }
+
+    /// <summary>Any user can write a component's marks. Only those of the cluster's own objects decide about other namespaces.</summary>
+    public static bool IsOfCluster(SavedObject item) => item.Namespace is "" or "kube-system" or "kube-public";
 
     /// <summary>The release whose record this Secret is. Null for other objects.</summary>
     public static (string Namespace, string Name)? RecordedRelease(SavedObject item) =>

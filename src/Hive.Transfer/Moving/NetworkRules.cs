@@ -13,8 +13,9 @@ internal static class NetworkRules
         SavedObject[] services = [.. target.Objects.Where(item => item.Type == "Service")];
         HashSet<string> taken = [.. services.SelectMany(service => AddressesOf(service).Concat(PortsOf(service)))];
         HashSet<(string, string, string)> present = [.. services.Select(service => service.Key)];
-        bool losesTraefik = plan.Replaced.Any(one => one.Component == Components.Traefik);
-        bool hasDefaultClass = plan.Objects.Any(item => item.Annotation(HiveIngress.DefaultClassAnnotation) == "true");
+        bool losesTraefik = plan.Replaced.Any(one => one.Component == Components.Traefik && Components.IsOfCluster(one.Object));
+        bool hasDefaultClass = plan.Objects.Where(item => item.Type == "IngressClass.networking.k8s.io")
+            .Any(item => item.Annotation(HiveIngress.DefaultClassAnnotation) == "true");
         foreach (SavedObject item in plan.Objects)
         {
             if (item.Type == "Service" && !present.Contains(item.Key)) CheckService(plan, item, target, taken);

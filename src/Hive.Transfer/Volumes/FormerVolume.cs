@@ -13,6 +13,8 @@ internal sealed record FormerVolume(PersistentVolume? Volume, DeletedVolume? Del
         {
             return Lacks($"its former volume, {volume.Name}, is being deleted, because its reclaim policy is not Retain");
         }
+        // A reservation would skip the binder's checks of class and size, for a name that any user can write.
+        if (volume.Spec.ClaimRef is null && former.Status.Phase != PersistentVolumeClaimPhase.Bound) return new(Volume: null);
         if (volume.Spec.ClaimRef is not { } held || BelongsTo(volume, former)) return new(volume);
         return Lacks(held.Namespace == former.Namespace && held.Name == former.Name
             ? $"the volume {volume.Name} belongs to another claim of that name"

@@ -175,6 +175,51 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
         Assert.Equal("Fail", await PolicyAsync());
     }
 
+    [Theory]
+    [InlineData("own", "ConfigMap", "mine")]
+    [InlineData("up", "ConfigMap", "..")]
+    [InlineData("unreadable", "Binding", "any")]
+    public async Task Owner_reference_of_one_namespace_gives_no_other_one_an_owner(string name, string kind, string owner)
+    {
+        await CopyAsync("v1 Namespace a\nv1 ConfigMap a/mine");
+
+        await CopyAsync($$"""
+            v1 ConfigMap a/forged-{{name}} | ownerReferences: [{apiVersion: v1, kind: {{kind}}, name: '{{owner}}', uid: default}]
+            v1 Secret default/{{name}} | {{OwnedBy("v1", "Namespace", "default")}}
+            """);
+
+        Assert.Equal((await queen.GetAsync("/api/v1/namespaces/default")).Uid,
+            $"{(await queen.GetAsync($"/api/v1/namespaces/default/secrets/{name}")).Controller?["uid"]}");
+    }
+
+    [Fact]
+    public async Task Ingress_that_had_a_host_stays_older_than_its_rival_in_another_namespace()
+    {
+        await CopyAsync("""
+            v1 Namespace a
+            networking.k8s.io/v1 Ingress a/rival | creationTimestamp: '2025-01-01T00:00:00Z' | spec: {rules: [{host: shop.test}]}
+            networking.k8s.io/v1 Ingress default/first | creationTimestamp: '2024-01-01T00:00:00Z' | spec: {rules: [{host: shop.test}]}
+            """);
+
+        SavedObject[] copies = await queen.ListAsync("/apis/networking.k8s.io/v1/ingresses");
+        Assert.Equal(["first", "rival"],
+            copies.OrderBy(item => $"{item.Metadata["creationTimestamp"]}", StringComparer.Ordinal).Select(item => item.Name));
+    }
+
+    [Fact]
+    public async Task Pods_that_a_quota_refused_are_refused_in_the_copy_too()
+    {
+        await CopyAsync($$$"""
+            v1 Namespace bounded
+            v1 ResourceQuota bounded/none | | spec: {hard: {pods: '0'}}
+            apps/v1 ReplicaSet bounded/many | | spec: {replicas: 20, {{{Pods}}} }, status: {replicas: 0}
+            """);
+
+        await Poll.UntilAsync(async () =>
+            (await queen.GetAsync("/apis/apps/v1/namespaces/bounded/replicasets/many")).Json["status"].Items("conditions").Any(), "a refusal");
+        Assert.Empty(await queen.ListAsync("/api/v1/namespaces/bounded/pods"));
+    }
+
     private sealed class InterruptedException : Exception;
 
     /// <summary>Lets some writes pass, and then ends the copy.</summary>

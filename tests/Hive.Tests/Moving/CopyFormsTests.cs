@@ -31,7 +31,8 @@ public sealed class CopyFormsTests
             v1 ResourceQuota shop/quota
             """);
 
-        Assert.Equal(Enum.GetValues<CopyStage>().Except([CopyStage.Obstacles, CopyStage.Deletions]), ordered.Select(CopyOrder.StageOf));
+        CopyStage[] ofSteps = [CopyStage.Obstacles, CopyStage.GuardedRevisions, CopyStage.GuardedWorkloads, CopyStage.Deletions];
+        Assert.Equal(Enum.GetValues<CopyStage>().Except(ofSteps), ordered.Select(CopyOrder.StageOf));
     }
 
     [Fact]
