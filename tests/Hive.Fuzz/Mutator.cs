@@ -23,6 +23,9 @@ internal sealed class Mutator(IReadOnlyList<byte[]> samples)
         [0, 0, 0, 0x80], [0xef, 0xbb, 0xbf], [0xc3, 0x28],
     ];
 
+    private static readonly string[] Values =
+        ["null", "true", "-1", "2147483647", "1e99", "\"\"", "\"\\u0000\"", "\"\\ud800\"", "{}", "[]", "[null]", "[[1]]", "{\"a\":null}"];
+
     public byte[] Next(Random random)
     {
         var input = new List<byte>(samples[random.Next(samples.Count)]);
@@ -35,7 +38,7 @@ internal sealed class Mutator(IReadOnlyList<byte[]> samples)
     private void Change(List<byte> input, Random random)
     {
         int at = random.Next(input.Count + 1), left = input.Count - at;
-        switch (random.Next(9))
+        switch (random.Next(11))
         {
             case 0 when left > 0:
                 input[at] ^= (byte)(1 << random.Next(8));
@@ -68,7 +71,23 @@ internal sealed class Mutator(IReadOnlyList<byte[]> samples)
                 // Deep nesting and great length can cause stack overflows and quadratic time.
                 Repeat(input, at, random);
                 break;
+            case 9 or 10:
+                ReplaceValue(input, at, random);
+                break;
         }
+    }
+
+    /// <summary>Gives the next field of JSON or YAML another type. The syntax mostly stays valid, so the reader behind it is reached.</summary>
+    private static void ReplaceValue(List<byte> input, int at, Random random)
+    {
+        int start = input.IndexOf((byte)':', at) + 1, end = start;
+        if (start == 0) return;
+        for (int depth = 0; end < input.Count && (depth > 0 || !",}]\n"u8.Contains(input[end])); end++)
+        {
+            depth += (char)input[end] switch { '{' or '[' => 1, '}' or ']' => -1, _ => 0 };
+        }
+        input.RemoveRange(start, end - start);
+        input.InsertRange(start, Encoding.UTF8.GetBytes(" " + Values[random.Next(Values.Length)]));
     }
 
     private static void Repeat(List<byte> input, int at, Random random)

@@ -16,5 +16,7 @@ public static class ParserList
         .. WireParsers.All,
         .. LogParsers.All,
         .. ImageParsers.All,
+        .. FileParsers.All,
+        .. TimelineParsers.All,
     ];
 }

@@ -6,6 +6,7 @@ using Hive.Images;
 using Hive.Images.Layers;
 using Hive.Images.Manifests;
 using Hive.Images.Registries;
+using static Hive.Fuzz.Parser;
 
 namespace Hive.Fuzz.Parsers;
 
@@ -32,24 +33,24 @@ internal static class ImageParsers
             bytes => ImageConfig.Parse(bytes, 1)),
         Make("registry-challenge", Texts("realm=\"https://127.0.0.1/token?a=b\",service=s,scope=\"repository:a/b:pull,push c\""),
             bytes => TokenChallenge.AddressOf(Encoding.UTF8.GetString(bytes), new Uri("https://127.0.0.1/v2/"), "a/b")),
+        Make("registry-token", Texts("""{"token":"a.b-c","expires_in":300}""", """{"access_token":"abc="}"""),
+            bytes => _ = new System.Net.Http.Headers.AuthenticationHeaderValue("Bearer", TokenChallenge.TokenIn(bytes))),
+        Make("volume-archive", Layers, bytes => ReadItems(new TarItems(new MemoryStream(WithChecksums(bytes))) { IsOfVolume = true })),
+        Make("access-list", Texts("user::rw-,user:1000:r--,group::r--,mask::r--,other::---", "user::rwx\ngroup::r-x\nother::r-x\n"),
+            bytes => _ = AccessLists.Of("file", new() { ["SCHILY.acl.access"] = bytes, ["SCHILY.acl.default"] = bytes }).ToArray()),
     ];
 
-    private static Parser Make(string name, byte[][] samples, Action<byte[]> read) => new(name, samples, bytes =>
-    {
-        try
-        {
-            read(bytes);
-        }
-        catch (ImageException) when (!samples.Contains(bytes))
-        {
-            // A refusal is the right answer to broken input.
-        }
-    });
+    private static Parser Make(string name, byte[][] samples, Action<byte[]> read) => Refusing<ImageException>(name, samples, read);
 
     private static void ReadLayer(byte[] bytes)
     {
         using var content = new LayerContent(new MemoryStream(bytes), UnpackedBytes, CancellationToken.None);
-        var items = new TarItems(content);
+        ReadItems(new TarItems(content));
+        content.Finish();
+    }
+
+    private static void ReadItems(TarItems items)
+    {
         while (items.Next() is { } item)
         {
             foreach (string path in new[] { RootedPath.Clean(item.Name), RootedPath.Clean(item.Link) })
@@ -57,7 +58,6 @@ internal static class ImageParsers
                 Invariant.Check(path is "" or ['/', ..] && !path.Split('/').Contains("..") && !path.AsSpan().Contains('\0'));
             }
         }
-        content.Finish();
     }
 
     /// <summary>Otherwise nearly every change of a header would end at its checksum.</summary>
@@ -108,6 +108,4 @@ internal static class ImageParsers
         using (Stream packed = compressor(bytes)) packed.Write(Layers[0]);
         return bytes.ToArray();
     }
-
-    private static byte[][] Texts(params string[] texts) => [.. texts.Select(Encoding.UTF8.GetBytes)];
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Hive.Api.Http;
 using Hive.Api.Verbs;
 using Hive.Objects;
+using static Hive.Fuzz.Parser;
 
 namespace Hive.Fuzz.Parsers;
 
@@ -40,6 +41,21 @@ internal static class TextParsers
                 throw new InvalidOperationException($"{text} is written as {quantity}");
             }
         }),
+        Make("schedule", Texts("*/5 1-3 * JAN,feb MON", "@every 1h30m", "CRON_TZ=UTC 0 0 29 2 ?"), text =>
+        {
+            if (CronSchedule.TryParse(text, null, out CronSchedule? schedule, out _)) _ = schedule.Next(Time.From(DateTimeOffset.UnixEpoch));
+        }),
+        Make("setting", Texts([.. SettingTable.All.Select(setting => setting.Default), "r.test=https://m.test/v2/a", "a.test=10.0.0.1:53",
+            "10.0.0.0/8,fd00::/8", "s3:https://s.test/bucket", "sftp:u@h:/p"]), text =>
+        {
+            foreach (Setting setting in SettingTable.All) _ = setting.Check(text);
+        }),
+        Make("ingress-path", Texts("/a/%2e%2E/b//c;x?d=e", "http://h.test/a/../b", "/api(/|$)(.*)", "/$2?h=${host}"), text =>
+        {
+            _ = Network.Ingresses.RequestTarget.TryRead(text)?.OtherReadings.Count();
+            _ = RequestTemplate.TryRead(text)?.Expand(_ => "v", (_, _) => "g");
+            _ = PathPattern.TryRead(text);
+        }),
         Make("time", Texts("2026-01-02T03:04:05Z", "2026-01-02T03:04:05.123456789+01:00", "1m0.5s"), text =>
         {
             if (Time.TryParse(text, out Time time)) _ = time.ToString();
@@ -47,8 +63,6 @@ internal static class TextParsers
             if (Duration.TryParse(text, out Duration duration)) _ = duration.ToString();
         }),
     ];
-
-    private static IReadOnlyList<byte[]> Texts(params string[] texts) => [.. texts.Select(Encoding.UTF8.GetBytes)];
 
     private static Parser Make(string name, IReadOnlyList<byte[]> samples, Action<string> read) =>
         new(name, samples, bytes => read(Encoding.UTF8.GetString(bytes)));
