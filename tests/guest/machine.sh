@@ -43,8 +43,7 @@ become_qemu() {
   if [ "$architecture" = arm64 ]; then
     # The processor of a Raspberry Pi 4, which has only the first instructions of arm64. The kernel reads NVMe without an initrd.
     machine=(qemu-system-aarch64 -machine virt -accel tcg -cpu cortex-a72 -drive "$1,if=none,id=disk" -device "nvme,drive=disk,serial=1")
-    # With random addresses, QEMU would translate the libraries again for each process.
-    boot="root=/dev/nvme0n1 rootwait console=ttyAMA0 norandmaps"
+    boot="root=/dev/nvme0n1 rootwait console=ttyAMA0"
   else
     machine=(qemu-system-x86_64 -accel tcg -cpu Nehalem)
     # Some virtual machines have the device without the processor's support, and cannot boot a kernel with it.
@@ -52,8 +51,9 @@ become_qemu() {
     machine+=(-initrd "$image/initrd" -drive "$1,if=virtio")
     boot="root=/dev/vda console=ttyS0"
   fi
+  # With random addresses, QEMU would translate the libraries again for each process.
   exec "${machine[@]}" -m 2048 -nodefaults -display none -serial "file:$work/console" -kernel "$image/kernel" -device virtio-rng-pci \
-    -append "$boot rw net.ifnames=0 mitigations=off quiet $2" "${@:3}"
+    -append "$boot rw net.ifnames=0 mitigations=off norandmaps quiet $2" "${@:3}"
 }
 
 # start_machine NUMBER KERNEL_WORDS : the guest on the device tapNUMBER.
