@@ -234,6 +234,20 @@ public sealed class WorkloadTests
     }
 
     [Fact]
+    public void Pods_of_a_job_that_a_shutdown_has_ended_are_replaced_at_once()
+    {
+        _drones.Join(Samples.Node("a"));
+        _cluster.Put(Samples.Job("wide", 5, 5));
+        _cluster.Run(2, () => _drones.Work());
+        foreach (Pod pod in _cluster.All<Pod>())
+        {
+            _cluster.Put(pod with { Status = pod.Status with { Phase = PodPhase.Failed, Reason = NodeShutdown.PodReason } });
+        }
+        _cluster.Run(2);
+        Assert.Equal(10, _cluster.All<Pod>().Count);
+    }
+
+    [Fact]
     public void Indexed_job_runs_each_index_once()
     {
         _drones.Join(Samples.Node("a"));

@@ -120,7 +120,8 @@ public sealed class JobController : IController
         Time lastSuccess = pods.Finished.Where(pod => pod.Value.Status.Phase == PodPhase.Succeeded)
             .Select(pod => JobPods.EndedAt(pod.Value)).DefaultIfEmpty().Max();
         var failures = pods.Finished.Where(pod => pod.Value.Status.Phase == PodPhase.Failed && JobPods.EndedAt(pod.Value) > lastSuccess)
-            .ToArray();
+            // A shutdown would otherwise double the pause for each pod of its node.
+            .Where(pod => pod.Value.Status.Reason != NodeShutdown.PodReason).ToArray();
         if (failures.MaxBy(pod => JobPods.EndedAt(pod.Value)) is not { } last) return false;
         long delay = Math.Min(LongestDelaySeconds, (long)FirstDelaySeconds << Math.Min(failures.Length - 1, 10));
         // A timer rounds up by a second.

@@ -3,6 +3,9 @@ namespace Hive.Objects;
 /// <summary>How the shutdown of a machine shows in its Node and its pods.</summary>
 public static class NodeShutdown
 {
+    /// <summary>The reason of a pod that has failed because its drone stopped it.</summary>
+    public const string PodReason = "Terminated";
+
     /// <summary>The message of the condition Ready while the drone stops its pods.</summary>
     public const string Message = "node is shutting down";
 
