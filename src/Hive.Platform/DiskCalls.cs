@@ -18,6 +18,10 @@ public static partial class DiskCalls
     /// <summary>Null if there is no such file.</summary>
     public static FileFacts? FactsOf(string path) => FactsOf(FileStatus.OfName(path));
 
+    /// <summary>The file behind a descriptor in <c>/proc</c>. Null unless it is deleted.</summary>
+    public static FileFacts? FactsOfDeleted(string descriptor) =>
+        FileStatus.OfTarget(descriptor) is { Names: 0 } file ? FactsOf(file) : null;
+
     /// <summary>Null if there is no such path.</summary>
     public static DiskSpace? SpaceAt(string path) =>
         FactsOf(FileStatus.OfTarget(path)) is { } file && statvfs(path, out FileSystem disk) == 0

@@ -23,4 +23,8 @@ public sealed record LinkTraffic(string Name, LinkCounters Received, LinkCounter
 /// <param name="Links">The interfaces of its pod. Empty if it uses the machine's network.</param>
 public sealed record ContainerReading(
     UsageCounters Counters, ImmutableSortedDictionary<KernelCounter, long> Details, ImmutableArray<DiskTraffic> Disks,
-    ImmutableArray<LinkTraffic> Links);
+    ImmutableArray<LinkTraffic> Links)
+{
+    /// <summary>The ids of the container's processes.</summary>
+    public ImmutableArray<string> Processes { get; init; } = [];
+}

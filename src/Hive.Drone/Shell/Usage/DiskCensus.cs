@@ -6,11 +6,27 @@ using Hive.Platform;
 namespace Hive.Drone.Shell;
 
 /// <summary>Counts what pods and local volumes take of a disk.</summary>
-internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths)
+internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths, UsageMeter meter)
 {
     public static (long Bytes, long Inodes) UseOf(IEnumerable<string> files, ulong device) => files
         .Where(path => DiskCalls.FactsOf(path)?.Device == device).Select(DiskCalls.UseOf)
         .Aggregate((Bytes: 0L, Inodes: 0L), (sum, use) => (sum.Bytes + use.Bytes, sum.Inodes + use.Inodes));
+
+    /// <summary>The deleted files that processes hold open. They take room until those end.</summary>
+    public static FileFacts[] DeletedFilesOf(IEnumerable<string> processes, ulong device) =>
+    [
+        .. processes.SelectMany(DescriptorsOf).Select(DiskCalls.FactsOfDeleted).OfType<FileFacts>()
+            .Where(file => file.Device == device).DistinctBy(file => file.Inode),
+    ];
+
+    /// <summary>What an eviction of the pod frees.</summary>
+    public (long Bytes, long Inodes) UseOf(PodView pod, ulong device)
+    {
+        PodUsage? usage = meter.Figures?.Pods.FirstOrDefault(measured => measured.Uid == pod.Uid);
+        FileFacts[] deleted = DeletedFilesOf(usage?.Containers.SelectMany(container => container.Reading.Processes) ?? [], device);
+        (long bytes, long inodes) = UseOf(FilesOf(pod), device);
+        return (bytes + deleted.Sum(file => file.Bytes), inodes + deleted.Length);
+    }
 
     public IEnumerable<string> FilesOf(ObservedContainer container) => paths.Find(container) is { } found
         ? new[] { found.Layer, found.Log, found.Log.Length > 0 ? LogFiles.Older(found.Log) : "" }.Where(path => path.Length > 0)
@@ -24,19 +40,16 @@ internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths)
     public string Describe(string folder, DiskSpace disk, IEnumerable<PodView> pods)
     {
         var users = new List<DiskUser>();
-        void Add(string name, IEnumerable<string> files)
-        {
-            (long bytes, long inodes) = UseOf(files, disk.Device);
-            users.Add(new DiskUser(name, bytes, inodes));
-        }
+        void Add(string name, (long Bytes, long Inodes) use) => users.Add(new DiskUser(name, use.Bytes, use.Inodes));
 
         try
         {
-            foreach (PodView pod in pods.Where(pod => pod.Desired is not null)) Add($"pod {pod.Desired!.FullName}", FilesOf(pod));
+            foreach (PodView pod in pods.Where(pod => pod.Desired is not null)) Add($"pod {pod.Desired!.FullName}", UseOf(pod, disk.Device));
             foreach (string name in volumes.Folders.Names())
             {
                 string path = volumes.Folders.FolderOf(name);
-                Add(volumes.Holders.ClaimOf(path) is { } claim ? $"claim {claim}" : $"unused or deleted volume {name}", [path]);
+                Add(volumes.Holders.ClaimOf(path) is { } claim ? $"claim {claim}" : $"unused or deleted volume {name}",
+                    UseOf([path], disk.Device));
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -44,5 +57,18 @@ internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths)
             return $"the disk of {folder} is almost full, and its users cannot be counted: {failure.Message}";
         }
         return DiskUser.Describe(folder, (disk.Bytes - disk.FreeBytes, disk.Inodes - disk.FreeInodes), users);
+    }
+
+    private static string[] DescriptorsOf(string process)
+    {
+        try
+        {
+            return Directory.GetFileSystemEntries($"/proc/{process}/fd");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The process has ended, or belongs to another user.
+            return [];
+        }
     }
 }

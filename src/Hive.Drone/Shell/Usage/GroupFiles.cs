@@ -55,7 +55,10 @@ internal sealed record GroupFiles(string Memory, string Accounting, string Cpu, 
         return new ContainerReading(
             new UsageCounters(time, Math.Max(0, (details[KernelCounter.Memory] ?? 0) - idle)),
             details.Where(pair => pair.Value is not null).ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value!.Value),
-            current is null ? DisksOfVersion1() : DisksOfVersion2(), LinksOf(processes, proc));
+            current is null ? DisksOfVersion1() : DisksOfVersion2(), LinksOf(processes, proc))
+        {
+            Processes = [.. processes],
+        };
     }
 
     private static IEnumerable<string[]> Rows(string? text) =>

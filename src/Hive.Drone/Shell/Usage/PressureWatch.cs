@@ -31,7 +31,7 @@ internal sealed class PressureWatch(
     /// </summary>
     private const int Unpacking = 4, BytesOfInode = 4096;
 
-    private readonly DiskCensus _census = new(volumes, paths);
+    private readonly DiskCensus _census = new(volumes, paths, meter);
     private readonly AwaitedImages _awaited = new();
     private Task _counting = Task.CompletedTask;
     private readonly ConcurrentDictionary<string, long> _evictions = new(StringComparer.Ordinal);
@@ -211,8 +211,8 @@ internal sealed class PressureWatch(
     {
         Pressure.Memory => UsageOf(pod)?.Bytes ?? 0,
         Pressure.ProcessIds => ThreadsOf(UsageOf(pod)),
-        Pressure.Inodes => DiskCensus.UseOf(_census.FilesOf(pod), disk.Space.Device).Inodes,
-        _ => DiskCensus.UseOf(_census.FilesOf(pod), disk.Space.Device).Bytes,
+        Pressure.Inodes => _census.UseOf(pod, disk.Space.Device).Inodes,
+        _ => _census.UseOf(pod, disk.Space.Device).Bytes,
     };
 
     private PodUsage? UsageOf(PodView pod) => meter.Figures?.Pods.FirstOrDefault(measured => measured.Uid == pod.Uid);
