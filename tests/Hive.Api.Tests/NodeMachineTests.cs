@@ -161,6 +161,28 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
         Assert.Equal(ClaimVerdict.Refused, NameClaims.Judge(restored, null, claim, NodeObservations.TimeOf(Storage.Local), () => true));
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public void Machine_with_a_new_boot_and_address_gets_volumes_only_on_its_known_hardware(bool? isOnOther, bool isRefused)
+    {
+        var claim = new SessionRequest(_uid, "b/disk") { Address = Copy, Hardware = "02aa", IsOnOtherHardware = isOnOther };
+
+        ClaimVerdict verdict = NameClaims.Judge(Node, null, claim, NodeObservations.TimeOf(Storage.Local), () => true);
+
+        Assert.Equal(isRefused, verdict == ClaimVerdict.Refused);
+    }
+
+    [Fact]
+    public void Machines_share_no_connections()
+    {
+        string name = new('n', 60);
+        DroneAddress[] drones = [new(name + "1", Original, 1), new(name + "2", Original, 1), new(name + "1", Copy, 1)];
+
+        Assert.Distinct(drones.Select(DroneDialer.PoolOf));
+    }
+
     [Fact]
     public Task Request_with_a_malformed_address_is_refused() => AskAsync("b", "no address", false, HttpStatusCode.BadRequest);
 

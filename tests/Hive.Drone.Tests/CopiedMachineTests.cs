@@ -65,6 +65,22 @@ public sealed class CopiedMachineTests
     }
 
     [Fact]
+    public async Task Refused_drone_does_not_become_the_holder_of_a_deleted_node()
+    {
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
+        await drone.StopAsync();
+        await File.WriteAllTextAsync(Path.Combine(drone.Directory, "refused"), "uid-of-the-deleted-node");
+        drone.Queens.Node = null;
+
+        await StartWithAsync(drone, LinkFate.Disputed);
+
+        Assert.All(drone.Queens.SessionRequests, request => Assert.True(request.WasRefused));
+        Assert.Null(NodeDispute.HolderOf(drone.Queens.Node!));
+        drone.Queens.SessionFate = LinkFate.Ok;
+        await drone.UntilAsync("the chosen machine has its address there", () => NodeDispute.HolderOf(drone.Queens.Node!) is not null);
+    }
+
+    [Fact]
     public async Task Lock_that_cannot_be_written_is_not_blamed_on_another_drone()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();

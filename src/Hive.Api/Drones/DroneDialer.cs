@@ -1,4 +1,6 @@
 using System.Net;
+using System.Security.Cryptography;
+using System.Text;
 using Hive.Api.Subresources;
 using Hive.Objects;
 using Hive.Platform;
@@ -85,14 +87,16 @@ public sealed class DroneDialer : IDisposable
 
     public void Dispose() => _client.Dispose();
 
+    /// <summary>The host of a request. Two nodes, or two machines of one node, must never share pooled connections.</summary>
+    internal static string PoolOf(DroneAddress drone) =>
+        $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{drone.Node} {drone.Host}")), 0, 24)}.{drone.Port}.drone.hive";
+
     private Task<HttpResponseMessage> SendAsync(HttpRequestMessage message, CancellationToken cancellation) =>
         _client.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation);
 
     private static HttpRequestMessage Message(HttpMethod method, DroneAddress drone, string pathAndQuery, HttpContent? body)
     {
-        // Use the node's name as host, so that two nodes never share pooled connections. The connect callback sets up TLS.
-        string host = Convert.ToHexStringLower(System.Text.Encoding.UTF8.GetBytes(drone.Node));
-        var message = new HttpRequestMessage(method, $"http://{host[..Math.Min(host.Length, 60)]}.{drone.Port}.drone.hive{pathAndQuery}")
+        var message = new HttpRequestMessage(method, $"http://{PoolOf(drone)}{pathAndQuery}")
         {
             Content = body,
         };

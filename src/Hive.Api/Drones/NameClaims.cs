@@ -48,7 +48,9 @@ internal static class NameClaims
         // The node's machine may have rebooted, or have a new address. With both, it may be a copy.
         bool hasSameBoot = claim.BootId!.StartsWith(node.Status.NodeInfo.BootID + "/", StringComparison.Ordinal);
         if (holder is null || claim.Address is null || claim.Address == holder || hasSameBoot) return ClaimVerdict.Granted;
-        if (NodeDispute.Of(node) is not null || (claim.IsOnOtherHardware == true && hasVolumes())) return ClaimVerdict.Refused;
+        // A folder of an earlier release does not know its hardware.
+        bool mayBeOtherHardware = claim.Hardware is not null && claim.IsOnOtherHardware != false;
+        if (NodeDispute.Of(node) is not null || (mayBeOtherHardware && hasVolumes())) return ClaimVerdict.Refused;
         return isRestarting ? ClaimVerdict.Waits : ClaimVerdict.Granted;
     }
 

@@ -38,7 +38,7 @@ public sealed partial class QueensInMemory : IQueenLink
     public List<Event> Events { get; } = [];
     public IReadOnlyList<PodStatus> History => [.. _history];
     public List<string> Removed { get; } = [];
-    public Node? Node { get; private set; }
+    public Node? Node { get; set; }
 
     /// <summary>The answer about the certificate of any other drone.</summary>
     public LinkAnswer<string> PeerProblem { get; set; } = LinkAnswer<string>.Of("");

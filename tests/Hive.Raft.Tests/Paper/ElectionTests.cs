@@ -27,7 +27,9 @@ public class ElectionTests
     public void Heartbeat_that_relies_on_the_acknowledgements_of_a_copy_commits_no_other_entries()
     {
         var cluster = Plain(3);
+        cluster.Isolated.UnionWith([2, 3]);
         cluster.Do(1, node => node.Campaign());
+        cluster.Settle();
         cluster.Step(1, new VoteResponse(Three, One, new Term(1), true));
         LogIndex committed = cluster[1].Node.CommitIndex, last = cluster[1].Node.LastIndex;
         Assert.True(last > committed);

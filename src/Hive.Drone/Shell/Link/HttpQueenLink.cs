@@ -50,6 +50,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
                 KubernetesClient.MergePatch, cancellation);
             if (!labelled.Ok) return Fail<Node>(labelled);
         }
+        if (node.Status.Addresses.Count == 0) return await GetNodeAsync(node.Name, cancellation);
         NodeStatus shown = found.Ok && Read<Node>(found) is { Ok: true } known
             ? KeepTransitions(node.Status, known.Value!.Status)
             : node.Status;

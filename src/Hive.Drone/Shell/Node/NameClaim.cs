@@ -44,7 +44,8 @@ internal sealed class NameClaim
         Address = _address,
         Hardware = _hardware,
         IsOnOtherHardware = _hardware is null || _lastHardware is null ? null : _hardware != _lastHardware,
-        WasRefused = _refusedFor == nodeUid,
+        // Volumes belong to the name, so a refusal outlasts its Node.
+        WasRefused = _refusedFor is not null,
     };
 
     /// <summary>Takes the answer to a request for a session.</summary>
@@ -103,7 +104,7 @@ internal sealed class NameClaim
         {
             if (value is null) File.Delete(file);
             else WholeFiles.Write(file, value);
-            WholeFiles.Sync(_options.DataDirectory);
+            HostCalls.SyncDirectory(_options.DataDirectory);
         }
         catch (IOException failure)
         {

@@ -74,6 +74,11 @@ internal sealed class NodeKeeper
                 ClusterSettings described = _options.Settings();
                 Node node = _description.Describe(_port, Health(), problem);
                 LinkAnswer<Node>? found = isGranted ? null : await _link.GetNodeAsync(_options.NodeName, cancellation);
+                if (found is { Fate: LinkFate.NotFound } && _loop.Claim.Standing == NameStanding.Refused)
+                {
+                    // With its address in the new Node, a refused copy would be the holder of the name.
+                    found = await _link.RegisterAsync(node with { Status = new NodeStatus() }, cancellation);
+                }
                 if (found is { Ok: true, Value: { } existing })
                 {
                     _loop.Registered(existing.Metadata.Uid);
