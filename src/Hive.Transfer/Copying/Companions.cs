@@ -25,7 +25,7 @@ internal static class Companions
             SavedObject item = found[at];
             bool isLost = IsLost(item);
             IEnumerable<SavedObject> mounted = claims[item.Namespace].Where(claim => StatefulClaims.Uses(item.Json, claim.Name, isLost));
-            IEnumerable<SavedObject> needed = isLost ? mounted.Concat(owned[item.Uid]) : mounted;
+            IEnumerable<SavedObject> needed = isLost ? mounted.Concat(owned[item.Uid].Where(item.CanOwn)) : mounted;
             found.AddRange(needed.Where(other => IsLost(other) && seen.Add(other.Uid)));
         }
         // A built-in workload makes its pods, ReplicaSets and Jobs again.

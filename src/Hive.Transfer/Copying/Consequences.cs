@@ -84,7 +84,9 @@ internal sealed class Consequences
     }
 
     private IEnumerable<FreedObject> KeptOf(IEnumerable<SavedObject> owners) => owners.SelectMany(
-        owner => _dependents[owner.Uid].Where(item => _kept.Contains(item.Uid)).Select(item => new FreedObject(item, owner)));
+        owner => DependentsOf(owner).Where(item => _kept.Contains(item.Uid)).Select(item => new FreedObject(item, owner)));
+
+    private IEnumerable<SavedObject> DependentsOf(SavedObject owner) => _dependents[owner.Uid].Where(owner.CanOwn);
 
     /// <summary>The dependents that pass the filter, and theirs.</summary>
     private List<SavedObject> Below(SavedObject root, Func<SavedObject, bool> filter)
@@ -93,7 +95,7 @@ internal sealed class Consequences
         HashSet<string> seen = [root.Uid];
         for (int at = 0; at < found.Count; at++)
         {
-            found.AddRange(_dependents[found[at].Uid].Where(item => filter(item) && seen.Add(item.Uid)));
+            found.AddRange(DependentsOf(found[at]).Where(item => filter(item) && seen.Add(item.Uid)));
         }
         return found[1..];
     }

@@ -73,6 +73,9 @@ internal sealed class SavedObject(JsonObject json)
 
     public string? Annotation(string name) => Metadata["annotations"]?[name]?.ToString();
 
+    /// <summary>False for an object of another namespace, whatever its owner references say.</summary>
+    public bool CanOwn(SavedObject other) => Namespace.Length == 0 || Namespace == other.Namespace;
+
     public SavedObject Clone() => new((JsonObject)Json.DeepClone());
 
     public override string ToString() => $"{Kind} {Namespace}{(Namespace.Length > 0 ? "/" : "")}{Name}";

@@ -201,7 +201,7 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
             networking.k8s.io/v1 Ingress default/first | creationTimestamp: '2024-01-01T00:00:00Z' | spec: {rules: [{host: shop.test}]}
             """);
 
-        SavedObject[] copies = await queen.ListAsync("/apis/networking.k8s.io/v1/ingresses");
+        var copies = (await queen.ListAsync("/apis/networking.k8s.io/v1/ingresses")).Where(item => item.Name is "first" or "rival");
         Assert.Equal(["first", "rival"],
             copies.OrderBy(item => $"{item.Metadata["creationTimestamp"]}", StringComparer.Ordinal).Select(item => item.Name));
     }
@@ -215,8 +215,8 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
             apps/v1 ReplicaSet bounded/many | | spec: {replicas: 20, {{{Pods}}} }, status: {replicas: 0}
             """);
 
-        await Poll.UntilAsync(async () =>
-            (await queen.GetAsync("/apis/apps/v1/namespaces/bounded/replicasets/many")).Json["status"].Items("conditions").Any(), "a refusal");
+        const string Many = "/apis/apps/v1/namespaces/bounded/replicasets/many";
+        await Poll.UntilAsync(async () => (await queen.GetAsync(Many)).Json["status"].Items("conditions").Any(), "a refusal");
         Assert.Empty(await queen.ListAsync("/api/v1/namespaces/bounded/pods"));
     }
 

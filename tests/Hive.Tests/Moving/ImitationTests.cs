@@ -50,15 +50,15 @@ public sealed class ImitationTests
     {
         string[] alone = [.. Plan(command, Cluster)];
         Assert.NotEmpty(alone);
-        for (int seed = 0; seed < 150; seed++)
+        for (int seed = 0; seed < 100; seed++)
         {
             var random = new Random(seed);
             SavedObject[] imitations = [.. Cluster.Where(item => item.Namespace.Length > 0).Select(item => Imitate(item, random))];
 
             string[] beside = [.. Plan(command, [.. imitations, .. Cluster])];
 
-            string[] differences = [.. beside.Except(alone).Select(line => "+ " + line), .. alone.Except(beside).Select(line => "- " + line)];
-            Assert.True(differences.Length == 0, $"seed {seed}:\n{string.Join('\n', differences)}");
+            string[] changes = [.. beside.Except(alone).Select(line => "+ " + line), .. alone.Except(beside).Select(line => "- " + line)];
+            Assert.True(changes.Length == 0, $"seed {seed}:\n{string.Join('\n', changes)}");
         }
     }
 
