@@ -55,9 +55,12 @@ internal sealed record BackupManifest(
             {
                 throw new BackupException($"this backup has the format level {level}, which needs a later release of Hive");
             }
-            return JsonSerializer.Deserialize(json, BackupJson.Default.BackupManifest) ?? throw new JsonException("it is empty");
+            BackupManifest read =
+                JsonSerializer.Deserialize(json, BackupJson.Default.BackupManifest) ?? throw new JsonException("it is empty");
+            object?[] entries = [.. read.Volumes, .. read.Claims ?? [], .. read.Problems, .. read.Keys.Values];
+            return Array.Exists(entries, entry => entry is null) ? throw new JsonException("an entry is null") : read;
         }
-        catch (Exception damaged) when (damaged is JsonException or InvalidOperationException)
+        catch (Exception damaged) when (damaged is JsonException or InvalidOperationException or ArgumentException)
         {
             throw new BackupException($"{FileName} of this backup cannot be read: {damaged.Message}");
         }

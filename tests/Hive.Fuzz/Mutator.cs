@@ -24,7 +24,8 @@ internal sealed class Mutator(IReadOnlyList<byte[]> samples)
     ];
 
     private static readonly string[] Values =
-        ["null", "true", "-1", "2147483647", "1e99", "\"\"", "\"\\u0000\"", "\"\\ud800\"", "{}", "[]", "[null]", "[[1]]", "{\"a\":null}"];
+        ["null", "true", "-1", "2147483647", "1e99", "\"\"", "\"\\u0000\"",
+            "\"\\ud800\"", "{}", "[]", "[null]", "[[1]]", "{\"a\":null}"];
 
     public byte[] Next(Random random)
     {
@@ -77,7 +78,7 @@ internal sealed class Mutator(IReadOnlyList<byte[]> samples)
         }
     }
 
-    /// <summary>Gives the next field of JSON or YAML another type. The syntax mostly stays valid, so the reader behind it is reached.</summary>
+    /// <summary>Gives the next field of JSON or YAML another type. The syntax mostly stays valid.</summary>
     private static void ReplaceValue(List<byte> input, int at, Random random)
     {
         int start = input.IndexOf((byte)':', at) + 1, end = start;

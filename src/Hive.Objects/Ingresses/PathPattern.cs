@@ -8,14 +8,18 @@ public static class PathPattern
 {
     /// <summary>Users of nginx rely on look-ahead, so the matcher backtracks and needs a bound.</summary>
     public static readonly TimeSpan MatchTimeout = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>nginx reads no longer word. .NET needs quadratic time and memory to read a pattern.</summary>
+    private const int LongestPattern = 4096;
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.Singleline;
 
     /// <summary>
-    /// Null if the pattern is invalid. Also null if it has POSIX classes or named groups, because
-    /// .NET would read them otherwise than nginx does.
+    /// Null if the pattern is invalid or too long. Also null if it has POSIX classes or named groups,
+    /// because .NET would read them otherwise than nginx does.
     /// </summary>
     public static Regex? TryRead(string path)
     {
+        if (Encoding.UTF8.GetByteCount(path) > LongestPattern) return null;
         if (path.Contains("[:", StringComparison.Ordinal) && path.Contains(":]", StringComparison.Ordinal)) return null;
         try
         {
@@ -29,7 +33,7 @@ public static class PathPattern
     }
 
     /// <summary>Matches all paths that start with the plain text at the start of a pattern.</summary>
-    public static Regex OfLiteralStart(string path) => new("^" + LiteralStart(path), Options);
+    public static Regex OfLiteralStart(string path) => new("^" + string.Concat(LiteralStart(path).Take(LongestPattern)), Options);
 
     /// <summary>The plain text at the start of a pattern, as bytes.</summary>
     public static string LiteralStart(string path) =>

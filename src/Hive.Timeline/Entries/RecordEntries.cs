@@ -81,9 +81,18 @@ public static class RecordEntries
     };
 
     /// <summary>A custom resource names its own version and kind, because its definition may be gone.</summary>
-    private static ObjectName NameOf(ObjectFamily family, string name, KindDefinition? kind, JsonObject? value) => new(
-        family.Group, kind?.Version ?? $"{value?["apiVersion"]}".Split('/')[^1], family.Resource,
-        kind?.Kind ?? value?["kind"]?.ToString() ?? family.Resource, family.Namespace, name);
+    private static ObjectName NameOf(ObjectFamily family, string name, KindDefinition? kind, JsonObject? value)
+    {
+        try
+        {
+            return new(family.Group, kind?.Version ?? $"{value?["apiVersion"]}".Split('/')[^1], family.Resource,
+                kind?.Kind ?? value?["kind"]?.ToString() ?? family.Resource, family.Namespace, name);
+        }
+        catch (Exception failure) when (value is not null && IsMalformed(failure))
+        {
+            return NameOf(family, name, kind, null);
+        }
+    }
 
     private static int CountTokens(ReadOnlySpan<byte> stored) => stored is [(byte)'{', ..] ? ComparisonBudget.CountTokens(stored) : 0;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using Hive.Backups;
-using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Drone.Shell;
 using Hive.Network.Ingresses.Guards;
 using Hive.Objects;
+using Hive.Objects.Yaml;
 using static Hive.Fuzz.Parser;
 
 namespace Hive.Fuzz.Parsers;
@@ -47,10 +47,10 @@ internal static class FileParsers
     [
         OfFile("kubeconfig", Texts(Kubeconfig), file => new KubeconfigReader([file]).Open(null)),
         OfFile("cluster-file", Texts(Cluster), file => ClusterFileReader.Load(file, _ => { }, lookUp: _ => [])),
-        OfFile("manifests", Texts(
+        new("manifests", Texts(
             "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, labels: {b: c}}\n---\n# nothing\n",
             """{"apiVersion":"v1","kind":"List","items":[{"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"}}]}"""),
-            file => Manifests.Load([file])),
+            bytes => ManifestFile.Read(UserText.Decode(bytes), new YamlBounds(100_000, ObjectLimits.Depth, 16 << 20))),
         new("password-file", Texts([.. Hashes.Select(hash => $"# users\nu:{hash}:remark\r\n")]), ReadPasswords),
         new("pull-secret", Texts("""{"auths":{"https://*.test:5/v2/a":{"auth":"dTpw"},"b":{"username":"u","password":"p"}}}"""),
             bytes => _ = new PullSecrets().Add(SecretWith(".dockerconfigjson", bytes))),

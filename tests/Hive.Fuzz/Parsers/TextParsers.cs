@@ -43,7 +43,7 @@ internal static class TextParsers
         }),
         Make("schedule", Texts("*/5 1-3 * JAN,feb MON", "@every 1h30m", "CRON_TZ=UTC 0 0 29 2 ?"), text =>
         {
-            if (CronSchedule.TryParse(text, null, out CronSchedule? schedule, out _)) _ = schedule.Next(Time.From(DateTimeOffset.UnixEpoch));
+            if (CronSchedule.TryParse(text, null, out CronSchedule? read, out _)) _ = read.Next(Time.From(DateTimeOffset.UnixEpoch));
         }),
         Make("setting", Texts([.. SettingTable.All.Select(setting => setting.Default), "r.test=https://m.test/v2/a", "a.test=10.0.0.1:53",
             "10.0.0.0/8,fd00::/8", "s3:https://s.test/bucket", "sftp:u@h:/p"]), text =>
