@@ -44,7 +44,10 @@ internal sealed class DiskCensus(VolumeKeeper volumes, KnownPaths paths, UsageMe
 
         try
         {
-            foreach (PodView pod in pods.Where(pod => pod.Desired is not null)) Add($"pod {pod.Desired!.FullName}", UseOf(pod, disk.Device));
+            foreach (PodView pod in pods.Where(pod => pod.Desired is not null))
+            {
+                Add($"pod {pod.Desired!.FullName}", UseOf(pod, disk.Device));
+            }
             foreach (string name in volumes.Folders.Names())
             {
                 string path = volumes.Folders.FolderOf(name);
