@@ -66,6 +66,13 @@ public class YamlTests
     }
 
     [Theory]
+    [InlineData("a:\n\tb: 1\n", "line 2 is indented with a tab")]
+    [InlineData("```yaml\na: 1\n```\n", "line 1 is a fence of Markdown")]
+    [InlineData("a:\u00A01\nb: 2\n", "line 1 has a no-break space")]
+    public void An_error_names_what_pasting_has_put_into_the_text(string text, string hint) =>
+        Assert.Contains(hint, YamlReader.Read(text, new YamlBounds(100, 10, 100)).Error?.Message, StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("61c3a4", "aä")]
     [InlineData("efbbbf61", "a")]
     [InlineData("fffe6100e400", "aä")]

@@ -60,8 +60,27 @@ public sealed class YamlReader
             // The library puts both positions before its message.
             bool hasPositions = wrong.Message.StartsWith("(Lin", StringComparison.Ordinal);
             int begin = hasPositions ? wrong.Message.IndexOf("): ", StringComparison.Ordinal) + 3 : 0;
-            return new YamlDocuments([], At(wrong.End, wrong.Message[begin..]));
+            return new YamlDocuments([], At(wrong.End, wrong.Message[begin..] + HintAt(text.Text, wrong.End.Line)));
         }
+    }
+
+    /// <summary>Names what an editor or a web page may have put into this line or the one before. Empty if there is nothing.</summary>
+    private static string HintAt(ReadOnlySpan<char> text, int place)
+    {
+        int number = 0;
+        foreach (ReadOnlySpan<char> line in text.EnumerateLines())
+        {
+            if (++number < place) continue;
+            if (number > place + 1) break;
+            string? hint = line.TrimStart(' ') switch
+            {
+                ['\t', ..] => "is indented with a tab; use spaces",
+                ['`', '`', '`', ..] => "is a fence of Markdown; remove it",
+                _ => line.Contains('\u00A0') ? "has a no-break space; type a plain one" : null,
+            };
+            if (hint is not null) return string.Create(CultureInfo.InvariantCulture, $" (line {number} {hint})");
+        }
+        return "";
     }
 
     private static YamlError At(Mark place, string message) => new(place.Line + 1, place.Column + 1, message);

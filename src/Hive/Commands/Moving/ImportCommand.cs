@@ -145,7 +145,7 @@ internal static class ImportCommand
             }
             JsonObject version = await ClusterContent.GetAsync(old.GetAsync, "/version", cancellation);
             Console.WriteLine($"Reading {old.Server} ({version["gitVersion"]}). Nothing is changed there.");
-        Console.WriteLine();
+            Console.WriteLine();
             using var progress = new CountProgress("read", "kinds");
             return await ClusterContent.ReadAsync(old.GetAsync, progress.Tell, cancellation);
         }
