@@ -49,7 +49,7 @@ internal static class NameClaims
         bool hasSameBoot = claim.BootId!.StartsWith(node.Status.NodeInfo.BootID + "/", StringComparison.Ordinal);
         if (holder is null || claim.Address is null || claim.Address == holder || hasSameBoot) return ClaimVerdict.Granted;
         // A folder of an earlier release does not know its hardware.
-        bool mayBeOtherHardware = claim.Hardware is not null && claim.IsOnOtherHardware != false;
+        bool mayBeOtherHardware = claim.IsOnOtherHardware ?? claim.Hardware is not null;
         if (NodeDispute.Of(node) is not null || (mayBeOtherHardware && hasVolumes())) return ClaimVerdict.Refused;
         return isRestarting ? ClaimVerdict.Waits : ClaimVerdict.Granted;
     }
