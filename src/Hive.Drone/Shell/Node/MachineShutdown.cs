@@ -5,7 +5,8 @@ namespace Hive.Drone.Shell;
 /// <summary>Checks whether the whole machine is shutting down, or only the drone.</summary>
 internal static class MachineShutdown
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    /// <summary>systemd is busy at a shutdown. With the time that pods get to stop, this stays below the 60 s of the unit.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Asks systemd. Without systemd, the answer is no.</summary>
     public static async Task<bool> IsUnderWayAsync()
