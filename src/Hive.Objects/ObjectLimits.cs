@@ -11,7 +11,7 @@ public static class ObjectLimits
     public const int Depth = 96;
 
     /// <summary>Maximum nesting within metadata, so that the deepest object can be sent back with its <c>managedFields</c>.</summary>
-    public const int MetadataDepth = Depth + 4;
+    public const int MetadataDepth = Depth + 5;
 
     /// <summary>
     /// Maximum nesting of JSON that Hive reads and writes itself. It is higher than

@@ -13,7 +13,7 @@ namespace Hive.Api.Admission;
 /// </summary>
 public sealed class FieldOwners(VersionedObjects objects, TimeProvider time)
 {
-    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = ObjectLimits.Depth };
+    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = ObjectLimits.MetadataDepth };
 
     /// <summary>
     /// Sets the owners of all fields that the client changes, with their defaults. It runs before admission,
