@@ -65,6 +65,7 @@ internal sealed record MemoryBudget(long Bytes)
         WorkBytes = Math.Min(Bytes / 8, limits.WorkBytes),
         BodyValues = (int)Math.Min(Bytes / (8 << 10), limits.BodyValues),
         QuestionsAtOnce = (int)Math.Clamp(Bytes / (256 << 20), 1, limits.QuestionsAtOnce),
+        WorkloadShare = limits.WorkloadShare with { Streams = (int)Math.Min(Bytes / (128 << 10), limits.WorkloadShare.Streams) },
         DecodedBytes = Share(limits.DecodedBytes),
         EncodedBytes = Share(limits.EncodedBytes),
     };

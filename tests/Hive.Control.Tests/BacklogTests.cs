@@ -68,6 +68,19 @@ public sealed class BacklogTests
         Assert.Equal(10, _cluster.LivingPods.Count);
     }
 
+    [Theory]
+    [InlineData(SpaceLevel.Plenty, 3)]
+    [InlineData(SpaceLevel.Low, 0)]
+    public void Nearly_full_store_takes_no_copies_of_a_large_template(SpaceLevel space, int pods)
+    {
+        _cluster.Node.Step(new ControlInput.Measured(space));
+        var set = Samples.ReplicaSet("large", 3);
+        var notes = set.Spec.Template.Metadata with { Annotations = StringMap.Of(("text", new string('x', 100_000))) };
+        _cluster.Put(set with { Spec = set.Spec with { Template = set.Spec.Template with { Metadata = notes } } });
+        _cluster.Run(3);
+        Assert.Equal(pods, _cluster.LivingPods.Count);
+    }
+
     [Fact]
     public void Exhausted_store_gets_no_new_objects_until_there_is_room_and_scaling_down_works()
     {

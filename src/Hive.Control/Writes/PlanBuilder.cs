@@ -25,6 +25,12 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         Message = "database space exceeded: the store is full; see `hive status`",
     };
 
+    /// <summary>In a nearly full store, a few copies of a larger template could take the last room of all namespaces.</summary>
+    private const int LargestInLowSpace = 64 << 10;
+
+    private static readonly Status TooLarge =
+        StoreFull with { Message = "the store is nearly full, and this object has more than 64 KiB; see `hive status`" };
+
     private readonly Writer _writer = new("system:kube-controller-manager", ["system:authenticated"]);
     private readonly List<HiveObject> _created = [];
     private readonly List<Write> _writes = [];
@@ -73,6 +79,7 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         var key = new ObjectKey(kind.QualifiedResource, value.Metadata.Namespace, value.Metadata.Name);
         var call = new AdmissionCall(kind, null, value, "", _writer, new ViewReader(view, _created), NewUid(key), Time);
         Status? noSpace = view.Space == SpaceLevel.Exhausted ? StoreFull : null;
+        if (view.Space != SpaceLevel.Plenty && ObjectCodec.Encode(value).Length > LargestInLowSpace) noSpace ??= TooLarge;
         if ((noSpace ?? view.Refusals.Values.FirstOrDefault() ?? view.Admission.Admit(call)) is { } refused)
         {
             // If the namespace is being deleted, its objects are deleted, too. So there is nothing to report or to wait for.
