@@ -145,5 +145,31 @@ public sealed class TenantTests : IAsyncLifetime
         await _editor.AskAsync($"PATCH {Jobs}/j", 200, Hook);
     }
 
+    [Fact]
+    public async Task Heavy_write_that_waits_for_a_webhook_holds_up_none_of_its_calls()
+    {
+        HttpClient other = await _api.GrantAsync("other", "shop", Rule("*", "*", "*"));
+        string large = $$$"""{"metadata":{"name":"m"},"data":{"k":"{{{new string('x', 200_000)}}}"}}""";
+        await _api.PostAsync($"{Home}/configmaps", large);
+        using var mayAnswer = new ManualResetEventSlim();
+        await using var hook = new WebhookServer(_api.Authority);
+        await hook.StartAsync();
+        hook.OnAdmission("/a", _ => new() { ["allowed"] = !mayAnswer.Wait(Poll.Limit) });
+        await _api.PostAsync("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", $$"""
+            {"metadata":{"name":"h"},"webhooks":[{"name":"h.shop.test","sideEffects":"None","admissionReviewVersions":["v1"],
+             "clientConfig":{"url":"https://127.0.0.1:{{hook.Port}}/a","caBundle":"{{hook.CaBundle}}"},
+             "failurePolicy":"Ignore","timeoutSeconds":30,
+             "rules":[{"operations":["UPDATE"],"apiGroups":[""],"apiVersions":["v1"],"resources":["configmaps"]}]}]}
+            """);
+        Task denied = _editor.AskAsync($"PATCH {Home}/configmaps/m", 400, """{"data":{"a":"b"}}""");
+        await Poll.UntilAsync(() => hook.Asked("/a").Length > 0, "the webhook is asked");
+
+        await _editor.AskAsync($"GET {Home}/configmaps/m", 200);
+        await other.AskAsync($"POST {Shop}/configmaps", 201, large);
+
+        mayAnswer.Set();
+        await denied;
+    }
+
     private static async Task<string> BranchAsync(HttpClient client) => $"{(await client.AskAsync("POST /branches", 201))["path"]}";
 }

@@ -20,7 +20,7 @@ internal sealed class Lane(int capacity, int share)
         try
         {
             turn.OfTenant = await own.AcquireAsync((int)Math.Clamp(weight, 1, share), cancellation);
-            turn.OfAll = await _all.AcquireAsync((int)Math.Clamp(weight, 1, capacity), cancellation);
+            turn.BeginWork(await _all.AcquireAsync((int)Math.Clamp(weight, 1, capacity), cancellation));
             return turn;
         }
         catch (OperationCanceledException)
@@ -56,16 +56,14 @@ internal sealed class Lane(int capacity, int share)
 /// <summary>The place of one request in a <see cref="Lane"/>.</summary>
 internal sealed class Turn(Action leave) : IDisposable
 {
+    private RateLimitLease? _ofAll;
+
     public RateLimitLease? OfTenant { get; set; }
 
-    public RateLimitLease? OfAll { get; set; }
+    public void BeginWork(RateLimitLease ofAll) => _ofAll = ofAll;
 
     /// <summary>Called before the answer is sent. A client that does not read then delays only its own tenant.</summary>
-    public void EndWork()
-    {
-        OfAll?.Dispose();
-        OfAll = null;
-    }
+    public void EndWork() => Interlocked.Exchange(ref _ofAll, null)?.Dispose();
 
     public void Dispose()
     {

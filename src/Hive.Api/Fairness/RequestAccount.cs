@@ -11,6 +11,9 @@ internal sealed class RequestAccount(ApiRequest request, Lanes lanes, bool isAdm
     /// <summary>A request below this part of <see cref="ApiLimits.WorkBytes"/> needs no turn. Its slot bounds their number.</summary>
     private const int LightPart = 128;
 
+    /// <summary>Admission and conversion do not know their request, so its account flows with the calls.</summary>
+    private static readonly AsyncLocal<RequestAccount?> Current = new();
+
     private Turn? _turn;
     private long _storedWeight;
 
@@ -21,6 +24,14 @@ internal sealed class RequestAccount(ApiRequest request, Lanes lanes, bool isAdm
     public int MostValues => IsMetered ? request.Limits.BodyValues : int.MaxValue;
 
     private RouteCost Cost => request.Route?.Cost ?? RouteCost.Plain;
+
+    /// <summary>
+    /// Called before the current request waits for a webhook. It keeps only its tenant's share, because the
+    /// webhook may call this server, and would time out behind the request that it is to judge.
+    /// </summary>
+    public static void LetOthersPass() => Current.Value?._turn?.EndWork();
+
+    public void MakeCurrent() => Current.Value = this;
 
     /// <summary>Runs the costly part of a route in the lane of its row. It gets a thread, because it can take seconds.</summary>
     public async Task<T> WorkAsync<T>(Func<WorkBudget, T> work)
@@ -77,7 +88,9 @@ internal sealed class RequestAccount(ApiRequest request, Lanes lanes, bool isAdm
     {
         if (IsLight(weight)) return;
         Dispose();
-        _turn = await lanes.Objects.TakeAsync(request.User.Tenant, weight / Lanes.UnitBytes, request.Cancellation);
+        // A webhook may belong to the tenant whose write waits for it.
+        string share = (request.Access is { IsRead: true } ? "reads of " : "writes of ") + request.User.Tenant;
+        _turn = await lanes.Objects.TakeAsync(share, weight / Lanes.UnitBytes, request.Cancellation);
         request.Http.Response.OnStarting(() =>
         {
             _turn?.EndWork();

@@ -176,6 +176,7 @@ internal sealed class Pipeline(
         request.Account = new RequestAccount(request, _lanes, authorizer.IsAdministrator(user), time);
         if (request.Account.IsMetered && access.IsResource)
         {
+            request.Account.MakeCurrent();
             await request.Account.AdmitStoredAsync(RequestWeight.OfStored(request, access, served.Current, queen.Store.Snapshot()));
         }
         if (await copies.TryServeAsync(request)) return;

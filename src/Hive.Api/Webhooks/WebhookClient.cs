@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using Hive.Admission;
 using Hive.Api.Drones;
+using Hive.Api.Fairness;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Subresources.Proxy;
@@ -82,6 +83,7 @@ public sealed class WebhookClient : IDisposable
         request.Headers.Accept.ParseAdd("application/json");
         request.Headers.Host = target.Url.Authority;
         request.Options.Set(TargetKey, target);
+        RequestAccount.LetOthersPass();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         ending.CancelAfter(timeout);
         try
