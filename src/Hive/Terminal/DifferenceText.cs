@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
 using Hive.Timeline;
@@ -65,8 +64,8 @@ internal static class DifferenceText
 
     internal static JsonObject Pair(EtcdPair pair) => new()
     {
-        ["key"] = Encoding.UTF8.GetString(pair.Key),
-        ["value"] = Encoding.UTF8.GetString(pair.Value),
+        ["key"] = ValueText.Lossless(pair.Key),
+        ["value"] = ValueText.Lossless(pair.Value),
         ["createRevision"] = pair.CreateRevision,
         ["modRevision"] = pair.ModRevision,
         ["version"] = pair.Version,

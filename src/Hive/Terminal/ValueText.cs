@@ -19,6 +19,9 @@ internal static class ValueText
 
     public static string Of(byte[] bytes) => TryText(bytes) ?? $"base64:{Convert.ToBase64String(bytes)}";
 
+    /// <summary>Like <see cref="Of"/>, but any valid UTF-8 counts as text.</summary>
+    public static string Lossless(byte[] bytes) => System.Text.Unicode.Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : Of(bytes);
+
     /// <summary>One line that fits into a column.</summary>
     public static string Cell(byte[] bytes)
     {

@@ -51,8 +51,8 @@ internal static class KvCommands
             }
             foreach (EtcdPair pair in answer.Pairs)
             {
-                Output.Lines(Encoding.UTF8.GetString(pair.Key));
-                if (!parsed.GetValue(keysOnly)) Output.Lines(Encoding.UTF8.GetString(pair.Value));
+                Output.Lines(ValueText.Lossless(pair.Key));
+                if (!parsed.GetValue(keysOnly)) Output.Lines(ValueText.Lossless(pair.Value));
             }
             return 0;
         }));
@@ -117,8 +117,8 @@ internal static class KvCommands
                         continue;
                     }
                     Console.WriteLine(change.Deleted ? "DELETE" : "PUT");
-                    Output.Lines(Encoding.UTF8.GetString(change.Pair.Key));
-                    Output.Lines(Encoding.UTF8.GetString(change.Pair.Value));
+                    Output.Lines(ValueText.Lossless(change.Pair.Key));
+                    Output.Lines(ValueText.Lossless(change.Pair.Value));
                 }
             }
             catch (EtcdWatchException ended)
