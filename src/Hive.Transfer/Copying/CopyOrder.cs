@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Objects;
 
@@ -56,15 +55,14 @@ internal static class CopyOrder
 
     public const string Rbac = "rbac.authorization.k8s.io";
 
-    private const string Admission = "admissionregistration.k8s.io";
+    public const string Admission = "admissionregistration.k8s.io";
 
     public static CopyStage StageOf(CopyStep step) => (step.Action, step.Object.Type) switch
     {
         (CopyAction.Replace, "ResourceQuota") when IsStricter(step.Object, step.Present!) => CopyStage.Guards,
         (CopyAction.Delete or CopyAction.Replace, "ResourceQuota" or "LimitRange") or (CopyAction.Delete, "Service") => CopyStage.Obstacles,
         (CopyAction.Delete, _) => CopyStage.Deletions,
-        (CopyAction.Create, _) when LacksPods(step.Object) =>
-            step.Object.IsRevision ? CopyStage.GuardedRevisions : CopyStage.GuardedWorkloads,
+        (CopyAction.Create, _) when step.IsGuarded => step.Object.IsRevision ? CopyStage.GuardedRevisions : CopyStage.GuardedWorkloads,
         _ => StageOf(step.Object),
     };
 
@@ -99,24 +97,6 @@ internal static class CopyOrder
         .Where(hook => item.Kind == "MutatingWebhookConfiguration"
             && hook.Items("rules").Any(rule => Names(rule, "apiGroups", "", "*") && Names(rule, "resources", "pods", "*", "*/*")))
         .Select(hook => hook["clientConfig"]));
-
-    /// <summary>True if the workload's controller had not made all pods of its present template. Users cannot write a status.</summary>
-    private static bool LacksPods(SavedObject item)
-    {
-        if (!item.IsWorkload || item.Json["status"] is not JsonObject { Count: > 0 } status) return false;
-        static long Count(JsonNode? number) => long.TryParse($"{number}", CultureInfo.InvariantCulture, out long count) ? count : 0;
-        long wanted = Count(item.Spec["replicas"]);
-        return item.Kind switch
-        {
-            "Deployment" or "StatefulSet" => Count(status["updatedReplicas"]) < wanted,
-            "DaemonSet" => Count(status["updatedNumberScheduled"]) < Count(status["desiredNumberScheduled"]),
-            "ReplicaSet" when item.IsRevision => Count(status["replicas"]) < wanted,
-            // Their templates and sizes can change without a trace in the status.
-            "ReplicaSet" or "ReplicationController" => true,
-            "Job" => !CopyForms.IsFinishedJob(item),
-            _ => false,
-        };
-    }
 
     private static bool IsStricter(SavedObject quota, SavedObject present)
     {

@@ -32,8 +32,8 @@ internal sealed class CopyPlanner
         var planner = new CopyPlanner(saved, cluster, choices);
         IEnumerable<SavedObject> later = cluster.Objects.Where(item => choices.WholeNamespaces.Contains(item.Namespace))
             .ExceptBy(saved.Select(item => item.Key), item => item.Key);
-        CopyStep[] steps = [.. saved.DistinctBy(item => item.Key).Select(planner.OfSaved).Concat(later.Select(planner.OfLater))
-            .OrderBy(CopyOrder.StageOf).ThenBy(step => $"{step.Object}", StringComparer.Ordinal)];
+        CopyStep[] steps = [.. saved.DistinctBy(item => item.Key).Select(planner.OfSaved).Concat(later.Select(planner.OfLater))];
+        steps = [.. GuardedWorkloads.Mark(steps).OrderBy(CopyOrder.StageOf).ThenBy(step => $"{step.Object}", StringComparer.Ordinal)];
         return new CopyPlan([], cluster, choices).With(Consequences.Of(steps, cluster, choices));
     }
 

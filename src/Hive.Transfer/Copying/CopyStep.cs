@@ -50,6 +50,9 @@ internal sealed record CopyStep(CopyAction Action, SavedObject? Saved, SavedObje
     /// <summary>Why the claim gets an empty volume in place of its former one. Null if it does not.</summary>
     public string? LostVolume { get; init; }
 
+    /// <inheritdoc cref="GuardedWorkloads"/>
+    public bool IsGuarded { get; init; }
+
     /// <summary>These are freed before the step is sent.</summary>
     public IReadOnlyList<FreedObject> Frees { get; init; } = [];
 

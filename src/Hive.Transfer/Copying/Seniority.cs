@@ -3,27 +3,27 @@ using System.Text.Json.Nodes;
 namespace Hive.Transfer.Copying;
 
 /// <summary>
-/// A host goes to the oldest Ingress, and an address to the first load balancer that asks. Copies get new
-/// ages, so they must be created in an order in which no namespace gains what another one had. Pure.
+/// A path or a certificate's host goes to the oldest Ingress, and an address to the first load balancer
+/// that asks. Copies get new ages, so they are created in an order in which no namespace gains what another one had. Pure.
 /// </summary>
 internal static class Seniority
 {
     /// <summary>The time between two rounds. Ages count in whole seconds.</summary>
     public static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(1100);
 
-    /// <summary>Gives each object a later round than the seniors in other namespaces that want the same host or address.</summary>
+    /// <summary>Gives each object a later round than the objects of other namespaces that had what it asks for.</summary>
     public static Dictionary<SavedObject, int> RoundsOf(IEnumerable<SavedObject> objects)
     {
         Dictionary<SavedObject, int> rounds = [];
-        Dictionary<string, (string Namespace, int Round)> last = [];
+        Dictionary<string, (string Namespace, int Round)> holders = [];
         foreach (SavedObject item in objects.OrderBy(WaitsForAddress)
             .ThenBy(item => $"{item.Metadata["creationTimestamp"]} {item}", StringComparer.Ordinal))
         {
             string[] wishes = [.. WishesOf(item).Where(wish => wish.Length > 0)];
-            int round = wishes.Where(last.ContainsKey).Select(wish => last[wish])
+            int round = wishes.Where(holders.ContainsKey).Select(wish => holders[wish])
                 .Select(senior => senior.Round + (senior.Namespace == item.Namespace ? 0 : 1)).DefaultIfEmpty().Max();
             rounds[item] = round;
-            foreach (string wish in wishes) last[wish] = (item.Namespace, round);
+            foreach (string wish in wishes) holders.TryAdd(wish, (item.Namespace, round));
         }
         return rounds;
     }
@@ -35,9 +35,10 @@ internal static class Seniority
     {
         "Ingress.networking.k8s.io" =>
         [
-            .. item.Spec.Items("rules").Select(rule => $"host {rule["host"]}"),
-            .. item.Spec.Items("tls").SelectMany(entry => entry["hosts"] as JsonArray ?? []).Select(host => $"host {host}"),
-            item.Spec["defaultBackend"] is null ? "" : "host ",
+            .. item.Spec.Items("rules").SelectMany(
+                rule => rule["http"].Items("paths").Select(path => $"path {rule["host"]}{path["path"]}".TrimEnd('/').ToLowerInvariant())),
+            .. item.Spec.Items("tls").SelectMany(entry => entry["hosts"] as JsonArray ?? [null]).Select(host => $"host {host}"),
+            item.Spec["defaultBackend"] is null ? "" : "default backend",
         ],
         "Service" => (item.Metadata["annotations"] as JsonObject ?? [])
             .Where(note => note.Key.EndsWith("/loadBalancerIPs", StringComparison.Ordinal))

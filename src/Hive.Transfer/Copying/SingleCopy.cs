@@ -9,7 +9,7 @@ namespace Hive.Transfer.Copying;
 /// </summary>
 internal sealed class SingleCopy(CopyStep step, CopyChoices choices, CopyTarget target)
 {
-    private readonly List<string> _losses = [];
+    private readonly List<string> _losses = step is { IsGuarded: true, Object.IsRevision: false } ? [GuardedWorkloads.Warning] : [];
 
     /// <summary>The Service to send again, without what the server has refused.</summary>
     private SavedObject? _reduced;

@@ -195,10 +195,11 @@ public sealed class CopierTests(LoneQueen queen) : IClassFixture<LoneQueen>
     [Fact]
     public async Task Ingress_that_had_a_host_stays_older_than_its_rival_in_another_namespace()
     {
-        await CopyAsync("""
+        const string Site = "{rules: [{host: shop.test}], tls: [{hosts: [shop.test], secretName: s}]}";
+        await CopyAsync($$"""
             v1 Namespace a
-            networking.k8s.io/v1 Ingress a/rival | creationTimestamp: '2025-01-01T00:00:00Z' | spec: {rules: [{host: shop.test}]}
-            networking.k8s.io/v1 Ingress default/first | creationTimestamp: '2024-01-01T00:00:00Z' | spec: {rules: [{host: shop.test}]}
+            networking.k8s.io/v1 Ingress a/rival | creationTimestamp: '2025-01-01T00:00:00Z' | spec: {{Site}}
+            networking.k8s.io/v1 Ingress default/first | creationTimestamp: '2024-01-01T00:00:00Z' | spec: {{Site}}
             """);
 
         var copies = (await queen.ListAsync("/apis/networking.k8s.io/v1/ingresses")).Where(item => item.Name is "first" or "rival");

@@ -62,6 +62,30 @@ public sealed class ImitationTests
         }
     }
 
+    [Theory]
+    [InlineData("/own-N", 0)]
+    [InlineData("/", 1)]
+    public void Namespaces_that_share_a_host_wait_only_for_the_holder_of_their_path(string path, int lastRound)
+    {
+        string line = $"networking.k8s.io/v1 Ingress n-N/i | | spec: {{rules: [{{host: h, http: {{paths: [{{path: {path}}}]}}}}]}}";
+        var ingresses = Enumerable.Range(0, 40).SelectMany(number => Read(line.Replace("-N", $"-{number}", StringComparison.Ordinal)));
+
+        Assert.Equal(lastRound, Seniority.RoundsOf(ingresses).Values.Max());
+    }
+
+    [Theory]
+    [InlineData("a", "apps/v1 Deployment a/w | | spec: {replicas: 4}, status: {updatedReplicas: 3}", true)]
+    [InlineData("b", "apps/v1 Deployment a/w | | spec: {replicas: 4}, status: {updatedReplicas: 3}", false)]
+    [InlineData("a", "apps/v1 Deployment a/w | | spec: {replicas: 4}, status: {updatedReplicas: 4}", false)]
+    [InlineData("a", "batch/v1 Job a/w | | spec: {parallelism: 9}, status: {active: 1}", true)]
+    [InlineData("a", "batch/v1 Job a/w | | spec: {parallelism: 9, completions: 1}, status: {active: 1}", false)]
+    public void Only_a_workload_that_lacked_pods_comes_after_its_quota(string guarded, string workload, bool isLast)
+    {
+        CopyPlan plan = CopyPlanner.Plan(Read($"v1 ResourceQuota {guarded}/q\n{workload}"), new PresentCluster([]), new CopyChoices());
+
+        Assert.Equal(isLast, plan.Steps[^1].Object.IsWorkload);
+    }
+
     private static string Release(string space, string name) =>
         $"annotations: {{meta.helm.sh/release-name: {name}, meta.helm.sh/release-namespace: {space}}}";
 
