@@ -58,6 +58,9 @@ public sealed record QueenMember(
 
     /// <summary><inheritdoc cref="MemberAttributes.Quota"/></summary>
     public long Quota { get; init; }
+
+    /// <summary><inheritdoc cref="MemberAttributes.FormerPeer"/></summary>
+    public string FormerPeer { get; init; } = "";
 }
 
 /// <summary>What a member knows about itself and its group at one moment.</summary>

@@ -10,7 +10,7 @@ public sealed class MemberClaimsTests
 
     private bool? _runs = true;
 
-    private MemberClaims Claims() => new(new QueenLimits(), (_, _) => _runs, _ => "https://" + Original.Address, () => false);
+    private MemberClaims Claims() => new(new QueenLimits(), (_, _) => _runs, _ => "https://" + Original.Address, _ => false);
 
     [Theory]
     [InlineData(true, false, true)]
@@ -58,17 +58,16 @@ public sealed class MemberClaimsTests
     }
 
     [Theory]
-    [InlineData(true, true, false, true)]
-    [InlineData(true, true, null, true)]
-    [InlineData(true, true, true, false)]
-    [InlineData(false, true, false, false)]
-    [InlineData(true, false, false, false)]
+    [InlineData(true, false, true)]
+    [InlineData(true, null, true)]
+    [InlineData(true, true, false)]
+    [InlineData(false, false, false)]
     public void Only_the_leader_admits_a_former_machine_again_and_only_while_the_holder_is_silent(
-        bool leads, bool wasMember, bool? holderRuns, bool isAdmitted)
+        bool leads, bool? holderRuns, bool isAdmitted)
     {
         string published = Original.Address;
-        var claims = new MemberClaims(new() { CopyReported = TimeSpan.Zero }, (_, _) => _runs, _ => "https://" + published, () => leads);
-        if (wasMember) Assert.Null(claims.Admit(Original));
+        var claims = new MemberClaims(new() { CopyReported = TimeSpan.Zero }, (_, _) => _runs, _ => "https://" + published, _ => leads);
+        Assert.Null(claims.Admit(Original));
         published = Other.Address;
         Assert.Null(claims.Admit(Other));
         Assert.NotNull(claims.Admit(Original));
@@ -78,8 +77,10 @@ public sealed class MemberClaimsTests
         Assert.Equal((isAdmitted, isAdmitted), (claims.Admit(Original) is null, claims.IsCopy(Other)));
     }
 
-    [Fact]
-    public async Task Original_returns_when_the_copy_that_took_its_place_is_gone()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Original_returns_when_its_copy_is_gone_and_loses_none_of_its_writes(bool isBlackout)
     {
         var limits = new QueenLimits { CopyReported = TimeSpan.FromSeconds(1) };
         await using LocalCluster cluster = await LocalCluster.StartAsync(3, limits, later: 1, start: false);
@@ -100,14 +101,39 @@ public sealed class MemberClaimsTests
         CopyThirdMember(cluster);
         await cluster.StartMemberAsync(3);
         await UntilPublishedAsync(3);
+        await cluster.MustPutAsync(1, "key", "before");
+        if (isBlackout) await cluster.KillAsync(1);
         await cluster.MustPutAsync(3, "key", "written at the copy");
-        await cluster.StartMemberAsync(2);
-        await cluster.Eventually(() => cluster.Running.Count(member => member.Status.Copies.Any()) >= 2, "the original is refused");
-
-        await cluster.KillAsync(3);
+        if (isBlackout)
+        {
+            // Only two members that lack the write come back first.
+            await cluster.KillAsync(0);
+            await cluster.KillAsync(3);
+            await cluster.StartMemberAsync(1);
+            await cluster.StartMemberAsync(2);
+            await cluster.Eventually(() => cluster[1].Alarm.Stall.Cause != default || cluster[1].Status.IsLeader, "several elections");
+            Assert.False(cluster[1].Status.IsLeader);
+            await cluster.StartMemberAsync(0);
+        }
+        else
+        {
+            await cluster.StartMemberAsync(2);
+            await cluster.Eventually(() => cluster.Running.Count(member => member.Status.Copies.Any()) >= 2, "the original is refused");
+            await cluster.KillAsync(3);
+        }
 
         await UntilPublishedAsync(2);
         Assert.Equal("written at the copy", await cluster.ReadAsync(2, "key"));
+    }
+
+    [Fact]
+    public void Former_address_follows_all_that_earlier_releases_read()
+    {
+        var before = new MemberAttributes("q", ["https://a:1"], []) { Entries = 4, Quota = 5 };
+        ReadOnlyMemory<byte> moved = (before with { FormerPeer = "https://b:1" }).Encode();
+
+        Assert.True(moved.Span.StartsWith(before.Encode().Span));
+        Assert.Equal(("https://b:1", ""), (MemberAttributes.Decode(moved).FormerPeer, MemberAttributes.Decode(before.Encode()).FormerPeer));
     }
 
     private static void CopyThirdMember(LocalCluster cluster)

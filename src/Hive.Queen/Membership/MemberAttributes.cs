@@ -34,6 +34,9 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
     /// </summary>
     public long Quota { get; init; }
 
+    /// <summary>The peer address before the member's last move, or empty. It follows <see cref="Quota"/>.</summary>
+    public string FormerPeer { get; init; } = "";
+
     /// <summary>The cluster's level: the lowest that its members have announced.</summary>
     public static FormatLevel LevelOf(Raft.Membership membership) =>
         membership.Members.IsEmpty ? FormatLevel.First : membership.Members.Min(member => LevelOf(Decode(member.Attributes).Entries));
@@ -48,12 +51,14 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
         WriteText(output, Name);
         WriteAll(output, PeerUrls);
         WriteAll(output, ClientUrls);
-        if (Entries > 0 || Quota > 0) output.Write([Entries]);
-        if (Quota > 0)
+        bool hasQuota = Quota > 0 || FormerPeer.Length > 0;
+        if (Entries > 0 || hasQuota) output.Write([Entries]);
+        if (hasQuota)
         {
             BinaryPrimitives.WriteInt64LittleEndian(output.GetSpan(sizeof(long)), Quota);
             output.Advance(sizeof(long));
         }
+        if (FormerPeer.Length > 0) WriteText(output, FormerPeer);
         return output.WrittenMemory;
     }
 
@@ -71,6 +76,7 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
             {
                 Entries = bytes is [var entries, ..] ? entries : (byte)0,
                 Quota = bytes.Length > sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(bytes[1..]) : 0,
+                FormerPeer = bytes.Length > sizeof(long) ? TextOrEmpty(bytes[(1 + sizeof(long))..]) : "",
             }
             : None;
     }
@@ -86,6 +92,7 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
             {
                 Entries = attributes.Entries,
                 Quota = attributes.Quota,
+                FormerPeer = attributes.FormerPeer,
             });
         }
         return members.MoveToImmutable();
@@ -106,6 +113,8 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
         output.Advance(2);
         output.Write(bytes);
     }
+
+    private static string TextOrEmpty(ReadOnlySpan<byte> bytes) => TryReadText(ref bytes, out string text) ? text : "";
 
     private static bool TryReadAll(ref ReadOnlySpan<byte> bytes, out ImmutableArray<string> texts)
     {

@@ -14,9 +14,9 @@ namespace Hive.Queen.Peers;
 /// </remarks>
 /// <param name="runsAt">Calls a member at an address. Null if a process listens there but is silent.</param>
 /// <param name="published">A member's address in the membership.</param>
-/// <param name="leads">True while this member is the leader.</param>
+/// <param name="takesBack">True if this member leads, and the caller has the address from before its last move.</param>
 internal sealed class MemberClaims(
-    QueenLimits limits, Func<MemberId, string, bool?> runsAt, Func<MemberId, string?> published, Func<bool> leads)
+    QueenLimits limits, Func<MemberId, string, bool?> runsAt, Func<MemberId, string?> published, Func<PeerHello, bool> takesBack)
 {
     private readonly ConcurrentDictionary<MemberId, Claim> _claims = new();
 
@@ -31,7 +31,6 @@ internal sealed class MemberClaims(
         lock (claim.Gate)
         {
             if (claim.Holder != hello.Address && Contest(claim, hello) is { } refusal) return refusal;
-            if (IsPublished(hello)) claim.OncePublished.Add(hello.Address);
             (claim.Holder, claim.SilentSince) = (hello.Address, null);
             claim.Connections.Add(hello.Address);
             return null;
@@ -61,13 +60,10 @@ internal sealed class MemberClaims(
     private static string Describe(string name, string holder, string copy) =>
         $"{QueenStatus.CopyPrefix}{name}: {holder} and {copy}. The one at {copy} is refused; stop it, and let it join as a new queen";
 
-    private bool IsPublished(PeerHello hello) =>
-        published(hello.From) is { } address && PeerWhereabouts.HostAndPort(address) == PeerWhereabouts.HostAndPort(hello.Address);
-
     private string? Contest(Claim claim, PeerHello hello)
     {
-        bool isPublished = IsPublished(hello);
-        bool mayReturn = claim.OncePublished.Contains(hello.Address) && leads();
+        bool isPublished = published(hello.From) is { } address && PeerWhereabouts.AreSame(address, hello.Address);
+        bool mayReturn = takesBack(hello);
         if (!isPublished && !mayReturn && IsCopy(hello)) return Refuse(claim, hello);
         // The connections of a machine that lost its power stay open, so they alone prove nothing.
         bool? holderRuns = claim.Connections.Contains(claim.Holder) ? runsAt(hello.From, claim.Holder) : false;
@@ -101,9 +97,6 @@ internal sealed class MemberClaims(
 
         /// <summary>Since when the holder has not answered, as far as calls of other machines have shown.</summary>
         public long? SilentSince { get; set; }
-
-        /// <summary>The addresses that have called while the membership had them.</summary>
-        public HashSet<string> OncePublished { get; } = [];
 
         /// <summary>The address that each open connection has named.</summary>
         public List<string> Connections { get; } = [];

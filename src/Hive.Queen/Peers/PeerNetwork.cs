@@ -35,10 +35,12 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     private readonly ConcurrentDictionary<MemberId, bool> _leaving = new();
     private readonly ConcurrentBag<Task> _closing = [];
     private readonly CancellationTokenSource _stopping = new();
+    private volatile FormerMachines _former = new([]);
     private volatile bool _stopped;
 
     private readonly ConcurrentDictionary<ulong, TaskCompletionSource<(QueenCode, MembershipOutcome)>> _calls = new();
     private ulong _lastCall;
+    private string? _ownAddress;
 
     /// <summary>
     /// Executes membership changes that followers send to this leader. Must be set before the first
@@ -61,7 +63,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         _whereabouts = new PeerWhereabouts(options.PeerAddresses);
         _peers = new PeerTable<Peer>(
             (member, address) => new Peer(Link(member, PeerLane.Urgent, address), Link(member, PeerLane.Bulk, address)), Close);
-        Claims = new MemberClaims(options.Limits, RunsAt, _peers.AddressOf, () => Leads());
+        Claims = new MemberClaims(options.Limits, RunsAt, _peers.AddressOf, hello => Leads() && _former.Contains(hello.From, hello.Address));
         if (options.PeerListen is { } endPoint)
         {
             _listener = new PeerListener(endPoint, _transport, options, traffic, hello => new Receiver(this, hello));
@@ -75,11 +77,14 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
 
     public IPEndPoint? EndPoint => _listener?.EndPoint;
 
+    private string OwnAddress => (_ownAddress ??= _options.PeerAdvertise ?? _listener?.EndPoint.ToString()) ?? "";
+
     /// <summary>Connects to exactly these members, at their current addresses.</summary>
     /// <param name="onlyAdds">Keeps all open links, and opens those that are missing.</param>
     public void Update(ImmutableArray<Member> members, bool onlyAdds = false)
     {
         if (_stopped) return;
+        _former = new FormerMachines(members);
         foreach (Member member in members)
         {
             MemberAttributes attributes = MemberAttributes.Decode(member.Attributes);
@@ -280,8 +285,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
 
     private PeerLink Link(MemberId member, PeerLane lane, string address)
     {
-        var hello = new PeerHello(_options.Cluster, _options.Self, member, lane,
-            _options.PeerAdvertise ?? _listener?.EndPoint.ToString() ?? "");
+        var hello = new PeerHello(_options.Cluster, _options.Self, member, lane, OwnAddress);
         return new PeerLink(_transport, hello, () => _whereabouts.Of(member, address), _options, _traffic, this);
     }
 
@@ -324,6 +328,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
                 case PeerFrameKind.Message:
                     RaftMessage message = Decode(payload);
                     if (message is InstallSnapshot) throw new PeerProtocolException("a snapshot's message without the snapshot");
+                    if (_network._former.Distrusts(message, _hello.Address, _network.OwnAddress)) break;
                     _network._arrived(new QueenInput.Message(message));
                     break;
                 case PeerFrameKind.SnapshotBegin:

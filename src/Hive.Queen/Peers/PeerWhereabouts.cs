@@ -31,6 +31,8 @@ internal sealed class PeerWhereabouts(ImmutableDictionary<MemberId, string>? con
         return [.. all.OfType<string>().DistinctBy(HostAndPort)];
     }
 
+    public static bool AreSame(string left, string right) => HostAndPort(left) == HostAndPort(right);
+
     public static (string, int) HostAndPort(string address) =>
         PeerTransport.TryParse(address, out string host, out int port) ? (host, port) : (address, 0);
 }

@@ -51,12 +51,19 @@ internal static class Publication
     {
         ImmutableArray<string> clients = options.ClientUrls.IsDefault ? known.ClientUrls : options.ClientUrls;
         ImmutableArray<string> peers = options.PeerUrls.IsDefaultOrEmpty ? known.PeerUrls : options.PeerUrls;
+        string former = known.FormerPeer;
         // A peer address may have been set on purpose, for instance behind NAT. It is only replaced if the machine has another address.
         if (HasMoved(known.ClientUrls, clients) && options.PeerAddresses?.GetValueOrDefault(options.Self) is { } own)
         {
             peers = ["https://" + own];
+            if (known.PeerUrls is [var old, ..] && !PeerWhereabouts.AreSame(old, own)) former = old;
         }
-        return new MemberAttributes(options.Name, peers, clients) { Entries = MemberAttributes.NewestEntries, Quota = options.Quota };
+        return new MemberAttributes(options.Name, peers, clients)
+        {
+            Entries = MemberAttributes.NewestEntries,
+            Quota = options.Quota,
+            FormerPeer = former,
+        };
     }
 
     private static bool HasMoved(ImmutableArray<string> before, ImmutableArray<string> now) =>
