@@ -152,11 +152,13 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
         await ApiFixture.SendAsync(_drone, HttpMethod.Patch, bound + _lease, "{}", otherwise, MergePatch);
     }
 
-    [Fact]
-    public void Refused_copy_gets_no_node_with_volumes_after_a_restore()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Copy_gets_no_node_with_volumes_that_has_forgotten_its_holder(bool wasRefused)
     {
         Node restored = Node with { Status = new NodeStatus() };
-        var claim = new SessionRequest(_uid, "b/disk") { Address = Copy, WasRefused = true };
+        var claim = new SessionRequest(_uid, "b/disk") { Address = Copy, WasRefused = wasRefused, IsOnOtherHardware = !wasRefused };
 
         Assert.Equal(ClaimVerdict.Refused, NameClaims.Judge(restored, null, claim, NodeObservations.TimeOf(Storage.Local), () => true));
     }

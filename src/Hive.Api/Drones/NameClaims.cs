@@ -38,8 +38,9 @@ internal static class NameClaims
             bool isVacant = live is null && !isRestarting && IsLongSilent(node, now);
             return hadName && isVacant && !hasVolumes() ? ClaimVerdict.Granted : ClaimVerdict.Refused;
         }
-        // A restored cluster has forgotten the holder.
-        if (claim.WasRefused && hasVolumes()) return ClaimVerdict.Refused;
+        // A restored cluster, or a Node that was deleted, has forgotten the holder.
+        bool mayBeCopy = claim.WasRefused || (holder is null && claim.IsOnOtherHardware == true);
+        if (mayBeCopy && hasVolumes()) return ClaimVerdict.Refused;
         if (live is not null)
         {
             bool ranTogether = (live.Claims ?? []).Take(live.Outlived ?? 0).Contains(NameOf(claim));

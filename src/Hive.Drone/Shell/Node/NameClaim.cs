@@ -39,11 +39,16 @@ internal sealed class NameClaim
 
     public NameStanding Standing { get; private set; }
 
+    /// <summary>True if this machine was refused, or its folder had its last session on other hardware.</summary>
+    public bool MayBeCopy => _refusedFor is not null || IsOnOtherHardware == true;
+
+    private bool? IsOnOtherHardware => _hardware is null || _lastHardware is null ? null : _hardware != _lastHardware;
+
     public SessionRequest RequestFor(string nodeUid) => new(nodeUid, _bootId)
     {
         Address = _address,
         Hardware = _hardware,
-        IsOnOtherHardware = _hardware is null || _lastHardware is null ? null : _hardware != _lastHardware,
+        IsOnOtherHardware = IsOnOtherHardware,
         // Volumes belong to the name, so a refusal outlasts its Node.
         WasRefused = _refusedFor is not null,
     };

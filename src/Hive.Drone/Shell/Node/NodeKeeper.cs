@@ -74,9 +74,9 @@ internal sealed class NodeKeeper
                 ClusterSettings described = _options.Settings();
                 Node node = _description.Describe(_port, Health(), problem);
                 LinkAnswer<Node>? found = isGranted ? null : await _link.GetNodeAsync(_options.NodeName, cancellation);
-                if (found is { Fate: LinkFate.NotFound } && _loop.Claim.Standing == NameStanding.Refused)
+                if (found is { Fate: LinkFate.NotFound } && _loop.Claim.MayBeCopy)
                 {
-                    // With its address in the new Node, a refused copy would be the holder of the name.
+                    // With its address in the new Node, a copy would be the holder of the name.
                     found = await _link.RegisterAsync(node with { Status = new NodeStatus() }, cancellation);
                 }
                 if (found is { Ok: true, Value: { } existing })
