@@ -63,7 +63,8 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         _whereabouts = new PeerWhereabouts(options.PeerAddresses);
         _peers = new PeerTable<Peer>(
             (member, address) => new Peer(Link(member, PeerLane.Urgent, address), Link(member, PeerLane.Bulk, address)), Close);
-        Claims = new MemberClaims(options.Limits, RunsAt, _peers.AddressOf, hello => Leads() && _former.Contains(hello.From, hello.Address));
+        Claims = new MemberClaims(
+            options.Limits, RunsAt, _peers.AddressOf, hello => Leads() && _former.Contains(hello.From, hello.Address));
         if (options.PeerListen is { } endPoint)
         {
             _listener = new PeerListener(endPoint, _transport, options, traffic, hello => new Receiver(this, hello));

@@ -49,8 +49,7 @@ internal sealed class OldCluster : IDisposable
                 : connection.Profile;
             return new OldCluster(profile.Queens[0] + connection.Prefix, Connect(profile, cluster));
         }
-        catch (Exception wrong) when (wrong is CryptographicException or FormatException or ArgumentException or FileNotFoundException
-            or DirectoryNotFoundException)
+        catch (Exception wrong) when (wrong is CryptographicException or FormatException or ArgumentException or IOException)
         {
             throw new UsageException($"{kubeconfig} cannot be used: {wrong.Message}");
         }
