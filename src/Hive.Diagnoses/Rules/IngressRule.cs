@@ -7,11 +7,15 @@ internal static class IngressRule
         ingress.Spec.Rules.SelectMany(rule => rule.Http?.Paths ?? []).Select(path => path.Backend).Append(ingress.Spec.DefaultBackend)
             .Select(backend => backend?.Service).OfType<IngressServiceBackend>();
 
-    public static IEnumerable<Trouble> Examine(NamespaceView space) => space.Each<Ingress>()
-        .Where(ingress => space.Cluster.HasLasted(ingress.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))
-        .SelectMany(ingress => Examine(space, ingress).DistinctBy(trouble => trouble.Id));
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
+    {
+        HashSet<string> excess = IngressLimits.Excess(space.All<Ingress>());
+        return space.Each<Ingress>()
+            .Where(ingress => space.Cluster.HasLasted(ingress.Metadata.CreationTimestamp, DiagnosisLimits.ShortGrace))
+            .SelectMany(ingress => Examine(space, ingress, excess.Contains(ingress.Name)).DistinctBy(trouble => trouble.Id));
+    }
 
-    private static IEnumerable<Trouble> Examine(NamespaceView space, Ingress ingress)
+    private static IEnumerable<Trouble> Examine(NamespaceView space, Ingress ingress, bool isExcess)
     {
         ObjectName name = space.Cluster.NameOf(ingress);
         Trouble Missing(string rule, ObjectName root, string summary, string field) => new(name, summary,
@@ -28,6 +32,13 @@ internal static class IngressRule
         if (kind is not null && space.Cluster.Lacks<IngressClass>("", kind) && ingress.Status.LoadBalancer.Ingress.Count == 0)
         {
             yield return Missing("ingress-class", ClusterView.NameOf<IngressClass>("", kind), "is not served", "ingressClassName");
+        }
+        else if (isExcess)
+        {
+            yield return new Trouble(name, "is not served", new Finding("ingress-refused", IngressLimits.BeyondShare, "Remove some paths.")
+            {
+                Would = "not be served",
+            });
         }
         else if (HiveIngress.Serves(ingress) && IngressAnnotations.Read(ingress).RefusalText is { } refusal)
         {

@@ -105,6 +105,7 @@ public sealed class IngressTable
         (Ingress ingress, IngressOptions options) = (parsed.Ingress, parsed.Options);
         string space = ingress.Metadata.Namespace;
         IngressTarget? authService = options.External is { } external ? targets.Find(external.Origin) : null;
+        bool mayHavePatterns = ingress.Metadata.Annotations.Keys.Any(key => key.Split('/') is [_, "use-regex" or "rewrite-target"]);
         bool coversAll = ingress.Spec.Tls.Any(tls => tls.Hosts.Count == 0);
         HashSet<string> covered = [.. ingress.Spec.Tls.SelectMany(tls => tls.Hosts).Select(host => host.ToLowerInvariant())];
         bool ToHttps(string host) => options.RedirectsToHttps && (coversAll || HostNames.Of(host).SkipLast(1).Any(covered.Contains));
@@ -122,13 +123,13 @@ public sealed class IngressTable
             string host = rule.Host.ToLowerInvariant();
             foreach (HTTPIngressPath path in rule.Http?.Paths ?? [])
             {
-                if (parsed.IsClosed)
+                if (parsed.IsClosed && mayHavePatterns)
                 {
                     string start = PathPattern.LiteralStart(path.Path).TrimEnd('/');
                     yield return Route(host, path.Backend) with { Path = PathPattern.BytesOf(path.Path), ClosedStart = start };
                     continue;
                 }
-                Regex? pattern = parsed.PatternOf(path, patternHosts.Contains(host));
+                Regex? pattern = parsed.PatternOf(path, !parsed.IsClosed && patternHosts.Contains(host));
                 bool isExact = pattern is null && path.PathType == PathType.Exact;
                 string text = PathPattern.BytesOf(isExact || pattern is not null ? path.Path : path.Path.TrimEnd('/'));
                 yield return Route(host, path.Backend) with { Path = text, IsExact = isExact, Pattern = pattern };

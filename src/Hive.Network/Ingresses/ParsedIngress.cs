@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Hive.Objects;
-using Hive.Primitives;
 
 namespace Hive.Network.Ingresses;
 
@@ -24,15 +23,10 @@ internal sealed class ParsedIngress
     /// <summary>Parses the Ingresses of one namespace, oldest first, as far as the namespace's share goes.</summary>
     public static IEnumerable<ParsedIngress> OfNamespace(IEnumerable<Ingress> oldestFirst, Func<Ingress, ParsedIngress?> known)
     {
-        var share = new WorkBudget(IngressLimits.NamespacePaths, IngressLimits.NamespacePathLength);
-        foreach (Ingress ingress in oldestFirst)
-        {
-            foreach (string path in IngressLimits.PathsOf(ingress)) share.Charge(1, path.Length);
-            yield return share.IsSpent
-                ? Closed(ingress, $"the Ingresses of its namespace have more than {IngressLimits.NamespacePaths} paths, "
-                    + $"or more than {IngressLimits.NamespacePathLength >> 20} MiB of them. Remove some")
-                : known(ingress) ?? Parse(ingress);
-        }
+        HashSet<string> excess = IngressLimits.Excess(oldestFirst);
+        return oldestFirst.Select(ingress => excess.Contains(ingress.Name)
+            ? Closed(ingress, $"{IngressLimits.BeyondShare}. Remove some")
+            : known(ingress) ?? Parse(ingress));
     }
 
     /// <summary>

@@ -8,6 +8,23 @@ public static class IngressLimits
     /// <summary>Of all Ingresses in one namespace together. A node refuses the newest ones beyond these.</summary>
     public const int NamespacePaths = 20_000, NamespacePathLength = 2 << 20;
 
+    public static readonly string BeyondShare =
+        $"the Ingresses of its namespace have more than {NamespacePaths} paths, or more than {NamespacePathLength >> 20} MiB of them";
+
+    /// <summary>The names of the Ingresses of one namespace that are beyond its share.</summary>
+    public static HashSet<string> Excess(IEnumerable<Ingress> ofNamespace)
+    {
+        HashSet<string> names = [];
+        long paths = 0, length = 0;
+        foreach (Ingress ingress in ofNamespace.Where(HiveIngress.Serves)
+            .OrderBy(one => one.Metadata.CreationTimestamp?.UnixSeconds ?? 0).ThenBy(one => one.Name, StringComparer.Ordinal))
+        {
+            foreach (string path in PathsOf(ingress)) (paths, length) = (paths + 1, length + path.Length);
+            if (paths > NamespacePaths || length > NamespacePathLength) names.Add(ingress.Name);
+        }
+        return names;
+    }
+
     public static IEnumerable<string> PathsOf(Ingress ingress) =>
         ingress.Spec.Rules.SelectMany(rule => rule.Http?.Paths ?? []).Select(path => path.Path);
 

@@ -49,6 +49,14 @@ public sealed class IngressLimitTests
     }
 
     [Fact]
+    public void Plain_path_beyond_the_share_closes_only_itself()
+    {
+        IngressTable table = Table(Many("early", IngressLimits.NamespacePaths, "/p"), Route("late", "/.well-known"));
+        Assert.NotEmpty(table.Find(Host, "/.well-known/x")!.Options.Refusals);
+        Assert.Empty(table.Find(Host, "/p7")!.Options.Refusals);
+    }
+
+    [Fact]
     public void Broken_Service_spoils_only_the_routes_to_it()
     {
         Service broken = ServiceOf("bad", new IPEndPoint(IPAddress.Loopback, 8080)) with { Spec = null! };
