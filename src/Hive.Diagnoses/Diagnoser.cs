@@ -63,7 +63,8 @@ public static class Diagnoser
     /// The diagnoses that a plan causes. Both views must have <see cref="ClusterView.IsPlan"/>.
     /// The <see cref="ClusterView.Omission"/> of the second then says what was left out.
     /// </summary>
-    public static IReadOnlyList<Diagnosis> Caused(ClusterView before, ClusterView after)
+    /// <param name="isUntouched">True for a namespace whose objects the plan leaves as they are. It may be too large to examine.</param>
+    public static IReadOnlyList<Diagnosis> Caused(ClusterView before, ClusterView after, Func<string, bool>? isUntouched = null)
     {
         Examination[] earlier = Examination.Run(before, before.Namespaces(), withCluster: true);
         HashSet<string> known = [.. earlier.SelectMany(part => part.Troubles).Select(one => one.Id)];
@@ -74,7 +75,8 @@ public static class Diagnoser
             .Where(trouble => !known.Contains(trouble.Id) && !unknown.Contains(trouble.Subject.Namespace))
             // That a lost node is down with its daemons is the question of a plan, not its answer.
             .Where(trouble => trouble is not { Finding.Rule: NodeRule.NotReady, Subject.Resource: "nodes" or "daemonsets" })];
-        after.Omitted.AddRange(before.Omitted);
+        bool isElsewhere = isUntouched is not null && unknown.Count > 0 && unknown.All(space => space.Length > 0 && isUntouched(space));
+        if (!isElsewhere) after.Omitted.AddRange(before.Omitted);
         if (caused.Count > DiagnosisLimits.Troubles) after.Omitted.Add($"{caused.Count - DiagnosisLimits.Troubles} more troubles");
         return [.. Shown(caused).Select(trouble => Of(after, trouble, Blame.Nobody) with { Summary = $"would {trouble.Finding.Would}" })];
     }

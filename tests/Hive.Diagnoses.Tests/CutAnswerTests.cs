@@ -46,17 +46,21 @@ public sealed class CutAnswerTests
         Assert.Equal(isCut, report.Note.Contains("examined: namespace a (too much work for one answer).", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Plan_names_a_cut_namespace_and_is_not_blamed_for_its_troubles()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Plan_names_a_cut_namespace_and_is_not_blamed_for_its_troubles(bool isTouched)
     {
         var before = new World();
         Crowd(before);
         Crowd(_world);
         _world.Service("web", "none");
         var after = new ClusterView(_world, _world.Now) { IsPlan = true };
-        var caused = Diagnoser.Caused(new ClusterView(before, before.Now) { IsPlan = true, Budget = new WorkBudget(30_000) }, after);
+        var earlier = new ClusterView(before, before.Now) { IsPlan = true, Budget = new WorkBudget(30_000) };
+        var caused = Diagnoser.Caused(earlier, after, _ => !isTouched);
         Assert.Equal("shop", Assert.Single(caused).Subject.Namespace);
-        Assert.Contains("namespace a", after.Omission, StringComparison.Ordinal);
+        Assert.Contains("namespace a", earlier.Omission, StringComparison.Ordinal);
+        Assert.Equal(isTouched ? earlier.Omission : "", after.Omission);
     }
 
     [Fact]

@@ -45,10 +45,18 @@ internal sealed class Planner(IQueen queen, BranchTable branches, IRehearsals re
         // In a rehearsal that has not ended, pods would seem to hang that only had no turn yet.
         bool isWhole = $"{plan["stopped"]}".Length == 0;
         (ClusterView without, ClusterView with) = (View(unchanged), View(changed));
-        plan["diagnoses"] = new JsonArray(isWhole ? [.. Diagnoser.Caused(without, with).Select(found => found.ToJson())] : []);
+        plan["diagnoses"] = new JsonArray(isWhole ? [.. Diagnoser.Caused(without, with, IsUntouched).Select(one => one.ToJson())] : []);
         if (isWhole && with.Omission.Length > 0) plan["stopped"] = with.Omission;
+        else if (without.Omission.Length > 0) plan["note"] = without.Omission;
         Restrict(plan, Allows);
         return plan;
+
+        bool IsUntouched(string space) => VersionsIn(space, changed).SequenceEqual(VersionsIn(space, unchanged));
+
+        // Controllers run in both branches, at other revisions. So a namespace in which they have work counts as touched.
+        IEnumerable<Revision> VersionsIn(string space, StoreBranch of) => branch.Kinds.Stored.Where(kind => kind.Namespaced)
+            .Select(kind => KeySpace.Bytes(kind.StoragePrefix(space)))
+            .SelectMany(prefix => of.Store.Snapshot().Scan(prefix, KeySpace.End(prefix))).Select(pair => pair.ModRevision);
 
         string? LimitReached()
         {

@@ -46,6 +46,7 @@ internal static class PlanText
         Table(output, "These would not get all their pods:", ["WORKLOAD", "WHY"], refused, "reason");
         Diagnoses(output, Rows(plan, "diagnoses"));
         long waiting = pending.Length + refused.Sum(workload => (long?)workload["heldBack"] ?? 0);
+        if (plan["note"] is { } note) output.WriteLine($"Outside this change, {note}.");
         if ($"{plan["stopped"]}" is { Length: > 0 } why) output.WriteLine($"This plan is incomplete. It was stopped because {why}.");
         else if (!(bool)(plan["settled"] ?? true))
         {

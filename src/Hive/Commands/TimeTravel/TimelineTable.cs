@@ -49,7 +49,7 @@ internal sealed class TimelineTable(bool objects, bool namespaces, bool wide)
         if (changes.Length == 0) yield return summary.Length == 0 ? type : type is "crashed" or "changed" ? $"{type}: {summary}" : summary;
         bool isCut = !wide && changes.Length > DetailsShown + 1;
         foreach (string change in isCut ? changes.Take(DetailsShown) : changes) yield return change;
-        if (isCut) yield return $"({changes.Length - DetailsShown} more; -o wide shows all)";
+        if (isCut) yield return $"({changes.Length - DetailsShown} more lines; -o wide shows them)";
         foreach (string line in wide ? lines : lines.TakeLast(DetailsShown)) yield return line;
         if (wide && entry["undo"]?["command"] is { } undo) yield return $"undo: {undo}";
     }
