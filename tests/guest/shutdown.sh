@@ -33,11 +33,17 @@ power_off() {
   eventually "the node is not ready" prints NotReady hive get node drone-1
 }
 
+# A slow guest can miss its session while it boots. The pod then moves outside, and must come back.
+is_solo_in_guest() {
+  if prints '^solo-.* Running .* neighbour' hive get pods -o wide; then hive delete pod -l app=solo; fi
+  prints '^solo-.* 1/1 +Running .* drone-1' hive get pods -o wide
+}
+
 # measure_gap COMMAND : sets `gap` to the seconds from the command's end until the guest's pod is replaced.
 measure_gap() {
   eventually "the guest is ready" prints ' Ready' hive get node drone-1
   hive apply -f "$here/solo.yaml"
-  eventually "the pod runs in the guest" prints '^solo-.* 1/1 +Running .* drone-1' hive get pods -o wide
+  eventually "the pod runs in the guest" is_solo_in_guest
   "$1"
   local begin=$SECONDS
   eventually "the pod runs outside" prints '^solo-.* 1/1 +Running .* neighbour' hive get pods -o wide
