@@ -18,6 +18,8 @@ public sealed class WorstEditorTests(ITestOutputHelper output) : IAsyncLifetime
     private static readonly int Seconds =
         int.Parse(Environment.GetEnvironmentVariable("HIVE_EDITOR_SECONDS") ?? "15", CultureInfo.InvariantCulture);
 
+    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(Seconds / 60.0);
+
     private readonly List<double> _whySeconds = [];
     private TestCluster _cluster = null!;
     private int _deployed;
@@ -110,11 +112,14 @@ public sealed class WorstEditorTests(ITestOutputHelper output) : IAsyncLifetime
     {
         do
         {
+            long begun = Stopwatch.GetTimestamp();
             string name = $"web-{_deployed}";
             await WriteAsync(new("POST", Deployments, WorstInputs.Deployment(name, 1)), 201, 409);
             await _cluster.Client.UntilAsync($"{Deployments}/{name}", web => (int?)web["status"]?["readyReplicas"] == 1, "a ready pod");
             await WriteAsync(new("DELETE", $"{Deployments}/{name}"), 200, 404);
             _deployed++;
+            // The events of hundreds of deployments would use up the neighbour's own share of so small a store.
+            await Poll.UntilAsync(() => stop.IsCancellationRequested || Stopwatch.GetElapsedTime(begun) > Pace, "the next deployment");
         }
         while (!stop.IsCancellationRequested);
 
