@@ -35,7 +35,8 @@ power_off() {
 
 # A slow guest can miss its session while it boots. The pod then moves outside, and must come back.
 is_solo_in_guest() {
-  if prints '^solo-.* Running .* neighbour' hive get pods -o wide; then hive delete pod -l app=solo; fi
+  local moved
+  if moved=$(prints '^solo-.* Running .* neighbour' hive get pods -o wide); then hive delete pod "${moved%% *}"; fi
   prints '^solo-.* 1/1 +Running .* drone-1' hive get pods -o wide
 }
 
