@@ -90,7 +90,9 @@ public sealed class RevocationTests(ApiFixture api) : IClassFixture<ApiFixture>,
 
         await api.DeleteAsync(Binding);
 
-        Assert.Null(await log.NextAsync());
+        // Kestrel resets the connection if a write is cancelled, and the first one may not have completed yet.
+        Exception? end = await Record.ExceptionAsync(async () => Assert.Null(await log.NextAsync()));
+        Assert.True(end is null or IOException, $"{end}");
     }
 
     [Fact]
