@@ -123,7 +123,8 @@ class Visitor {
 
   /** The texts of the elements that are drawn in green. */
   green() {
-    return this.page.locator('main .good').evaluateAll(all => all.filter(element => {
+    // One step in the page, because an element that a refresh has replaced has no colour.
+    return this.page.evaluate(() => [...document.querySelectorAll('main .good')].filter(element => {
       const [red, green, blue] = getComputedStyle(element).color.match(/[\d.]+/g).map(Number);
       return green > red + 20 && green > blue + 20;
     }).map(element => element.outerHTML));
