@@ -85,9 +85,13 @@ internal static class ClusterChoice
 
     private static Connection Joined(Connection named, Connection known) => named with
     {
-        Profile = named.Profile with { Queens = [.. named.Profile.Queens.Union(known.Profile.Queens)], Etcd = known.Profile.Etcd },
+        Profile = named.Profile with { Queens = [.. QueensOf(named.Profile, known.Profile)], Etcd = known.Profile.Etcd },
         File = known.File,
     };
+
+    /// <summary>A profile without any of the named queens may be that of the original of a restored cluster.</summary>
+    private static IEnumerable<string> QueensOf(ClientProfile named, ClientProfile known) =>
+        named.Queens.Intersect(known.Queens).Any() ? named.Queens.Union(known.Queens) : named.Queens;
 
     /// <summary>Null if the profile has another authority, or if this user cannot read it.</summary>
     private static Connection? SameCluster(Connection named, string? profileFile)

@@ -53,7 +53,8 @@ internal sealed class KubeconfigReader(IEnumerable<string> files)
         };
         // The kubeconfigs that Hive writes have a cluster for each queen. A bundle of authorities may serve several clusters.
         bool hasOneAuthority = profile.AuthorityPem is { } pem && pem.AsSpan().Count("-----BEGIN") <= 1;
-        IEnumerable<string> others = Entries("cluster")
+        // A cluster that was restored from a backup has the authority of its original, but a file of its own.
+        IEnumerable<string> others = Entries("cluster").Where(other => other.File == cluster.File)
             .Where(other => hasOneAuthority
                 && Text(other.Fields, "certificate-authority-data") == Text(cluster.Fields, "certificate-authority-data"))
             .Select(ServerOf).OfType<Uri>().Where(other => other.AbsolutePath == server.AbsolutePath)

@@ -16,7 +16,7 @@ internal sealed record ObjectKey(ApiResource Resource, string Namespace, string 
     public bool IsDefinition => Resource is { Group: "apiextensions.k8s.io", Plural: "customresourcedefinitions" };
 
     /// <summary>The words that name it in a command.</summary>
-    public ShellCommand Words => Namespace is "" or "default" ? ShellCommand.Of($"{this}") : ShellCommand.Of($"-n {Namespace} {this}");
+    public ShellCommand Words => Namespace is "" ? ShellCommand.Of($"{this}") : ShellCommand.Of($"-n {Namespace} {this}");
 
     /// <summary><c>deployment.apps/web</c>.</summary>
     public override string ToString() => $"{Resource.QualifiedSingular}/{Name}";
