@@ -111,7 +111,12 @@ internal sealed class Components
     private static (string, string)? ReleaseOf(SavedObject item) =>
         item.Annotation("meta.helm.sh/release-name") is { } name ? (item.Annotation("meta.helm.sh/release-namespace") ?? "", name) : null;
 
-    private static bool IsDefault(SavedObject item) => item.Label("kubernetes.io/bootstrapping") == "rbac-defaults"
+    /// <summary>A user's copy of a default role has its label too.</summary>
+    private static bool IsDefaultRole(SavedObject item) => item.Label("kubernetes.io/bootstrapping") == "rbac-defaults" && IsOfCluster(item)
+        && (item.Name.Split(':') is ["system" or "hive", _, ..]
+            || item.Name is "admin" or "edit" or "view" or "cluster-admin" or "extension-apiserver-authentication-reader");
+
+    private static bool IsDefault(SavedObject item) => IsDefaultRole(item)
         || item.Annotation("apf.kubernetes.io/autoupdate-spec") == "true"
         || (item.Type == "PriorityClass.scheduling.k8s.io" && item.Name.StartsWith("system-", StringComparison.Ordinal))
         || (item.Type == "IngressClass.networking.k8s.io" && $"{item.Spec["controller"]}" == HiveIngress.Controller);

@@ -26,10 +26,14 @@ internal static class ExportRules
         SavedObject[] chosen = [.. all.Where(item => IsChosen(item) && !derived.Contains(item) && !IsLeftOut(item)
             && components.Of(item) != Components.ControlPlane)];
         bool IsLocalClaim(SavedObject item) => item.Type == "PersistentVolumeClaim" && folders.Contains($"{item.Spec["volumeName"]}");
+        // The server of a webhook could not start behind that webhook.
+        HashSet<string> servers = [.. chosen.SelectMany(CopyOrder.Needs).Select(service => service.Namespace)];
+        HashSet<SavedObject> late = [.. GuardedWorkloads.Mark([.. chosen.Select(item => new CopyStep(CopyAction.Create, item, null))])
+            .Where(step => step.IsGuarded && !servers.Contains(step.Object.Namespace)).Select(step => step.Object)];
         // kubectl apply creates one object after the other, and a pod needs its account.
-        ILookup<string, SavedObject> manifests = chosen
-            .OrderBy(CopyOrder.StageOf).ThenBy(item => item.Type, StringComparer.Ordinal).ThenBy(item => $"{item}", StringComparer.Ordinal)
-            .ToLookup(FileOf, item => Manifest(item, IsLocalClaim(item)));
+        ILookup<string, SavedObject> manifests = chosen.OrderBy(late.Contains)
+            .ThenBy(CopyOrder.StageOf).ThenBy(item => item.Type, StringComparer.Ordinal).ThenBy(item => $"{item}", StringComparer.Ordinal)
+            .ToLookup(item => late.Contains(item) ? Files[2] : FileOf(item), item => Manifest(item, IsLocalClaim(item)));
         return (manifests, [.. chosen.Where(IsLocalClaim)]);
     }
 

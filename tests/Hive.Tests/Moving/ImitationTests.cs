@@ -19,7 +19,7 @@ public sealed class ImitationTests
         v1 Namespace shop
         v1 ServiceAccount kube-system/sealer
         {{{Rbac}}} RoleBinding shop/sealer | | subjects: [{kind: ServiceAccount, namespace: kube-system, name: sealer}]
-        {{{Rbac}}} Role kube-system/standard | labels: {kubernetes.io/bootstrapping: rbac-defaults}
+        {{{Rbac}}} Role kube-system/system:standard | labels: {kubernetes.io/bootstrapping: rbac-defaults}
         apps/v1 Deployment watch/metrics | labels: {helm.sh/chart: metrics-server-3.1.0}, {{{Release("watch", "metrics")}}}
           | spec: { {{{Pods}}} }
         v1 Secret watch/record | labels: {owner: helm, name: metrics}
@@ -84,6 +84,8 @@ public sealed class ImitationTests
         CopyPlan plan = CopyPlanner.Plan(Read($"v1 ResourceQuota {guarded}/q\n{workload}"), new PresentCluster([]), new CopyChoices());
 
         Assert.Equal(isLast, plan.Steps[^1].Object.IsWorkload);
+        var files = ExportRules.Of([.. plan.Steps.Select(step => step.Object)], null).Manifests;
+        Assert.Equal(isLast, files[ExportRules.Files[^1]].Last().IsWorkload);
     }
 
     private static string Release(string space, string name) =>

@@ -84,6 +84,8 @@ public sealed class ImportRulesTests
 
     [Theory]
     [InlineData("v1 ConfigMap shop/coredns")]
+    [InlineData($"{Rbac} ClusterRole team-view | labels: {{kubernetes.io/bootstrapping: rbac-defaults}}")]
+    [InlineData($"{Rbac} Role shop/view | labels: {{kubernetes.io/bootstrapping: rbac-defaults}}")]
     [InlineData("v1 Namespace calico-fans")]
     [InlineData("v1 ConfigMap kube-system/sealed-secrets")]
     [InlineData($"v1 ConfigMap shop/from-the-manifests-folder | {Addon} shop}}")]
