@@ -60,8 +60,12 @@ public sealed class ServiceMachines : IAsyncDisposable
         Tool.RunAsync(Script, ["run", Folder(machine), .. command], timeout: timeout);
 
     /// <summary>Runs kubectl on a machine, which must succeed.</summary>
-    public async Task<string> KubectlAsync(int machine, params string[] words) =>
-        (await RunAsync(machine, ["kubectl", "--kubeconfig", "/var/lib/hive/kubeconfig", .. words])).Must().Output;
+    public async Task<string> KubectlAsync(int machine, params string[] words)
+    {
+        // By default kubectl waits 32 s for the schema, which a queen on a busy machine may need to make it.
+        string[] patience = words.Contains("apply") ? ["--request-timeout=4m"] : [];
+        return (await RunAsync(machine, ["kubectl", "--kubeconfig", "/var/lib/hive/kubeconfig", .. patience, .. words])).Must().Output;
+    }
 
     /// <summary>The client profile that the installation of a machine left there.</summary>
     public ClientProfile ProfileOf(int machine) => ClientProfile.Load(FileOf(machine, "/var/lib/hive/client.json"));
