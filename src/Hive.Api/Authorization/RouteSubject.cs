@@ -21,7 +21,7 @@ public sealed record RouteSubject(string Group, string Resource, string Namespac
     public KindDefinition? KindIn(ResourceCatalog kinds) =>
         Find(kinds, Group, Resource) is { } kind && kind.Namespaced == (Namespace.Length > 0) ? kind : null;
 
-    internal static Outcome<RouteSubject?> OfUndo(ApiRequest request, ResourceCatalog kinds) =>
+    internal static Outcome<RouteSubject?> OfUndo(ApiRequest request, ResourceCatalog _) =>
         RequestTarget.Parse(Uri.UnescapeDataString(request.Query.Text("path"))) is { Name.Length: > 0, Subresource: "" } target
             ? new RouteSubject(target.Group, target.Resource, target.Namespace, target.Name)
             : MalformedUndo;
@@ -39,12 +39,12 @@ public sealed record RouteSubject(string Group, string Resource, string Namespac
         return kind is { Namespaced: false } ? named with { Namespace = "" } : named;
     }
 
-    internal static Outcome<RouteSubject?> OfConnection(ApiRequest request, ResourceCatalog kinds) =>
+    internal static Outcome<RouteSubject?> OfConnection(ApiRequest request, ResourceCatalog _) =>
         request.Query.Text("from").Split('/') is [{ Length: > 0 } space, { Length: > 0 } pod]
             ? new RouteSubject("", "pods", space, pod)
             : MalformedConnection;
 
-    internal static Outcome<RouteSubject?> OfPlacement(ApiRequest request, ResourceCatalog kinds) =>
+    internal static Outcome<RouteSubject?> OfPlacement(ApiRequest request, ResourceCatalog _) =>
         request.Path.Split('/') is [_, _, { Length: > 0 } space, var pod]
             ? new RouteSubject("", "pods", space, pod)
             : StatusErrors.PageNotFound;

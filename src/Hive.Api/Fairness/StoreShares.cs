@@ -36,7 +36,7 @@ public sealed class StoreShares(IQueen queen, ServedResources served, Authorizer
     private bool HoldsMore(StoreSnapshot at, string space, long bytes)
     {
         IEnumerable<byte[]> prefixes = served.Current.Stored.Where(kind => kind.Namespaced)
-            .Select(kind => kind.StoragePrefix(space)).Distinct().Select(prefix => KeySpace.Bytes(prefix));
+            .Select(kind => kind.StoragePrefix(space)).Distinct().Select(KeySpace.Bytes);
         foreach (KeyValue pair in prefixes.SelectMany(prefix => at.Scan(prefix, KeySpace.End(prefix))))
         {
             bytes -= WeightOf(pair);
