@@ -16,7 +16,7 @@ public sealed class RestoredKubeconfigTests : IDisposable
     {
         string[] files = [Write("original", "127.0.0.1"), Write("trial", "127.0.0.2")];
 
-        Assert.Equal(["https://127.0.0.2:1", "https://127.0.0.2:2"], new KubeconfigReader(files).Open("trial").Profile.Queens.ToArray());
+        Assert.Equal(["https://127.0.0.2:1", "https://127.0.0.2:2"], new KubeconfigReader(files).Open("trial").Profile.Queens);
     }
 
     private string Write(string name, string host)
