@@ -10,7 +10,7 @@ internal static class BodyValues
     public static StatusError TooMany(int most) => new(413, "RequestEntityTooLarge",
         $"the request has too many values: this queen's memory allows {most}; split the object, or give the queens more memory");
 
-    /// <summary>Above <paramref name="most"/> only if so many were counted. The readers of YAML and patches keep that bound.</summary>
+    /// <summary>Counts the values. A guess for YAML or a patch is at most <paramref name="most"/>; their readers enforce it.</summary>
     public static int Estimate(ReadOnlySpan<byte> body, string mediaType, int most)
     {
         if (body.StartsWith("k8s\0"u8)) return OfProtobuf(body[4..], ObjectLimits.ProtobufDepth + 1);
