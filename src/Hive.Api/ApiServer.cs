@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using Hive.Admission;
 using Hive.Api.Fairness;
 using Hive.Api.Http;
 using Hive.Objects;
@@ -71,7 +72,7 @@ public sealed class ApiServer : IAsyncDisposable
     /// objects as they are to be stored, or with the first error.
     /// </summary>
     public ValueTask<(IReadOnlyList<HiveObject> Objects, IReadOnlyList<Status?> Refusals)> ReviewAsync(
-        IReadOnlyList<(HiveObject? Old, HiveObject? New)> writes, CancellationToken cancellation) =>
+        IReadOnlyList<ControllerWrite> writes, CancellationToken cancellation) =>
         _composition.Reviews.ReviewAsync(writes, cancellation);
 
     /// <summary>

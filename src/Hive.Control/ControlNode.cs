@@ -38,12 +38,12 @@ public sealed class ControlNode
         public readonly SortedDictionary<long, (IReadOnlyList<WorkItem> Items, bool Unknown)> InFlight = [];
 
         /// <summary>Plans that webhooks are reviewing, by ticket.</summary>
-        public readonly SortedDictionary<long, (WorkItem Item, Plan Plan)> InReview = [];
+        public readonly SortedDictionary<long, (WorkItem Item, Plan Plan, ImmutableDictionary<Attempt, string> Refused)> InReview = [];
         public readonly List<PlanReview> ToReview = [];
         public readonly Queue<(WorkItem Item, Plan Plan)> Reviewed = [];
 
         /// <summary>Errors from webhooks, for the next reconcile of the key.</summary>
-        public readonly SortedDictionary<WorkItem, IReadOnlyDictionary<ObjectKey, Status>> Refusals = [];
+        public readonly SortedDictionary<WorkItem, ImmutableDictionary<Attempt, string>> Refusals = [];
         public long Ticket;
     }
 
@@ -235,6 +235,7 @@ public sealed class ControlNode
     private bool Enqueue(in WorkItem item, Plan plan, View view, BatchBuilder batch)
     {
         foreach (string path in plan.Asks) _answers.Ask(path, item);
+        if (plan.Unreported is { } refusal) plan = WithWarning(item, plan, refusal);
         if (plan.IsEmpty)
         {
             _queue.Done(item, plan.LookAgainAt, _now.Log);
@@ -242,7 +243,7 @@ public sealed class ControlNode
         }
         if (_judged && !plan.IsFact && PlanReview.WritesOf(plan, view) is { IsEmpty: false } writes)
         {
-            Review(_scope!, item, plan, writes);
+            Review(_scope!, item, plan, writes, view);
             return true;
         }
         if (batch.TryAdd(item, plan))
@@ -257,7 +258,7 @@ public sealed class ControlNode
         return false;
     }
 
-    private void Review(Scope scope, in WorkItem item, Plan plan, ImmutableArray<ReviewedWrite> writes)
+    private void Review(Scope scope, in WorkItem item, Plan plan, ImmutableArray<ReviewedWrite> writes, View view)
     {
         _queue.Proposed(item, plan.LookAgainAt);
         // What is decided about a lost node must not wait behind a slow webhook that is asked about all else.
@@ -266,7 +267,7 @@ public sealed class ControlNode
             Settle(item, committed: false, Revision.Zero);
             return;
         }
-        scope.InReview.Add(++scope.Ticket, (item, plan));
+        scope.InReview.Add(++scope.Ticket, (item, plan, view.Refusals));
         scope.ToReview.Add(new PlanReview(scope.Term, scope.Ticket, writes));
     }
 
@@ -277,42 +278,42 @@ public sealed class ControlNode
         {
             return;
         }
-        var refusals = new SortedDictionary<ObjectKey, Status>();
+        var (item, plan, refusals) = waiting;
+        Refusal? first = null;
         foreach (var (write, refused) in reviewed.Review.Writes.Zip(reviewed.Refusals))
         {
-            if (refused is not null) refusals.Add(write.Key, refused);
+            if (refused is null) continue;
+            string message = Refusal.MessageOf(refused, write.Old is null ? write.New : null);
+            refusals = refusals.SetItem(write.Attempt, message);
+            first ??= new Refusal(write.Key, write.Old ?? write.New!, "FailedScheduling", message);
         }
-        Plan allowed = waiting.Plan.With(reviewed.Review.Writes.Select(write => write.Key).Zip(reviewed.Objects)).Without(refusals);
-        if (refusals.Count > 0 && !allowed.IsDivisible && !waiting.Plan.Writes.Any(write => write is Write.Create))
+        if (first is null)
         {
-            TellRefusal(scope, waiting.Item, reviewed.Review, refusals.Values.First());
-            return;
+            scope.Reviewed.Enqueue((item, plan.With(reviewed.Review.Writes.Select(write => write.Key).Zip(reviewed.Objects))));
         }
-        // The controller tells what was refused.
-        if (refusals.Count > 0) scope.Refusals[waiting.Item] = refusals;
-        if (refusals.Count == 0 || (allowed.IsDivisible && !allowed.IsEmpty)) scope.Reviewed.Enqueue((waiting.Item, allowed));
-        else Settle(waiting.Item, committed: false, Revision.Zero);
+        else if (_controllers[item.Controller] is IBatchController scheduler)
+        {
+            scheduler.Rejected(item.Key);
+            _queue.Wake(item, _now.Log + PlanBuilder.RefusedAgainAfter, _now.Log);
+            if (WithWarning(item, Plan.Nothing, first) is { IsEmpty: false } warning) scope.Reviewed.Enqueue((item, warning));
+            else _queue.Settled(item, committed: true, Revision.Zero, _now.Log);
+        }
+        else
+        {
+            // The controller decides again, and then gets these answers for the same writes.
+            scope.Refusals[item] = refusals;
+            Settle(item, committed: false, Revision.Zero);
+        }
     }
 
-    /// <summary>
-    /// Says in an event why a change or a deletion did not happen, and looks at the key again
-    /// later.
-    /// </summary>
-    private void TellRefusal(Scope scope, in WorkItem item, PlanReview review, Status refused)
+    /// <summary>Adds an event about the key's object, or about the refused one if the key has none.</summary>
+    private Plan WithWarning(in WorkItem item, Plan plan, Refusal refusal)
     {
-        if (Model.Find(item.Key)?.Object is not { } about)
-        {
-            Settle(item, committed: false, Revision.Zero);
-            return;
-        }
-        var controller = _controllers[item.Controller];
-        (controller as IBatchController)?.Rejected(item.Key);
-        string reason = controller is IBatchController ? "FailedScheduling"
-            : review.Writes.All(write => write.IsDeletion) ? "FailedDelete" : "FailedUpdate";
-        var (key, told) = EventWriting.Compose(ViewIn(scope.Term), item.Key, about, EventWriting.Warning, reason,
-            refused.Message, controller.Name, _now);
-        _queue.Wake(item, _now.Log + PlanBuilder.RefusedAgainAfter, _now.Log);
-        scope.Reviewed.Enqueue((item, new Plan([new Write.Put(key, told)], [], [], null)));
+        var (key, about) = Model.Find(item.Key)?.Outline is { } own ? (item.Key, own) : (refusal.Key, refusal.Item);
+        string component = _controllers[item.Controller].Name;
+        return EventWriting.Warn(ViewIn(_scope!.Term), key, about, refusal.Reason, refusal.Message, component, _now) is { } warning
+            ? plan with { Writes = plan.Writes.Add(warning) }
+            : plan;
     }
 
     private void OnApplied(ControlInput.Applied applied)

@@ -53,7 +53,7 @@ internal sealed class QueenControlHost(IQueen queen, ApiServer server, HttpClien
     public async ValueTask<ControlInput.Reviewed> ReviewAsync(PlanReview review, CancellationToken cancellation)
     {
         (IReadOnlyList<HiveObject> objects, IReadOnlyList<Status?> refusals) =
-            await server.ReviewAsync([.. review.Writes.Select(write => (write.Old, write.New))], cancellation);
+            await server.ReviewAsync(review.Writes, cancellation);
         return new ControlInput.Reviewed(review, [.. objects], [.. refusals]);
     }
 }

@@ -67,7 +67,7 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
             Lack = pod => run.Lack(branch, pod),
             Review = asked =>
             {
-                var (objects, refusals) = run.Review([.. asked.Writes.Select(write => (write.Old, write.New))]);
+                var (objects, refusals) = run.Review(asked.Writes);
                 return new ControlInput.Reviewed(asked, [.. objects], [.. refusals]);
             },
         };

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Admission;
 using Hive.Api.Branches;
 using Hive.Api.Tests.Hosting;
 using Hive.Objects;
@@ -182,7 +183,8 @@ public sealed class BranchTests : IAsyncLifetime
                 Metadata = new ObjectMeta { Name = "p", Namespace = "default", Uid = "u" },
                 Spec = new PodSpec { Containers = [new Container { Name = "c", Image = "i" }] },
             };
-            return Encoding.UTF8.GetBytes(new JsonObject { ["refused"] = run.Review([(null, pod)]).Refusals[0]?.Message }.ToJsonString());
+            var write = new ControllerWrite(null, pod, ControllerWriter.Shared);
+            return Encoding.UTF8.GetBytes(new JsonObject { ["refused"] = run.Review([write]).Refusals[0]?.Message }.ToJsonString());
         }
 
         public byte[]? Explain(StoreSnapshot now, string space, string pod) => null;

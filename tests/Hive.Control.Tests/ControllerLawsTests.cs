@@ -196,6 +196,58 @@ public sealed class ControllerLawsTests
     }
 
     [Fact]
+    public void Refused_write_is_left_out_reported_and_tried_again()
+    {
+        const string Why = "the webhook says no";
+        var tried = new SortedSet<string>(StringComparer.Ordinal);
+        var cluster = Cluster.Leading();
+        var actions = new WorldActions(cluster, 13).Prepared();
+        PutRareKinds(cluster);
+        for (int step = 0; step < 2 * Steps; step++)
+        {
+            actions.Step();
+            foreach (var controller in Standard().Where(controller => controller is not IBatchController))
+            {
+                foreach (var key in Universe(controller, cluster))
+                {
+                    var plan = controller.Reconcile(cluster.View, key, cluster.Now);
+                    if (plan.IsEmpty) continue;
+                    foreach (var write in Judged(plan).DistinctBy(write => (write.Key.Resource, write.Attempt.Failure)))
+                    {
+                        Refuse(controller, key, write);
+                    }
+                    Commit(controller, cluster, key, plan);
+                }
+            }
+            if (step % 3 == 0) cluster.Settle();
+        }
+        Assert.True(tried.Count >= 25, string.Join(", ", tried));
+
+        IEnumerable<ReviewedWrite> Judged(Plan plan) => plan.Writes.Where(write => !plan.IsFact && write is not (Write.Put or Write.Note))
+            .Select(write => new ReviewedWrite(
+                write, cluster.View.Find(write.Key)?.Object, (write as Write.Create)?.Value ?? (write as Write.Replace)?.Value));
+
+        void Refuse(IController controller, ObjectKey key, ReviewedWrite write)
+        {
+            tried.Add(controller.Name);
+            var refusals = ImmutableDictionary<Attempt, string>.Empty.Add(write.Attempt, Why);
+            var view = new View(cluster.Node.Model, cluster.Term) { Refusals = refusals, Tenure = cluster.View.Tenure };
+            var plan = controller.Reconcile(view, key, cluster.Now);
+            string what = $"{controller.Name}, {write.Attempt}: {Describe(cluster, plan)}";
+            Event[] events = [.. plan.Writes.OfType<Write.Put>().Select(put => (Event)put.Value)];
+            bool isReported = plan.Unreported is not null || events.Any(told => told.Message.Contains(Why, StringComparison.Ordinal))
+                || Judged(plan).Any(other => Text(other.New).Contains(Why, StringComparison.Ordinal));
+            bool isLeaving = cluster.View.Find<Namespace>("", key.Namespace)?.IsTerminating == true;
+            Assert.True(isReported || isLeaving, "not reported: " + what);
+            Assert.True(plan.LookAgainAt <= cluster.Now.Log + PlanBuilder.RefusedAgainAfter, "not tried again: " + what);
+            Assert.False(Judged(plan).Any(other => other.Attempt == write.Attempt), "still written: " + what);
+            // Another pod may get the generated name.
+            if (plan.Writes.Any(other => other.Key == write.Key)) return;
+            Assert.DoesNotContain(events, told => told.Type == EventWriting.Normal && told.Message.Split(' ').Contains(write.Key.Name));
+        }
+    }
+
+    [Fact]
     public void After_the_control_plane_is_idle_no_controller_has_work_left()
     {
         for (int seed = 200; seed < 205; seed++)

@@ -188,7 +188,7 @@ public sealed class OwnershipTests
         var leaving = _cluster.Get<Namespace>("", "team");
         Assert.Equal("Terminating", leaving.Status.Phase);
         Assert.Contains(leaving.Status.Conditions, condition => condition.Type == "NamespaceFinalizersRemaining"
-            && condition.Message.EndsWith("remaining: mine.io/hold", StringComparison.Ordinal));
+            && condition.Message.EndsWith("remaining: mine.io/hold in 1 resource instances", StringComparison.Ordinal));
         Assert.Empty(_cluster.All<Pod>("team"));
         _cluster.Remove<ConfigMap>("team", "held");
         _cluster.Run(2, drones.Work);

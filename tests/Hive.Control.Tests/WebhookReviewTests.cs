@@ -90,7 +90,7 @@ public sealed class WebhookReviewTests
         cluster.Settle();
         Assert.Equal(2, cluster.All<Pod>().Count);
         Assert.All(shown, write => Assert.True(write is { IsDeletion: true, Old: Pod }));
-        Assert.Contains(cluster.All<Event>(), told => told is { Reason: "FailedDelete", Message: "not now" });
+        Assert.Contains(cluster.All<Event>(), told => told is { Reason: "FailedDelete", Message: "Error deleting: not now" });
         refuses = false;
         cluster.Advance(TimeSpan.FromSeconds(30));
         cluster.Settle();
@@ -206,8 +206,8 @@ public sealed class WebhookReviewTests
             Metadata = new ObjectMeta { Name = "hook" },
             Webhooks = [hook],
         });
-        var call = ControllerWrites.CallFor(Samples.Pod("a"), null, cluster);
-        Assert.False(ControllerWrites.IsJudged(call!));
+        var write = new ControllerWrite(Samples.Pod("a"), null, ControllerWriter.Shared);
+        Assert.False(ControllerWrites.IsJudged(write, cluster));
     }
 
     private sealed class ClusterWithoutDefinitions(params HiveObject[] objects) : IClusterReader

@@ -53,6 +53,14 @@ public sealed class RuleTests
     [InlineData("pods-refused", "the webhook says no", "{kind: Deployment, metadata: {name: d}, "
         + "status: {conditions: [{type: ReplicaFailure, status: 'True', message: the webhook says no, lastTransitionTime: " + Long
             + "}]}}")]
+    [InlineData("pods-refused", "no more sets", "{kind: Deployment, metadata: {name: d}, status: {conditions: [{type: Progressing, "
+        + "status: 'False', reason: ReplicaSetCreateError, message: no more sets, lastTransitionTime: " + Long + "}]}}")]
+    [InlineData("pods-refused", "no more jobs", "{kind: CronJob, metadata: {name: c, uid: c}}",
+        "{kind: Event, metadata: {name: c.1}, involvedObject: {kind: CronJob, name: c, uid: c}, type: Warning, reason: FailedCreate, "
+        + "message: no more jobs, firstTimestamp: " + Long + "}")]
+    [InlineData("disruption-budget", "no scale", Cordoned, Pod + "nodeName: n1}, status: {" + World.Ready + "}}",
+        "{kind: PodDisruptionBudget, metadata: {name: b}, spec: {selector: {}}, "
+        + "status: {conditions: [{type: DisruptionAllowed, status: 'False', reason: SyncFailed, message: no scale}]}}")]
     [InlineData("ingress-class", "IngressClass other", "{kind: Ingress, metadata: {name: i}, spec: {ingressClassName: other}}")]
     [InlineData("autoscaler", "missing request for cpu", "{kind: Deployment, metadata: {name: d}}",
         "{kind: HorizontalPodAutoscaler, metadata: {name: h}, spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: d}}, "

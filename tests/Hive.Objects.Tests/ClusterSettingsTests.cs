@@ -21,7 +21,19 @@ public sealed class ClusterSettingsTests
         ClusterSettings changed = ClusterSettings.Read("""{"later":"x"}"""u8.ToArray()).With(SettingTable.EvictAfter, "1m30s");
 
         Assert.Equal(90, changed.Get(SettingTable.EvictAfter));
-        Assert.Equal("""{"evictAfter":"1m30s","later":"x"}""", Encoding.UTF8.GetString(changed.ToJson()));
+        Assert.Equal("""{"controllerAccounts":"false","evictAfter":"1m30s","later":"x"}""", Encoding.UTF8.GetString(changed.ToJson()));
+    }
+
+    [Fact]
+    public void Cluster_of_an_earlier_release_keeps_the_shared_user_of_controllers_until_it_is_set()
+    {
+        static bool Stored(ClusterSettings settings) => ClusterSettings.Read(settings.ToJson()).Get(SettingTable.ControllerAccounts);
+        ClusterSettings earlier = ClusterSettings.Read("{}"u8.ToArray());
+
+        Assert.False(Stored(earlier));
+        Assert.False(Stored(ClusterSettings.Inherited));
+        Assert.True(Stored(earlier.With(SettingTable.ControllerAccounts, "true")));
+        Assert.True(Stored(ClusterSettings.Defaults));
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Objects;
 using Hive.Store;
 
@@ -5,7 +6,7 @@ namespace Hive.Api.Branches;
 
 /// <summary>Like <see cref="ApiServer.ReviewAsync"/>, as a dry run. Blocks until the webhooks have answered.</summary>
 public delegate (IReadOnlyList<HiveObject> Objects, IReadOnlyList<Status?> Refusals) ReviewWrites(
-    IReadOnlyList<(HiveObject? Old, HiveObject? New)> writes);
+    IReadOnlyList<ControllerWrite> writes);
 
 /// <summary>The inputs of one plan.</summary>
 /// <param name="Unchanged">The cluster without the change. What happens there too is not the change's effect.</param>

@@ -112,8 +112,8 @@ internal sealed class VersionEndpoint(
     }
 
     /// <summary>
-    /// The client that made a version. Controllers and drones own no fields, so a version in which no owner
-    /// changed is theirs. A client that only took fields away is unknown, because it owns none of them.
+    /// The client that made a version. A version in which no owner changed is that of a drone or a
+    /// controller. A client that only took fields away is unknown, because it owns none of them.
     /// </summary>
     private static string AuthorOf(ObjectMeta metadata, ObjectMeta? before)
     {
@@ -121,7 +121,8 @@ internal sealed class VersionEndpoint(
         ManagedFieldsEntry[] changed = [.. metadata.ManagedFields.Where(entry => !old.Contains(entry))];
         // Times are whole seconds. A new owner comes last.
         ManagedFieldsEntry? author = changed.Where(entry => !old.Any(earlier => IsReduced(earlier, entry)))
-            .Reverse().MaxBy(entry => entry.Time);
+            .Reverse().MaxBy(entry => (!ControllerManagers.Includes(entry.Manager), entry.Time));
+        if (author is not null && ControllerManagers.Includes(author.Manager)) return "hive";
         return author?.Manager ?? (changed.Length > 0 || old.Count > metadata.ManagedFields.Count ? "unknown" : "hive");
     }
 

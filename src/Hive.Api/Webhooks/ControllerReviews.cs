@@ -10,28 +10,23 @@ namespace Hive.Api.Webhooks;
 public sealed class ControllerReviews(ObjectStorage storage, WebhookAdmission admission)
 {
     /// <summary>All writes are shown at the same time.</summary>
-    /// <param name="writes">Old is null for a creation, New for a removal.</param>
     /// <returns>For each write, the object as webhooks left it, and the error if it was refused.</returns>
     public async ValueTask<(IReadOnlyList<HiveObject> Objects, IReadOnlyList<Status?> Refusals)> ReviewAsync(
-        IReadOnlyList<(HiveObject? Old, HiveObject? New)> writes, CancellationToken cancellation)
+        IReadOnlyList<ControllerWrite> writes, CancellationToken cancellation)
     {
         var cluster = new SnapshotReader(storage, storage.Local);
-        AdmissionCall?[] calls = [.. writes.Select(write => ControllerWrites.CallFor(write.Old, write.New, cluster))];
-        Status?[] refusals = await Task.WhenAll(calls.Select(call => AdmitAsync(call, cancellation)));
-        return ([.. calls.Zip(writes, (call, write) => ResultOf(call, write.Old, write.New))], refusals);
+        IReadOnlyList<AdmissionCall>[] calls = [.. writes.Select(write => ControllerWrites.CallsFor(write, cluster))];
+        Status?[] refusals = await Task.WhenAll(calls.Select(ofWrite => AdmitAsync(ofWrite, cancellation)));
+        return ([.. writes.Zip(calls, ControllerWrites.ResultOf)], refusals);
     }
 
-    /// <summary>
-    /// A controller writes an object and its status at once. Webhooks that change the object have no
-    /// influence on the status, as in Kubernetes, where it is a second request.
-    /// </summary>
-    private static HiveObject ResultOf(AdmissionCall? call, HiveObject? old, HiveObject? value)
+    private async Task<Status?> AdmitAsync(IReadOnlyList<AdmissionCall> calls, CancellationToken cancellation)
     {
-        if (call is null || call.IsDelete) return value ?? old!;
-        return old is null || value is null || call.Subresource.Length > 0 ? call.New : call.Kind.WithStatus(call.New, value);
+        foreach (AdmissionCall call in calls)
+        {
+            Status? refused = await (call.IsCreate ? admission.AdmitAsync(call, cancellation) : admission.CheckAsync(call, cancellation));
+            if (refused is not null) return refused;
+        }
+        return null;
     }
-
-    private async Task<Status?> AdmitAsync(AdmissionCall? call, CancellationToken cancellation) =>
-        call is null ? null : call.IsCreate ? await admission.AdmitAsync(call, cancellation)
-            : await admission.CheckAsync(call, cancellation);
 }

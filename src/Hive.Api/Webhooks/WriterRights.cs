@@ -10,7 +10,7 @@ internal static class WriterRights
 {
     public static (bool Allowed, string Reason) Decide(AdmissionCall call, AccessQuestion question, Authorizer authorizer)
     {
-        if (question.Account is null && call.Writer is not CallerAsWriter && IsOwnWrite(call, question)) return (true, "controller");
+        if (question.Account is null && call.Writer is ControllerWriter && IsOwnWrite(call, question)) return (true, "controller");
         var request = new AccessRequest(question.Verb, question.Group, question.Resource, question.Subresource, question.Namespace,
             question.Name, question.Path, question.FieldSelector);
         AccessVerdict verdict = authorizer.Decide(UserOf(call.Writer, question), request);

@@ -9,7 +9,10 @@ public static class ModelScan
 {
     /// <summary>Prefixes of all records that the control plane reads.</summary>
     public static readonly IReadOnlyList<string> Prefixes =
-        [HiveKeys.ClusterCa, HiveKeys.Settings, HiveKeys.Queens, HiveKeys.RemovedNodes, HiveKeys.Sessions, RegistryKeys.Root];
+    [
+        HiveKeys.ScalingHistories, HiveKeys.ClusterCa, HiveKeys.Settings, HiveKeys.Queens, HiveKeys.RemovedNodes, HiveKeys.Sessions,
+        RegistryKeys.Root,
+    ];
 
     public static IEnumerable<KeyValue> All(StoreSnapshot snapshot) => Prefixes.SelectMany(prefix =>
     {

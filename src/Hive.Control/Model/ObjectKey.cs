@@ -30,6 +30,7 @@ public readonly record struct ObjectKey(string Resource, string Namespace, strin
         Resources.ClusterCa => HiveKeys.ClusterCa,
         Resources.Settings => HiveKeys.Settings,
         Resources.RemovedNodes => HiveKeys.RemovedNode(Name),
+        Resources.ScalingHistories => HiveKeys.ScalingHistories + Name,
         _ => RegistryKeys.Of(Resource, Namespace, Name),
     });
 
@@ -52,7 +53,8 @@ public readonly record struct ObjectKey(string Resource, string Namespace, strin
             return true;
         }
         if (TryTail(text, HiveKeys.Sessions, Resources.Sessions, out key) || TryTail(text, HiveKeys.Queens, Resources.Queens, out key)
-            || TryTail(text, HiveKeys.RemovedNodes, Resources.RemovedNodes, out key))
+            || TryTail(text, HiveKeys.RemovedNodes, Resources.RemovedNodes, out key)
+            || TryTail(text, HiveKeys.ScalingHistories, Resources.ScalingHistories, out key))
         {
             return true;
         }

@@ -106,6 +106,7 @@ internal static class RecordDecoding
         readers.Add(Resources.Queens, new RecordOf<QueenRecord>(QueenRecord.Read));
         readers.Add(Resources.ClusterCa, new RecordOf<TextRecord>(value => new TextRecord(Encoding.UTF8.GetString(value.Span))));
         readers.Add(Resources.RemovedNodes, readers[Resources.ClusterCa]);
+        readers.Add(Resources.ScalingHistories, readers[Resources.ClusterCa]);
         readers.Add(Resources.Settings, new RecordOf<ClusterSettings>(ClusterSettings.Read));
         return readers;
     }

@@ -54,6 +54,9 @@ public static class Resources
     /// <summary>Hive's records of the nodes that <c>hive node remove</c> has removed.</summary>
     public const string RemovedNodes = "hive/removed";
 
+    /// <summary>Hive's records of the autoscalers' recent decisions.</summary>
+    public const string ScalingHistories = "hive/autoscalers";
+
     /// <summary>The resource whose records have the type <typeparamref name="T"/>.</summary>
     public static string Of<T>() where T : class => Name<T>.Value;
 

@@ -26,10 +26,9 @@ public interface IView
     ApiAnswer? Answer(string path);
 
     /// <summary>
-    /// Errors from webhooks and policies about writes of the last plan of the current key, by the
-    /// object that was to be written.
+    /// Errors from webhooks and policies about writes of the last plans of the current key.
     /// </summary>
-    IReadOnlyDictionary<ObjectKey, Status> Refusals => ImmutableSortedDictionary<ObjectKey, Status>.Empty;
+    ImmutableDictionary<Attempt, string> Refusals => [];
 
     /// <summary>How much of its quota the store uses.</summary>
     SpaceLevel Space => SpaceLevel.Plenty;
@@ -99,7 +98,7 @@ public sealed class View(ClusterModel model, Term term, AdmissionChain? admissio
 
     public ApiAnswer? Answer(string path) => answers?.Invoke(path);
 
-    public IReadOnlyDictionary<ObjectKey, Status> Refusals { get; init; } = ImmutableSortedDictionary<ObjectKey, Status>.Empty;
+    public ImmutableDictionary<Attempt, string> Refusals { get; init; } = [];
 
     public SpaceLevel Space { get; init; }
 

@@ -103,6 +103,10 @@ internal sealed class BatchBuilder(ControlLimits limits, StorageCodec storage)
             case Write.Remove remove:
                 _guards[write.Key] = new Guard.Unchanged(key, remove.Expected);
                 return new DeleteOperation(key);
+            case Write.Note note:
+                _guards[write.Key] = new Guard.Unchanged(key, note.Expected);
+                _bytes += note.Text.Length;
+                return new PutOperation(key, Encoding.UTF8.GetBytes(note.Text));
             case Write.Put put:
                 return Put(write.Key, key, put.Value);
             default:

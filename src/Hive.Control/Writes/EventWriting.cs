@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Store;
 
 namespace Hive.Control;
 
@@ -25,6 +26,20 @@ public static class EventWriting
         if (change.After is not null || change.Was<Event>()?.InvolvedObject is not { } about || about.Kind != kind.Kind) return;
         wake.Add(new ObjectKey(kind.QualifiedResource, about.Namespace, about.Name));
     });
+
+    /// <summary>
+    /// Composes the warning about a refusal. Returns null if the same one was written in the last
+    /// minute, or if the store or the namespace takes no event.
+    /// </summary>
+    internal static Write.Put? Warn(
+        IView view, in ObjectKey aboutKey, HiveObject about, string reason, string message, string component, Stamp now)
+    {
+        const int RepeatSeconds = 60;
+        var (key, told) = Compose(view, aboutKey, about, Warning, reason, message, component, now);
+        if (view.Space == SpaceLevel.Exhausted || view.Find<Namespace>("", key.Namespace) is not { IsTerminating: false }) return null;
+        bool isRecent = view.Find(key) is { } said && (now.Log - said.UnchangedSince).TotalSeconds < RepeatSeconds;
+        return isRecent ? null : new Write.Put(key, told);
+    }
 
     public static (ObjectKey Key, Event Value) Compose(
         IView view, in ObjectKey aboutKey, HiveObject about, string type, string reason, string message, string component, Stamp now)

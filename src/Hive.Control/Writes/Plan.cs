@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control;
@@ -6,14 +7,24 @@ namespace Hive.Control;
 /// <summary>One write, with its precondition.</summary>
 public abstract record Write(ObjectKey Key)
 {
+    /// <summary>The controller that admission sees as the author.</summary>
+    public ControllerWriter Writer { get; init; } = ControllerWriter.Shared;
+
+    /// <summary>See <see cref="ControllerWrite.Subresource"/>.</summary>
+    public string Subresource { get; init; } = "";
+
     /// <summary>Valid only if the key is absent.</summary>
-    public sealed record Create(ObjectKey Key, HiveObject Value) : Write(Key);
+    /// <param name="Submitted">The object before admission.</param>
+    public sealed record Create(ObjectKey Key, HiveObject Value, HiveObject Submitted) : Write(Key);
 
     /// <summary>Valid only if the key has not changed since <paramref name="Expected"/>.</summary>
     public sealed record Replace(ObjectKey Key, Revision Expected, HiveObject Value) : Write(Key);
 
     /// <summary>Valid only if the key has not changed since <paramref name="Expected"/>.</summary>
     public sealed record Remove(ObjectKey Key, Revision Expected) : Write(Key);
+
+    /// <summary>Stores one of Hive's own records. Valid only if the key has not changed since <paramref name="Expected"/>.</summary>
+    public sealed record Note(ObjectKey Key, Revision Expected, string Text) : Write(Key);
 
     /// <summary>Always valid. Only for events, because no decision depends on them.</summary>
     public sealed record Put(ObjectKey Key, HiveObject Value) : Write(Key);
@@ -54,23 +65,14 @@ public sealed record Plan(ImmutableArray<Write> Writes, ImmutableArray<Pin> Pins
     /// <summary>Created objects that webhooks must review before the plan is proposed.</summary>
     public ImmutableArray<ObjectKey> ForWebhooks { get; init; } = [];
 
-    /// <summary>
-    /// True if the writes do not depend on each other. If webhooks refuse some of them, the others
-    /// still take effect.
-    /// </summary>
-    public bool IsDivisible { get; init; }
+    /// <summary>A refusal that the controller has not reported. The control plane makes a warning of it.</summary>
+    public Refusal? Unreported { get; init; }
 
     /// <summary>
     /// True if the writes only record which nodes and pods are alive. Webhooks and policies do not see
     /// them, because a refusal or a wait would keep traffic on a dead node.
     /// </summary>
     public bool IsFact { get; init; }
-
-    /// <summary>Returns the plan without the writes of these objects.</summary>
-    public Plan Without(IReadOnlyDictionary<ObjectKey, Status> refused) => this with
-    {
-        Writes = [.. Writes.Where(write => !refused.ContainsKey(write.Key))],
-    };
 
     /// <summary>Returns the plan with the objects that webhooks have changed.</summary>
     public Plan With(IEnumerable<(ObjectKey Key, HiveObject Value)> reviewed)
@@ -85,7 +87,7 @@ public sealed record Plan(ImmutableArray<Write> Writes, ImmutableArray<Pin> Pins
 
     private static Write With(Write write, HiveObject value) => write switch
     {
-        Write.Create => new Write.Create(write.Key, value),
+        Write.Create create => create with { Value = value },
         Write.Replace replace => replace with { Value = value },
         _ => write,
     };

@@ -10,6 +10,9 @@ namespace Hive.Control;
 /// users: UIDs, timestamps, generations, and the rules for deletion. Drops writes that would change
 /// nothing.
 /// </summary>
+/// <remarks>A refused write cancels all writes and events of the plan, or of the enclosing
+/// <see cref="Try"/>. The key is reconciled again later, and gets a warning unless the controller
+/// reports the refusal itself. So a controller cannot drop a refusal, or tell of a write that did not happen.</remarks>
 public sealed class PlanBuilder(IView view, Stamp now, string component)
 {
     /// <summary>
@@ -18,37 +21,40 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// </summary>
     internal static readonly TimeSpan RefusedAgainAfter = TimeSpan.FromSeconds(5);
 
-    private static readonly Status StoreFull = new()
-    {
-        Code = 507,
-        Reason = "InsufficientStorage",
-        Message = "database space exceeded: the store is full; see `hive status`",
-    };
+    private const string StoreFull = "database space exceeded: the store is full; see `hive status`";
 
     /// <summary>In a nearly full store, a few copies of a larger template could take the last room of all namespaces.</summary>
     private const int LargestInLowSpace = 64 << 10;
 
-    private static readonly Status TooLarge =
-        StoreFull with { Message = "the store is nearly full, and this object has more than 64 KiB; see `hive status`" };
+    private const string TooLarge = "the store is nearly full, and this object has more than 64 KiB; see `hive status`";
 
-    private readonly Writer _writer = new("system:kube-controller-manager", ["system:authenticated"]);
     private readonly List<HiveObject> _created = [];
     private readonly List<Write> _writes = [];
     private readonly HashSet<ObjectKey> _written = [];
     private readonly List<Pin> _pins = [];
     private readonly List<ObjectKey> _forWebhooks = [];
     private readonly SortedSet<string> _bumps = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, (ObjectKey Key, Event Value)> _events = new(StringComparer.Ordinal);
+    private readonly List<Write.Put> _events = [];
+    private readonly List<Refusal> _unreported = [];
     private readonly SortedSet<string> _asks = new(StringComparer.Ordinal);
     private LogTime? _lookAgainAt;
     private long _bytes;
+
+    /// <summary>The refusal that cancels the current <see cref="Try"/>, or the whole plan.</summary>
+    private Refusal? _cancelledBy;
+
+    /// <summary>The last created pod. Further pods of its template have the same owners and size.</summary>
+    private (Pod Submitted, IReadOnlyList<ManagedFieldsEntry> Owners, int Bytes)? _lastPod;
+
+    /// <summary>The author of the following writes. A controller that stands for several of Kubernetes' changes it.</summary>
+    public ControllerWriter Writer { get => field ??= ControllerUsers.Of(component); set; }
 
     /// <summary>
     /// True if the plan has reached its maximum size. The rest follows in the next reconcile.
     /// </summary>
     public bool IsFull => _writes.Count >= ControlLimits.Default.WritesPerPlan || _bytes >= ControlLimits.Default.PlanBytes;
 
-    /// <summary>See <see cref="Plan.IsDivisible"/>.</summary>
+    /// <summary>True if the writes do not depend on each other. A refusal then cancels only its own write.</summary>
     public bool IsDivisible { get; init; }
 
     /// <summary>See <see cref="Plan.IsFact"/>.</summary>
@@ -66,33 +72,72 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// </summary>
     public string NewUid(in ObjectKey key) => StableHash.Uuid(key.ToString(), $"{view.Term}/{view.At}/{now.Log.Ticks}");
 
-    /// <summary>Why admission refused an object that should be created. Null if it refused none.</summary>
-    public Status? Refusal { get; private set; }
+    /// <summary>The last refused creation, or else the last refusal of any write. Null if there was none.</summary>
+    public Refusal? Refusal { get; private set; }
 
     /// <summary>
-    /// Creates an object with the same rules as for users: defaults, admission, validation. Returns
-    /// the object that will be stored. Null if it was refused (see <see cref="Refusal"/>).
+    /// Plans writes without which the rest of the plan is still right. If one is refused, all of
+    /// them and their events are cancelled, and the refusal is returned.
     /// </summary>
-    public T? Create<T>(T value) where T : HiveObject
+    public Refusal? Try(Action writes)
+    {
+        var (outer, written, created, told) = (_cancelledBy, _writes.Count, _created.Count, _events.Count);
+        _cancelledBy = null;
+        writes();
+        (Refusal? refusal, _cancelledBy) = (_cancelledBy, outer);
+        if (refusal is null) return null;
+        _written.ExceptWith(_writes.Skip(written).Select(write => write.Key));
+        _writes.RemoveRange(written, _writes.Count - written);
+        _created.RemoveRange(created, _created.Count - created);
+        _events.RemoveRange(told, _events.Count - told);
+        if (!refusal.IsExpected) _unreported.Add(refusal);
+        return refusal;
+    }
+
+    /// <summary>Reports a refusal with the warning that Kubernetes gives, even if the plan has no other write.</summary>
+    public void Report(Refusal refusal, Stored about, string reason, string message)
+    {
+        if (!_unreported.Remove(refusal)) return;
+        Write.Put? warning = EventWriting.Warn(view, about.Key, about.Object!, reason, message, component, now);
+        if (warning is null) Tell(about, EventWriting.Warning, reason, message);
+        else if (!IsFull && _written.Add(warning.Key)) _writes.Add(warning);
+    }
+
+    /// <summary>Returns the message of a refusal for a condition, which then takes the place of the warning.</summary>
+    public string ReportInStatus(Refusal refusal)
+    {
+        _unreported.Remove(refusal);
+        return refusal.Message;
+    }
+
+    private void Refuse(Refusal refusal)
+    {
+        if (!IsDivisible) _cancelledBy ??= refusal;
+        if (refusal.IsExpected) return;
+        if (IsDivisible) _unreported.Add(refusal);
+        if (refusal.Reason == Refusal.FailedCreate || Refusal?.Reason != Refusal.FailedCreate) Refusal = refusal;
+        LookAgain(RefusedAgainAfter);
+    }
+
+    /// <summary>
+    /// Creates an object with the same rules as for users: field owners, defaults, admission,
+    /// validation. Returns the object that will be stored, unless the write is cancelled.
+    /// </summary>
+    public T Create<T>(T value) where T : HiveObject
     {
         var kind = KindOf<T>.Definition;
         var key = new ObjectKey(kind.QualifiedResource, value.Metadata.Namespace, value.Metadata.Name);
-        var call = new AdmissionCall(kind, null, value, "", _writer, new ViewReader(view, _created), NewUid(key), Time);
-        Status? noSpace = view.Space == SpaceLevel.Exhausted ? StoreFull : null;
-        if (view.Space != SpaceLevel.Plenty && ObjectCodec.Encode(value).Length > LargestInLowSpace) noSpace ??= TooLarge;
-        if ((noSpace ?? view.Refusals.Values.FirstOrDefault() ?? view.Admission.Admit(call)) is { } refused)
+        var cluster = new ViewReader(view, _created);
+        var sibling = _lastPod is { } last && value is Pod next && AreAlike(last.Submitted, next) ? _lastPod : null;
+        var owners = sibling?.Owners ?? ControllerWrites.OwnersAfter(new ControllerWrite(null, value, Writer), cluster, Time);
+        var call = new AdmissionCall(
+            kind, null, ControllerWrites.WithOwners(value, owners), "", Writer.In(view.Settings), cluster, NewUid(key), Time);
+        if (Admit(key, value, call) is { } refused)
         {
-            // If the namespace is being deleted, its objects are deleted, too. So there is nothing to report or to wait for.
-            if (view.Find<Namespace>("", key.Namespace) is { IsTerminating: true }) return null;
-            // A generated name changes with each attempt. Replace it by its prefix, so that the same error always has the same
-            // text.
-            Refusal = value.Metadata.GenerateName is { Length: > 0 } prefix ? refused
-                with
-            { Message = refused.Message.Replace(value.Metadata.Name, prefix, StringComparison.Ordinal) } : refused;
-            LookAgain(now.Log + RefusedAgainAfter);
-            return null;
+            bool isLeaving = view.Find<Namespace>("", key.Namespace) is { IsTerminating: true };
+            Refuse(new Refusal(key, value, Refusal.FailedCreate, refused) { IsExpected = isLeaving });
+            return value;
         }
-        Invariant.Check(_written.Add(key), $"{key} is written twice");
         foreach (var reliance in call.Reliances)
         {
             if (reliance.Name.Length > 0) Pin(new ObjectKey(reliance.Kind.QualifiedResource, reliance.Namespace, reliance.Name));
@@ -102,12 +147,28 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
             }
         }
         _bumps.UnionWith(call.Bumps);
-        _bytes += ObjectCodec.Encode(call.New).Length;
+        int bytes = sibling?.Bytes ?? ObjectCodec.Encode(call.New).Length;
+        _bytes += bytes;
+        if (value is Pod pod) _lastPod = (pod, owners, bytes);
         _created.Add(call.New);
         if (WebhookOrder.IsNeeded(call)) _forWebhooks.Add(key);
-        _writes.Add(new Write.Create(key, call.New));
+        Add(new Write.Create(key, call.New, value) { Writer = Writer });
         return (T)call.New;
     }
+
+    /// <summary>Returns why the creation is refused, or null.</summary>
+    private string? Admit(in ObjectKey key, HiveObject value, AdmissionCall call)
+    {
+        if (view.Space == SpaceLevel.Exhausted) return StoreFull;
+        if (view.Space != SpaceLevel.Plenty && ObjectCodec.Encode(value).Length > LargestInLowSpace) return TooLarge;
+        if (!view.Refusals.IsEmpty && view.Refusals.TryGetValue(Attempt.ToCreate(key, value), out string? earlier)) return earlier;
+        return view.Admission.Admit(call) is { } refused ? Refusal.MessageOf(refused, value) : null;
+    }
+
+    private static bool AreAlike(Pod left, Pod right) => ReferenceEquals(left.Spec, right.Spec)
+        && left.Metadata.Labels.Equals(right.Metadata.Labels) && left.Metadata.Annotations.Equals(right.Metadata.Annotations)
+        && left.Metadata.Finalizers.SequenceEqual(right.Metadata.Finalizers)
+        && left.Metadata.OwnerReferences.SequenceEqual(right.Metadata.OwnerReferences);
 
     /// <summary>
     /// Records that the controller itself holds back a creation, and tells users once, even if the
@@ -115,7 +176,7 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// </summary>
     public void HoldBack(Stored owner, string reason, string why)
     {
-        Refusal = new Status { Code = 403, Reason = StatusReason.Forbidden, Message = why };
+        Refusal = new Refusal(owner.Key, owner.Object!, Refusal.FailedCreate, why);
         LookAgain(now.Log + RefusedAgainAfter);
         TellOnce(owner, EventWriting.Warning, reason, why);
     }
@@ -131,31 +192,57 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// Replaces an object. Increases its generation only if <paramref name="specChanged"/> is set.
     /// Drops the write if no byte changes.
     /// </summary>
-    public bool Replace(Stored old, HiveObject value, bool specChanged = false)
+    /// <param name="subresource">See <see cref="ControllerWrite.Subresource"/>.</param>
+    public bool Replace(Stored old, HiveObject value, bool specChanged = false, string subresource = "")
     {
+        HiveObject present = old.Object!;
         if (specChanged) value = value with { Metadata = value.Metadata with { Generation = old.Metadata.Generation + 1 } };
         // Adopting or releasing a pod must not change whether it is fenced.
-        if (value is Pod pod && old.Object is Pod { Spec.NodeName.Length: > 0 } bound) value = Fencing.Kept(bound, pod);
-        if (ObjectCodec.SameBytes(old.Object!, value)) return false;
-        Invariant.Check(_written.Add(old.Key), $"{old.Key} is written twice");
-        _writes.Add(new Write.Replace(old.Key, old.ModifiedAt, value));
+        if (value is Pod pod && present is Pod { Spec.NodeName.Length: > 0 } bound) value = Fencing.Kept(bound, pod);
+        value = ControllerWrites.WithOwners(value, present.Metadata.ManagedFields);
+        if (ObjectCodec.SameBytes(present, value)) return false;
+        var write = new ControllerWrite(present, value, Writer) { Subresource = subresource };
+        value = ControllerWrites.WithOwners(value, ControllerWrites.OwnersAfter(write, new ViewReader(view, []), Time));
+        Add(old, write.IsDeletion, new Write.Replace(old.Key, old.ModifiedAt, value) { Writer = Writer, Subresource = subresource });
         return true;
     }
 
-    /// <summary>
-    /// Like <see cref="Replace"/>, for a value that certainly differs. Skips the comparison.
-    /// </summary>
-    public void Change(Stored old, HiveObject value)
+    /// <summary>Sets the replicas through the sub-resource <c>scale</c>. The schema of a custom resource can refuse the number.</summary>
+    public void Scale(Stored old, KindDefinition kind, int replicas)
     {
-        Invariant.Check(_written.Add(old.Key), $"{old.Key} is written twice");
-        _writes.Add(new Write.Replace(old.Key, old.ModifiedAt, value));
+        HiveObject present = old.Object!, scaled = kind.WithReplicas(present, replicas);
+        var causes = kind is CustomKind ? kind.ValidateUpdate(kind.WithDefaults(scaled), kind.WithDefaults(present)) : [];
+        if (causes.Count == 0) Replace(old, scaled, specChanged: true, "scale");
+        else Refuse(new Refusal(old.Key, present, Refusal.FailedUpdate, kind.InvalidStatus(old.Key.Name, causes).Message));
     }
 
+    /// <summary>
+    /// Like <see cref="Replace"/>, for bindings and facts. Skips the comparison, and changes no field owner.
+    /// </summary>
+    public void Change(Stored old, HiveObject value) =>
+        Add(old, isDeletion: false, new Write.Replace(old.Key, old.ModifiedAt, value) { Writer = Writer });
+
     /// <summary>Removes the record at once.</summary>
-    public void Remove(Stored old)
+    public void Remove(Stored old) => Add(old, isDeletion: true, new Write.Remove(old.Key, old.ModifiedAt) { Writer = Writer });
+
+    /// <summary>Stores a controller's own state, outside of the users' objects. Drops the write if nothing changes.</summary>
+    public void Note(in ObjectKey key, string text)
     {
-        Invariant.Check(_written.Add(old.Key), $"{old.Key} is written twice");
-        _writes.Add(new Write.Remove(old.Key, old.ModifiedAt));
+        var old = view.Find<TextRecord>(key);
+        if (old?.Value.Text != text) Add(new Write.Note(key, old?.ModifiedAt ?? Revision.Zero, text));
+    }
+
+    private void Add(Stored old, bool isDeletion, Write write)
+    {
+        var attempt = Attempt.ToChange(old.Key, isDeletion);
+        if (view.Refusals.IsEmpty || !view.Refusals.TryGetValue(attempt, out string? refused)) Add(write);
+        else Refuse(new Refusal(old.Key, old.Outline!, attempt.Failure, refused));
+    }
+
+    private void Add(Write write)
+    {
+        Invariant.Check(_written.Add(write.Key), $"{write.Key} is written twice");
+        _writes.Add(write);
     }
 
     /// <summary>Requests the deletion with the same rules as for users (<see cref="Deletion"/>).</summary>
@@ -232,26 +319,28 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     {
         if (view.Space == SpaceLevel.Exhausted) return;
         var (eventKey, value) = EventWriting.Compose(view, key, about, type, reason, message, component, now);
-        _events[eventKey.Name + "/" + eventKey.Namespace] = (eventKey, value);
+        _events.Add(new Write.Put(eventKey, value));
     }
 
     public Plan Build()
     {
-        if (_writes.Count == 0)
+        Refusal? unreported = _cancelledBy is { IsExpected: false } ? _cancelledBy : _unreported.FirstOrDefault();
+        if (_cancelledBy is not null && _lookAgainAt <= now.Log) _lookAgainAt = now.Log + RefusedAgainAfter;
+        if (_writes.Count == 0 || _cancelledBy is not null)
         {
-            return _lookAgainAt is null && _asks.Count == 0 ? Plan.Nothing : Plan.Nothing
-                with
-            { LookAgainAt = _lookAgainAt, Asks = [.. _asks] };
+            return _lookAgainAt is null && _asks.Count == 0
+                ? Plan.Nothing
+                : Plan.Nothing with { LookAgainAt = _lookAgainAt, Asks = [.. _asks], Unreported = unreported };
         }
-        foreach (var (key, value) in _events.Values)
+        foreach (var told in _events)
         {
-            if (_written.Add(key)) _writes.Add(new Write.Put(key, value));
+            if (_written.Add(told.Key)) _writes.Add(told);
         }
         return new Plan([.. _writes], [.. _pins], [.. _bumps], _lookAgainAt)
         {
             Asks = [.. _asks],
             ForWebhooks = [.. _forWebhooks],
-            IsDivisible = IsDivisible,
+            Unreported = unreported,
             IsFact = IsFact,
         };
     }

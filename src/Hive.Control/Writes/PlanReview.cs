@@ -5,12 +5,12 @@ using Hive.Objects;
 namespace Hive.Control;
 
 /// <summary>A write as webhooks and policies see it.</summary>
-/// <param name="Old">Null for a creation.</param>
-/// <param name="New">Null for a removal.</param>
-public sealed record ReviewedWrite(ObjectKey Key, HiveObject? Old, HiveObject? New)
+public sealed record ReviewedWrite(Write Planned, HiveObject? Old, HiveObject? New) : ControllerWrite(Old, New, Planned.Writer)
 {
-    /// <summary>The object goes now, or its deletion begins.</summary>
-    public bool IsDeletion => New is null || (Old is { Metadata.DeletionTimestamp: null } && New.Metadata.DeletionTimestamp is not null);
+    public ObjectKey Key => Planned.Key;
+
+    internal Attempt Attempt =>
+        Planned is Write.Create create ? Attempt.ToCreate(Key, create.Submitted) : Attempt.ToChange(Key, IsDeletion);
 }
 
 /// <summary>
@@ -41,16 +41,13 @@ public sealed record PlanReview(Term Leadership, long Ticket, ImmutableArray<Rev
         {
             if (write is Write.Create created)
             {
-                if (plan.ForWebhooks.Contains(write.Key)) found.Add(new ReviewedWrite(write.Key, null, created.Value));
+                if (plan.ForWebhooks.Contains(write.Key)) found.Add(new ReviewedWrite(write, null, created.Value));
                 continue;
             }
             if (write is Write.Put || view.Find(write.Key) is not { Object: { } present } stored) continue;
             var old = present with { Metadata = present.Metadata with { ResourceVersion = stored.ModifiedAt.ToString() } };
-            var value = (write as Write.Replace)?.Value;
-            if (ControllerWrites.CallFor(old, value, cluster) is { } call && ControllerWrites.IsJudged(call))
-            {
-                found.Add(new ReviewedWrite(write.Key, old, value));
-            }
+            var change = new ReviewedWrite(write, old, (write as Write.Replace)?.Value) { Subresource = write.Subresource };
+            if (ControllerWrites.IsJudged(change, cluster)) found.Add(change);
         }
         return found.ToImmutable();
     }

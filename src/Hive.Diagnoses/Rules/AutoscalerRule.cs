@@ -34,7 +34,8 @@ internal static class AutoscalerRule
             else
             {
                 yield return new Trouble(name, "does not scale", new Finding("autoscaler", Words.Quote(failed.Message),
-                    lacksRequest ? "Give each container a request for that resource." : "Check the source of the metric."));
+                    lacksRequest ? "Give each container a request for that resource."
+                    : failed.Type == "AbleToScale" ? "Correct what the message names." : "Check the source of the metric."));
             }
         }
     }

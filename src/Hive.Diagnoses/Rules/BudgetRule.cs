@@ -8,16 +8,21 @@ internal static class BudgetRule
         foreach (PodDisruptionBudget budget in space.Each<PodDisruptionBudget>())
         {
             PodDisruptionBudgetStatus status = budget.Status;
-            if (status.ExpectedPods == 0 || status.DesiredHealthy < status.ExpectedPods) continue;
+            string? failure = status.Conditions.FirstOrDefault(condition => condition.Reason == "SyncFailed")?.Message;
+            if (failure is null && status.DesiredHealthy < status.ExpectedPods) continue;
+            if (failure is null && status is { ExpectedPods: 0, CurrentHealthy: 0 }) continue;
             LabelIndex<Pod> cordoned = space.Once("cordoned pods", "", () => CordonedPods(space));
             Node[] nodes = [.. cordoned.Matching(budget.Spec.Selector).Select(pod => pod.Spec.NodeName).Distinct()
                 .Select(name => space.Cluster.Find<Node>("", name)!)];
             if (nodes.Length == 0) continue;
             string names = Words.List(nodes.Select(node => node.Name));
+            var (cause, remedy) = failure is not null || status.ExpectedPods == 0
+                ? ($"the expected number of pods is not known: {Words.Quote(failure ?? "no controller requests them")}",
+                    "Set minAvailable to a number.")
+                : ($"it needs {status.DesiredHealthy} of {status.ExpectedPods} pods, so none may be evicted",
+                    "Add a replica, or allow one pod to be unavailable.");
             yield return new Trouble(space.Cluster.NameOf(budget), $"blocks the drain of {names}",
-                new Finding("disruption-budget", $"it needs {status.DesiredHealthy} of {status.ExpectedPods} pods, so none may be evicted",
-                    "Add a replica, or allow one pod to be unavailable.")
-                { Would = $"block the drain of {names}" })
+                new Finding("disruption-budget", cause, remedy) { Would = $"block the drain of {names}" })
             {
                 Affected = [.. nodes.Select(space.Cluster.NameOf)],
             };

@@ -10,6 +10,8 @@ internal static class RefusedPodsRule
             string? refusal = RefusalOf(space, workload);
             if ((MissingAccount(space, workload) ?? (refusal is null ? null : Refused(space, refusal))) is not { } finding) continue;
             string summary = refusal is null ? "cannot make new pods"
+                : space.SetsOf(workload).Any(set => set.Status.Conditions.Find("ReplicaFailure")?.Reason == "FailedDelete")
+                    ? "cannot delete its surplus pods"
                 : workload.Ready >= workload.Wanted
                     ? $"rollout stuck; {Words.Count(workload.Ready, "old pod")} still {(workload.Ready == 1 ? "serves" : "serve")}"
                 : $"its pods are refused; {workload.Ready} of {workload.Wanted} ready";
@@ -20,17 +22,29 @@ internal static class RefusedPodsRule
                     .Where(set => set.Status.Conditions.Find("ReplicaFailure") is not null).Select(space.Cluster.NameOf)],
             };
         }
+        foreach (CronJob cron in space.Each<CronJob>().Where(one => one.Spec.Suspend != true))
+        {
+            Event? last = space.EventsOf(cron).FirstOrDefault(told => told.Reason is "FailedCreate" or "SuccessfulCreate");
+            if (last?.Reason != "FailedCreate" || !space.Cluster.HasLasted(last.FirstTimestamp, DiagnosisLimits.ShortGrace)) continue;
+            yield return new Trouble(space.Cluster.NameOf(cron), "its jobs are refused", Refused(space, last.Message))
+            {
+                Workload = Workload.Of(cron),
+            };
+        }
     }
 
     private static string? RefusalOf(NamespaceView space, Workload workload)
     {
         (string? message, Time? since) = workload.Object switch
         {
-            Deployment one => one.Status.Conditions.Find("ReplicaFailure") is { } own ? (own.Message, own.LastTransitionTime) : default,
+            Deployment one when one.Status.Conditions.Find("Progressing") is { Reason: "ReplicaSetCreateError" } own =>
+                (own.Message, own.LastTransitionTime),
+            Deployment one when one.Status.Conditions.Find("ReplicaFailure") is { } own => (own.Message, own.LastTransitionTime),
             ReplicaSet one => one.Status.Conditions.Find("ReplicaFailure") is { } own ? (own.Message, own.LastTransitionTime) : default,
             ReplicationController one =>
                 one.Status.Conditions.Find("ReplicaFailure") is { } own ? (own.Message, own.LastTransitionTime) : default,
-            _ => workload.Present < workload.Wanted && space.EventsOf(workload.Object) is [{ Reason: "FailedCreate" } last, ..]
+            _ => workload.Present < workload.Wanted
+                && space.EventsOf(workload.Object) is [{ Reason: "FailedCreate" or "FailedUpdate" } last, ..]
                 ? (last.Message, last.FirstTimestamp)
                 : default((string?, Time?)),
         };

@@ -31,6 +31,9 @@ public static class HiveKeys
     /// </summary>
     public const string RemovedNodes = "/hive/removed/";
 
+    /// <summary>One key for each autoscaler, as NAMESPACE/NAME. The value has its UID, recent recommendations and changes.</summary>
+    public const string ScalingHistories = "/hive/autoscalers/";
+
     public static string RemovedNode(string node) => RemovedNodes + node;
     public static string Session(string node) => Sessions + node;
     public static string Queen(MemberId member) => Queens + member;

@@ -20,7 +20,10 @@ public sealed class ClusterSettings
 
     /// <summary>The settings of a cluster that an earlier release has founded, until they are stored.</summary>
     public static readonly ClusterSettings Inherited =
-        new(Defaults.Chosen.Add(SettingTable.FenceStatefulSets.Name, "true"), []) { IsInherited = true };
+        new(Defaults.Chosen.Add(SettingTable.FenceStatefulSets.Name, "true").Add(SettingTable.ControllerAccounts.Name, "false"), [])
+        {
+            IsInherited = true,
+        };
 
     private readonly Dictionary<string, object> _values = new(StringComparer.Ordinal);
 
@@ -65,6 +68,9 @@ public sealed class ClusterSettings
         {
             return new(Defaults.Chosen, [$"the key {HiveKeys.Settings} does not hold a JSON object. The defaults apply"]);
         }
+        // Only the record of an earlier release lacks this name. That cluster's policies may exempt the controllers' shared user.
+        Setting accounts = SettingTable.ControllerAccounts;
+        if (!chosen.TryAdd(accounts.Name, "false") && chosen[accounts.Name] == accounts.Default) chosen.Remove(accounts.Name);
         return new(chosen.ToImmutable(), []);
     }
 
@@ -80,7 +86,7 @@ public sealed class ClusterSettings
     /// <summary>The value of the stored record.</summary>
     public byte[] ToJson()
     {
-        var record = new JsonObject();
+        var record = new JsonObject { [SettingTable.ControllerAccounts.Name] = SettingTable.ControllerAccounts.Default };
         foreach (var (name, text) in Chosen) record[name] = text;
         return Encoding.UTF8.GetBytes(record.ToJsonString());
     }

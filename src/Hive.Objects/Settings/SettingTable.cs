@@ -28,6 +28,10 @@ public static class SettingTable
         "Whether a node stops the pods of StatefulSets when it loses the queens, so that another node can start them. "
         + "Applies to new pods. It is true in a cluster that was founded by release 0.1.0.", TryFlag);
 
+    public static readonly Setting<bool> ControllerAccounts = new("controllerAccounts", "true", "true or false",
+        "Whether webhooks and policies see each controller as its own service account of kube-system. If false, they see the user "
+        + "system:kube-controller-manager. It is false in a cluster that was founded by a release without this setting.", TryFlag);
+
     public static readonly Setting<(int First, int Last)> NodePortRange = new("nodePortRange", "30000-32767",
         "two ports from 1 to 65535, such as 20000-32767",
         "The ports from which Services get their node ports. A Service keeps the ports that it has.", TryPorts);
@@ -132,7 +136,7 @@ public static class SettingTable
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies,
-        KeepDeletedVolumes, PodPidsLimit,
+        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
         KeepTimeline, TimelineSize,

@@ -123,7 +123,7 @@ internal static class CopyForms
     public static bool IsUnfinished(SavedObject saved, SavedObject present)
     {
         if (saved.Uid == present.Uid) return false;
-        JsonObject[] managers = [.. present.Metadata.Items("managedFields")];
+        JsonObject[] managers = [.. ClientsOf(present)];
         // A claim has fields. One without managers is a controller's, and must not get an owner that could take it along.
         bool lacksOwners = !present.Owners.Any() && saved.Owners.Any() && !saved.IsRevision && !saved.IsClaim;
         return managers.Any(IsOwn) || (managers.Length == 0 && lacksOwners);
@@ -131,7 +131,7 @@ internal static class CopyForms
 
     /// <summary>True for a namespace or account that the cluster has made itself, and that no client has changed.</summary>
     public static bool IsPlaceholder(SavedObject present) =>
-        present.Type is "Namespace" or "ServiceAccount" && !present.Metadata.Items("managedFields").Any();
+        present.Type is "Namespace" or "ServiceAccount" && !ClientsOf(present).Any();
 
     /// <summary>The present object with the saved content. Null if it is immutable, or a controller has taken it over.</summary>
     /// <param name="isUndo">True if this cluster has stored the saved object, so that its assigned values hold here.</param>
@@ -206,6 +206,9 @@ internal static class CopyForms
         }
         return next;
     }
+
+    private static IEnumerable<JsonObject> ClientsOf(SavedObject item) =>
+        item.Metadata.Items("managedFields").Where(entry => !ControllerManagers.Includes($"{entry["manager"]}"));
 
     private static bool IsOwn(JsonObject entry) => $"{entry["manager"]}" == Manager;
 

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Admission;
 using Hive.Api.Auditing;
 using Hive.Api.Encryption;
 using Hive.Api.History;
@@ -105,7 +106,8 @@ public sealed class ApiFixture : IAsyncLifetime
     /// <summary>Shows writes of controllers to webhooks and policies.</summary>
     public ValueTask<(IReadOnlyList<HiveObject> Objects, IReadOnlyList<Status?> Refusals)> ReviewAsync(
         params IReadOnlyList<(HiveObject? Old, HiveObject? New)> writes) =>
-        _server.ReviewAsync(writes, CancellationToken.None);
+        _server.ReviewAsync([.. writes.Select(write => new ControllerWrite(write.Old, write.New, ControllerWriter.Shared))],
+            CancellationToken.None);
 
     /// <summary>A client with or without a certificate.</summary>
     public HttpClient Client(X509Certificate2? certificate = null, string? token = null, string scheme = "https")

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Hive.Control;
+using Hive.Control.Controllers;
 using Hive.Control.Scheduling;
 using Hive.Objects;
 using Hive.Store;
@@ -16,7 +17,7 @@ namespace Hive.Benchmarks.Scheduling;
 /// </summary>
 internal static partial class SchedulerBudget
 {
-    private const int WarmUp = 2_000;
+    private const int WarmUp = 2_000, SetSize = 20;
 
     private sealed class Part(string name)
     {
@@ -50,10 +51,26 @@ internal static partial class SchedulerBudget
         Invariant.Check(pods > 2 * WarmUp, "too few pods to measure");
         Measure("resources and taints", nodes, pods, SimulatedCluster.Plain);
         Measure("anti-affinity and spread", nodes, pods, SimulatedCluster.Spread);
+        Measure("created by ReplicaSets of 20 pods", nodes, pods / SetSize * SetSize, null);
         return 0;
     }
 
-    private static void Measure(string name, int nodes, int pods, Func<int, Pod> pod)
+    private static ReplicaSet Set(int number)
+    {
+        Pod pod = SimulatedCluster.Plain(number);
+        var labels = StringMap.Of(("app", pod.Name));
+        var template = new PodTemplateSpec { Metadata = new ObjectMeta { Labels = labels }, Spec = pod.Spec };
+        var set = new ReplicaSet
+        {
+            Metadata = new ObjectMeta { Name = pod.Name, Namespace = "default", Uid = $"set-{number}" },
+            Spec = new ReplicaSetSpec { Replicas = SetSize, Selector = new LabelSelector { MatchLabels = labels }, Template = template },
+        };
+        var owners = ManagedFields.AfterUpdate(KindOf<ReplicaSet>.Definition, null, set, "kubectl", "", default);
+        return set with { Metadata = set.Metadata with { ManagedFields = owners } };
+    }
+
+    /// <param name="pod">Null: a controller creates the pods.</param>
+    private static void Measure(string name, int nodes, int pods, Func<int, Pod>? pod)
     {
         var store = new KeyValueStore();
         var feed = new List<RevisionChanges>();
@@ -68,16 +85,19 @@ internal static partial class SchedulerBudget
             return buffer.WrittenMemory;
         }
 
-        IEnumerable<HiveObject> load =
-            [.. Enumerable.Range(0, nodes).Select(SimulatedCluster.Node), .. Enumerable.Range(0, pods).Select(pod)];
+        IEnumerable<HiveObject> work = pod is not null
+            ? Enumerable.Range(0, pods).Select(pod)
+            : [new Namespace { Metadata = new ObjectMeta { Name = "default" } }, .. Enumerable.Range(0, pods / SetSize).Select(Set)];
+        IEnumerable<HiveObject> load = [.. Enumerable.Range(0, nodes).Select(SimulatedCluster.Node), .. work];
         foreach (var some in load.Chunk(256))
         {
             var header = new DecisionHeader(term, 0, Revision.Zero, now, 0);
             Apply(Encode(new ControlBatchCommand(header, [new GuardedTransaction([], [.. some.Select(Put)], [])])));
         }
         store.Changed += feed.Add;
-        ControlNode Member() => new(new ControllerCatalog(new SchedulerController(ControlLimits.Default)), ControlLimits.Default,
-            store.Snapshot, null, new DecodedObjects());
+        IController[] others = pod is null ? [new ReplicaSetController()] : [];
+        ControlNode Member() => new(new ControllerCatalog([new SchedulerController(ControlLimits.Default), .. others]),
+            ControlLimits.Default, store.Snapshot, null, new DecodedObjects());
         ControlNode leader = Member(), follower = Member();
         leader.Step(new ControlInput.Rebuilt(store.Snapshot()));
         follower.Step(new ControlInput.Rebuilt(store.Snapshot()));
@@ -103,7 +123,8 @@ internal static partial class SchedulerBudget
                     var outcomes = ((ControlBatchResult)applied.Result!).Outcomes;
                     var result = new BatchResult(term, batch.Header.Sequence, BatchFate.Applied, applied.Revision, outcomes);
                     settle.Run(() => Step(leader, new ControlInput.Decided(result)));
-                    bound += outcomes.Count(one => one == DecisionOutcome.Committed);
+                    bound += changes.SelectMany(revision => revision.Events)
+                        .Count(one => one.Previous is not null && one.Kv.Key.Span.StartsWith("/registry/pods/"u8));
                 }
                 now = new Stamp(now.Log + TimeSpan.FromMilliseconds(5), new WallTime(now.Wall.Ticks + TimeSpan.TicksPerMillisecond * 5));
                 leader.Step(new ControlInput.Tick(now));
@@ -118,6 +139,8 @@ internal static partial class SchedulerBudget
         Console.WriteLine($"{name}: one pod costs");
         foreach (var part in all) Console.WriteLine(part.Row(counted));
         Console.WriteLine(Part.Sum([decide, entry, own, settle], counted));
+        Console.WriteLine($"  heap of the store and both models: {GC.GetTotalMemory(forceFullCollection: true) >> 20} MiB");
+        GC.KeepAlive((leader, follower));
     }
 
     private static bool Step(ControlNode node, ControlInput input)
@@ -127,7 +150,7 @@ internal static partial class SchedulerBudget
     }
 
     private static Operation Put(HiveObject value) => new PutOperation(
-        new ObjectKey(value is Pod ? Resources.Pods : Resources.Nodes, value.Metadata.Namespace, value.Metadata.Name).ToStoreKey(),
+        new ObjectKey(KindCatalog.BuiltIn.Of(value).QualifiedResource, value.Namespace, value.Name).ToStoreKey(),
         HiveJson.Write(value));
 
     private static TimeSpan ProcessorTime()

@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control.Controllers;
@@ -26,7 +27,7 @@ public sealed class DefaultRolesController : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        var plan = new PlanBuilder(view, now, Name);
+        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
         KeepRoles(view, plan);
         KeepBindings(view, plan);
         if (plan.IsFull) plan.LookAgainNow();
@@ -45,8 +46,16 @@ public sealed class DefaultRolesController : IController
             if (plan.IsFull) return;
             var complete = role.AggregationRule is null ? role : role with { Rules = RoleAggregation.RulesOf(role, wanted) };
             if (!stored.TryGetValue(role.Metadata.Name, out var present)) plan.Create(complete);
-            else if (!present.IsTerminating) plan.Replace(present, complete);
+            else if (!present.IsTerminating) Update(plan, present, complete);
         }
+    }
+
+    private static void Update(PlanBuilder plan, Stored<ClusterRole> present, ClusterRole complete)
+    {
+        bool isAggregation = complete.AggregationRule is not null && complete.Metadata.Labels.Equals(present.Metadata.Labels);
+        if (isAggregation) plan.Writer = ControllerWriter.Account(ControllerManagers.RoleAggregation, ControllerManagers.RoleAggregation);
+        plan.Replace(present, complete);
+        plan.Writer = ControllerWriter.ApiServer;
     }
 
     private static void KeepBindings(IView view, PlanBuilder plan)

@@ -27,7 +27,7 @@ public sealed class ApiServiceController : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        var plan = new PlanBuilder(view, now, Name);
+        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
         var wanted = Wanted(view);
         foreach (var (name, spec) in wanted)
         {

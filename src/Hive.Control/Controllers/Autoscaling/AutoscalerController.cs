@@ -20,6 +20,11 @@ public sealed class AutoscalerController : IController
     public IReadOnlyList<Watch> Watches =>
     [
         Watch.Own(Resources.Autoscalers),
+        Scalable.DefinitionWatch<HorizontalPodAutoscaler>(),
+        new(Resources.ScalingHistories, static (in change, _, wake) =>
+        {
+            if (change.Key.Name.Split('/') is [var space, var name]) wake.Add(new ObjectKey(Resources.Autoscalers, space, name));
+        }),
         // Pods and events cannot be targets, and they change most often.
         Watch.Every(WakeTargeting, Resources.Pods, Resources.Events),
         // The controller looks at the pods of its target once in each period.
@@ -28,9 +33,9 @@ public sealed class AutoscalerController : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        if (view.Find<HorizontalPodAutoscaler>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        new Autoscaling(view, plan, stored, now).Run();
+        if (view.Find<HorizontalPodAutoscaler>(key) is { IsTerminating: false } stored) new Autoscaling(view, plan, stored, now).Run();
+        else if (view.Find(ScalingHistory.KeyOf(key)) is { } history) plan.Remove(history);
         return plan.Build();
     }
 
@@ -50,6 +55,7 @@ public sealed class AutoscalerController : IController
     private sealed class Autoscaling(IView view, PlanBuilder plan, Stored<HorizontalPodAutoscaler> stored, Stamp now)
     {
         private readonly HorizontalPodAutoscalerSpec _spec = stored.Value.Spec;
+        private readonly string? _record = view.Find<TextRecord>(ScalingHistory.KeyOf(stored.Key))?.Value.Text;
         private IReadOnlyList<HorizontalPodAutoscalerCondition> _conditions = stored.Value.Status.Conditions;
 
         public void Run()
@@ -95,13 +101,34 @@ public sealed class AutoscalerController : IController
         private void ByMetrics(ScaleTarget target, int current)
         {
             if (stored.Value.Status.LastScaleTime is { } changed && !plan.Timers.HasWaited(stored, changed, PeriodSeconds)) return;
+            if (SelectorProblem(target) is var (told, reason, message))
+            {
+                SetCondition(HorizontalPodAutoscalerConditionType.AbleToScale, true, "SucceededGetScale",
+                    "the HPA controller was able to get the target's current scale");
+                SetCondition(HorizontalPodAutoscalerConditionType.ScalingActive, false, reason, message);
+                plan.Tell(stored, EventWriting.Warning, told, message);
+                plan.Tell(stored, EventWriting.Warning, "FailedComputeMetricsReplicas", message);
+                plan.LookAgain(Period);
+                Write(stored.Value.Status with { CurrentReplicas = current }, null);
+                return;
+            }
             var calculator = new ReplicaCalculator(target.Pods, current, ScaleTolerance.Of(_spec.Behavior), now);
-            var sources = new MetricSources(path => plan.Ask(path, Period), stored.Key.Namespace, target, calculator);
+            var sources = new MetricSources(view, path => plan.Ask(path, Period), stored.Key.Namespace, target, calculator);
             var outcomes = _spec.Metrics.Select(sources.Read).ToList();
             // Some answers are missing. They will wake the autoscaler.
             if (outcomes.Contains(null)) return;
             plan.LookAgain(now.Log + Period);
             Decide(target, current, outcomes!);
+        }
+
+        /// <summary>Says why the target's pods are not known. Returns null if they are.</summary>
+        private static (string Event, string Reason, string Message)? SelectorProblem(ScaleTarget target)
+        {
+            const string Invalid = "InvalidSelector";
+            if (target.Replicas.Selector.Length == 0) return ("SelectorRequired", Invalid, "the HPA target's scale is missing a selector");
+            return LabelQuery.TryParse(target.Replicas.Selector, out _, out var error)
+                ? null
+                : (Invalid, Invalid, $"couldn't convert selector into a corresponding internal selector object: {error}");
         }
 
         private void Decide(ScaleTarget target, int current, List<MetricOutcome> outcomes)
@@ -130,7 +157,7 @@ public sealed class AutoscalerController : IController
             }
             SetCondition(HorizontalPodAutoscalerConditionType.ScalingActive, true, "ValidMetricFound",
                 $"the HPA was able to successfully calculate a replica count from {best.Name}");
-            var history = ScalingHistory.Of(stored.Value, current, plan.Time);
+            var history = ScalingHistory.Of(stored.Value, current, plan.Time, _record);
             int recommended = best.Proposal.Replicas;
             var bounded = new ScalingRules(_spec, history, plan.Time).Bound(current, recommended);
             history.Recommend(recommended, plan.Time);
@@ -148,9 +175,16 @@ public sealed class AutoscalerController : IController
         private void Scale(ScaleTarget target, int replicas, string reason, IReadOnlyList<MetricStatus> metrics, ScalingHistory? history)
         {
             int current = target.Replicas.Wanted;
-            history ??= ScalingHistory.Of(stored.Value, current, plan.Time);
+            if (plan.Try(() => plan.Scale(target.Stored, target.Kind, replicas)) is { } refusal)
+            {
+                plan.Report(refusal, stored, "FailedRescale", $"New size: {replicas}; reason: {reason}; error: {refusal.Message}");
+                SetCondition(HorizontalPodAutoscalerConditionType.AbleToScale, false, "FailedUpdateScale",
+                    $"the HPA controller was unable to update the target scale: {refusal.Message}");
+                Write(stored.Value.Status with { CurrentReplicas = current, CurrentMetrics = metrics }, history);
+                return;
+            }
+            history ??= ScalingHistory.Of(stored.Value, current, plan.Time, _record);
             history.Change(replicas - current, plan.Time);
-            plan.Replace(target.Stored, target.Kind.WithReplicas(target.Stored.Object!, replicas), specChanged: true);
             plan.Tell(stored, EventWriting.Normal, "SuccessfulRescale", $"New size: {replicas}; reason: {reason}");
             SetCondition(HorizontalPodAutoscalerConditionType.AbleToScale, true, "SucceededRescale",
                 $"the HPA controller was able to update the target scale to {replicas}");
@@ -168,13 +202,15 @@ public sealed class AutoscalerController : IController
             var metadata = stored.Value.Metadata;
             if (history is not null)
             {
-                metadata = metadata with { Annotations = metadata.Annotations.With(ScalingHistory.Annotation, history.ToString()) };
+                plan.Note(ScalingHistory.KeyOf(stored.Key), $"{stored.Uid} {history}");
+                // Only once, because a tool that applies an exported manifest would bring the annotation back.
+                if (_record is null) metadata = metadata with { Annotations = metadata.Annotations.Without(ScalingHistory.Annotation) };
             }
             plan.Replace(stored, stored.Value with
             {
                 Metadata = metadata,
                 Status = status with { ObservedGeneration = metadata.Generation, Conditions = _conditions },
-            });
+            }, subresource: "status");
         }
     }
 }

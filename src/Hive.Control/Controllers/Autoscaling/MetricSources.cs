@@ -16,7 +16,7 @@ internal sealed record MetricOutcome(ReplicaProposal Proposal, MetricStatus Stat
 /// <c>external.metrics.k8s.io</c>.
 /// </summary>
 /// <param name="ask">Returns the API server's answer for a path. Null while it is pending.</param>
-internal sealed class MetricSources(Func<string, ApiAnswer?> ask, string ns, ScaleTarget target, ReplicaCalculator calculator)
+internal sealed class MetricSources(IView view, Func<string, ApiAnswer?> ask, string ns, ScaleTarget target, ReplicaCalculator calculator)
 {
     private const string Custom = "/apis/custom.metrics.k8s.io/v1beta1", External = "/apis/external.metrics.k8s.io/v1beta1",
         Resource = "/apis/metrics.k8s.io/v1beta1";
@@ -97,8 +97,8 @@ internal sealed class MetricSources(Func<string, ApiAnswer?> ask, string ns, Sca
     private MetricOutcome? ReadObject(ObjectMetricSource source)
     {
         var described = source.DescribedObject;
-        string resource = KindCatalog.BuiltIn.TryFindStored(described.ApiVersion, described.Kind, out var kind)
-            ? kind.QualifiedResource
+        string resource = view.TryFindResource(described.ApiVersion, described.Kind, out string known, out _)
+            ? known
             : described.Kind.ToLowerInvariant() + "s";
         string path =
             $"{Custom}/namespaces/{ns}/{Segment(resource)}/{Segment(described.Name)}/{Segment(source.Metric.Name)}{Selector("?metricLabelSelector=", source.Metric)}";

@@ -14,15 +14,14 @@ internal sealed record ScaleTarget(Stored Stored, KindDefinition Kind, ReplicaSt
             error = $"no matches for kind \"{reference.Kind}\" in group \"{(reference.ApiVersion.Contains('/', StringComparison.Ordinal) ? reference.ApiVersion.Split('/')[0] : "")}\"";
             return null;
         }
-        if (view.Find(new ObjectKey(resource, ns, reference.Name)) is not { Object: { } value } stored)
+        if (view.Find(new ObjectKey(resource, ns, reference.Name)) is not { } stored)
         {
             error = $"{resource} \"{reference.Name}\" not found";
             return null;
         }
-        if (!KindCatalog.BuiltIn.TryFindStored(value.ApiVersion, value.Kind, out var kind) || kind.Schema.Type != value.GetType()
-            || kind.ReplicasOf(value) is not { } replicas)
+        if (Scalable.Of(view, stored) is not var (kind, replicas))
         {
-            error = $"{resource} \"{reference.Name}\" cannot be scaled by an autoscaler: only built-in kinds with replicas can";
+            error = $"{resource} \"{reference.Name}\" has no sub-resource scale";
             return null;
         }
         IReadOnlyList<Pod> pods = LabelQuery.TryParse(replicas.Selector, out var query, out _) && !query.MatchesEverything

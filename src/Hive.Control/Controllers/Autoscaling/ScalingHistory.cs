@@ -5,11 +5,12 @@ namespace Hive.Control.Controllers;
 
 /// <summary>
 /// The history that an autoscaler needs: recommendations of the last hour and changes of the last
-/// half hour. Stored in an annotation of the autoscaler, so that a new leader can continue with it.
+/// half hour. Stored in a record of its own, so that a new leader can continue with it.
 /// An unchanged recommendation is not written again.
 /// </summary>
 public sealed class ScalingHistory
 {
+    /// <summary>Earlier releases stored the history in this annotation of the autoscaler.</summary>
     public const string Annotation = "autoscaling.hive.io/history";
 
     /// <summary>Maximum stabilization window of an autoscaler.</summary>
@@ -33,10 +34,14 @@ public sealed class ScalingHistory
     /// Reads an autoscaler's history. If there is none, the current number of replicas counts as
     /// recommended.
     /// </summary>
-    public static ScalingHistory Of(HorizontalPodAutoscaler autoscaler, int current, Time now)
+    /// <param name="record">The text under <see cref="KeyOf"/>. It may belong to a deleted autoscaler with the same name.</param>
+    public static ScalingHistory Of(HorizontalPodAutoscaler autoscaler, int current, Time now, string? record = null)
     {
+        string text = record?.Split(' ', 2) is [var uid, var entries] && uid == autoscaler.Metadata.Uid
+            ? entries
+            : autoscaler.Metadata.Annotations.Get(Annotation) ?? "";
         var history = new ScalingHistory();
-        foreach (string entry in (autoscaler.Metadata.Annotations.Get(Annotation) ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        foreach (string entry in text.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             string[] parts = entry.Split(['=', '+', '-'], 2);
             if (parts.Length < 2 || !long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out long second)) continue;
@@ -50,6 +55,9 @@ public sealed class ScalingHistory
         if (history._recommendations.Count == 0) history._recommendations.Add((now, current));
         return history;
     }
+
+    internal static ObjectKey KeyOf(in ObjectKey autoscaler) =>
+        new(Resources.ScalingHistories, "", $"{autoscaler.Namespace}/{autoscaler.Name}");
 
     /// <summary>Recommendations that were valid at any time during the last seconds.</summary>
     public IEnumerable<int> Recommended(int seconds, Time now)
@@ -84,7 +92,7 @@ public sealed class ScalingHistory
     }
 
     /// <summary>
-    /// The text of the annotation: <c>SECOND=RECOMMENDED</c>, <c>SECOND+ADDED</c> and
+    /// The stored text: <c>SECOND=RECOMMENDED</c>, <c>SECOND+ADDED</c> and
     /// <c>SECOND-REMOVED</c>.
     /// </summary>
     public override string ToString() => string.Join(' ',

@@ -22,8 +22,8 @@ public sealed class CronJobController : IController
         var cron = stored.Value;
         var jobs = view.OwnedBy<Job>(stored.Uid).Where(job => Ownership.IsControlledBy(job.Value, stored.Uid)).ToList();
         var active = jobs.Where(job => JobStatusRules.FinishedAt(job.Value) is null && !job.IsTerminating).ToList();
-        Forget(plan, jobs, JobConditionType.Complete, cron.Spec.SuccessfulJobsHistoryLimit ?? 3);
-        Forget(plan, jobs, JobConditionType.Failed, cron.Spec.FailedJobsHistoryLimit ?? 1);
+        Forget(plan, stored, jobs, JobConditionType.Complete, cron.Spec.SuccessfulJobsHistoryLimit ?? 3);
+        Forget(plan, stored, jobs, JobConditionType.Failed, cron.Spec.FailedJobsHistoryLimit ?? 1);
         var references = active.Select(job => Reference(job.Key, job.Uid)).ToList();
         var status = cron.Status with { LastSuccessfulTime = LastSuccess(jobs) ?? cron.Status.LastSuccessfulTime };
         if (cron.Spec.Suspend != true && CronSchedule.TryParse(cron.Spec.Schedule, cron.Spec.TimeZone, out var schedule, out _))
@@ -73,15 +73,18 @@ public sealed class CronJobController : IController
         if (cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Forbid && active.Count > 0) return false;
         if (cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Replace)
         {
-            foreach (var running in active) plan.Delete(running);
-            references.Clear();
+            foreach (var running in active)
+            {
+                if (!Delete(plan, stored, running)) return false;
+                references.RemoveAll(reference => reference.Uid == running.Uid);
+            }
         }
         string name = string.Create(CultureInfo.InvariantCulture, $"{cron.Name}-{due.UnixSeconds / SecondsPerMinute}");
         var key = new ObjectKey(Resources.Jobs, cron.Namespace, name);
         // A user has already created a job with this name, so this time is done.
         if (view.Find(key) is not null) return true;
         var template = cron.Spec.JobTemplate;
-        plan.Create(new Job
+        var job = new Job
         {
             Metadata = new ObjectMeta
             {
@@ -92,19 +95,32 @@ public sealed class CronJobController : IController
                 OwnerReferences = [Ownership.By(cron)],
             },
             Spec = template.Spec,
-        });
+        };
+        if (plan.Try(() => plan.Create(job)) is { } refusal)
+        {
+            plan.Report(refusal, stored, Refusal.FailedCreate, $"Error creating job: {refusal.Message}");
+            return false;
+        }
         plan.Tell(stored, EventWriting.Normal, "SuccessfulCreate", $"Created job {name}");
         references.Add(Reference(key, plan.NewUid(key)));
         return true;
     }
 
-    private static void Forget(PlanBuilder plan, List<Stored<Job>> jobs, string outcome, int limit)
+    private static bool Delete(PlanBuilder plan, Stored<CronJob> stored, Stored<Job> job)
+    {
+        var refusal = plan.Try(() => plan.Delete(job));
+        if (refusal is null) plan.Tell(stored, EventWriting.Normal, "SuccessfulDelete", $"Deleted job {job.Key.Name}");
+        else plan.Report(refusal, stored, Refusal.FailedDelete, $"Deleted job: {refusal.Message}");
+        return refusal is null;
+    }
+
+    private static void Forget(PlanBuilder plan, Stored<CronJob> stored, List<Stored<Job>> jobs, string outcome, int limit)
     {
         var finished = jobs.Where(
             job => !job.IsTerminating && job.Value.Status.Conditions.Any(
                 condition => condition.Type == outcome && condition.Status == ConditionStatus.True))
             .OrderBy(job => job.CreatedAt).ToList();
-        foreach (var job in finished.Take(finished.Count - limit)) plan.Delete(job);
+        foreach (var job in finished.Take(finished.Count - limit)) Delete(plan, stored, job);
     }
 
     private static Time? LastSuccess(List<Stored<Job>> jobs)

@@ -25,7 +25,7 @@ public sealed class DefinitionController : IController
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
         if (view.Find<CustomResourceDefinition>(key) is not { } stored) return Plan.Nothing;
-        var plan = new PlanBuilder(view, now, Name);
+        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
         if (stored.IsTerminating) Empty(view, plan, stored);
         else plan.Replace(stored, stored.Value with { Status = Judge(view, stored, plan.Time) });
         return plan.Build();

@@ -48,7 +48,9 @@ public sealed class DeploymentController : IController
         }
         if (deployment.Spec.Paused || (!created && ProportionalScaling.IsScaling(rollout))) ProportionalScaling.Step(rollout);
         else Advance(view, rollout);
-        Write(plan, stored, rollout, before, created, collisions);
+        var status = DeploymentStatusRules.Of(rollout, created, stored, plan);
+        if (plan.Try(() => WriteSets(plan, stored, rollout, before, status)) is { } refusal) Stay(plan, stored, rollout, before, refusal);
+        else WriteStatus(plan, stored, rollout, status with { CollisionCount = collisions ?? status.CollisionCount });
         return plan.Build();
     }
 
@@ -139,17 +141,34 @@ public sealed class DeploymentController : IController
         present.Value = present.Value with { Spec = present.Value.Spec with { MinReadySeconds = rollout.Deployment.Spec.MinReadySeconds } };
     }
 
-    private static void Write(
-        PlanBuilder plan, Stored<Deployment> stored, Rollout rollout, List<int> before, bool created, int? collisions)
+    /// <summary>Writes the status of the stored ReplicaSets after a refusal. Without a new one, the old ones still scale.</summary>
+    private static void Stay(PlanBuilder plan, Stored<Deployment> stored, Rollout refused, List<int> before, Refusal refusal)
     {
-        var status = DeploymentStatusRules.Of(rollout, created, stored, plan);
+        var rollout = refused.AsStored();
+        var status = DeploymentStatusRules.Of(rollout, newCreated: false, stored, plan);
+        if (refusal is { Reason: Refusal.FailedCreate, IsExpected: false })
+        {
+            string message = $"Failed to create new replica set \"{refusal.Key.Name}\": {refusal.Message}";
+            plan.Report(refusal, stored, DeploymentStatusRules.ReplicaSetCreateError, message);
+            status = DeploymentStatusRules.WithCreateError(rollout.Deployment, status, message, plan.Time);
+            if (ProportionalScaling.IsScaling(rollout))
+            {
+                ProportionalScaling.Step(rollout);
+                plan.Try(() => WriteSets(plan, stored, rollout, before, status));
+            }
+        }
+        WriteStatus(plan, stored, rollout, status);
+    }
+
+    private static void WriteSets(PlanBuilder plan, Stored<Deployment> stored, Rollout rollout, List<int> before, DeploymentStatus status)
+    {
         var doomed = RevisionHistory.Surplus(rollout, status);
         for (int i = 0; i < rollout.Sets.Count; i++)
         {
             var set = rollout.Sets[i];
             int was = i < before.Count ? before[i] : 0;
             if (set.Stored is null) plan.Create(set.Value);
-            else if (doomed.Contains(set)) plan.Delete(set.Stored);
+            else if (doomed.Contains(set)) plan.Try(() => plan.Delete(set.Stored));
             else plan.Replace(set.Stored, set.Value, SpecChanged(set));
             if (set.Replicas == was) continue;
             string direction = set.Replicas > was ? "up" : "down";
@@ -161,7 +180,11 @@ public sealed class DeploymentController : IController
         {
             foreach (var set in rollout.Sets.Where(set => set.Stored is not null)) plan.Pin(set.Stored!.Key);
         }
-        var deployment = stored.Value with { Status = status with { CollisionCount = collisions ?? status.CollisionCount } };
+    }
+
+    private static void WriteStatus(PlanBuilder plan, Stored<Deployment> stored, Rollout rollout, DeploymentStatus status)
+    {
+        var deployment = stored.Value with { Status = status };
         if (rollout.New is { } present)
         {
             string revision = present.Value.Metadata.Annotations.Get(DeploymentAnnotations.Revision) ?? "1";
@@ -173,7 +196,7 @@ public sealed class DeploymentController : IController
                 },
             };
         }
-        if (!plan.Replace(stored, deployment) && plan.Count > 0) plan.Pin(stored.Key);
+        if (!plan.Replace(stored, deployment, subresource: "status") && plan.Count > 0) plan.Pin(stored.Key);
     }
 
     private static bool SpecChanged(RolloutSet set) =>

@@ -11,6 +11,7 @@ public static class DeploymentStatusRules
 {
     public const string NewReplicaSetAvailable = "NewReplicaSetAvailable";
     public const string ProgressDeadlineExceeded = "ProgressDeadlineExceeded";
+    public const string ReplicaSetCreateError = "ReplicaSetCreateError";
     private const string NewReplicaSetCreated = "NewReplicaSetCreated";
     private const string ReplicaSetUpdated = "ReplicaSetUpdated";
     private const string DeploymentPaused = "DeploymentPaused";
@@ -38,6 +39,22 @@ public static class DeploymentStatusRules
             conditions = With(conditions, progressing, plan.Time);
         }
         return status with { Conditions = WithFailure(conditions, rollout, plan.Time) };
+    }
+
+    /// <summary>The status with the reason why the new ReplicaSet was refused.</summary>
+    public static DeploymentStatus WithCreateError(Deployment deployment, DeploymentStatus status, string message, Time time)
+    {
+        if (deployment.Spec.ProgressDeadlineSeconds is null or int.MaxValue) return status;
+        var failure = deployment.Status.Conditions.Find(DeploymentConditionType.Progressing);
+        if (failure?.Message != message)
+        {
+            failure = Progressing(ConditionStatus.False, ReplicaSetCreateError, message) with
+            {
+                LastUpdateTime = time,
+                LastTransitionTime = time,
+            };
+        }
+        return status with { Conditions = [.. status.Conditions.Where(condition => condition.Type != failure.Type), failure] };
     }
 
     /// <summary>Repeats why a ReplicaSet cannot create its pods. The new ReplicaSet comes first.</summary>

@@ -71,6 +71,13 @@ public sealed class Rollout
 
     public int TotalReplicas => Sets.Sum(set => set.Replicas);
 
+    /// <summary>The rollout without its planned changes.</summary>
+    public Rollout AsStored()
+    {
+        List<RolloutSet> sets = [.. Sets.Where(set => set.Stored is not null).Select(set => new RolloutSet(set.Stored, set.Stored!.Value))];
+        return new Rollout(Deployment, sets) { New = sets.Find(set => set.Stored == New?.Stored) };
+    }
+
     /// <summary>
     /// Surge is rounded up, unavailability down. If both are zero, one pod may be unavailable,
     /// because otherwise nothing could change. The API documentation defines it this way.

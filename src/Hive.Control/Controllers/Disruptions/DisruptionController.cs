@@ -18,6 +18,7 @@ public sealed class DisruptionController : IController
     [
         Watch.Own(Resources.PodDisruptionBudgets),
         new(Resources.Pods, WakeSelecting),
+        Scalable.DefinitionWatch<PodDisruptionBudget>(),
         Watch.Every(WakeScaled, Resources.Pods, Resources.Events),
     ];
 
@@ -26,11 +27,22 @@ public sealed class DisruptionController : IController
         if (view.Find<PodDisruptionBudget>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
         var budget = stored.Value;
-        var pods = view.Matching<Pod>(key.Namespace, Selector.Of(budget.Spec.Selector))
-            .Where(pod => !PodRules.IsFinished(pod.Value)).ToList();
-        var (expected, desired) = Bounds(view, budget.Spec, pods);
+        var pods = view.Matching<Pod>(key.Namespace, Selector.Of(budget.Spec.Selector)).ToList();
+        if (pods.Count == 0) plan.Tell(stored, EventWriting.Normal, "NoPods", "No matching pods found");
+        int expected = budget.Spec.MinAvailable is null ? 0 : pods.Count;
+        if (budget.Spec is { MaxUnavailable: not null } or { MinAvailable.IsText: true })
+        {
+            if (CountReplicas(view, pods, out expected) is { } error) return AllowNone(plan, stored, error);
+            if (pods.Find(pod => Ownership.ControllerOf(pod.Value) is null) is { } alone)
+            {
+                plan.Tell(stored, EventWriting.Warning, "UnmanagedPods",
+                    $"Pod {alone.Key.Name} has no controller, so it is not expected. To count such pods, set minAvailable to a number");
+            }
+        }
+        int desired = Desired(budget.Spec, expected);
         var disrupted = Disrupted(stored, pods, plan);
-        int healthy = pods.Count(pod => !pod.IsTerminating && PodRules.IsReady(pod.Value) && !disrupted.ContainsKey(pod.Key.Name));
+        int healthy = pods.Count(pod =>
+            PodRules.CountsTowardsReplicas(pod.Value) && PodRules.IsReady(pod.Value) && !disrupted.ContainsKey(pod.Key.Name));
         int allowed = expected <= 0 ? 0 : Math.Max(0, healthy - desired);
         plan.Replace(stored, budget with
         {
@@ -64,46 +76,57 @@ public sealed class DisruptionController : IController
     /// </summary>
     private static void WakeScaled(in Change change, IView view, IWakeList wake)
     {
-        if (Wanted(change.Before) == Wanted(change.After)) return;
-        foreach (var budget in view.All<PodDisruptionBudget>(change.Key.Namespace)) wake.Add(budget.Key);
+        var budgets = view.All<PodDisruptionBudget>(change.Key.Namespace);
+        if (!budgets.Any()) return;
+        var (before, after) = (change.Before?.Metadata, change.After?.Metadata);
+        bool isSame = before is not null && after is not null && before.OwnerReferences.SequenceEqual(after.OwnerReferences);
+        if (isSame && Wanted(view, change.Before) == Wanted(view, change.After)) return;
+        foreach (var budget in budgets) wake.Add(budget.Key);
     }
 
-    /// <summary>The expected number of pods, and how many of them must stay healthy.</summary>
-    private static (int Expected, int Desired) Bounds(IView view, PodDisruptionBudgetSpec spec, List<Stored<Pod>> pods)
+    /// <summary>How many of the expected pods must stay healthy.</summary>
+    private static int Desired(PodDisruptionBudgetSpec spec, int expected)
     {
-        if (spec.MaxUnavailable is { } most)
-        {
-            int expected = Expected(view, pods);
-            return (expected, most.TryScale(expected, true, out int scaled) ? Math.Max(0, expected - scaled) : expected);
-        }
-        if (spec.MinAvailable is not { } least) return (pods.Count, 0);
-        if (!least.IsText) return (pods.Count, least.Int);
-        int all = Expected(view, pods);
-        return (all, least.TryScale(all, true, out int wanted) ? wanted : all);
+        if (spec.MaxUnavailable is { } most) return most.TryScale(expected, true, out int gone) ? Math.Max(0, expected - gone) : expected;
+        if (spec.MinAvailable is not { } least) return 0;
+        return least.TryScale(expected, true, out int wanted) ? wanted : expected;
     }
 
-    /// <summary>The number of replicas that the pods' owners request. Missing pods count, too.</summary>
-    private static int Expected(IView view, List<Stored<Pod>> pods)
+    /// <summary>Adds up the replicas that the pods' controllers request. Returns why they are not known, or null.</summary>
+    private static string? CountReplicas(IView view, List<Stored<Pod>> pods, out int sum)
     {
-        var owners = new SortedDictionary<string, int>(StringComparer.Ordinal);
-        int alone = 0;
-        foreach (var pod in pods)
+        var counted = new HashSet<string>(StringComparer.Ordinal);
+        sum = 0;
+        foreach (var pod in pods.Where(pod => Ownership.ControllerOf(pod.Value) is not null))
         {
-            var owner = OwnerOf(view, pod);
+            if (OwnerOf(view, pod) is not { } owner) return $"found no controllers for pod \"{pod.Key.Name}\"";
             // During an update, a Deployment has several ReplicaSets. So use the Deployment's number.
-            if (owner?.Object is ReplicaSet) owner = OwnerOf(view, owner) ?? owner;
-            if (owner is not null && Wanted(owner) is { } replicas) owners[owner.Uid] = replicas;
-            else alone++;
+            if (owner is Stored<ReplicaSet> && OwnerOf(view, owner) is Stored<Deployment> deployment) owner = deployment;
+            if (!counted.Add(owner.Uid)) continue;
+            if (Wanted(view, owner) is not { } replicas) return $"{owner.Key.Resource} does not implement the scale subresource";
+            sum = int.CreateSaturating((long)sum + replicas);
         }
-        return owners.Values.Sum() + alone;
+        return null;
+    }
+
+    /// <summary>Without the expected number, each eviction would make room for the next one.</summary>
+    private static Plan AllowNone(PlanBuilder plan, Stored<PodDisruptionBudget> stored, string error)
+    {
+        var (budget, status) = (stored.Value, stored.Value.Status);
+        var failure =
+            Allowance(budget, false) with { Reason = "SyncFailed", Message = error, ObservedGeneration = status.ObservedGeneration };
+        status = status with { DisruptionsAllowed = 0, Conditions = status.Conditions.With(failure, plan.Time) };
+        plan.Replace(stored, budget with { Status = status });
+        plan.Tell(stored, EventWriting.Warning, "CalculateExpectedPodCountFailed",
+            $"Failed to calculate the number of expected pods: {error}");
+        return plan.Build();
     }
 
     private static Stored? OwnerOf(IView view, Stored owned) =>
-        Ownership.ControllerOf(owned.Object!) is { } reference ? view.FindUid(reference.Uid) : null;
+        Ownership.ControllerOf(owned.Object!) is { } reference && view.FindUid(reference.Uid) is { } owner
+            && owner.Key.Namespace == owned.Key.Namespace ? owner : null;
 
-    private static int? Wanted(Stored? owner) =>
-        owner?.Object is { } value && KindCatalog.BuiltIn.TryFindStored(value.ApiVersion, value.Kind, out var kind)
-            && kind.Schema.Type == value.GetType() ? kind.ReplicasOf(value)?.Wanted : null;
+    private static int? Wanted(IView view, Stored? owner) => Scalable.Of(view, owner)?.Replicas.Wanted;
 
     private static OrdinalMap<Time> Disrupted(Stored<PodDisruptionBudget> budget, List<Stored<Pod>> pods, PlanBuilder plan)
     {

@@ -57,7 +57,7 @@ public sealed class EndpointReadinessController : IController
     }
 
     private static bool IsJudged(EndpointSlice slice, ViewReader cluster) =>
-        ControllerWrites.CallFor(slice, slice, cluster) is { } call && ControllerWrites.IsJudged(call);
+        ControllerWrites.IsJudged(new ControllerWrite(slice, slice, ControllerWriter.Shared), cluster);
 
     private static Watch OnlyIfJudged(Watch watch) => watch with
     {

@@ -120,7 +120,12 @@ public sealed class EndpointSliceController : IController
             }
             var fresh = new List<Endpoint>();
             Fill(fresh, waiting);
-            plan.Create(Filled(NewSlice(view, service.Value, family, wanted, made++), service.Value, fresh));
+            var added = Filled(NewSlice(view, service.Value, family, wanted, made++), service.Value, fresh);
+            if (plan.Try(() => plan.Create(added)) is { } refusal)
+            {
+                plan.Report(refusal, service, "FailedToUpdateEndpointSlices",
+                    $"Error updating Endpoint Slices for Service {service.Key.Namespace}/{service.Key.Name}: {refusal.Message}");
+            }
         }
         return made;
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control.Controllers;
@@ -40,7 +41,7 @@ public sealed class KubernetesServiceController(IPAddress clusterAddress) : ICon
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
         if (view.Find<Namespace>("", "default") is not { IsTerminating: false } home) return Plan.Nothing;
-        var plan = new PlanBuilder(view, now, Name);
+        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true, Writer = ControllerWriter.ApiServer };
         var queens = new SortedDictionary<(int Port, string Family), SortedSet<string>>();
         foreach (var queen in view.All<QueenRecord>())
         {

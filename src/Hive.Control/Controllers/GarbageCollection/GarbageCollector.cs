@@ -15,7 +15,7 @@ public sealed class GarbageCollector : IController
 
     public Priority Priority => Priority.Housekeeping;
 
-    public IReadOnlyList<Watch> Watches => [Watch.Every(WakeRelated)];
+    public IReadOnlyList<Watch> Watches => [Watch.Every(WakeRelated), new(Resources.Of<CustomResourceDefinition>(), WakeDefined)];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
@@ -60,6 +60,12 @@ public sealed class GarbageCollector : IController
     {
         var owners = stored.Metadata.OwnerReferences;
         var states = owners.Select(owner => StateOf(view, stored, owner)).ToList();
+        foreach (var owner in owners)
+        {
+            if (view.FindUid(owner.Uid)?.Key.Namespace is not { Length: > 0 } space || space == stored.Key.Namespace) continue;
+            plan.TellOnce(stored, EventWriting.Warning, "OwnerRefInvalidNamespace",
+                $"ownerRef [{owner.ApiVersion}/{owner.Kind}, name: {owner.Name}] does not exist in namespace \"{stored.Key.Namespace}\"");
+        }
         if (states.TrueForAll(state => state == OwnerState.Solid)) return;
         for (int i = 0; i < owners.Count; i++) PinOwner(view, plan, stored, owners[i]);
         if (states.Contains(OwnerState.Solid))
@@ -78,7 +84,7 @@ public sealed class GarbageCollector : IController
 
     private static OwnerState StateOf(IView view, Stored dependent, OwnerReference reference)
     {
-        if (reference.Uid.Length == 0) return OwnerState.Solid;
+        if (reference.Uid.Length == 0 || IsUnresolvable(view, dependent, reference)) return OwnerState.Solid;
         if (view.FindUid(reference.Uid) is { } owner)
         {
             bool sameScope = owner.Key.Namespace.Length == 0
@@ -87,6 +93,22 @@ public sealed class GarbageCollector : IController
             return owner.IsTerminating && Has(owner, Deletion.ForegroundFinalizer) ? OwnerState.Waiting : OwnerState.Solid;
         }
         return view.TryFindResource(reference.ApiVersion, reference.Kind, out _, out _) ? OwnerState.Gone : OwnerState.Solid;
+    }
+
+    /// <summary>True if a cluster-wide object names an owner of a kind with namespaces. Kubernetes never collects it.</summary>
+    private static bool IsUnresolvable(IView view, Stored dependent, OwnerReference reference) => dependent.Key.Namespace.Length == 0
+        && view.TryFindResource(reference.ApiVersion, reference.Kind, out _, out bool namespaced) && namespaced;
+
+    /// <summary>Wakes the dependents of a kind that has just become known, because their owners may be gone.</summary>
+    private static void WakeDefined(in Change change, IView view, IWakeList wake)
+    {
+        if (change.Was<CustomResourceDefinition>() is not { } before || change.Is<CustomResourceDefinition>() is not { } after) return;
+        string kind = after.Status.AcceptedNames.Kind;
+        if (before.Status.AcceptedNames.Kind == kind) return;
+        foreach (var stored in view.All<Namespace>().Select(space => space.Key.Name).Prepend("").SelectMany(view.InNamespace))
+        {
+            if (stored.Metadata.OwnerReferences.Any(owner => owner.Kind == kind)) wake.Add(stored.Key);
+        }
     }
 
     /// <summary>The decision about an owner is valid only while its key does not change.</summary>

@@ -35,7 +35,7 @@ public sealed class IngressStatusController : IController
         bool isGuarded = IngressAnnotations.Read(ingress.Value).IsGuarded;
         var addresses = new SortedSet<string>(view.All<Node>().Select(node => AddressOf(node.Value, isGuarded)), StringComparer.Ordinal);
         addresses.Remove("");
-        var plan = new PlanBuilder(view, now, Name);
+        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
         if (!addresses.SetEquals(ingress.Value.Status.LoadBalancer.Ingress.Select(entry => entry.Ip)) && !IsLeftAlone(ingress, plan))
         {
             plan.Replace(ingress, ingress.Value with

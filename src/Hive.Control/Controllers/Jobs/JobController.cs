@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control.Controllers;
@@ -68,7 +69,7 @@ public sealed class JobController : IController
                 plan.LookAgainNow();
                 break;
             }
-            JobPods.Untrack(plan, pod);
+            plan.Try(() => JobPods.Untrack(plan, pod));
         }
         return plan.Build();
     }
@@ -76,7 +77,12 @@ public sealed class JobController : IController
     private static Plan Expire(PlanBuilder plan, Stored<Job> job, Time end, IView view, ObjectKey key)
     {
         if (job.Value.Spec.TtlSecondsAfterFinished is not { } seconds) return Release(view, plan, key);
-        if (plan.Timers.HasExpired(job, end, seconds)) plan.Delete(job);
+        if (plan.Timers.HasExpired(job, end, seconds))
+        {
+            (var own, plan.Writer) = (plan.Writer, ControllerWriter.Account("ttl-after-finished-controller"));
+            plan.Try(() => plan.Delete(job));
+            plan.Writer = own;
+        }
         return Release(view, plan, key);
     }
 

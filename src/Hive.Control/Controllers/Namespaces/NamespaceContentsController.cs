@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control.Controllers;
@@ -37,7 +38,7 @@ public sealed class NamespaceContentsController : IController
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
         if (view.Find<Namespace>(key) is not { IsTerminating: false } ns) return Plan.Nothing;
-        var plan = new PlanBuilder(view, now, Name);
+        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
         if (view.Find<ServiceAccount>(key.Name, AccountName) is null)
             plan.Create(new ServiceAccount { Metadata = new ObjectMeta { Name = AccountName, Namespace = key.Name } });
         if (view.Find<TextRecord>(Certificate) is { } certificate) KeepCertificate(view, plan, key.Name, certificate.Value.Text);
@@ -47,6 +48,7 @@ public sealed class NamespaceContentsController : IController
 
     private static void KeepCertificate(IView view, PlanBuilder plan, string ns, string pem)
     {
+        plan.Writer = ControllerWriter.Account("root-ca-cert-publisher");
         var present = view.Find<ConfigMap>(ns, CertificateMap);
         if (present is null)
         {

@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control.Controllers;
@@ -25,14 +26,15 @@ public sealed class NamespaceController : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
+        var plan = new PlanBuilder(view, now, Name);
         if (view.Find<Namespace>(key) is not { } stored)
         {
+            plan.Writer = ControllerWriter.ApiServer;
             if (SystemNamespaces.Contains(key.Name, StringComparer.Ordinal)) plan.Create(Fresh(key.Name));
         }
         else if (stored.IsTerminating)
         {
-            Empty(view, plan, stored, now);
+            Empty(view, plan, stored);
         }
         return plan.Build();
     }
@@ -46,77 +48,35 @@ public sealed class NamespaceController : IController
         }
     }
 
-    private static void Empty(IView view, PlanBuilder plan, Stored<Namespace> stored, Stamp now)
+    private static void Empty(IView view, PlanBuilder plan, Stored<Namespace> stored)
     {
-        bool remains = false, requested = false;
-        var held = new SortedSet<string>(StringComparer.Ordinal);
-        // One error for each resource, as in Kubernetes.
-        var errors = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var content in view.InNamespace(stored.Key.Name))
+        // Pods go first, so that none runs without its network policies, rights and service account.
+        List<Stored> contents = [.. view.AllOf(Resources.Pods, stored.Key.Name)];
+        if (contents.Count == 0) contents.AddRange(view.InNamespace(stored.Key.Name));
+        var left = new NamespaceRemains();
+        foreach (var content in contents)
         {
-            remains = true;
-            held.UnionWith(content.Metadata.Finalizers);
-            if (view.Refusals.TryGetValue(content.Key, out var refused))
-            {
-                errors.TryAdd(content.Key.Resource, $"{content.Key.Resource} \"{content.Key.Name}\": {refused.Message}");
-                continue;
-            }
             if (plan.IsFull)
             {
                 plan.LookAgainNow();
-                break;
+                return;
             }
-            if (plan.Delete(content) != DeletionResult.AlreadyRequested) requested = true;
+            var result = DeletionResult.AlreadyRequested;
+            if (plan.Try(() => result = plan.Delete(content)) is { } refusal) left.AddError(content.Key, plan.ReportInStatus(refusal));
+            else if (result != DeletionResult.Removed) left.Add(content);
         }
-        if (errors.Count > 0) plan.LookAgain(now.Log + PlanBuilder.RefusedAgainAfter);
-        if (remains)
+        var space = stored.Value;
+        var conditions = left.Describe(space.Status.Conditions, plan.Time);
+        var status = space.Status with { Phase = NamespacePhase.Terminating, Conditions = conditions };
+        var spec = new NamespaceSpec { Finalizers = [.. space.Spec.Finalizers.Where(name => name != FinalizerName.Kubernetes)] };
+        if (contents.Count == 0 && Deletion.IsDue(space with { Spec = spec }))
         {
-            var conditions = stored.Value.Status.Conditions.With(Remaining(held), plan.Time);
-            // An earlier error stays until webhooks have answered about the deletions that are requested now.
-            bool failed = conditions.Any(condition =>
-                condition is { Type: NamespaceConditionType.NamespaceDeletionContentFailure, Status: ConditionStatus.True });
-            if (errors.Count > 0 || (failed && !requested)) conditions = conditions.With(Failure(errors.Values), plan.Time);
-            plan.Replace(stored, stored.Value with
-            {
-                Status = stored.Value.Status with { Phase = NamespacePhase.Terminating, Conditions = conditions },
-            });
+            plan.Remove(stored);
             return;
         }
-        if (stored.Metadata.Finalizers.Count == 0) plan.Remove(stored);
-        else
-        {
-            plan.Replace(stored, stored.Value with
-            {
-                Spec = new NamespaceSpec(),
-                Status = stored.Value.Status with { Phase = NamespacePhase.Terminating },
-            });
-        }
+        bool isReported = !plan.Replace(stored, space with { Status = status });
+        if (isReported && contents.Count == 0) plan.Replace(stored, space with { Spec = spec }, subresource: "finalize");
     }
-
-    /// <summary>
-    /// Describes what is left in the namespace, without numbers. With numbers, the condition would
-    /// have to be written at every step.
-    /// </summary>
-    private static NamespaceCondition Remaining(SortedSet<string> held) => new()
-    {
-        Type = held.Count > 0 ? NamespaceConditionType.NamespaceFinalizersRemaining : NamespaceConditionType.NamespaceContentRemaining,
-        Status = ConditionStatus.True,
-        Reason = held.Count > 0 ? "SomeFinalizersRemain" : "SomeResourcesRemain",
-        Message = held.Count > 0
-            ? $"Some content in the namespace has finalizers remaining: {string.Join(", ", held)}"
-            : "Some resources are remaining in the namespace.",
-    };
-
-    /// <summary>Says which deletions were refused, and by what.</summary>
-    private static NamespaceCondition Failure(IReadOnlyCollection<string> errors) => new()
-    {
-        Type = NamespaceConditionType.NamespaceDeletionContentFailure,
-        Status = Conditions.StatusOf(errors.Count > 0),
-        Reason = errors.Count > 0 ? "ContentDeletionFailed" : "ContentDeleted",
-        Message = errors.Count > 0
-            ? $"Failed to delete all resource types, {errors.Count} remaining: {string.Join(", ", errors)}"
-            : "All content successfully deleted, may be waiting on finalization",
-    };
 
     private static Namespace Fresh(string name) => new()
     {

@@ -64,6 +64,7 @@ internal static class StrandedPods
     /// </summary>
     public static bool IsSuccessorRefused(IView view, Pod pod) =>
         OwnerOf(view, pod) is ReplicaSet set && set.Status.Conditions.Find(ReplicaCounts.ReplicaFailure) is { } failure
+        && failure.Reason != Refusal.FailedDelete
         && !failure.Message.Contains("exceeded quota", StringComparison.Ordinal);
 
     private static bool Accepts(Node node, Pod pod) =>

@@ -41,7 +41,7 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         {
         }
         if (missing < 0) DeleteSurplus(pods, standIns, -missing);
-        if (plan.Refusal is null) standIns.Create(wanted.Template);
+        if (plan.Refusal?.Reason != Refusal.FailedCreate) standIns.Create(wanted.Template);
         pods.AdoptOrphans();
         var counts = ReplicaCounts.Of(pods, wanted.Template.Metadata.Labels, wanted.MinReadySeconds, plan);
         bool statusWritten = plan.Replace(stored, WithStatus(stored.Value, counts));
@@ -51,9 +51,6 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
 
     private static void DeleteSurplus(OwnedPods pods, StandIns standIns, int surplus)
     {
-        foreach (var pod in DeletionOrder.Sort(pods.Living).Take(surplus))
-        {
-            if (!standIns.Delete(pod)) return;
-        }
+        foreach (var pod in DeletionOrder.Sort(pods.Living).Take(surplus)) standIns.Delete(pod);
     }
 }

@@ -10,34 +10,34 @@ public readonly record struct ReplicaCounts(int Replicas, int FullyLabeled, int 
 {
     internal const string ReplicaFailure = "ReplicaFailure";
 
-    /// <summary>Why pods could not be created. Null if there was no problem.</summary>
-    public Status? Refusal { get; private init; }
+    /// <summary>Why pods could not be created or deleted. Null if there was no problem.</summary>
+    public Refusal? Refusal { get; private init; }
 
     private Time Now { get; init; }
 
-    /// <summary>The conditions, with one that explains why pods could not be created, if necessary.</summary>
+    /// <summary>The conditions, with one that explains why pods could not be created or deleted, if necessary.</summary>
     public IReadOnlyList<ReplicaSetCondition> WithFailure(IReadOnlyList<ReplicaSetCondition> conditions) =>
-        WithFailure(conditions, message => new ReplicaSetCondition
+        WithFailure(conditions, refusal => new ReplicaSetCondition
         {
             Type = ReplicaFailure,
             Status = ConditionStatus.True,
-            Reason = OwnedPods.FailedCreate,
-            Message = message,
+            Reason = refusal.Reason,
+            Message = refusal.Message,
         });
 
     /// <summary>The same for a ReplicationController.</summary>
     public IReadOnlyList<ReplicationControllerCondition> WithFailure(IReadOnlyList<ReplicationControllerCondition> conditions) =>
-        WithFailure(conditions, message => new ReplicationControllerCondition
+        WithFailure(conditions, refusal => new ReplicationControllerCondition
         {
             Type = ReplicaFailure,
             Status = ConditionStatus.True,
-            Reason = OwnedPods.FailedCreate,
-            Message = message,
+            Reason = refusal.Reason,
+            Message = refusal.Message,
         });
 
-    private IReadOnlyList<T> WithFailure<T>(IReadOnlyList<T> conditions, Func<string, T> failure) where T : class, ICondition<T>
+    private IReadOnlyList<T> WithFailure<T>(IReadOnlyList<T> conditions, Func<Refusal, T> failure) where T : class, ICondition<T>
     {
-        if (Refusal is not null) return conditions.With(failure(Refusal.Message), Now);
+        if (Refusal is not null) return conditions.With(failure(Refusal), Now);
         return conditions.Find(ReplicaFailure) is null ? conditions : [.. conditions.Where(condition => condition.Type != ReplicaFailure)];
     }
 
@@ -53,7 +53,7 @@ public readonly record struct ReplicaCounts(int Replicas, int FullyLabeled, int 
         }
         return new ReplicaCounts(pods.Living.Count + pods.Created.Count, labelled, ready, available, pods.Stopping.Count)
         {
-            Refusal = plan.Refusal,
+            Refusal = plan.Refusal is { Reason: not Refusal.FailedUpdate } refusal ? refusal : null,
             Now = plan.Time,
         };
     }

@@ -68,7 +68,7 @@ internal sealed class StatefulRollout
             else if (pod is { IsTerminating: false, Value.Status.Phase: PodPhase.Pending } && !_plan.IsFull)
             {
                 // A user has deleted a claim, for example because its volume was on a removed node.
-                StatefulClaims.Ensure(_view, _plan, _set, pod.Key.Name);
+                EnsureClaims(pod.Key.Name);
             }
             if (_isOrdered) return false;
         }
@@ -86,8 +86,7 @@ internal sealed class StatefulRollout
             {
                 // An ordered set is often a cluster with members. If it has lost two, scaling down must not remove a third.
                 if (_isOrdered && pod != lowestUnready && !PodRules.IsReady(pod.Value)) return false;
-                StatefulClaims.GiveTo(_view, _plan, _set, pod.Value);
-                if (!_pods.Delete(pod)) return false;
+                if (!_pods.Delete(pod, alongWith: () => StatefulClaims.GiveTo(_view, _plan, _set, pod.Value))) return false;
             }
             if (_isOrdered) return false;
         }
@@ -122,8 +121,16 @@ internal sealed class StatefulRollout
         string name = StatefulIdentity.PodName(_set, ordinal);
         // A pod of another owner has this name and must not be removed.
         if (_view.Find(new ObjectKey(Resources.Pods, _set.Namespace, name)) is not null) return false;
-        StatefulClaims.Ensure(_view, _plan, _set, name);
+        if (!EnsureClaims(name)) return false;
         return _pods.Create(StatefulIdentity.TemplateFor(_set, template, ordinal, isOld ? CurrentRevision : _revisions.Latest), name);
+    }
+
+    private bool EnsureClaims(string pod)
+    {
+        if (_plan.Try(() => StatefulClaims.Ensure(_view, _plan, _set, pod)) is not { } refusal) return true;
+        _plan.Report(refusal, _pods.Owner, OwnedPods.FailedCreate,
+            $"create Claim {refusal.Key.Name} for Pod {pod} in StatefulSet {_set.Name} failed error: {refusal.Message}");
+        return false;
     }
 
     private bool IsOutdated(Stored<Pod> pod, int index) => IsRolling && index >= _partition && !IsOf(pod, _revisions.Latest);

@@ -109,9 +109,9 @@ public sealed class AttachmentController : IController
             },
         };
         holders.Add(pods.Key);
-        if (plan.Create(Marked(attachment, pods)) is null && plan.Refusal is { } refusal)
+        if (plan.Try(() => plan.Create(Marked(attachment, pods))) is { } refusal)
         {
-            plan.TellOnce(pods.First(), EventWriting.Warning, "FailedAttachVolume", refusal.Message);
+            plan.Report(refusal, pods.First(), "FailedAttachVolume", refusal.Message);
         }
     }
 

@@ -37,7 +37,7 @@ public sealed class EphemeralClaimController : IController
             if (volume.Ephemeral?.VolumeClaimTemplate is not { } template || plan.IsFull) continue;
             string name = PodClaims.NameOf(key.Name, volume)!;
             if (view.Find<PersistentVolumeClaim>(key.Namespace, name) is not null) continue;
-            plan.Create(new PersistentVolumeClaim
+            var claim = new PersistentVolumeClaim
             {
                 Metadata = new ObjectMeta
                 {
@@ -49,7 +49,9 @@ public sealed class EphemeralClaimController : IController
                 },
                 Spec = template.Spec with { VolumeMode = template.Spec.VolumeMode ?? PersistentVolumeMode.Filesystem },
                 Status = new PersistentVolumeClaimStatus { Phase = PersistentVolumeClaimPhase.Pending },
-            });
+            };
+            if (plan.Try(() => plan.Create(claim)) is not { } refusal) continue;
+            plan.Report(refusal, pod, "FailedBinding", $"ephemeral volume {volume.Name}: create PVC {name}: {refusal.Message}");
         }
         if (plan.Count > 0) plan.PinIncarnation(pod);
         return plan.Build();

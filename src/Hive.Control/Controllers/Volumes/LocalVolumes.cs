@@ -72,9 +72,9 @@ internal static class LocalVolumes
             },
             Status = new PersistentVolumeStatus { Phase = PersistentVolumePhase.Bound },
         };
-        if (plan.Create(volume) is null)
+        if (plan.Try(() => plan.Create(volume)) is { } refusal)
         {
-            plan.TellOnce(claim, EventWriting.Warning, "ProvisioningFailed", plan.Refusal?.Message ?? "the volume was refused");
+            plan.Report(refusal, claim, "ProvisioningFailed", refusal.Message);
             return;
         }
         plan.Replace(claim, ClaimBinding.Bound(claim.Value, volume));

@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control.Controllers;
@@ -45,11 +46,12 @@ public sealed class VolumeController : IController
     {
         bool isRecorded = volume.IsTerminating && !volume.Metadata.Finalizers.Contains(Deletion.VolumeFinalizer);
         if (isRecorded || DeletedVolume.RecordFor(volume.Value, plan.Time) is not { } record
-            || view.Find<ConfigMap>(record.Namespace, record.Name) is not null || plan.Create(record) is not null)
+            || view.Find<ConfigMap>(record.Namespace, record.Name) is not null)
         {
             return true;
         }
-        plan.TellOnce(volume, EventWriting.Warning, "VolumeFailedDelete", plan.Refusal?.Message ?? "its record was refused");
+        if (plan.Try(() => plan.Create(record)) is not { } refusal) return true;
+        plan.Report(refusal, volume, "VolumeFailedDelete", refusal.Message);
         return false;
     }
 
@@ -89,6 +91,7 @@ public sealed class VolumeController : IController
     private static void Unprotect(PlanBuilder plan, Stored<PersistentVolume> volume, PersistentVolume next)
     {
         next = Unprotected(next);
+        plan.Writer = ControllerWriter.Account("pv-protection-controller");
         if (Deletion.IsDue(next)) plan.Remove(volume);
         else plan.Replace(volume, next);
     }

@@ -39,6 +39,8 @@ public sealed class OwnedPods
     /// <summary>Pods that this plan creates.</summary>
     public List<Pod> Created { get; } = [];
 
+    public Stored Owner => _owner;
+
     /// <summary>Finds the pods of the owner. Releases those that no longer match its selector.</summary>
     /// <param name="adopts">Selects the pods without a controller that the owner may adopt.
     /// Default: all matching ones.</param>
@@ -50,7 +52,7 @@ public sealed class OwnedPods
         {
             if (!Ownership.IsControlledBy(pod.Value, owner.Uid)) continue;
             if (matching.Matches(pod.Metadata.Labels)) pods.Add(pod);
-            else if (!pod.IsTerminating && !plan.IsFull) plan.Replace(pod, Released(pod.Value, owner.Uid));
+            else if (!pod.IsTerminating && !plan.IsFull) plan.Try(() => plan.Replace(pod, Released(pod.Value, owner.Uid)));
         }
         foreach (var pod in view.Orphans<Pod>(owner.Key.Namespace, matching))
         {
@@ -84,10 +86,10 @@ public sealed class OwnedPods
     {
         if (!MayCreate(template)) return false;
         var owner = _owner.Object!;
-        if (_plan.Create(PodFromTemplate.Make(template, owner,
-            name ?? PodFromTemplate.FreshName(_view, owner, template, Created.Count, _names))) is not { } pod)
+        var pod = PodFromTemplate.Make(template, owner, name ?? PodFromTemplate.FreshName(_view, owner, template, Created.Count, _names));
+        if (_plan.Try(() => pod = _plan.Create(pod)) is { } refusal)
         {
-            if (_plan.Refusal is { } refusal) _plan.Tell(_owner, EventWriting.Warning, FailedCreate, $"Error creating: {refusal.Message}");
+            _plan.Report(refusal, _owner, FailedCreate, $"Error creating: {refusal.Message}");
             return false;
         }
         _plan.Tell(_owner, EventWriting.Normal, "SuccessfulCreate", $"Created pod: {pod.Name}");
@@ -95,16 +97,27 @@ public sealed class OwnedPods
         return true;
     }
 
-    /// <summary>Deletes a pod. False if the plan is full; the key is then reconciled again.</summary>
+    /// <summary>Deletes a pod. False if the plan is full or admission refuses; the key is then reconciled again.</summary>
     /// <param name="changed">If not null, the pod gets this content in the same write.</param>
-    public bool Delete(Stored<Pod> pod, Pod? changed = null)
+    /// <param name="alongWith">Plans writes that must happen only together with the deletion.</param>
+    public bool Delete(Stored<Pod> pod, Pod? changed = null, Action? alongWith = null)
     {
         if (_plan.IsFull)
         {
             _plan.LookAgainNow();
             return false;
         }
-        var result = _plan.Delete(pod, changed ?? pod.Value);
+        var result = DeletionResult.AlreadyRequested;
+        var refusal = _plan.Try(() =>
+        {
+            alongWith?.Invoke();
+            result = _plan.Delete(pod, changed ?? pod.Value);
+        });
+        if (refusal is not null)
+        {
+            _plan.Report(refusal, _owner, Refusal.FailedDelete, $"Error deleting: {refusal.Message}");
+            return false;
+        }
         if (Living.Remove(pod) && result == DeletionResult.Requested && Ownership.ControllerOf(pod.Value) is not null) Stopping.Add(pod);
         Finished.Remove(pod);
         if (result != DeletionResult.AlreadyRequested)
@@ -122,7 +135,7 @@ public sealed class OwnedPods
     {
         foreach (var pod in Living.Where(pod => Ownership.ControllerOf(pod.Value) is null))
         {
-            _plan.Replace(pod, Ownership.Adopted(pod.Value, _owner.Object!));
+            _plan.Try(() => _plan.Replace(pod, Ownership.Adopted(pod.Value, _owner.Object!)));
         }
     }
 

@@ -95,7 +95,7 @@ public sealed class TemplateRevisions
     {
         if (limit < 0) return;
         var unused = _old.Where(revision => !inUse.Contains(revision.Key.Name) && !inUse.Contains(HashOf(revision))).ToList();
-        foreach (var revision in unused.Take(unused.Count - limit)) _plan.Delete(revision);
+        foreach (var revision in unused.Take(unused.Count - limit)) _plan.Try(() => _plan.Delete(revision));
     }
 
     /// <summary>Wakes the owner of a changed revision, or all that might adopt it.</summary>
