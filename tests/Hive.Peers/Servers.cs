@@ -9,9 +9,8 @@ namespace Hive.Peers;
 /// <summary>A queen, and a kube-apiserver with the same certificates. The kube-apiserver has no controllers at first.</summary>
 public sealed class Servers : IAsyncLifetime
 {
-    private readonly List<Process> _processes = [];
     private ResourceCatalog _catalog = null!;
-    private string _kubeAddress = "";
+    private KubernetesPeer _peer = null!;
 
     public TestCluster Cluster { get; private set; } = null!;
 
@@ -36,13 +35,7 @@ public sealed class Servers : IAsyncLifetime
         return (answers[0], answers[1]);
     }
 
-    public void StartControllers()
-    {
-        string[] shared = [$"--kubeconfig={Cluster.Kubeconfig}", $"--master={_kubeAddress}", "--leader-elect=false", "--secure-port=0"];
-        // Its count of a quota can miss a pod until the next full pass.
-        Start("kube-controller-manager", [.. shared, $"--root-ca-file={Cluster.Pki}/ca.crt", "--resource-quota-sync-period=5s"]);
-        Start("kube-scheduler", shared);
-    }
+    public void StartControllers() => _peer.StartControllers();
 
     /// <summary>Starts a kubelet for the kube-apiserver. It ends when its input is closed.</summary>
     public Process StartNode(string folder)
@@ -68,24 +61,12 @@ public sealed class Servers : IAsyncLifetime
     {
         Cluster = await TestCluster.StartAsync(queens: 1, drones: 0);
         Hive = Cluster.Kubernetes();
-        IReadOnlyList<int> ports = FreePorts.Take(3);
-        string store = $"http://127.0.0.1:{ports[0]}", queen = Path.Combine(Cluster.Pki, Cluster.Queens[0]);
-        Start("etcd", $"--data-dir={Cluster.Folder}/etcd", "--unsafe-no-fsync", $"--listen-client-urls={store}",
-            $"--advertise-client-urls={store}",
-            $"--listen-peer-urls=http://127.0.0.1:{ports[1]}");
-        Start("kube-apiserver", $"--etcd-servers={store}", $"--secure-port={ports[2]}", "--bind-address=127.0.0.1",
-            "--advertise-address=127.0.0.1",
-            "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.43.0.0/16", "--authorization-mode=Node,RBAC",
-                "--allow-privileged",
-            $"--client-ca-file={Cluster.Pki}/ca.crt", $"--tls-cert-file={queen}.crt", $"--tls-private-key-file={queen}.key",
-            $"--service-account-key-file={queen}.crt", $"--service-account-signing-key-file={queen}.key",
-            "--service-account-issuer=https://kubernetes.default.svc");
-        _kubeAddress = $"https://127.0.0.1:{ports[2]}";
+        _peer = new KubernetesPeer(Cluster);
+        await _peer.StartAsync();
         string hive = Cluster.Api(Cluster.Queens[0]).GetLeftPart(UriPartial.Authority);
         await File.WriteAllTextAsync(KubeConfig,
-            (await File.ReadAllTextAsync(Cluster.Kubeconfig)).Replace(hive, _kubeAddress, StringComparison.Ordinal));
-        Kube = KubernetesClient.Connect(Cluster.Profile with { Queens = [_kubeAddress] });
-        await Poll.UntilAsync(async () => (await Kube.GetAsync("/readyz", default)).Ok, "kube-apiserver is ready");
+            (await File.ReadAllTextAsync(Cluster.Kubeconfig)).Replace(hive, _peer.Address, StringComparison.Ordinal));
+        Kube = KubernetesClient.Connect(Cluster.Profile with { Queens = [_peer.Address] });
         await CreateAsync("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", Seeds.Definition);
         await Poll.UntilAsync(async () => (await Kube.GetAsync("/openapi/v3/apis/peers.test/v1", default)).Ok
             && (await Hive.GetAsync("/apis/peers.test/v1/widgets", default)).Ok, "the custom resource is served");
@@ -94,12 +75,7 @@ public sealed class Servers : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        foreach (Process process in _processes)
-        {
-            process.Kill();
-            await process.WaitForExitAsync();
-            process.Dispose();
-        }
+        if (_peer is not null) await _peer.DisposeAsync();
         Hive?.Dispose();
         Kube?.Dispose();
         if (Cluster is not null) await Cluster.DisposeAsync();
@@ -112,10 +88,6 @@ public sealed class Servers : IAsyncLifetime
         var (kube, hive) = await AskAsync(HttpMethod.Post, path, item);
         Assert.True(kube.Ok && hive.Ok, $"{kube.Message}\n{hive.Message}");
     }
-
-    private void Start(string name, params string[] words) => _processes.Add(
-        Process.Start("sh", ["-c", "log=$1; shift; exec \"$@\" >\"$log\" 2>&1", "sh", $"{Cluster.Folder}/{name}.log", Program(name),
-            .. words]));
 }
 
 [CollectionDefinition(nameof(Servers))]

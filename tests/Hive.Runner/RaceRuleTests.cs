@@ -25,7 +25,7 @@ public sealed class RaceRuleTests
         "Hive.EndToEnd/World/SteadyWriter.cs", "Hive.Releases/Upgrades/ConditionalWriters.cs", "Hive.Releases/Upgrades/ServiceScene.cs",
         // A longer pause between the costly questions of a wait.
         "Hive.EndToEnd/Outages/Suite/Wait.cs", "Hive.EndToEnd/Troubles/TroubleTests.cs", "Hive.EndToEnd/World/ClusterApi.cs",
-        "Hive.EndToEnd/World/Rerun.cs", "Hive.Releases/Upgrades/Steps.cs", "Hive.Peers/ControllerTests.cs");
+        "Hive.EndToEnd/World/Rerun.cs", "Hive.Releases/Upgrades/Steps.cs", "Hive.Peers/Recorder.cs");
 
     [Fact]
     public void No_test_asserts_a_wall_time() => MustNotUse(

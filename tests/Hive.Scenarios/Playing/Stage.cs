@@ -1,0 +1,159 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Hive.Client.Connections;
+using Hive.Client.Kubernetes;
+using Hive.EndToEnd.World;
+
+namespace Hive.Scenarios;
+
+/// <summary>
+/// A Kubernetes API on which scenarios run side by side. It has one watch for each kind, and hands
+/// each change to the scene whose namespace the object names.
+/// </summary>
+/// <param name="cluster">Has the certificates.</param>
+/// <param name="keepAlive">Makes the cluster believe that the node with this name is alive.</param>
+internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, Task> keepAlive) : IAsyncDisposable
+{
+    public const string SharedNode = "shared";
+
+    private readonly HttpClient _http = new(ClientHandlers.Create(cluster.Profile.LoadCredentials()))
+    {
+        BaseAddress = api,
+        Timeout = Poll.Limit,
+    };
+
+    private readonly ConcurrentDictionary<string, Scene> _scenes = [];
+    private readonly CancellationTokenSource _closing = new();
+    private readonly List<Task> _watches = [];
+    private ResourceCatalog _catalog = null!;
+    private Callbacks? _callbacks;
+    private int _sceneCount;
+
+    /// <summary>Rises with each change in any scene.</summary>
+    public long Version => _scenes.Sum(scene => scene.Value.Version);
+
+    /// <summary>Creates the objects of <c>cluster.yaml</c>, and starts the watches.</summary>
+    public async Task OpenAsync()
+    {
+        _callbacks = await Callbacks.StartAsync(cluster, SceneOf);
+        JsonNode setup = JsonNode.Parse(_callbacks.FillIn(Scenario.ReadFile("cluster.yaml").ToJsonString()))!;
+        string[] watched = [.. setup["watched"]!.AsArray().Select(kind => $"{kind}")];
+        foreach (JsonObject definition in Scenario.OneOrMany(setup["definitions"]!))
+        {
+            (await SendAsync(HttpMethod.Post, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)).Check();
+        }
+        using var client = KubernetesClient.Connect(cluster.Profile with { Queens = [api.GetLeftPart(UriPartial.Authority)] });
+        await Poll.UntilAsync(async () =>
+        {
+            _catalog = (await ResourceCatalog.LearnAsync(client, default)).Catalog ?? new([]);
+            return watched.All(kind => _catalog.Find(kind) is not null) && (await client.GetAsync("/api/v1/namespaces/default", default)).Ok;
+        }, "all watched kinds are served");
+        await AddNodeAsync(SharedNode, SharedNode);
+        foreach (JsonObject item in Scenario.OneOrMany(setup["objects"]!)) (await CreateAsync("default", item)).Check();
+        await Poll.UntilAsync(async () =>
+        {
+            await SendAsync(HttpMethod.Post, "/api/v1/namespaces?dryRun=All", UsualObjects.Expand(new() { ["namespace"] = "probe" }));
+            return _callbacks.WasAsked;
+        }, "the webhook is called");
+        foreach (ApiResource resource in watched.Select(Resource))
+        {
+            ApiAnswer list = await client.GetAsync($"{resource.CollectionPath(null)}?limit=1", default);
+            _watches.Add(WatchAsync(resource, list.ResourceVersion));
+        }
+    }
+
+    public ApiResource Resource(string word) => _catalog.Find(word) ?? throw new InvalidDataException($"no kind is called \"{word}\"");
+
+    public ApiResource Resource(JsonObject item) =>
+        _catalog.FindKind($"{item["apiVersion"]}", $"{item["kind"]}") ?? throw new InvalidDataException($"{item["kind"]} is not served");
+
+    /// <summary>Creates a namespace, and waits until the controllers have filled it.</summary>
+    public async Task<Scene> NewSceneAsync()
+    {
+        var scene = new Scene($"case{Interlocked.Increment(ref _sceneCount):D4}");
+        _scenes[scene.Namespace] = scene;
+        (await CreateAsync("", UsualObjects.Expand(new() { ["namespace"] = scene.Namespace }))).Check();
+        await Poll.UntilAsync(() => scene.Find("ServiceAccount").Length > 0 && scene.Find("ConfigMap").Length > 0, "a namespace is filled");
+        return scene;
+    }
+
+    public async Task AddNodeAsync(string name, string pool)
+    {
+        JsonObject node = UsualObjects.Expand(new() { ["node"] = name });
+        node["metadata"]!["labels"]!["pool"] = pool;
+        (await CreateAsync("", node)).Check();
+    }
+
+    public async Task<Reply> CreateAsync(string space, JsonObject item)
+    {
+        ApiResource resource = Resource(item);
+        if (resource.Kind == "Node") await keepAlive($"{item["metadata"]!["name"]}");
+        string manager = resource.Kind == "Node" ? ScriptedNodes.Manager : "user";
+        return await SendAsync(HttpMethod.Post, $"{resource.CollectionPath(resource.Namespaced ? space : null)}?fieldManager={manager}", item);
+    }
+
+    public async Task<Reply> SendAsync(HttpMethod method, string path, JsonNode? body, string type = KubernetesClient.Json)
+    {
+        using var request = new HttpRequestMessage(method, path) { Version = HttpVersion.Version20 };
+        if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, type);
+        using HttpResponseMessage response = await _http.SendAsync(request);
+        return new Reply($"{method} {path}", (int)response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _closing.CancelAsync();
+        if (_callbacks is not null) await _callbacks.DisposeAsync();
+        await Task.WhenAll(_watches);
+        _http.Dispose();
+        _closing.Dispose();
+    }
+
+    private Scene? SceneOf(string text) => _scenes.GetValueOrDefault(SceneName().Match(text).Value);
+
+    private async Task WatchAsync(ApiResource resource, string revision)
+    {
+        try
+        {
+            // A server ends the watch of a slow client.
+            while (true) revision = await WatchOnceAsync(resource, revision);
+        }
+        catch (Exception) when (_closing.IsCancellationRequested)
+        {
+            // The stage is being closed.
+        }
+    }
+
+    private async Task<string> WatchOnceAsync(ApiResource resource, string revision)
+    {
+        string path = $"{resource.CollectionPath(null)}?watch=true&resourceVersion={revision}";
+        using var request = new HttpRequestMessage(HttpMethod.Get, path) { Version = HttpVersion.Version20 };
+        using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, _closing.Token);
+        // kube-apiserver answers so until its cache of a new kind is filled.
+        if (response.StatusCode == HttpStatusCode.TooManyRequests) return revision;
+        using var reader = new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(_closing.Token));
+        while (await reader.ReadLineAsync(_closing.Token) is { } line)
+        {
+            JsonElement change = JsonElement.Parse(line), item = change.GetProperty("object");
+            if (change.Text("type") == "ERROR") throw new InvalidOperationException($"{path}: {line}");
+            revision = item.Text("metadata", "resourceVersion");
+            if (item.Text("metadata", "name") != SharedNode) SceneOf(line)?.See(resource.Kind, item, change.Text("type") == "DELETED");
+        }
+        return revision;
+    }
+
+    [GeneratedRegex(@"case\d{4}")]
+    private static partial Regex SceneName();
+}
+
+internal sealed record Reply(string Request, int Code, string Body)
+{
+    public void Check()
+    {
+        if (Code >= 300) throw new InvalidDataException($"{Request} was answered with {Code}: {Body}");
+    }
+}

@@ -1,0 +1,13 @@
+covers: [CronJobController]
+scenarios:
+  runs-side-by-side: [&save {create: {cronjob: save}}, &due {due: cronjob/save}, *due, finish: pod/save]
+  forbids-a-second-run: [create: {cronjob: save, concurrencyPolicy: Forbid}, *due, *due, finish: pod/save]
+  replaces-a-run: [create: {cronjob: save, concurrencyPolicy: Replace}, *due, *due]
+  catches-up-after-a-suspension: [create: {cronjob: save, suspend: true}, *due, resume: cronjob/save]
+  skips-a-run-after-its-deadline: [create: {cronjob: save, startingDeadlineSeconds: 60}, *due]
+  limits-successful-jobs: [create: {cronjob: save, successfulJobsHistoryLimit: 1}, *due, finish: pod/save, *due, finish: pod/save]
+  limits-failed-jobs: [create: {cronjob: save, failedJobsHistoryLimit: 0, jobTemplate: {spec: {backoffLimit: 0}}}, *due, fail: pod/save]
+  misses-a-deleted-job: [*save, *due, delete: job/save]
+  takes-its-jobs-along: [*save, *due, delete: cronjob/save]
+  quota-refuses-the-job: [create: {quota: q, hard: {count/jobs.batch: 0}}, *save, *due]
+  tries-a-refused-job-again: [refuse: CREATE jobs, *save, *due, [refuse: null, {label: cronjob/save, with: {touched: "yes"}}]]
