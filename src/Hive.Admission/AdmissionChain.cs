@@ -39,6 +39,7 @@ public sealed class AdmissionChain(
         new EndpointTargets(),
         new PodSecurity(),
         new PodOverhead(),
+        new DeviceAdminAccess(),
         new AdmissionPolicies(),
         new CustomFinalizers(),
     ],
@@ -67,6 +68,7 @@ public sealed class AdmissionChain(
     {
         call.Reliances.Clear();
         call.Bumps.Clear();
+        if (!ControllerWrites.IsController(call.Writer)) call.Warnings.AddRange(call.Kind.WarningsOfDropped(call.New, call.Old));
         call.New = call.Old is null
             ? ObjectLifecycle.Create(call.Kind, call.New, call.Uid, call.Now)
             : ObjectLifecycle.Update(call.Kind, call.New, call.Old, call.Subresource);

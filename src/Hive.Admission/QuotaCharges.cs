@@ -35,11 +35,17 @@ public static class QuotaCharges
         return OrdinalMap.FromPairs(sum);
     }
 
-    /// <summary>True if the quota's scopes include the object. Only pods have scopes.</summary>
+    /// <summary>True if the quota's scopes include the object. Only pods and claims of volumes have scopes.</summary>
     public static bool Covers(ResourceQuota quota, HiveObject item)
     {
         var conditions = quota.Spec.ScopeSelector?.MatchExpressions ?? [];
         if (quota.Spec.Scopes.Count == 0 && conditions.Count == 0) return true;
+        if (item is PersistentVolumeClaim claim)
+        {
+            string[] classes = [.. VolumeAttributes.ClassesOf(claim)];
+            return quota.Spec.Scopes.All(scope => scope == ResourceQuotaScope.VolumeAttributesClass && classes.Length > 0)
+                && conditions.All(condition => Holds(condition, classes));
+        }
         return item is Pod pod && quota.Spec.Scopes.All(scope => IsIn(pod.Spec, scope))
             && conditions.All(condition => Holds(condition, pod.Spec));
     }
@@ -53,6 +59,7 @@ public static class QuotaCharges
             Pod { Status.Phase: not (PodPhase.Succeeded or PodPhase.Failed) } pod => Of(pod.Spec),
             PersistentVolumeClaim claim => Of(claim.Spec),
             Service service => Of(service.Spec),
+            DeviceResourceClaim claim => Of(claim.Spec.Devices),
             _ => [],
         };
         foreach (var pair in more) yield return pair;
@@ -94,8 +101,31 @@ public static class QuotaCharges
         }
     }
 
+    /// <summary>A request with several choices counts with the largest one for each class.</summary>
+    private static IEnumerable<KeyValuePair<string, Quantity>> Of(DeviceClaim claim)
+    {
+        const int AllDevices = 32;
+        static long Count(string mode, long count) => mode == DeviceAllocationMode.All ? AllDevices : count;
+        IEnumerable<(string Class, long Count)> asked = claim.Requests.SelectMany(request => request.Exactly is { } exact
+            ? [(exact.DeviceClassName, Count(exact.AllocationMode, exact.Count))]
+            : request.FirstAvailable.GroupBy(choice => choice.DeviceClassName)
+                .Select(choices => (choices.Key, choices.Max(choice => Count(choice.AllocationMode, choice.Count)))));
+        return asked.AggregateBy(
+            one => $"{one.Class}.deviceclass.resource.k8s.io/devices", Quantity.Zero, (sum, one) => sum + Quantity.FromValue(one.Count));
+    }
+
+    private static bool Holds(ScopedResourceSelectorRequirement condition, string[] classes) => condition.Operator switch
+    {
+        _ when condition.ScopeName != ResourceQuotaScope.VolumeAttributesClass => false,
+        ScopeSelectorOperator.In => classes.Intersect(condition.Values).Any(),
+        ScopeSelectorOperator.NotIn => classes.Length == 0 || classes.Except(condition.Values).Any(),
+        ScopeSelectorOperator.DoesNotExist => classes.Length == 0,
+        _ => classes.Length > 0,
+    };
+
     private static bool Holds(ScopedResourceSelectorRequirement condition, PodSpec spec) => condition.Operator switch
     {
+        _ when condition.ScopeName == ResourceQuotaScope.VolumeAttributesClass => false,
         ScopeSelectorOperator.In => IsIn(spec, condition.ScopeName) && condition.Values.Contains(spec.PriorityClassName),
         ScopeSelectorOperator.NotIn => !condition.Values.Contains(spec.PriorityClassName),
         ScopeSelectorOperator.DoesNotExist => !IsIn(spec, condition.ScopeName),

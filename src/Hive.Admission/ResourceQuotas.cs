@@ -22,7 +22,8 @@ public sealed class ResourceQuotas : IAdmissionRule
         foreach (var quota in call.Cluster.All<ResourceQuota>(ns))
         {
             if (!QuotaCharges.Covers(quota, call.New)) continue;
-            if (call.IsCreate && call.New is Pod pod && Unstated(quota, pod.Spec) is { Length: > 0 } unstated)
+            if (call.IsCreate && call.New is Pod pod && !PodLevelResources.AreSet(pod.Spec)
+                && Unstated(quota, pod.Spec) is { Length: > 0 } unstated)
             {
                 return AdmissionErrors.Forbidden(call, $"failed quota: {quota.Metadata.Name}: must specify {unstated}");
             }

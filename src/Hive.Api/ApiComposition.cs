@@ -81,6 +81,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             .Behind(new TokenSecrets(tokens, options.Signer.AuthorityPem))
             .Behind(new NodeWrites(), new RoleEscalation(authorizer, _policy), new SigningRequests(authorizer),
                 new BackupHookRights(authorizer))
+            .Behind(new FeatureLevels(queen))
             .BehindCheck(new NodeRequests());
         var routes = new ProxyRoutes(storage, store);
         _webhooks = new WebhookClient(storage, routes, _dialer, limits);

@@ -20,7 +20,10 @@ public static class HiveVersion
     /// The Kubernetes version of the API that Hive serves. Clients compare it with their own
     /// version.
     /// </summary>
-    public const string Kubernetes = "v1.33.0";
+    public static string Kubernetes { get; } = $"v1.{KubernetesMinor}.0";
+
+    /// <summary>The minor number of <see cref="Kubernetes"/>. It decides which features of the API are on.</summary>
+    public const int KubernetesMinor = 34;
 
     /// <summary>
     /// The etcd version of the API that Hive serves. Clients enable features by it. For example, a

@@ -134,7 +134,7 @@ public sealed class AdmissionPolicyTests(ApiFixture api) : IClassFixture<ApiFixt
 
     [Theory]
     [InlineData("""{"expression":"object.data.enabled"}""", "must evaluate to bool but got dyn")]
-    [InlineData("""{"expression":"isSemver('1.2.3')"}""", "undeclared reference to 'isSemver'")]
+    [InlineData("""{"expression":"cel.bind(a, true, a)"}""", "undeclared reference to 'cel'")]
     [InlineData("""{"expression":"true","messageExpression":"authorizer.path('/').check('get').reason()"}""", "'authorizer'")]
     public async Task Expression_that_Kubernetes_refuses_is_refused_in_a_new_policy(string validation, string error)
     {

@@ -25,9 +25,18 @@ public sealed class PodResizeTests(ApiFixture api) : IClassFixture<ApiFixture>
         Assert.Equal(2, (int?)grown["metadata"]!["generation"]);
     }
 
+    [Fact]
+    public async Task Memory_limit_can_be_lowered()
+    {
+        await CreateAsync("shrinks");
+
+        JsonNode shrunk = await api.PatchAsync($"{Pods}/shrinks/resize",
+            """{"spec":{"containers":[{"name":"c","resources":{"limits":{"memory":"40Mi"}}}]}}""", Merge);
+
+        Assert.Equal("40Mi", (string?)shrunk["spec"]!["containers"]![0]!["resources"]!["limits"]!["memory"]);
+    }
+
     [Theory]
-    [InlineData("""{"name":"c","resources":{"limits":{"memory":"40Mi"}}}""",
-        "memory limits cannot be decreased unless resizePolicy is RestartContainer")]
     [InlineData("""{"name":"c","resources":{"requests":{"cpu":null}}}""", "resource requests cannot be removed")]
     [InlineData("""{"name":"c","resources":{"limits":{"ephemeral-storage":"1Gi"}}}""", "only cpu and memory resources are mutable")]
     [InlineData("""{"name":"c","resources":{"limits":{"cpu":"100m"},"requests":{"memory":"64Mi"}}}""",

@@ -2,12 +2,13 @@ using Xunit;
 
 namespace Hive.Cel.Tests;
 
-/// <summary>Expressions have the results that they have in Kubernetes 1.33, and draw an objection if it refuses them.</summary>
+/// <summary>Expressions have the results that they have in Kubernetes 1.34, and draw an objection if it refuses them.</summary>
 public sealed class KubernetesDialectTests
 {
     private static readonly CelEnvironment Environment = new([KeyValuePair.Create("any", CelType.Dyn)]);
 
     [Theory]
+    [InlineData("''.lastIndexOf('a') == -1")]
     [InlineData("ip('2001:db8::1') == ip('2001:DB8:0::1') && ip('::1') != ip('::2')")]
     [InlineData("cidr('10.1.0.0/8').masked() in [cidr('10.0.0.0/8')]")]
     [InlineData("url('https://a/b') == url('https://a/b') && url('https://a/b') != url('https://a/c')")]
@@ -72,7 +73,7 @@ public sealed class KubernetesDialectTests
     [InlineData("timestamp('9999-01-01T00:00:00Z') - timestamp(0) > duration('0')", "integer overflow")]
     [InlineData("timestamp(0).getHours('Mars/Base') == 0", "unknown time zone Mars/Base")]
     [InlineData("[1, 2].transformMapEntry(i, v, {'a': v}) == {}", "insert failed: key a already exists")]
-    [InlineData("''.lastIndexOf('a') == -1", "index out of range: -1")]
+    [InlineData("'a'.lastIndexOf('a', -1) == -1", "index out of range: -1")]
     public void Evaluation_fails(string expression, string error) => Assert.Equal(new CelError(error), Evaluate(Compile(expression)));
 
     private static CelProgram Compile(string expression)

@@ -7,11 +7,12 @@ using Xunit;
 namespace Hive.Objects.Tests;
 
 /// <summary>
-/// Runs the cases in <c>testdata/rules</c>. Their verdicts are those of kube-apiserver 1.33.4. A
+/// Runs the cases in <c>testdata/rules</c>. Their verdicts are those of kube-apiserver 1.34.3. A
 /// line that starts with a space continues the one before. There are three sorts of lines:
 /// <c>object YAML</c> sets the valid object for the following cases. <c>at a.0.b</c> chooses a part
 /// of it. <c>create|update|status PATCH => RESULT</c> writes it with a merge patch of that part.
-/// RESULT is <c>ok</c>, <c>refuses FIELD</c>, <c>warns START</c> or <c>has YAML</c>. A field that
+/// RESULT is <c>ok</c>, <c>refuses FIELD</c>, <c>warns START</c>, <c>has YAML</c>, or
+/// <c>drops FIELD</c>, for which only Hive warns. A field that
 /// starts with a dot, and the YAML, are relative to the part.
 /// </summary>
 public sealed partial class RuleTableTests
@@ -24,6 +25,7 @@ public sealed partial class RuleTableTests
     [InlineData("network")]
     [InlineData("storage")]
     [InlineData("cluster")]
+    [InlineData("features")]
     public void Writes_get_the_answers_of_kubernetes(string table)
     {
         var wrong = new List<string>();
@@ -63,6 +65,8 @@ public sealed partial class RuleTableTests
         var agrees = sort == "refuses" ? errors.Any(error => error.Field == detail) : errors.Count == 0 && sort switch
         {
             "warns" => warnings.Any(warning => warning.StartsWith(detail, StringComparison.Ordinal)),
+            "drops" => kind.WarningsOfDropped(submitted, current).Any(text => text.StartsWith($"{detail}: ", StringComparison.Ordinal))
+                && !kind.WarningsOfDropped(written, null).Any(),
             "has" => Contains(stored, Yaml(detail)),
             _ => sort == "ok" && warnings.Length == 0,
         };

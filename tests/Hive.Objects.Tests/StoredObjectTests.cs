@@ -59,9 +59,9 @@ public sealed class StoredObjectTests
     public void Stored_pod_keeps_a_field_that_a_new_pod_loses()
     {
         var stored = Stored(TestData.Pod());
-        stored = stored with { Spec = stored.Spec with { Resources = new ResourceRequirements() } };
+        stored = stored with { Spec = stored.Spec with { HostnameOverride = "a" } };
         Assert.Empty(Update(stored, stored));
-        Assert.Null(Stored(stored).Spec.Resources);
+        Assert.Null(Stored(stored).Spec.HostnameOverride);
     }
 
     [Fact]

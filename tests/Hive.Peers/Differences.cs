@@ -29,6 +29,7 @@ internal sealed partial class Differences
         if (!kube.Ok) return true;
         static JsonNode Warned(ApiAnswer answer) =>
             string.Join(", ", answer.Warnings.Where(text => !text.Contains(" pods are requested, but ", StringComparison.Ordinal))
+                .Where(text => !text.Contains(": dropped, because ", StringComparison.Ordinal))
                 .Select(text => text.Split(": ")[0]).Distinct().Order());
         return Add(request, [.. Between(Plain(kube.Body!), Plain(hive.Body!), ""), .. Between(Warned(kube), Warned(hive), "warnings")]);
     }

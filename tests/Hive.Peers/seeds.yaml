@@ -25,12 +25,19 @@
 - {apiVersion: networking.k8s.io/v1, kind: IngressClass, spec: {controller: a.io/a}}
 - {apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, spec: {podSelector: {}, ingress: [{}], egress: [{}]}}
 - {apiVersion: policy/v1, kind: PodDisruptionBudget, spec: {selector: *selector}}
-- {apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, spec: {maxReplicas: 3, scaleTargetRef: {kind: Deployment, name: none}}}
+- {apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, spec: {maxReplicas: 3, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: none}}}
 - {apiVersion: rbac.authorization.k8s.io/v1, kind: Role, rules: [{apiGroups: [""], resources: [pods], verbs: [get]}]}
 - {apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole}
 - {apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: a}}
 - {apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: a.io/a}
 - {apiVersion: storage.k8s.io/v1, kind: CSIDriver, spec: {}}
+- {apiVersion: storage.k8s.io/v1, kind: VolumeAttributesClass, driverName: a.io, parameters: {a: b}}
+- {apiVersion: resource.k8s.io/v1, kind: DeviceClass, spec: {}}
+- {apiVersion: resource.k8s.io/v1, kind: ResourceClaim, spec: &devices {devices: {requests: [{name: a, exactly: {deviceClassName: a}}]}}}
+- {apiVersion: resource.k8s.io/v1, kind: ResourceClaimTemplate, spec: {spec: *devices}}
+- apiVersion: resource.k8s.io/v1
+  kind: ResourceSlice
+  spec: {driver: a.io, nodeName: a, pool: {name: a, generation: 1, resourceSliceCount: 1}, devices: [{name: a}]}
 - {apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, value: 1}
 - {apiVersion: node.k8s.io/v1, kind: RuntimeClass, handler: a}
 - {apiVersion: coordination.k8s.io/v1, kind: Lease, spec: {}}

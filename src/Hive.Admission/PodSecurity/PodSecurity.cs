@@ -5,7 +5,7 @@ namespace Hive.Admission;
 /// <summary>
 /// Enforces the pod security level in a namespace's labels. The label <c>enforce</c> refuses pods.
 /// <c>warn</c> only adds warnings, also for pod templates in other objects. The checks are those of
-/// the served Kubernetes version, whatever version the labels name.
+/// the served Kubernetes version, but a label with a version before 1.34 allows probes to name a host.
 /// </summary>
 public sealed class PodSecurity : IAdmissionRule
 {
@@ -39,15 +39,16 @@ public sealed class PodSecurity : IAdmissionRule
         if (BadLabel(call, labels) is { } refused) return refused;
         string level = labels.Get(Labels + "enforce") ?? Privileged;
         if (level == Privileged || call.Old is null || call.Old.Metadata.Labels.Get(Labels + "enforce") == level) return null;
+        string? version = labels.Get(Labels + "enforce-version");
         string[] broken =
         [
             .. call.Cluster.All<Pod>(space.Name).Take(CheckedPods)
-                .GroupBy(pod => string.Join(", ", PodSecurityChecks.Run(pod.Spec, restricted: level != Baseline).Select(WithoutDetail)))
+                .GroupBy(pod => string.Join(", ", PodSecurityChecks.Run(pod.Spec, level != Baseline, version).Select(WithoutDetail)))
                 .Where(same => same.Key.Length > 0).Select(same => $"{same.First().Name}{Others(same.Count() - 1)}: {same.Key}"),
         ];
         if (broken.Length == 0) return null;
         call.Warnings.Add($"existing pods in namespace \"{space.Name}\" violate the new PodSecurity enforce level "
-            + $"\"{level}:{labels.Get(Labels + "enforce-version") ?? "latest"}\"");
+            + $"\"{level}:{version ?? "latest"}\"");
         call.Warnings.AddRange(broken.Order(StringComparer.Ordinal));
         return null;
 
@@ -83,10 +84,11 @@ public sealed class PodSecurity : IAdmissionRule
     {
         string level = labels.Get(Labels + mode) ?? Privileged;
         if (level == Privileged) return null;
-        string[] found = [.. PodSecurityChecks.Run(spec, restricted: level != Baseline)];
+        string? version = labels.Get($"{Labels}{mode}-version");
+        string[] found = [.. PodSecurityChecks.Run(spec, restricted: level != Baseline, version)];
         return found.Length == 0
             ? null
-            : $"PodSecurity \"{level}:{labels.Get($"{Labels}{mode}-version") ?? "latest"}\": {string.Join(", ", found)}";
+            : $"PodSecurity \"{level}:{version ?? "latest"}\": {string.Join(", ", found)}";
     }
 
     private static Status? BadLabel(AdmissionCall call, StringMap labels)

@@ -12,11 +12,11 @@ internal static class PodSecurityChecks
     /// <summary>The checked parts of a container of any type.</summary>
     private sealed record Box(string Name, SecurityContext Context, IReadOnlyList<ContainerPort> Ports);
 
-    private sealed record Subject(PodSpec Spec, PodSecurityContext Context, IReadOnlyList<Box> Boxes);
+    private sealed record Subject(PodSpec Spec, PodSecurityContext Context, IReadOnlyList<Box> Boxes, int Minor);
 
     private static readonly SecurityContext NoContext = new();
 
-    private static readonly Func<Subject, string?>[] Shared = [AppArmor, HostNamespaces, HostPorts, Privileged,
+    private static readonly Func<Subject, string?>[] Shared = [AppArmor, HostNamespaces, HostPorts, ProbeHosts, Privileged,
         ProcMount, SeLinux, Sysctls];
     private static readonly Func<Subject, string?>[] Baseline = [.. Shared, AddedCapabilities, HostPaths, Seccomp];
     private static readonly Func<Subject, string?>[] Restricted = [.. Shared, Escalation, DroppedCapabilities, VolumeTypes, RunsAsNonRoot,
@@ -40,14 +40,18 @@ internal static class PodSecurityChecks
         StringComparer.Ordinal);
 
     /// <summary>Everything in the pod that the level does not allow.</summary>
-    public static IEnumerable<string> Run(PodSpec spec, bool restricted)
+    /// <param name="version">The version in the namespace's label, such as <c>v1.33</c>. Null for the latest.</param>
+    public static IEnumerable<string> Run(PodSpec spec, bool restricted, string? version)
     {
+        int minor = version?.Split('.') is ["v1", var text] && int.TryParse(text, CultureInfo.InvariantCulture, out int pinned)
+            ? pinned
+            : HiveVersion.KubernetesMinor;
         var subject = new Subject(spec, spec.SecurityContext ?? new PodSecurityContext(),
         [
             .. spec.InitContainers.Concat(spec.Containers)
                 .Select(container => new Box(container.Name, container.SecurityContext ?? NoContext, container.Ports)),
             .. spec.EphemeralContainers.Select(container => new Box(container.Name, container.SecurityContext ?? NoContext, [])),
-        ]);
+        ], minor);
         return (restricted ? Restricted : Baseline).Select(check => check(subject)).OfType<string>();
     }
 
@@ -68,6 +72,25 @@ internal static class PodSecurityChecks
         string[] shared = [.. new[] { (pod.Spec.HostIPC, "hostIPC"), (pod.Spec.HostNetwork, "hostNetwork"),
             (pod.Spec.HostPID, "hostPID") }.Where(one => one.Item1).Select(one => one.Item2)];
         return shared.Length == 0 ? null : $"host namespaces ({string.Join(", ", shared.Select(name => name + "=true"))})";
+    }
+
+    private static string? ProbeHosts(Subject pod)
+    {
+        const int Since = 34;
+        Container[] bad = [.. pod.Spec.InitContainers.Concat(pod.Spec.Containers).Where(container => HostsOf(container).Any())];
+        if (pod.Minor < Since || bad.Length == 0) return null;
+        string[] names = [.. bad.Select(container => container.Name).Order(StringComparer.Ordinal)];
+        string[] hosts = [.. bad.SelectMany(HostsOf).Distinct().Order(StringComparer.Ordinal)];
+        const string What = "probe or lifecycle host";
+        return $"{What} ({Containers(names)} {Uses(names)} {Plural(What, hosts.Length)} {Quoted(hosts)})";
+    }
+
+    private static IEnumerable<string> HostsOf(Container container)
+    {
+        Probe?[] probes = [container.LivenessProbe, container.ReadinessProbe, container.StartupProbe];
+        LifecycleHandler?[] hooks = [container.Lifecycle?.PostStart, container.Lifecycle?.PreStop];
+        return probes.Select(probe => probe?.HttpGet?.Host ?? probe?.TcpSocket?.Host ?? "")
+            .Concat(hooks.Select(hook => hook?.HttpGet?.Host ?? hook?.TcpSocket?.Host ?? "")).Where(host => host.Length > 0);
     }
 
     private static string? HostPorts(Subject pod)

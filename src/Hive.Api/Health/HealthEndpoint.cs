@@ -13,9 +13,6 @@ namespace Hive.Api.Health;
 /// </summary>
 public sealed class HealthEndpoint(IQueen queen, ApiServerOptions options, Func<IEnumerable<string>> paths) : IEndpoint
 {
-    /// <summary>The version that Kubernetes clients see. It prevents warnings about version skew.</summary>
-    public const string KubernetesVersion = HiveVersion.Kubernetes;
-
     /// <summary>
     /// True if the path is a health check. Health checks need no slot, because an overloaded queen
     /// is still alive.
@@ -93,7 +90,6 @@ public sealed class HealthEndpoint(IQueen queen, ApiServerOptions options, Func<
 
     private static byte[] Version()
     {
-        string[] parts = KubernetesVersion.TrimStart('v').Split('.');
         var output = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(output, new JsonWriterOptions
         {
@@ -101,8 +97,12 @@ public sealed class HealthEndpoint(IQueen queen, ApiServerOptions options, Func<
         }))
         {
             writer.WriteStartObject();
-            writer.WriteString("major", parts[0]);
-            writer.WriteString("minor", parts[1]);
+            writer.WriteString("major", "1");
+            writer.WriteString("minor", $"{HiveVersion.KubernetesMinor}");
+            writer.WriteString("emulationMajor", "1");
+            writer.WriteString("emulationMinor", $"{HiveVersion.KubernetesMinor}");
+            writer.WriteString("minCompatibilityMajor", "1");
+            writer.WriteString("minCompatibilityMinor", $"{HiveVersion.KubernetesMinor - 1}");
             writer.WriteString("gitVersion", HiveVersion.Distribution);
             writer.WriteString("gitCommit", HiveVersion.Commit);
             writer.WriteString("gitTreeState", "clean");

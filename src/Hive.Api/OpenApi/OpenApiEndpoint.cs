@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Aggregation;
-using Hive.Api.Health;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
@@ -25,9 +24,9 @@ public sealed class OpenApiEndpoint(ServedResources served, ExtensionServers ext
         private string? _hash;
 
         public ResourceCatalog Catalog => catalog;
-        public OpenApiV2 V2 { get; } = new(catalog, HealthEndpoint.KubernetesVersion);
+        public OpenApiV2 V2 { get; } = new(catalog, HiveVersion.Kubernetes);
         public string V2Hash => _hash ??= V2.Hash;
-        public OpenApiV3 V3 { get; } = new(catalog, HealthEndpoint.KubernetesVersion);
+        public OpenApiV3 V3 { get; } = new(catalog, HiveVersion.Kubernetes);
     }
 
     private Documents Current()

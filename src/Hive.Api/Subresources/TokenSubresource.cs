@@ -55,6 +55,11 @@ public sealed class TokenSubresource(
         Outcome<StoreSnapshot> fresh = await store.FreshAsync(call.Cancellation);
         if (!fresh.TryGet(out StoreSnapshot? at, out error)) return error;
         if (storage.Find<ServiceAccount>(at, call.Namespace, call.Name) is not { } account) return call.NotFound();
+        if (asked.Metadata.Uid is { Length: > 0 } uid && uid != account.Value.Metadata.Uid)
+        {
+            return StatusErrors.Conflict("TokenRequest", "authentication.k8s.io", call.Name,
+                $"the UID in the token request ({uid}) does not match the UID of the service account ({account.Value.Metadata.Uid})");
+        }
         if (!FindBound(at, call, asked.Spec.BoundObjectRef).TryGet(out HiveObject? bound, out error)) return error;
         var pod = bound as Pod;
         var secret = bound as Secret;
@@ -78,7 +83,13 @@ public sealed class TokenSubresource(
         string token = call.Request.Copy is null ? tokens.Issue(claims) : "";
         TokenRequest answer = asked with
         {
-            Metadata = new ObjectMeta { Name = call.Name, Namespace = call.Namespace, CreationTimestamp = Time.From(now) },
+            Metadata = new ObjectMeta
+            {
+                Name = call.Name,
+                Namespace = call.Namespace,
+                Uid = account.Value.Metadata.Uid,
+                CreationTimestamp = Time.From(now),
+            },
             Status = new TokenRequestStatus { Token = token, ExpirationTimestamp = Time.From(now.AddSeconds(seconds)) },
         };
         await negotiation.WriteAsync(call.Request, media with { Shape = ObjectShape.Full }, answer, 201);

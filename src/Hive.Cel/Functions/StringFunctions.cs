@@ -17,7 +17,7 @@ internal static class StringFunctions
         Overload.Of("string.indexOf(string): int", a => IndexOf(Text(a), Text(a, 1), 0)),
         Overload.Of("string.indexOf(string, int): int", a => IndexOf(Text(a), Text(a, 1), (long)a[2]!)),
         Overload.Of("string.lastIndexOf(string): int",
-            a => LastIndexOf(Text(a), Text(a, 1), CodePoints.Count(Text(a)) - (Text(a, 1).Length == 0 ? 0 : 1))),
+            a => LastIndexOf(Text(a), Text(a, 1), Math.Max(0, CodePoints.Count(Text(a)) - (Text(a, 1).Length == 0 ? 0 : 1)))),
         Overload.Of("string.lastIndexOf(string, int): int", a => LastIndexOf(Text(a), Text(a, 1), (long)a[2]!)),
         Overload.Of("string.lowerAscii(): string", a => Ascii(Text(a), char.ToLowerInvariant)),
         Overload.Of("string.upperAscii(): string", a => Ascii(Text(a), char.ToUpperInvariant)),

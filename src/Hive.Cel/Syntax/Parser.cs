@@ -147,6 +147,7 @@ internal sealed class Parser
         {
             return Call(at, $"{space.Name}.{name.Text}", null, arguments);
         }
+        if (target is Identifier { Name: "cel" } && name.Text == "bind" && arguments.Count == 3) return Binding(at, arguments);
         if (Comprehension.IsMacro(name.Text, arguments.Count))
         {
             if (name.Text == "existsOne" && arguments.Count == 2) _object(at, Checker.Undeclared(name.Text));
@@ -154,6 +155,16 @@ internal sealed class Parser
                 ?? Fail(wrong!.Value.Position, wrong.Value.Message);
         }
         return Call(at, name.Text, target, arguments);
+    }
+
+    /// <summary><c>cel.bind(name, value, result)</c>. Kubernetes has it only in selectors of devices.</summary>
+    private Expression Binding(int at, List<Expression> arguments)
+    {
+        _object(at, Checker.Undeclared("cel"));
+        Expression value = Call(at, "optional.of", null, [arguments[1]]);
+        return Comprehension.Of(at, value, "optMap", [arguments[0], arguments[2]], out (int Position, string Message)? wrong) is { } result
+            ? Call(at, "value", result, [])
+            : Fail(wrong!.Value.Position, wrong.Value.Message);
     }
 
     private Expression Primary()

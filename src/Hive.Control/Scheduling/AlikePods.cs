@@ -24,6 +24,7 @@ internal sealed class AlikePods : IEqualityComparer<Pod>
             && left.Metadata.Labels.Equals(right.Metadata.Labels)
             && (one.Priority ?? 0) == (other.Priority ?? 0) && one.HostNetwork == other.HostNetwork
             && one.NodeSelector.Equals(other.NodeSelector) && one.Overhead.Equals(other.Overhead)
+            && Equals(one.Resources?.Requests, other.Resources?.Requests)
             && All(one.Containers, other.Containers, SameNeeds) && All(one.InitContainers, other.InitContainers, SameNeeds)
             && All(one.Tolerations, other.Tolerations, static (a, b) => a == b)
             && All(one.TopologySpreadConstraints, other.TopologySpreadConstraints, Constraints.Same)

@@ -25,6 +25,7 @@ public enum Verdict
     NoVolume = 16384,
     NoStorage = 32768,
     VolumeLimit = 65536,
+    OldDrone = 131072,
 }
 
 /// <summary>
@@ -56,6 +57,7 @@ public static class Feasibility
         if (row.Node.Value.Spec.Unschedulable && !ToleratesCordon(shape)) return Verdict.Cordoned;
         if (FirstUntolerated(row, shape) is not null) return Verdict.Taint;
         if (!NodeMatching.Matches(row.Node.Value, shape)) return Verdict.Selector;
+        if (shape.HasOwnResources && !NodeMatching.Knows(row.Node.Value, ApiFeatures.PodLevelResources)) return Verdict.OldDrone;
         return shape.Volumes?.Judge(row.Node.Value) ?? Verdict.Fits;
     }
 

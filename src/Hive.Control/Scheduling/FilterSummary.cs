@@ -55,6 +55,7 @@ public sealed class FilterSummary
         (Verdict.NoVolume, "node(s) didn't find available persistent volumes to bind"),
         (Verdict.NoStorage, "node(s) did not have enough free storage"),
         (Verdict.VolumeLimit, "node(s) exceed max volume count"),
+        (Verdict.OldDrone, "node(s) need an upgrade for pod-level resources"),
         (Verdict.Cpu, "Insufficient cpu"),
         (Verdict.Memory, "Insufficient memory"),
         (Verdict.Ephemeral, "Insufficient ephemeral-storage"),

@@ -32,6 +32,7 @@ public sealed class PodShape
         EphemeralBytes = requests.TryGetValue(Ephemeral, out var ephemeral) ? ephemeral.Value : 0;
         Extended = [.. requests.Where(request => request.Key is not (Cpu or Memory or Ephemeral))
             .Select(request => (request.Key, request.Value.Value))];
+        HasOwnResources = pod.Spec.Resources?.Requests.Count > 0;
         NodeSelector = pod.Spec.NodeSelector;
         Affinity = pod.Spec.Affinity;
         Tolerations = pod.Spec.Tolerations;
@@ -67,6 +68,9 @@ public sealed class PodShape
     public string Owner { get; }
 
     public int Priority { get; }
+
+    /// <summary>True if the pod has amounts for all its containers together. Older drones ignore them.</summary>
+    public bool HasOwnResources { get; }
 
     /// <summary>Required affinity: pods that must be in the same domain.</summary>
     public IReadOnlyList<PodTerm> AffinityTerms { get; }

@@ -82,11 +82,16 @@ public static class FeatureTable
         },
         new(PodFeatures.Limits, "limits of processor time and memory", "limits.cpu, limits.memory")
         {
-            OfContainer = (_, c) => c.Resources.Limits.Keys.Any(name => name is "cpu" or "memory"),
+            OfContainer = (pod, c) => ContainerShares.Limits(pod, c).Keys.Any(name => name is "cpu" or "memory"),
+        },
+        new(PodFeatures.SharedLimits, "limits that several containers share", "spec.resources.limits")
+        {
+            OfPod = pod => pod.Spec.Resources?.Limits.Count > 0
+                && pod.Spec.Containers.Count + pod.Spec.InitContainers.Count(RestartRule.IsSidecar) > 1,
         },
         new(PodFeatures.HugePageLimits, "a limit of huge pages", "limits.hugepages-*")
         {
-            OfContainer = (_, c) => c.Resources.Limits.Keys.Any(name => name.StartsWith("hugepages-", StringComparison.Ordinal)),
+            OfContainer = (pod, c) => ContainerShares.Limits(pod, c).Keys.Any(name => name.StartsWith("hugepages-", StringComparison.Ordinal)),
         },
         new(PodFeatures.SharedProcesses, "the processes of its other containers", "shareProcessNamespace, targetContainerName")
         {

@@ -27,5 +27,6 @@ public enum PodFeatures
     Sysctls = 1 << 19,
     RuntimeClass = 1 << 20,
     UserNamespace = 1 << 21,
-    All = (1 << 22) - 1,
+    SharedLimits = 1 << 22,
+    All = (1 << 23) - 1,
 }

@@ -13,13 +13,13 @@ public sealed record RuntimeAbilities(string Title, string Remedy)
     public static readonly RuntimeAbilities Docker = new("Docker", "Run the pod on a node with containerd 2.0 or later")
     {
         Missing = StrictGroups | UnmaskedProc | UserNamespace | HugePageLimits,
-        Conditional = Seccomp | AppArmor | SeLinux | RecursiveReadOnly,
+        Conditional = Seccomp | AppArmor | SeLinux | RecursiveReadOnly | SharedLimits,
         Warned = SeLinux | HugePageLimits,
     };
 
     public static readonly RuntimeAbilities Containerd = new("containerd", "")
     {
-        Conditional = StrictGroups | Seccomp | AppArmor | SeLinux | RecursiveReadOnly | HugePageLimits | UserNamespace,
+        Conditional = StrictGroups | Seccomp | AppArmor | SeLinux | RecursiveReadOnly | HugePageLimits | UserNamespace | SharedLimits,
         Warned = SeLinux | HugePageLimits,
     };
 
@@ -28,16 +28,16 @@ public sealed record RuntimeAbilities(string Title, string Remedy)
         "the process runtime with crun or runc", "Run the pod on a node with containerd 2.0 or later")
     {
         Missing = AppArmor | SeLinux | HugePageLimits | UserNamespace,
-        Conditional = Limits | HostPorts | Seccomp | RecursiveReadOnly | RuntimeClass,
-        Warned = SeLinux | HugePageLimits | Limits | HostPorts,
+        Conditional = Limits | SharedLimits | HostPorts | Seccomp | RecursiveReadOnly | RuntimeClass,
+        Warned = SeLinux | HugePageLimits | Limits | SharedLimits | HostPorts,
     };
 
     /// <summary>The process runtime without an OCI runtime. Pods that earlier releases ran keep running, with warnings.</summary>
     public static readonly RuntimeAbilities BuiltInPlain = new(
         "the process runtime without crun or runc", "Use an image of a registry, on a drone that is root and has crun or runc")
     {
-        Missing = All & ~(User | ReadOnlyMounts | Limits | HostPorts | SharedProcesses | UnmaskedProc),
-        Conditional = User | ReadOnlyMounts | Limits | HostPorts,
+        Missing = All & ~(User | ReadOnlyMounts | Limits | SharedLimits | HostPorts | SharedProcesses | UnmaskedProc),
+        Conditional = User | ReadOnlyMounts | Limits | SharedLimits | HostPorts,
         Warned = All & ~(Sysctls | RuntimeClass | UserNamespace),
     };
 

@@ -242,6 +242,9 @@ public sealed record ContainerSpec
 
     public ContainerAmounts Amounts { get; init; }
 
+    /// <summary>The amounts of all containers of the pod together. Null if the pod gets no control group of its own.</summary>
+    public ContainerAmounts? PodAmounts { get; init; }
+
     /// <summary>The container has at most this number of processes and threads. Null: no limit.</summary>
     public long? ProcessLimit { get; init; }
 

@@ -1,5 +1,7 @@
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
+using Hive.Drone.Runtimes.Process;
+using Hive.Drone.Usage;
 
 namespace Hive.Drone.Shell;
 
@@ -30,15 +32,14 @@ internal sealed class OrderCarrier(
                 Order.StartContainer start => await StartAsync(start, cancellation),
                 Order.StopContainer stop => await runtime.StopContainerAsync(stop.RuntimeId, stop.Signal,
                     GracePeriod.Left(stop.KillAt, HostClock.Now()), cancellation),
-                Order.ResizeContainer resize => await runtime.ResizeContainerAsync(resize.RuntimeId,
-                    ContainerSpecs.AmountsOf(resize.Container), cancellation),
+                Order.ResizeContainer resize => await ResizeAsync(resize, cancellation),
                 Order.Probe probe => await probes.ProbeAsync(probe, cancellation),
                 Order.RunHook hook => await probes.HookAsync(hook,
                     hook.Until is { } until ? GracePeriod.Left(until, HostClock.Now()) : LongestHook, cancellation),
                 Order.ReadLastWords words => new OrderOutcome(OrderResult.Done,
                     Message: await LastWords.ReadAsync(runtime, words.RuntimeId, cancellation)),
                 Order.Remove remove => await runtime.RemoveAsync(remove.RuntimeId, cancellation),
-                Order.CleanUp clean => await volumes.CleanUpAsync(clean, cancellation),
+                Order.CleanUp clean => await CleanUpAsync(clean, cancellation),
                 _ => throw Invariant.Fail("unknown order"),
             };
         }
@@ -59,6 +60,23 @@ internal sealed class OrderCarrier(
         return spec is null ? made : Started(made, await sandboxes.StartAsync(spec, cancellation));
     }
 
+    /// <summary>A limit below the memory in use would kill the container, so the resize waits.</summary>
+    private async Task<OrderOutcome> ResizeAsync(Order.ResizeContainer order, CancellationToken cancellation)
+    {
+        ContainerAmounts amounts = ContainerSpecs.AmountsOf(order.Container.Resources);
+        ContainerReading? reading = new UsageReader().Read([order.RuntimeId]).GetValueOrDefault(order.RuntimeId);
+        (long limit, long used) = (amounts.MemoryLimitBytes, reading?.Counters.Bytes ?? 0);
+        return limit > 0 && used > limit
+            ? OrderOutcome.Retry("ResizeError", $"the container uses {used} bytes of memory, more than the new limit of {limit}")
+            : await runtime.ResizeContainerAsync(order.RuntimeId, amounts, cancellation);
+    }
+
+    private async Task<OrderOutcome> CleanUpAsync(Order.CleanUp order, CancellationToken cancellation)
+    {
+        ControlGroups.RemoveForPod(runtime.ControlGroup, order.Pod);
+        return await volumes.CleanUpAsync(order, cancellation);
+    }
+
     /// <summary>Warnings about a specification are told once it runs.</summary>
     private static OrderOutcome Started(OrderOutcome made, OrderOutcome started) =>
         started.Result == OrderResult.Done
@@ -71,6 +89,7 @@ internal sealed class OrderCarrier(
             await devices.AddAsync(order, await specs.ContainerAsync(order, hostAddress, cancellation), cancellation);
         try
         {
+            if (spec?.PodAmounts is { } shared) ControlGroups.MakeForPod(runtime.ControlGroup!, spec.Pod.Uid, shared);
             return spec is null ? made : Started(made, await runtime.StartContainerAsync(spec, cancellation));
         }
         finally

@@ -49,7 +49,7 @@ internal static class StatusRules
             ContainerStatuses = proper,
             EphemeralContainerStatuses = [.. EphemeralRules.Of(pod)
                 .Select(container => ContainerStatuses.Of(context, container, isInit: false))],
-            QosClass = before.QosClass.Length > 0 ? before.QosClass : QualityOfService.Of(pod),
+            QosClass = before.QosClass.Length > 0 ? before.QosClass : PodQos.Of(pod.Spec),
             Conditions = DisruptionRules.WithCondition(
                 context, Conditions(context, before, phase, initialized, proper, generation), Wall.ToTime(context.Now.Wall)),
         };
@@ -173,24 +173,4 @@ internal static class Wall
     public static Time ToTime(WallTime wall) => new((wall.Ticks - DateTimeOffset.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond);
 
     public static Time? ToTime(WallTime? wall) => wall is { } known ? ToTime(known) : null;
-}
-
-/// <summary>The class that determines which pods are killed first when a node runs out of memory.</summary>
-public static class QualityOfService
-{
-    public static string Of(Pod pod)
-    {
-        bool any = false, all = true;
-        foreach (Container container in pod.Spec.InitContainers.Concat(pod.Spec.Containers))
-        {
-            foreach (string resource in new[] { "cpu", "memory" })
-            {
-                bool limited = container.Resources.Limits.TryGetValue(resource, out Quantity limit) && !limit.IsZero;
-                bool requested = container.Resources.Requests.TryGetValue(resource, out Quantity request) && !request.IsZero;
-                any |= limited || requested;
-                all &= limited && (!requested || request == limit);
-            }
-        }
-        return !any ? PodQOSClass.BestEffort : all ? PodQOSClass.Guaranteed : PodQOSClass.Burstable;
-    }
 }

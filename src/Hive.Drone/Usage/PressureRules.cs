@@ -114,6 +114,11 @@ public static class PressureRules
         _ => ("pids", "pid.available", Math.Min(room.ProcessIdsTotal / DiskShare, MaxProcessIds), room.ProcessIdsAvailable),
     };
 
-    private static long Requested(DesiredPod pod, Pressure pressure) => pod.Pod.Spec.Containers.Sum(c =>
-        c.Resources.Requests.TryGetValue(Describe(default, pressure).Resource, out Quantity request) ? request.Value : 0);
+    private static long Requested(DesiredPod pod, Pressure pressure)
+    {
+        (PodSpec spec, string resource) = (pod.Pod.Spec, Describe(default, pressure).Resource);
+        return spec.Resources is { } own && own.Requests.TryGetValue(resource, out Quantity ofPod)
+            ? ofPod.Value
+            : spec.Containers.Sum(c => c.Resources.Requests.GetValueOrDefault(resource).Value);
+    }
 }

@@ -36,7 +36,7 @@ public static class DownwardRules
         return value is not null;
     }
 
-    /// <summary>If a limit is not set, what the node has for pods is used.</summary>
+    /// <summary>If a limit is not set, that of the pod or else what the node has for pods is used.</summary>
     public static bool TryResource(Pod pod, Container own, ResourceFieldSelector selector, PodFacts facts, out string? value)
     {
         value = null;
@@ -51,7 +51,9 @@ public static class DownwardRules
         {
             return false;
         }
-        Quantity amount = (limits ? container.Resources.Limits : container.Resources.Requests).GetValueOrDefault(resource);
+        Quantity amount = limits
+            ? PodLevelResources.Limit(pod.Spec, container, resource)
+            : container.Resources.Requests.GetValueOrDefault(resource);
         if (limits && amount.IsZero)
         {
             amount = resource switch

@@ -100,7 +100,7 @@ public static class ServiceRuleset
             if (rule.NodePort != 0) contents.Claim(RefusedNodePorts, nodePort);
             return;
         }
-        string anywhere = WriteChain(contents, rule, transport, "all", rule.Backends);
+        string anywhere = WriteChain(contents, rule, transport, "all", rule.PreferredBackends);
         string here = rule.InternalLocal || rule.ExternalLocal
             ? WriteChain(contents, rule, transport, "local", rule.LocalBackends)
             : anywhere;

@@ -22,12 +22,26 @@ public sealed class EndpointReach
             n => n.Metadata.Name,
             n => new NodePlace(
                 [.. n.Status.Addresses.Where(a => a.Type == "InternalIP").Select(a => a.Address)],
-                [.. NodeRange.Of([n]).Select(range => range.Pods)]),
+                [.. NodeRange.Of([n]).Select(range => range.Pods)],
+                n.Metadata.Labels.Get(Objects.Contracts.NodeOutline.ZoneLabel)),
             StringComparer.Ordinal);
     }
 
     /// <summary>True if the endpoint runs on this node.</summary>
     public bool IsLocal(Objects.Endpoint endpoint) => endpoint.NodeName == _self;
+
+    /// <summary>
+    /// Returns a test for the endpoints that hints assign to this node, or else to its zone. As in
+    /// kube-proxy, hints count only if every endpoint has one, and if they leave this node an endpoint.
+    /// </summary>
+    public Func<Objects.EndpointHints?, bool> PreferenceAmong(IReadOnlyCollection<Objects.EndpointHints?> all)
+    {
+        string? zone = _nodes.GetValueOrDefault(_self)?.Zone;
+        bool IsForNode(Objects.EndpointHints? hints) => hints!.ForNodes.Any(node => node.Name == _self);
+        bool IsForZone(Objects.EndpointHints? hints) => hints!.ForZones.Any(one => one.Name == zone);
+        if (all.All(hints => hints?.ForNodes.Count > 0) && all.Any(IsForNode)) return IsForNode;
+        return all.All(hints => hints?.ForZones.Count > 0) && all.Any(IsForZone) ? IsForZone : _ => true;
+    }
 
     /// <summary>True if this is the own address of a node.</summary>
     public bool IsOfNode(IPAddress address) => address.ToString() is var text && _nodes.Values.Any(node => node.Addresses.Contains(text));
@@ -51,5 +65,5 @@ public sealed class EndpointReach
 
     private static bool IsLoopback(string address) => IPAddress.TryParse(address, out IPAddress? parsed) && IPAddress.IsLoopback(parsed);
 
-    private sealed record NodePlace(ImmutableArray<string> Addresses, ImmutableArray<IPNetwork> Pods);
+    private sealed record NodePlace(ImmutableArray<string> Addresses, ImmutableArray<IPNetwork> Pods, string? Zone);
 }

@@ -56,6 +56,9 @@ public sealed record ServicePortRule
     /// </summary>
     public required ImmutableArray<Backend> Backends { get; init; }
 
+    /// <summary>The backends for calls that no traffic policy keeps on this node. Empty only if there are none at all.</summary>
+    public ImmutableArray<Backend> PreferredBackends => Backends.RemoveAll(b => b.IsForOthers);
+
     /// <summary>The backends on this node.</summary>
     public ImmutableArray<Backend> LocalBackends => [.. Backends.Where(b => b.IsLocal)];
 }
@@ -64,5 +67,8 @@ public sealed record ServicePortRule
 /// <param name="IsLocal">True if it runs on this node.</param>
 public readonly record struct Backend(IPAddress Address, int Port, bool IsLocal)
 {
+    /// <summary>True if the Service's traffic distribution gives this node closer backends.</summary>
+    public bool IsForOthers { get; init; }
+
     public override string ToString() => $"{Address} . {Port}";
 }

@@ -115,8 +115,8 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
         IEnumerable<EndpointSlice> slices, ServicePort port, bool alsoUnready, EndpointReach reach,
         AddressFamily family = AddressFamily.InterNetwork)
     {
-        var ready = new SortedDictionary<(UInt128 Address, int Port), Backend>();
-        var leaving = new SortedDictionary<(UInt128 Address, int Port), Backend>();
+        var ready = new SortedDictionary<(UInt128 Address, int Port), (Backend Backend, EndpointHints? Hints)>();
+        var leaving = new SortedDictionary<(UInt128 Address, int Port), (Backend Backend, EndpointHints? Hints)>();
         foreach (EndpointSlice slice in slices)
         {
             foreach (EndpointPort target in slice.Ports)
@@ -133,13 +133,15 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                     foreach (string text in endpoint.Addresses)
                     {
                         if (Parse(text, family) is not { } address || !reach.Reaches(endpoint, address)) continue;
-                        (isReady ? ready : leaving)[(Pods.AddressRange.OrderOf(address), number)] = new Backend(address, number,
-                            reach.IsLocal(endpoint));
+                        (isReady ? ready : leaving)[(Pods.AddressRange.OrderOf(address), number)] =
+                            (new Backend(address, number, reach.IsLocal(endpoint)), endpoint.Hints);
                     }
                 }
             }
         }
-        return [.. (ready.Count > 0 ? ready : leaving).Values];
+        if (ready.Count == 0) return [.. leaving.Values.Select(one => one.Backend)];
+        Func<EndpointHints?, bool> isPreferred = reach.PreferenceAmong([.. ready.Values.Select(one => one.Hints)]);
+        return [.. ready.Values.Select(one => one.Backend with { IsForOthers = !isPreferred(one.Hints) })];
     }
 
     private static IPNetwork? ParseRange(string text, AddressFamily family) =>

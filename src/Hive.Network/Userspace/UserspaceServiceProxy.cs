@@ -55,5 +55,5 @@ public sealed class UserspaceServiceProxy(IPAddress listenOn) : IServiceProxy
     }
 
     private static ImmutableArray<IPEndPoint> EndpointsOf(ServicePortRule rule) =>
-        [.. rule.Backends.Select(b => new IPEndPoint(b.Address, b.Port))];
+        [.. rule.PreferredBackends.Select(b => new IPEndPoint(b.Address, b.Port))];
 }

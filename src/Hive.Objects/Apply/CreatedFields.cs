@@ -68,7 +68,6 @@ internal static class CreatedFields
         {
             case ShapeKind.Object when shape.Type is { } type && (!type.IsAtomic || field is { Attribute.Granular: true }):
                 // See Place.OwnedIfAbsent.
-                if (value is ObjectMeta metadata && blank is null) value = metadata with { CreationTimestamp = new Time(1) };
                 if (value is AzureFilePersistentVolumeSource share) value = share with { SecretNamespace = "written" };
                 if (blank is null && type.FieldsByName.Any(inner => inner.IsWritten(value))) Itself(writer);
                 foreach (var inner in type.FieldsByName) Field(writer, inner, value, blank);

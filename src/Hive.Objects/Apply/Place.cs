@@ -33,10 +33,7 @@ internal readonly record struct Place(ValueShape? Shape, FieldSchema? Field, Str
     internal bool IsSet => (Custom?.ListType ?? Field?.Attribute.ListType) == "set";
 
     /// <summary>The field of the object at this place that Kubernetes writes as null if it is absent, so that it has an owner.</summary>
-    internal string? OwnedIfAbsent =>
-        Shape?.Type?.Type == typeof(ObjectMeta) && Field?.Property.DeclaringType != typeof(HiveObject) ? "f:creationTimestamp"
-        : Shape?.Type?.Type == typeof(AzureFilePersistentVolumeSource) ? "f:secretNamespace"
-        : null;
+    internal string? OwnedIfAbsent => Shape?.Type?.Type == typeof(AzureFilePersistentVolumeSource) ? "f:secretNamespace" : null;
 
     /// <summary>True if an object at this place may have fields that the schema does not name.</summary>
     internal bool TakesAnyKey => Custom is { } custom

@@ -94,6 +94,10 @@ public abstract class KindDefinition
     /// <param name="current">Null for a creation.</param>
     public virtual IEnumerable<string> WarningsOfChange(HiveObject item, HiveObject? current) => [];
 
+    /// <summary>Warnings for the fields of a request that will not be stored.</summary>
+    /// <param name="current">Null for a creation.</param>
+    public virtual IEnumerable<string> WarningsOfDropped(HiveObject submitted, HiveObject? current) => [];
+
     /// <summary>A PUT must contain a resourceVersion.</summary>
     public bool NeedsResourceVersionOnUpdate { get; init; }
 

@@ -58,7 +58,11 @@ public abstract class KindDefinition<T> : KindDefinition where T : HiveObject, n
 
     /// <summary>Drops fields whose feature is off, unless the stored object uses them.</summary>
     /// <param name="current">Null for a creation.</param>
-    protected virtual T DropDisabled(T item, T? current) => item;
+    protected virtual T DropDisabled(T item, T? current) => FeatureFields.DropDisabled(item, current);
+
+    /// <summary>A warning for each field that <see cref="DropDisabled"/> drops.</summary>
+    protected virtual IEnumerable<string> DropWarnings(T item, T? current) =>
+        FeatureFields.NewIn(item, current).Where(use => !use.Feature.IsOn).Select(use => FeatureFields.Warning(use.Feature, use.Path));
 
     /// <summary>Sets the defaults of a submitted status, and keeps the parts that this write cannot change.</summary>
     protected virtual T CompleteStatus(T updated, T current) => updated;
@@ -150,7 +154,7 @@ public abstract class KindDefinition<T> : KindDefinition where T : HiveObject, n
     {
         Invariant.Check(_status is not null, $"{Kind} has no status");
         var item = WithStatus(current, submitted) with { Metadata = WithStatusOf(submitted.Metadata, current.Metadata) };
-        return CompleteStatus((T)item, (T)current);
+        return CompleteStatus(FeatureFields.DropDisabled((T)item, (T)current), (T)current);
     }
 
     public sealed override IReadOnlyList<StatusCause> ValidateCreate(HiveObject item)
@@ -203,6 +207,9 @@ public abstract class KindDefinition<T> : KindDefinition where T : HiveObject, n
         item.Metadata.Generation == current?.Metadata.Generation
             ? []
             : SpecWarnings((T)item, current is null).Take(ObjectLimits.ReportedCauses);
+
+    public sealed override IEnumerable<string> WarningsOfDropped(HiveObject submitted, HiveObject? current) =>
+        DropWarnings((T)submitted, (T?)current).Take(ObjectLimits.ReportedCauses);
 
     public sealed override TableCells Cells(HiveObject item, Time now)
     {

@@ -14,6 +14,8 @@ public static class NodeOutline
     /// <summary>A node with this label announces no addresses of load balancers.</summary>
     public const string NoBalancingLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 
+    public const string ZoneLabel = "topology.kubernetes.io/zone";
+
     public static Node Of(Node node) => new()
     {
         Metadata = new ObjectMeta
@@ -42,5 +44,5 @@ public static class NodeOutline
     private static byte[] Content(Node node) => HiveJson.Write(Of(node with { Metadata = node.Metadata with { ResourceVersion = "" } }));
 
     private static bool IsNeeded(KeyValuePair<string, string> pair) =>
-        pair.Key == NoBalancingLabel || pair.Key.StartsWith(Group + "/", StringComparison.Ordinal);
+        pair.Key is NoBalancingLabel or ZoneLabel || pair.Key.StartsWith(Group + "/", StringComparison.Ordinal);
 }

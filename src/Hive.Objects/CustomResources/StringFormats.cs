@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Json.Nodes;
 using Hive.Cel;
 
 namespace Hive.Objects;
@@ -36,7 +37,21 @@ internal static class StringFormats
         (["w", "wk", "week"], 604_800_000_000_000),
     ];
 
-    public static bool Matches(string format, string text) => format.Replace("-", "", StringComparison.Ordinal) switch
+    public static bool Matches(string format, string text) => Check(format, text) ?? true;
+
+    /// <summary>The formats of strings in a schema that nothing checks.</summary>
+    public static IEnumerable<string> UnknownIn(JsonNode? node)
+    {
+        if (node is not JsonObject schema) return [];
+        IEnumerable<JsonNode?> inner =
+            [schema["items"], schema["additionalProperties"], .. (schema["properties"] as JsonObject ?? []).Select(field => field.Value)];
+        var found = inner.SelectMany(UnknownIn);
+        return $"{schema["type"]}" == "string" && $"{schema["format"]}" is { Length: > 0 } format && Check(format, "") is null
+            ? found.Prepend(format)
+            : found;
+    }
+
+    private static bool? Check(string format, string text) => format.Replace("-", "", StringComparison.Ordinal) switch
     {
         "bsonobjectid" => text.Length == 24 && text.All(char.IsAsciiHexDigit),
         "uri" => RequestUri.Read(text) is not null,
@@ -61,7 +76,8 @@ internal static class StringFormats
         "date" => DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out _),
         "datetime" => text.Split('T', 't') is [var day, var time, ..] && Matches("date", day) && Clock.IsMatch(time),
         "duration" => ReadDuration(text) is not null,
-        _ => true,
+        "password" => true,
+        _ => null,
     };
 
     /// <summary>Reads <c>1h30m</c>, and also <c>1d</c> and <c>3 weeks</c>. Null if the text has no number with a unit.</summary>

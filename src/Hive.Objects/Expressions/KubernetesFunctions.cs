@@ -10,9 +10,7 @@ internal static class KubernetesFunctions
     /// <summary>The environment of every expression about objects, without variables.</summary>
     public static CelEnvironment Environment { get; } = new([],
     [
-        .. QuantityFunctions.All, .. FormatFunctions.All, .. AuthorizerFunctions.All,
-        // Kubernetes 1.33 evaluates these, but accepts only what 1.32 can evaluate too.
-        .. SemverFunctions.All.Select(overload => overload.AsExtension()),
+        .. QuantityFunctions.All, .. FormatFunctions.All, .. AuthorizerFunctions.All, .. SemverFunctions.All,
     ]);
 }
 
@@ -129,6 +127,8 @@ internal static class SemverFunctions
         Overload.Of("kubernetes.Semver.isGreaterThan(kubernetes.Semver): bool", a => ((Semver)a[0]!).CompareTo((Semver)a[1]!) > 0),
         Overload.Of("kubernetes.Semver.compareTo(kubernetes.Semver): int", a => (long)((Semver)a[0]!).CompareTo((Semver)a[1]!)),
     ];
+
+    internal static bool IsValid(string text) => Read(text, lenient: false) is not null;
 
     /// <param name="lenient">Accepts a leading v, missing parts and leading zeros.</param>
     private static Semver? Read(string text, bool lenient)

@@ -25,6 +25,9 @@ public static class Deletion
     /// <summary>Keeps a persistent volume until the claim that holds it is gone.</summary>
     public const string VolumeFinalizer = "kubernetes.io/pv-protection";
 
+    /// <summary>Keeps a class of volume attributes until no claim or volume names it.</summary>
+    public const string AttributesFinalizer = "kubernetes.io/vac-protection";
+
     private const long DefaultGraceSeconds = 30;
 
     /// <summary>
@@ -76,6 +79,7 @@ public static class Deletion
         CustomResourceDefinition => CustomResourceFinalizer,
         PersistentVolumeClaim => ClaimFinalizer,
         PersistentVolume => VolumeFinalizer,
+        VolumeAttributesClass => AttributesFinalizer,
         _ => null,
     };
 

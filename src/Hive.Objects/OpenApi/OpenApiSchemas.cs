@@ -91,7 +91,7 @@ internal sealed class OpenApiSchemas(OpenApiDialect dialect)
     private JsonObject Property(FieldSchema field)
     {
         var shape = field.Shape;
-        var type = Value(shape);
+        var type = Value(shape, field);
         var description = field.Attribute.Doc.Length > 0
             ? field.Attribute.Doc
             : shape.Type?.Description ?? shape.Element?.Type?.Description ?? "";
@@ -114,7 +114,7 @@ internal sealed class OpenApiSchemas(OpenApiDialect dialect)
         return result;
     }
 
-    private JsonObject Value(ValueShape shape) => shape.Kind switch
+    private JsonObject Value(ValueShape shape, FieldSchema field) => shape.Kind switch
     {
         ShapeKind.String or ShapeKind.Duration => Scalar("string"),
         ShapeKind.Boolean => Scalar("boolean"),
@@ -129,12 +129,29 @@ internal sealed class OpenApiSchemas(OpenApiDialect dialect)
             dialect == OpenApiDialect.V2 ? Scalar("string") : OneOf("string", "number")),
         ShapeKind.IntOrString => Named(IntOrStringName, "A number or a text.",
             dialect == OpenApiDialect.V2 ? Scalar("string", "int-or-string") : OneOf("integer", "string", "int-or-string")),
-        // Raw JSON can have any type. For example, the default of a custom resource's field can be a number or a string.
-        ShapeKind.Raw => [],
+        ShapeKind.Raw => Raw(field),
         ShapeKind.Object => Reference(shape.Type!),
-        ShapeKind.List => new JsonObject { ["type"] = "array", ["items"] = Value(shape.Element!) },
-        _ => new JsonObject { ["type"] = "object", ["additionalProperties"] = Value(shape.Element!) },
+        ShapeKind.List => new JsonObject { ["type"] = "array", ["items"] = Value(shape.Element!, field) },
+        _ => new JsonObject { ["type"] = "object", ["additionalProperties"] = Value(shape.Element!, field) },
     };
+
+    // kubectl explain fails on an empty schema, so raw JSON refers to a named one.
+    private JsonObject Raw(FieldSchema field)
+    {
+        if (field.Name == "fieldsV1") return Named($"{ApiPackage.Meta}.FieldsV1", "A set of fields, as a tree.", Scalar("object"));
+        if (field.Property.DeclaringType != typeof(JSONSchemaProps))
+        {
+            return Named("io.k8s.apimachinery.pkg.runtime.RawExtension", "Any JSON object.", Scalar("object"));
+        }
+        var (name, description) = field.Attribute.Union switch
+        {
+            SchemaUnion.Schemas => ("JSONSchemaPropsOrArray", "A schema, or a list of schemas."),
+            SchemaUnion.Boolean => ("JSONSchemaPropsOrBool", "A schema, or a boolean."),
+            SchemaUnion.Names => ("JSONSchemaPropsOrStringArray", "A schema, or a list of names."),
+            _ => ("JSON", "Any JSON value."),
+        };
+        return Named($"{ApiPackage.ApiExtensions}.{name}", description, []);
+    }
 
     private JsonObject Named(string name, string description, JsonObject definition)
     {

@@ -19,6 +19,7 @@ public static class ApiPackage
     public const string Scheduling = "io.k8s.api.scheduling.v1";
     public const string Coscheduling = "io.x-k8s.scheduling.v1alpha1";
     public const string Storage = "io.k8s.api.storage.v1";
+    public const string Resource = "io.k8s.api.resource.v1";
     public const string Node = "io.k8s.api.node.v1";
     public const string Certificates = "io.k8s.api.certificates.v1";
     public const string FlowControl = "io.k8s.api.flowcontrol.v1";

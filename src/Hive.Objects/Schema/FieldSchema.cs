@@ -71,6 +71,9 @@ public abstract class FieldSchema
     /// <summary>Whether the field is written to the JSON of its owner.</summary>
     internal bool IsWritten(object owner) => !IsEmpty(owner) || (Attribute.Always && Get(owner) is not null);
 
+    /// <summary>Replaces the object in the field, or each one in its list or map. See <see cref="Set"/>.</summary>
+    internal abstract void ChangeObjects(object owner, Func<TypeSchema, object, object> change);
+
     internal abstract bool Same(object left, object right);
     internal abstract void WriteJson(Utf8JsonWriter writer, object owner);
     internal abstract void ReadJson(ref Utf8JsonReader reader, object owner, DecodeContext context);
@@ -135,6 +138,9 @@ internal sealed class Field<TOwner, TValue> : FieldSchema where TOwner : class
         var value = _get((TOwner)owner);
         return value is null || _codec.IsEmpty(value);
     }
+
+    internal override void ChangeObjects(object owner, Func<TypeSchema, object, object> change) =>
+        Setter((TOwner)owner, _codec.ChangeObjects(_get((TOwner)owner), change));
 
     internal override bool Same(object left, object right)
     {

@@ -53,6 +53,9 @@ public abstract class TypeSchema
     /// <summary>The fields in ordinal order of their names.</summary>
     internal FieldSchema[] FieldsByName => _byName ??= [.. Fields.OrderBy(candidate => candidate.Name, StringComparer.Ordinal)];
 
+    /// <inheritdoc cref="FeatureFields.Of"/>
+    internal (FieldSchema Field, ApiFeature? Feature)[] FeatureCarriers => field ??= FeatureFields.Of(this);
+
     /// <summary>The schema of a record type.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = SchemaFactory.Kept)]
     public static TypeSchema Of(Type type) => Known.GetOrAdd(type, static t =>

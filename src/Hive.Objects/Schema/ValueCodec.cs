@@ -79,4 +79,7 @@ internal abstract class ValueCodec<T> : ValueCodec
     /// changed.
     /// </summary>
     internal virtual T WithDefaults(T value) => value;
+
+    /// <summary>Replaces an object, or each object of a list or map.</summary>
+    internal virtual T ChangeObjects(T value, Func<TypeSchema, object, object> change) => value;
 }

@@ -17,4 +17,7 @@ public enum FormatLevel : byte
 
     /// <summary>Version 0.2.0: writes name their authors.</summary>
     Authors = 4,
+
+    /// <summary>Objects may have the kinds and fields of Kubernetes 1.34.</summary>
+    Kubernetes34 = 5,
 }

@@ -13,8 +13,9 @@ internal static class CopyForms
 
     private const string AccountUid = "kubernetes.io/service-account.uid";
 
-    /// <summary>The controllers of cloud load balancers and of attachments remove these only from objects that they have served.</summary>
-    private static readonly string[] ForeignFinalizers = ["service.kubernetes.io/load-balancer-cleanup", "external-attacher/"];
+    /// <summary>The controllers of cloud load balancers, attachments and devices remove these only from objects that they served.</summary>
+    private static readonly string[] ForeignFinalizers = ["service.kubernetes.io/load-balancer-cleanup", "external-attacher/",
+        "resource.kubernetes.io/delete-protection"];
 
     /// <summary>The object without its identity, owners and status, and without what holds only in the cluster that stored it.</summary>
     public static SavedObject Portable(SavedObject saved)
@@ -37,6 +38,11 @@ internal static class CopyForms
                 break;
             case "Job.batch" when $"{item.Spec["manualSelector"]}" != "true":
                 DropJobIdentity(item);
+                break;
+            // Before Kubernetes 1.34, a target needed no group.
+            case "HorizontalPodAutoscaler.autoscaling" when item.Spec["scaleTargetRef"] is JsonObject target
+                && $"{target["kind"]}" is "Deployment" or "ReplicaSet" or "StatefulSet" && !$"{target["apiVersion"]}".Contains('/'):
+                target["apiVersion"] = "apps/v1";
                 break;
             case "PersistentVolumeClaim":
                 item.Metadata["annotations"].Drop(

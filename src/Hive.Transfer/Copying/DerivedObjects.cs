@@ -27,6 +27,7 @@ internal sealed class DerivedObjects(IReadOnlyList<SavedObject> all)
         {
             "Pod" => item.Controller is not null || ObjectContent.IsDone(item.Json),
             "PersistentVolumeClaim" => IsEphemeral(item),
+            "ResourceClaim.resource.k8s.io" => item.Controller is { } owner && SavedObject.TypeOf(owner) == "Pod",
             "ConfigMap" => item.Name == "kube-root-ca.crt" || item.Label("hive.io/deleted-volume") is not null,
             // Such a token would let machines of the old cluster join.
             "Secret" => item.IsJoinToken || (item.IsTokenSecret

@@ -109,7 +109,11 @@ internal static class ImportRules
         if (!KindCatalog.BuiltIn.TryFindKind(item.ApiVersion, item.Kind, out KindDefinition? kind)) return;
         JsonObject portable = CopyForms.Portable(item).Json;
         Decoded<HiveObject> read = kind.Read(HiveJson.WriteNode(portable), BodyFormat.Json, strict: true);
-        if (read.Problems is [var unknown, ..]) plan.Note(RemarkKind.Changed, item, $"Hive drops what Kubernetes 1.33 lacks: {unknown}");
+        if (read.Problems is [var unknown, ..]) plan.Note(RemarkKind.Changed, item, $"Hive drops what its API lacks: {unknown}");
+        foreach (string dropped in read.Value is null ? [] : kind.WarningsOfDropped(read.Value, null))
+        {
+            plan.Note(RemarkKind.Changed, item, dropped);
+        }
         string? error = read.Error;
         if (read.Value is { } value && kind.ValidateCreate(ObjectLifecycle.Create(kind, value, item.Uid, default)) is [var cause, ..])
         {

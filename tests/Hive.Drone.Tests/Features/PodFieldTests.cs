@@ -33,6 +33,22 @@ public abstract class PodFieldTests(IPodEngine engine, RuntimeAbilities column)
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
+    [Fact]
+    public async Task Containers_that_together_exceed_the_memory_limit_of_their_pod_are_killed()
+    {
+        Needs.Root();
+        Needs.Program("busybox");
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        await drone.UntilAsync("registered", () => drone.Daemon.IsReady);
+        Pod pod = PodOf(PodSample.All.Single(sample => sample.Name == "pod-limits"), engine.Shell);
+        Container user = pod.Spec.Containers[0] with { Command = ["busybox", "dd", "if=/dev/zero", "of=/dev/null", "bs=40M"] };
+
+        drone.Queens.Put(pod with { Spec = pod.Spec with { InitContainers = [], Containers = [user, user with { Name = "other" }] } });
+
+        await drone.UntilAsync("one is killed", () =>
+            drone.Queens.StatusOf(pod.Name).ContainerStatuses.Any(status => status.State.Terminated?.ExitCode == 137));
+    }
+
     internal static Pod PodOf(PodSample sample, string image = "shell", string host = "/host")
     {
         Decoded<Pod> read = HiveJson.Read<Pod>(Encoding.UTF8.GetBytes(sample.ToPod("n1", image, host).ToJsonString()), strict: true);

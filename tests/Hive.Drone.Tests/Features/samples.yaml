@@ -92,10 +92,25 @@
 - name: limits
   feature: Limits
   container: {resources: {limits: {memory: 64Mi}}}
-  script: >-
+  script: &memory-limit >-
     own=$(grep -E ':memory:|^0::' /proc/self/cgroup | head -1 | cut -d: -f3); cd /sys/fs/cgroup;
     cat memory$own/memory.limit_in_bytes .$own/memory.max memory/memory.limit_in_bytes memory.max | head -1
   sees: "67108864"
+- name: pod-limits
+  feature: SharedLimits
+  pod:
+    resources: {limits: {memory: 64Mi}}
+    initContainers: [{name: side, image: IMAGE, restartPolicy: Always, command: [busybox, sleep, "600"]}]
+  script: *memory-limit
+  sees: "67108864"
+- name: pod-limits-downward
+  pod: {resources: {limits: {memory: 64Mi, cpu: "1"}}}
+  container:
+    env:
+    - {name: LIMIT, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: 1Mi}}}
+    - {name: REQUEST, valueFrom: {resourceFieldRef: {resource: requests.cpu}}}
+  script: echo $LIMIT $REQUEST
+  sees: 64 0
 - name: huge-pages
   feature: HugePageLimits
   peer: false

@@ -149,7 +149,9 @@ public sealed class ContainerdRuntime : IContainerRuntime
     public RuntimeAbilities Abilities => RuntimeAbilities.Containerd;
 
     public Task<string?> FindLackAsync(PodFeatures feature, string handler, CancellationToken cancellation) =>
-        ContainerdFeatures.FindLackAsync(_containerd, feature, handler, cancellation);
+        feature == PodFeatures.SharedLimits
+            ? Task.FromResult(PodGroupPaths.LackBelow(ControlGroup))
+            : ContainerdFeatures.FindLackAsync(_containerd, feature, handler, cancellation);
 
     public async Task<OrderOutcome> StartSandboxAsync(SandboxSpec spec, CancellationToken cancellation)
     {
@@ -207,7 +209,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
     {
         if (KernelFeatures.HasUnifiedControlGroups || spec.ProcessLimit is not { } most) return;
         if (ControlGroup == ProcessIds.Slice) ProcessIds.OfMachine.TryLimit($"/{ProcessIds.Slice}/cri-containerd-{id}.scope", most);
-        else ProcessIds.OfMachine.TryLimit($"{ControlGroup}/{id}", most, create: !isStarted);
+        else ProcessIds.OfMachine.TryLimit($"{PodGroupPaths.ParentOf(_configs.GroupParent, spec)}/{id}", most, create: !isStarted);
     }
 
     public async Task<OrderOutcome> ResizeContainerAsync(string runtimeId, ContainerAmounts amounts, CancellationToken cancellation)

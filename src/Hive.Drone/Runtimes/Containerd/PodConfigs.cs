@@ -61,6 +61,7 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
             HasOwnUsers = spec.HasOwnUsers,
             IsPrivileged = spec.Privileged,
         });
+        sandbox.Linux.CgroupParent = PodGroupPaths.ParentOf(groupParent, spec);
         return new Cri.CreateContainerRequest { PodSandboxId = spec.Sandbox.RuntimeId, Config = config, SandboxConfig = sandbox };
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Drone.Pods;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process;
@@ -72,17 +73,40 @@ internal sealed class ControlGroups
     public bool LimitsMemory => !_unified || File.Exists($"{Mount}{_parent}/memory.max");
 
     /// <summary>The path of a container's groups below the root of each hierarchy.</summary>
-    public string PathOf(ContainerId id) => $"{_parent}/{id}";
+    public string PathOf(ContainerId id, ContainerSpec spec) => $"{PodGroupPaths.ParentOf(_parent, spec)}/{id}";
+
+    /// <summary>Creates and limits the group of a pod, for any runtime. It may exist already.</summary>
+    /// <param name="pods">See <see cref="IContainerRuntime.ControlGroup"/>.</param>
+    public static void MakeForPod(string pods, PodUid pod, ContainerAmounts amounts)
+    {
+        bool unified = KernelFeatures.HasUnifiedControlGroups;
+        string[] roots = unified ? [Mount] : [$"{Mount}/memory", $"{Mount}/cpu"];
+        string[] groups = [.. roots.Select(root => Directory.CreateDirectory(root + PodGroupPaths.Of(pods, pod)).FullName)];
+        if (unified) EnableControllers(groups[0]);
+        SetIfOffered(groups[0], "memory.use_hierarchy", 1);
+        SetIfOffered(groups[0], unified ? "memory.swap.max" : "memory.swappiness", 0);
+        new ControlGroups(roots, pods, unified).Limit(groups, amounts);
+    }
+
+    /// <summary>Removes the group of a pod that has no containers, if it has one.</summary>
+    public static void RemoveForPod(string? pods, PodUid pod)
+    {
+        if (pods is null) return;
+        foreach (string group in Hierarchies().Select(root => root + PodGroupPaths.Of(pods, pod)).Where(Directory.Exists))
+        {
+            Remove([.. Directory.GetDirectories(group), group]);
+        }
+    }
 
     /// <summary>Creates the groups of a container. Returns their directories.</summary>
     /// <param name="endsAsWhole">If memory is short, the kernel kills all processes of the container, with version 2.</param>
     public string[] Make(ContainerId id, ContainerSpec spec, bool endsAsWhole)
     {
-        string[] groups = [.. _roots.Select(root => Directory.CreateDirectory(root + PathOf(id)).FullName)];
+        string[] groups = [.. _roots.Select(root => Directory.CreateDirectory(root + PathOf(id, spec)).FullName)];
         if (endsAsWhole) SetIfOffered(groups[0], "memory.oom.group", 1);
         // As in Kubernetes, containers do not swap.
         SetIfOffered(groups[0], _unified ? "memory.swap.max" : "memory.swappiness", 0);
-        if (spec.ProcessLimit is { } most) ProcessIds.OfMachine.TryLimit(PathOf(id), most);
+        if (spec.ProcessLimit is { } most) ProcessIds.OfMachine.TryLimit(PathOf(id, spec), most);
         Limit(groups, spec.Amounts);
         return groups;
     }
@@ -145,11 +169,9 @@ internal sealed class ControlGroups
     }
 
     /// <summary>Removes the groups of a node that has no containers. With version 1, runc has made one in every hierarchy.</summary>
-    public static void RemoveParents(string node)
-    {
-        string[] hierarchies = Directory.Exists(Mount) ? [Mount, .. Directory.GetDirectories(Mount)] : [];
-        Remove([.. hierarchies.Select(root => root + UsualParent(node))]);
-    }
+    public static void RemoveParents(string node) => Remove([.. Hierarchies().Select(root => root + UsualParent(node))]);
+
+    private static string[] Hierarchies() => Directory.Exists(Mount) ? [Mount, .. Directory.GetDirectories(Mount)] : [];
 
     /// <summary>No lines if the group is gone. It may be removed at any time.</summary>
     private static string[] Read(string group, string file)

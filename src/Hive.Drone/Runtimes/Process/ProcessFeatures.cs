@@ -13,8 +13,9 @@ internal sealed class ProcessFeatures(RuntimeAbilities abilities, ProcessMachine
     {
         PodFeatures.User when !HostCalls.IsRoot => "the drone cannot change users. Run it as root",
         PodFeatures.ReadOnlyMounts when !machine.HasOwnRoots => "the drone cannot mount. Run it as root",
-        PodFeatures.Limits when machine.Groups is null => "the drone cannot write control groups. Run it as root",
-        PodFeatures.Limits when !machine.Groups.LimitsMemory => ControlGroups.MemoryLack,
+        PodFeatures.Limits or PodFeatures.SharedLimits when machine.Groups is null =>
+            "the drone cannot write control groups. Run it as root",
+        PodFeatures.Limits or PodFeatures.SharedLimits when !machine.Groups.LimitsMemory => ControlGroups.MemoryLack,
         PodFeatures.HostPorts when !machine.HasPodNetwork => "the drone has no pod network. Run it as root, and install nftables",
         PodFeatures.Seccomp => KernelFeatures.SeccompLack,
         PodFeatures.RecursiveReadOnly => KernelFeatures.RecursiveReadOnlyLack,

@@ -39,6 +39,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             return NoSandbox("hostUsers: false and hostNetwork: true exclude each other");
         }
         if (problem.Length > 0) return NoSandbox(problem);
+        if (pod.Pod.Spec.ResourceClaims.Count > 0) return NoSandbox(PodDeviceClaims.NotAllocated);
         FeatureCheck features = await FeatureCheck.OfPodAsync(runtime, pod.Pod, handler, cancellation);
         if (features.Refusal.Length > 0) return NoSandbox(features.Refusal);
         string hostname = KernelHostnameOf(pod);
@@ -140,7 +141,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             Environment = variables.ToArray(),
             Mounts = mounts,
             Devices = devices,
-            HugePages = HugePages.LimitsOf(container),
+            HugePages = HugePages.LimitsOf(ContainerShares.Limits(pod.Spec, container)),
             Handler = handler,
             WorkingDirectory = container.WorkingDir,
             HostNetwork = pod.Spec.HostNetwork,
@@ -154,7 +155,10 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             Tty = container.Tty,
             Stdin = container.Stdin,
             StdinOnce = container.StdinOnce,
-            Amounts = AmountsOf(container),
+            Amounts = AmountsOf(pod.Spec, container),
+            PodAmounts = PodLevelResources.AreSet(pod.Spec) && PodGroupPaths.LackBelow(runtime.ControlGroup) is null
+                ? AmountsOf(pod.Spec.Resources! with { Requests = PodResources.Requests(pod.Spec) })
+                : null,
             ProcessLimit = LimitProcesses(),
             OutOfMemoryScore = Math.Max(OutOfMemoryScores.Of(pod, container, nodeMemoryBytes), KernelFeatures.LowestScore),
             User = own?.RunAsUser ?? shared?.RunAsUser,
@@ -210,10 +214,16 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
     private static (ContainerSpec? Spec, OrderOutcome Problem) Unready(string problem) =>
         (null, OrderOutcome.Retry("CreateContainerConfigError", problem));
 
-    public static ContainerAmounts AmountsOf(Container container) => new(
-        Milli(container.Resources.Requests, container.Resources.Limits, "cpu"),
-        container.Resources.Limits.TryGetValue("cpu", out Quantity cpu) ? cpu.MilliValue : 0,
-        container.Resources.Limits.TryGetValue("memory", out Quantity memory) ? memory.Value : 0);
+    public static ContainerAmounts AmountsOf(ResourceRequirements resources) => new(
+        Milli(resources.Requests, resources.Limits, "cpu"),
+        resources.Limits.TryGetValue("cpu", out Quantity cpu) ? cpu.MilliValue : 0,
+        resources.Limits.TryGetValue("memory", out Quantity memory) ? memory.Value : 0);
+
+    private static ContainerAmounts AmountsOf(PodSpec pod, Container container) =>
+        AmountsOf(container.Resources with { Limits = ContainerShares.Limits(pod, container) }) with
+        {
+            MilliCpuRequest = AmountsOf(container.Resources).MilliCpuRequest + ContainerShares.ExtraRequest(pod, "cpu").MilliValue,
+        };
 
     private static long Milli(OrdinalMap<Quantity> requests, OrdinalMap<Quantity> limits, string resource) =>
         requests.TryGetValue(resource, out Quantity request) ? request.MilliValue

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
+using Hive.Drone.Runtimes.Process;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Drone.Shell;
@@ -24,9 +25,10 @@ internal static class PodRemoval
         {
             ImmutableArray<ObservedPod> pods = await runtime.ListOwnAsync(cancellation);
             await Task.WhenAll(pods.Select(pod => RemoveAsync(runtime, pod, cancellation)));
+            foreach (ObservedPod pod in pods) ControlGroups.RemoveForPod(runtime.ControlGroup, pod.Uid);
             return true;
         }
-        catch (Exception failure) when (failure is RuntimeUnavailableException or OperationCanceledException)
+        catch (Exception failure) when (failure is RuntimeUnavailableException or OperationCanceledException or IOException)
         {
             log.PodsNotRemoved(failure.Message);
             return false;

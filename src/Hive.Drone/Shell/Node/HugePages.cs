@@ -34,8 +34,8 @@ internal static class HugePages
         return found;
     }
 
-    public static ImmutableArray<(long PageBytes, long Limit)> LimitsOf(Container container) =>
-        [.. container.Resources.Limits.Where(l => l.Key.StartsWith(Prefix,
+    public static ImmutableArray<(long PageBytes, long Limit)> LimitsOf(OrdinalMap<Quantity> limits) =>
+        [.. limits.Where(l => l.Key.StartsWith(Prefix,
             StringComparison.Ordinal) && PageBytes(l.Key) > 0).Select(l => (PageBytes(l.Key), l.Value.Value))];
 
     /// <summary>Mounts a volume whose files lie in huge pages. Null when it did, or why it cannot.</summary>

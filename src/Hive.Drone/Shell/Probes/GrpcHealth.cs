@@ -41,7 +41,7 @@ internal sealed class GrpcHealth : IDisposable
         };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/grpc");
         request.Headers.TE.Add(new TransferCodingWithQualityHeaderValue("trailers"));
-        request.Headers.TryAddWithoutValidation("User-Agent", "kube-probe/1.33 (hive)");
+        request.Headers.TryAddWithoutValidation("User-Agent", $"kube-probe/1.{HiveVersion.KubernetesMinor} (hive)");
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);

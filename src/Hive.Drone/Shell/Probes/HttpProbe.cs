@@ -81,7 +81,10 @@ internal sealed class HttpProbe : IDisposable
     {
         var request = new HttpRequestMessage(HttpMethod.Get, address);
         (string Name, string Value)[] defaults =
-            [("User-Agent", $"kube-{(isHook ? "lifecycle" : "probe")}/1.33"), ("Accept", "*/*"), ("Connection", "close")];
+        [
+            ("User-Agent", $"kube-{(isHook ? "lifecycle" : "probe")}/1.{HiveVersion.KubernetesMinor}"),
+            ("Accept", "*/*"), ("Connection", "close"),
+        ];
         foreach ((string name, string value) in defaults.Where(usual => !headers.Any(header => Is(header, usual.Name))))
         {
             request.Headers.TryAddWithoutValidation(name, value);

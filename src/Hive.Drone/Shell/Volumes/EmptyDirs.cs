@@ -40,7 +40,7 @@ internal sealed class EmptyDirs(long nodeMemoryBytes) : IVolumeDriver
     /// <summary>The least of the volume's limit, the pod's limit, and what the node has for pods.</summary>
     public static long MemorySize(EmptyDirVolumeSource source, PodSpec pod, long nodeMemoryBytes)
     {
-        bool isLimited = pod.Containers.Concat(pod.InitContainers).All(c => !c.Resources.Limits.GetValueOrDefault("memory").IsZero);
+        bool isLimited = pod.Containers.Concat(pod.InitContainers).All(c => !PodLevelResources.Limit(pod, c, "memory").IsZero);
         long[] bounds = [source.SizeLimit?.Value ?? 0, isLimited ? PodResources.Limits(pod)["memory"].Value : 0];
         return bounds.Where(bytes => bytes > 0).Append(Math.Max(1, nodeMemoryBytes)).Min();
     }

@@ -105,9 +105,14 @@ internal sealed class ValidatingAdmissionPolicyBindingKind : KindDefinition<Vali
 
     protected override void Fill(TableCells cells, ValidatingAdmissionPolicyBinding item, Time now)
     {
-        var reference = item.Spec.ParamRef;
-        var text = reference is null ? "<unset>" : reference.Namespace.Length > 0 ? $"{reference.Namespace}/{reference.Name}"
-            : reference.Name.Length > 0 ? reference.Name : "*";
+        var text = item.Spec.ParamRef switch
+        {
+            { Name.Length: > 0 } named => $"{(named.Namespace.Length > 0 ? named.Namespace : "*")}/{named.Name}",
+            { Selector: { } selector } when LabelQuery.TryCompile(selector, out var query) => query.ToString() is { Length: > 0 } labels
+                ? labels
+                : "*",
+            _ => "<unset>",
+        };
         cells.Text(item.Metadata.Name).Text(item.Spec.PolicyName).Text(text).Age(item, now);
     }
 }

@@ -62,6 +62,11 @@ internal sealed class CustomResourceDefinitionKind : KindDefinition<CustomResour
         DefinitionNames.Validate(names, "status.acceptedNames", errors);
     }
 
+    protected override IEnumerable<string> SpecWarnings(CustomResourceDefinition item, bool isNew) => item.Spec.Versions
+        .Select(version => version.Schema?.OpenAPIV3Schema).OfType<JSONSchemaProps>()
+        .SelectMany(schema => StringFormats.UnknownIn(HiveJson.ToNode(schema))).Distinct()
+        .Select(format => $"unrecognized format \"{format}\"");
+
     protected override void Validate(CustomResourceDefinition item, FieldErrors errors)
     {
         var spec = item.Spec;

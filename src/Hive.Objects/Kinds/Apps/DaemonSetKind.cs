@@ -76,9 +76,6 @@ internal sealed class DaemonSetKind : KindDefinition<DaemonSet>
         return WithTemplateGeneration(updated, isSame ? known : Math.Max(1, known) + 1);
     }
 
-    protected override DaemonSet DropDisabled(DaemonSet item, DaemonSet? current) =>
-        item with { Spec = item.Spec with { Template = DisabledPodFields.Drop(item.Spec.Template, current?.Spec.Template) } };
-
     protected override IEnumerable<string> SpecWarnings(DaemonSet item, bool isNew) =>
         PodWarnings.Of(item.Spec.Template, "spec.template");
 

@@ -65,9 +65,6 @@ internal sealed class DeploymentKind : KindDefinition<Deployment>
     protected override bool IsNewGeneration(Deployment updated, Deployment current) =>
         base.IsNewGeneration(updated, current) || !updated.Metadata.Annotations.Equals(current.Metadata.Annotations);
 
-    protected override Deployment DropDisabled(Deployment item, Deployment? current) =>
-        item with { Spec = item.Spec with { Template = DisabledPodFields.Drop(item.Spec.Template, current?.Spec.Template) } };
-
     protected override IEnumerable<string> SpecWarnings(Deployment item, bool isNew) =>
         [.. isNew ? PodWarnings.OfName(item.Name) : [], .. PodWarnings.Of(item.Spec.Template, "spec.template")];
 

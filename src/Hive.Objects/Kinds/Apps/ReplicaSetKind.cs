@@ -28,9 +28,6 @@ internal sealed class ReplicaSetKind : KindDefinition<ReplicaSet>
     protected override void ValidateChange(ReplicaSet updated, ReplicaSet current, FieldErrors errors) =>
         WorkloadValidation.ImmutableSelector(updated.Spec.Selector, current.Spec.Selector, errors);
 
-    protected override ReplicaSet DropDisabled(ReplicaSet item, ReplicaSet? current) =>
-        item with { Spec = item.Spec with { Template = DisabledPodFields.Drop(item.Spec.Template, current?.Spec.Template) } };
-
     protected override IEnumerable<string> SpecWarnings(ReplicaSet item, bool isNew) =>
         [.. isNew ? PodWarnings.OfName(item.Name) : [], .. PodWarnings.Of(item.Spec.Template, "spec.template")];
 

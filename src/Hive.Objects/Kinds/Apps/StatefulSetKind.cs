@@ -85,9 +85,6 @@ internal sealed class StatefulSetKind : KindDefinition<StatefulSet>
             + "'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden");
     }
 
-    protected override StatefulSet DropDisabled(StatefulSet item, StatefulSet? current) =>
-        item with { Spec = item.Spec with { Template = DisabledPodFields.Drop(item.Spec.Template, current?.Spec.Template) } };
-
     protected override IEnumerable<string> SpecWarnings(StatefulSet item, bool isNew) =>
     [
         .. PodWarnings.Of(item.Spec.Template, "spec.template"),

@@ -69,6 +69,10 @@ internal sealed class HorizontalPodAutoscalerKind : KindDefinition<HorizontalPod
             errors.Invalid("spec.maxReplicas", spec.MaxReplicas, "must be greater than or equal to `minReplicas`");
         }
         MetricValidation.Reference(spec.ScaleTargetRef, "spec.scaleTargetRef", errors);
+        if (spec.ScaleTargetRef is { Kind: not "ReplicationController" } target && target.ApiVersion.IndexOf('/') <= 0)
+        {
+            errors.Invalid("spec.scaleTargetRef.apiVersion", target.ApiVersion, "apiVersion must specify API group");
+        }
         foreach (var (metric, at) in spec.Metrics.At("spec.metrics")) MetricValidation.Validate(metric, at, errors);
         Rules(spec.Behavior?.ScaleUp, "spec.behavior.scaleUp", errors);
         Rules(spec.Behavior?.ScaleDown, "spec.behavior.scaleDown", errors);

@@ -31,6 +31,7 @@ internal static class MetricValidation
 
     internal static void Reference(CrossVersionObjectReference reference, string path, FieldErrors errors)
     {
+        errors.Syntax($"{path}.apiVersion", reference.ApiVersion, text => text.AsSpan().Count('/') > 1 ? "must be GROUP/VERSION" : null);
         errors.Syntax($"{path}.kind", reference.Kind, Names.PathSegment);
         errors.Syntax($"{path}.name", reference.Name, Names.PathSegment);
     }

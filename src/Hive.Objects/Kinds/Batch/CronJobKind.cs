@@ -62,13 +62,6 @@ internal sealed class CronJobKind : KindDefinition<CronJob>
         if (template.ManualSelector == true) errors.NotSupported("spec.jobTemplate.spec.manualSelector", "true", ["nil", "false"]);
     }
 
-    protected override CronJob DropDisabled(CronJob item, CronJob? current)
-    {
-        var job = item.Spec.JobTemplate;
-        var pods = DisabledPodFields.Drop(job.Spec.Template, current?.Spec.JobTemplate.Spec.Template);
-        return item with { Spec = item.Spec with { JobTemplate = job with { Spec = job.Spec with { Template = pods } } } };
-    }
-
     protected override IEnumerable<string> SpecWarnings(CronJob item, bool isNew) =>
     [
         .. isNew ? PodWarnings.OfName(item.Name) : [],

@@ -114,9 +114,6 @@ internal sealed class JobKind : KindDefinition<Job>
     protected override void ValidateStatusChange(Job updated, Job current, FieldErrors errors) =>
         JobStatusValidation.ValidateChange(updated, current, errors);
 
-    protected override Job DropDisabled(Job item, Job? current) =>
-        item with { Spec = item.Spec with { Template = DisabledPodFields.Drop(item.Spec.Template, current?.Spec.Template) } };
-
     protected override IEnumerable<string> SpecWarnings(Job item, bool isNew) =>
         [.. isNew ? PodWarnings.OfName(item.Name) : [], .. PodWarnings.Of(item.Spec.Template, "spec.template")];
 

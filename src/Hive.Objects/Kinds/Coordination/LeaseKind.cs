@@ -24,12 +24,6 @@ internal sealed class LeaseKind : KindDefinition<Lease>
         }
     }
 
-    // Coordinated leader election is off in Kubernetes 1.33.
-    protected override Lease DropDisabled(Lease item, Lease? current) =>
-        item.Spec is { Strategy: null, PreferredHolder: null } || current?.Spec is { Strategy: not null } or { PreferredHolder: not null }
-            ? item
-            : item with { Spec = item.Spec with { Strategy = null, PreferredHolder = null } };
-
     protected override void Fill(TableCells cells, Lease item, Time now) =>
         cells.Text(item.Metadata.Name).Text(item.Spec.HolderIdentity ?? "").Text(HumanTime.Since(item.Metadata.CreationTimestamp, now));
 }

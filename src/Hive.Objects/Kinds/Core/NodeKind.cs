@@ -34,9 +34,6 @@ internal sealed class NodeKind : KindDefinition<Node>
         _ => item,
     });
 
-    protected override Node DropDisabled(Node item, Node? current) =>
-        current?.Spec.ConfigSource is null ? item with { Spec = item.Spec with { ConfigSource = null } } : item;
-
     protected override Node CompleteStatus(Node updated, Node current) => WithAllocatable(updated);
 
     protected override IEnumerable<string> Warnings(Node item) =>

@@ -37,14 +37,29 @@ internal sealed class PersistentVolumeClaimKind : KindDefinition<PersistentVolum
 
     protected override PersistentVolumeClaim DropDisabled(PersistentVolumeClaim item, PersistentVolumeClaim? current)
     {
-        var (spec, old) = (item.Spec, current?.Spec);
-        if (old?.VolumeAttributesClassName is null) spec = spec with { VolumeAttributesClassName = null };
-        if (spec.DataSourceRef is { Namespace.Length: > 0 } && old?.DataSourceRef is null) spec = spec with { DataSourceRef = null };
+        var (spec, old) = (base.DropDisabled(item, current).Spec, current?.Spec);
+        var mayCross = ApiFeatures.CrossNamespaceSource.IsOn || old?.DataSourceRef is not null;
+        if (spec.DataSourceRef is { Namespace.Length: > 0 } && !mayCross) spec = spec with { DataSourceRef = null };
         // The older field knows only two kinds of source.
         var isKnown = spec.DataSource is { ApiGroup: null or "", Kind: "PersistentVolumeClaim" }
             or { ApiGroup: "snapshot.storage.k8s.io", Kind: "VolumeSnapshot" };
         if (!isKnown && spec.DataSourceRef is null && old?.DataSource is null) spec = spec with { DataSource = null };
         return item with { Spec = WithBothSources(spec) };
+    }
+
+    protected override IEnumerable<string> DropWarnings(PersistentVolumeClaim item, PersistentVolumeClaim? current)
+    {
+        var found = base.DropWarnings(item, current).ToList();
+        var kept = DropDisabled(item, current).Spec;
+        if (item.Spec.DataSourceRef is { } source && source != kept.DataSourceRef)
+        {
+            found.Add(FeatureFields.Warning(ApiFeatures.CrossNamespaceSource, "spec.dataSourceRef"));
+        }
+        if (item.Spec.DataSource is not null && kept.DataSource is null)
+        {
+            found.Add("spec.dataSource: dropped, because it names neither a claim nor a VolumeSnapshot; use dataSourceRef");
+        }
+        return found;
     }
 
     protected override IEnumerable<string> Warnings(PersistentVolumeClaim item) =>
@@ -78,6 +93,7 @@ internal sealed class PersistentVolumeClaimKind : KindDefinition<PersistentVolum
         {
             errors.Invalid($"{path}.storageClassName", spec.StorageClassName, bad);
         }
+        errors.Optional($"{path}.volumeAttributesClassName", spec.VolumeAttributesClassName, Names.Subdomain);
         DataSources(spec, path, errors);
     }
 
@@ -91,7 +107,7 @@ internal sealed class PersistentVolumeClaimKind : KindDefinition<PersistentVolum
             // The binder sets the volume name. A storage class can be added later if there was no default class before.
             VolumeName = old.VolumeName.Length == 0 ? next.VolumeName : old.VolumeName,
             StorageClassName = old.StorageClassName ?? (noted is null || noted == next.StorageClassName ? next.StorageClassName : null),
-            VolumeAttributesClassName = next.VolumeAttributesClassName,
+            VolumeAttributesClassName = bound ? next.VolumeAttributesClassName : old.VolumeAttributesClassName,
             Resources = bound ? old.Resources with { Requests = next.Resources.Requests } : old.Resources,
         };
         if (!TypeSchema.Of(typeof(PersistentVolumeClaimSpec)).Same(next, allowed))
@@ -103,6 +119,11 @@ internal sealed class PersistentVolumeClaimKind : KindDefinition<PersistentVolum
             && (named is not null || noted != next.StorageClassName))
         {
             errors.Invalid($"metadata.annotations[{StorageClasses.Annotation}]", named, "field is immutable");
+        }
+        var dropsClass = next.VolumeAttributesClassName is null or "" && next.VolumeAttributesClassName != old.VolumeAttributesClassName;
+        if (dropsClass && current.Status.CurrentVolumeAttributesClassName is not null)
+        {
+            errors.Forbidden("spec.volumeAttributesClassName", "cannot be removed when status.currentVolumeAttributesClassName is set");
         }
         // A claim may have got a larger volume than it asked for. So only a lowered request is compared with the capacity.
         var wanted = next.Resources.Requests.GetValueOrDefault("storage");

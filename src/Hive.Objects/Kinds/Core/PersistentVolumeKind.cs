@@ -35,9 +35,6 @@ internal sealed class PersistentVolumeKind : KindDefinition<PersistentVolume>
         },
     };
 
-    protected override PersistentVolume DropDisabled(PersistentVolume item, PersistentVolume? current) =>
-        current?.Spec.VolumeAttributesClassName is null ? item with { Spec = item.Spec with { VolumeAttributesClassName = null } } : item;
-
     protected override PersistentVolume Identify(PersistentVolume item) =>
         item with { Status = item.Status with { LastPhaseTransitionTime = item.Metadata.CreationTimestamp } };
 
@@ -87,6 +84,11 @@ internal sealed class PersistentVolumeKind : KindDefinition<PersistentVolume>
         {
             errors.Forbidden("spec.persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'");
         }
+        if (spec.VolumeAttributesClassName is { } attributes)
+        {
+            errors.Filled("spec.volumeAttributesClassName", attributes, Names.Subdomain);
+            if (spec.Csi is null) errors.Required("spec.csi", "has to be specified when using volumeAttributesClassName");
+        }
         if (spec.Local is not null && spec.NodeAffinity is null)
         {
             errors.Required("spec.nodeAffinity", "Local volume requires node affinity");
@@ -108,6 +110,10 @@ internal sealed class PersistentVolumeKind : KindDefinition<PersistentVolume>
         if (schema.Fields.Any(field => Sources.Contains(field.Name) && !field.Same(updated.Spec, allowed)))
         {
             errors.Forbidden("spec.persistentvolumesource", "spec.persistentvolumesource is immutable after creation");
+        }
+        if (updated.Spec.VolumeAttributesClassName is null && current.Spec.VolumeAttributesClassName is not null)
+        {
+            errors.Forbidden("spec.volumeAttributesClassName", "update from non-nil value to nil is forbidden");
         }
         if (updated.Spec.VolumeMode != current.Spec.VolumeMode)
         {

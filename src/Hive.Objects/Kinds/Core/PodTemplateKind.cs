@@ -13,9 +13,6 @@ internal sealed class PodTemplateKind : KindDefinition<PodTemplate>
     protected override void Validate(PodTemplate item, FieldErrors errors) =>
         PodValidation.Validate(item.Template, "template", errors);
 
-    protected override PodTemplate DropDisabled(PodTemplate item, PodTemplate? current) =>
-        item with { Template = DisabledPodFields.Drop(item.Template, current?.Template) };
-
     protected override IEnumerable<string> SpecWarnings(PodTemplate item, bool isNew) => PodWarnings.Of(item.Template, "template");
 
     protected override void Fill(TableCells cells, PodTemplate item, Time now) => cells.Text(item.Metadata.Name).Containers(item.Template)

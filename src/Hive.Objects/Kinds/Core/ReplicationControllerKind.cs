@@ -47,11 +47,6 @@ internal sealed class ReplicationControllerKind : KindDefinition<ReplicationCont
         }
     }
 
-    protected override ReplicationController DropDisabled(ReplicationController item, ReplicationController? current) =>
-        item.Spec.Template is { } template
-            ? item with { Spec = item.Spec with { Template = DisabledPodFields.Drop(template, current?.Spec.Template) } }
-            : item;
-
     protected override IEnumerable<string> SpecWarnings(ReplicationController item, bool isNew) =>
         [.. isNew ? PodWarnings.OfName(item.Name) : [], .. PodWarnings.Of(item.Spec.Template ?? new PodTemplateSpec(), "spec.template")];
 

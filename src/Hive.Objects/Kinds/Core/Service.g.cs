@@ -209,3 +209,11 @@ public static class LoadBalancerIPMode
     public const string VIP = "VIP";
     public const string Proxy = "Proxy";
 }
+
+/// <summary>Values of TrafficDistribution.</summary>
+public static class TrafficDistribution
+{
+    public const string PreferClose = "PreferClose";
+    public const string PreferSameZone = "PreferSameZone";
+    public const string PreferSameNode = "PreferSameNode";
+}

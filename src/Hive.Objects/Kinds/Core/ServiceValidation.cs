@@ -36,7 +36,9 @@ internal static class ServiceValidation
         }
         errors.Between("spec.sessionAffinityConfig.clientIP.timeoutSeconds", spec.SessionAffinityConfig?.ClientIP?.TimeoutSeconds,
             1, LongestAffinitySeconds);
-        errors.OneOf("spec.trafficDistribution", spec.TrafficDistribution, "PreferClose");
+        errors.OneOf("spec.trafficDistribution", spec.TrafficDistribution, ApiFeatures.PreferSameTraffic.IsOn
+            ? [TrafficDistribution.PreferClose, TrafficDistribution.PreferSameZone, TrafficDistribution.PreferSameNode]
+            : [TrafficDistribution.PreferClose]);
         if (spec.ExternalTrafficPolicy.Length > 0 && !IsExposed(spec))
         {
             errors.Invalid("spec.externalTrafficPolicy", spec.ExternalTrafficPolicy, "may only be set for externally-accessible services");
@@ -79,6 +81,12 @@ internal static class ServiceValidation
         if (item.Metadata.Annotations.ContainsKey(HintsAnnotation))
         {
             found.Add($"annotation {HintsAnnotation} is deprecated, please use {ModeAnnotation} instead");
+        }
+        if (spec is { Type: ServiceType.ClusterIP, ClusterIP: "None" })
+        {
+            if (spec.LoadBalancerIP.Length > 0) found.Add("spec.loadBalancerIP is ignored for headless services");
+            if (spec.ExternalIPs.Count > 0) found.Add("spec.externalIPs is ignored for headless services");
+            if (spec.SessionAffinity == "ClientIP") found.Add("spec.SessionAffinity is ignored for headless services");
         }
         var isAlias = spec.Type == ServiceType.ExternalName;
         if (isAlias && spec.ExternalIPs.Count > 0) found.Add("spec.externalIPs is ignored when spec.type is \"ExternalName\"");

@@ -92,6 +92,6 @@ public sealed record ForZone
 [Schema(ApiPackage.Discovery, "A node that should use the endpoint.")]
 public sealed record ForNode
 {
-    [Field("name", 1, Required = true, Always = true)]
+    [Field("name", 1, Required = true, Always = true, Syntax = TextSyntax.Subdomain)]
     public string Name { get; init; } = "";
 }

@@ -41,7 +41,9 @@ internal sealed class EndpointSliceKind : KindDefinition<EndpointSlice>
             {
                 errors.Syntax($"{field}[{a}]", addresses[a], address => AddressProblem(address, item.AddressType));
             }
-            if (item.Endpoints[i].Hints?.ForZones is not { } zones) continue;
+            if (item.Endpoints[i].Hints is not { ForZones: var zones, ForNodes: var nodes }) continue;
+            errors.AtMost($"endpoints[{i}].hints.forNodes", nodes.Count, MaxHints);
+            errors.Unique($"endpoints[{i}].hints.forNodes", nodes, node => node.Name, ".name");
             errors.AtMost($"endpoints[{i}].hints.forZones", zones.Count, MaxHints);
             errors.Unique($"endpoints[{i}].hints.forZones", zones, zone => zone.Name, ".name");
         }
@@ -55,17 +57,6 @@ internal sealed class EndpointSliceKind : KindDefinition<EndpointSlice>
 
     protected override bool IsNewGeneration(EndpointSlice updated, EndpointSlice current) =>
         base.IsNewGeneration(updated, current) || !updated.Metadata.Labels.Equals(current.Metadata.Labels);
-
-    // Version v1 ignores the deprecated topology, and hints for nodes are off in Kubernetes 1.33.
-    protected override EndpointSlice DropDisabled(EndpointSlice item, EndpointSlice? current) =>
-        !item.Endpoints.Any(HasDisabled) || current?.Endpoints.Any(HasDisabled) == true ? item : item with
-        {
-            Endpoints = [.. item.Endpoints.Select(endpoint => endpoint with
-            {
-                DeprecatedTopology = StringMap.Empty,
-                Hints = endpoint.Hints is { } hints ? hints with { ForNodes = [] } : null,
-            })],
-        };
 
     protected override IEnumerable<string> Warnings(EndpointSlice item) => item.AddressType == "FQDN"
         ? ["spec.addressType: FQDN endpoints are deprecated"]
@@ -83,8 +74,6 @@ internal sealed class EndpointSliceKind : KindDefinition<EndpointSlice>
             .TextOr(TableCells.Limited(addresses, Shown), "<unset>")
             .Text(HumanTime.Since(item.Metadata.CreationTimestamp, now));
     }
-
-    private static bool HasDisabled(Endpoint endpoint) => endpoint is { DeprecatedTopology.Count: > 0 } or { Hints.ForNodes.Count: > 0 };
 
     private static string? AddressProblem(string address, string type) => type == "FQDN"
         ? Names.Domain(address)

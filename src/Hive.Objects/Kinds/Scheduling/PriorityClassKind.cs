@@ -20,6 +20,8 @@ internal sealed class PriorityClassKind : KindDefinition<PriorityClass>
         Column("PreemptionPolicy", description: "Whether pods of the class may displace others."),
     ];
 
+    protected override bool IsNewGeneration(PriorityClass updated, PriorityClass current) => false;
+
     protected override void Validate(PriorityClass item, FieldErrors errors)
     {
         if (item.Metadata.Name.StartsWith(SystemPrefix, StringComparison.Ordinal))

@@ -23,11 +23,6 @@ internal sealed class CSIDriverKind : KindDefinition<CSIDriver>
             with
         { Spec = item.Spec with { VolumeLifecycleModes = [VolumeLifecycleMode.Persistent] } };
 
-    protected override CSIDriver DropDisabled(CSIDriver item, CSIDriver? current) =>
-        current?.Spec.NodeAllocatableUpdatePeriodSeconds is null
-            ? item with { Spec = item.Spec with { NodeAllocatableUpdatePeriodSeconds = null } }
-            : item;
-
     protected override void Validate(CSIDriver item, FieldErrors errors) =>
         errors.Unique("spec.tokenRequests", item.Spec.TokenRequests, request => request.Audience, ".audience");
 

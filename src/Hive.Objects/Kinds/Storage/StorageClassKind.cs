@@ -25,11 +25,16 @@ internal sealed class StorageClassKind : KindDefinition<StorageClass>
         .SelectMany(term => term.Item.MatchLabelExpressions.At($"{term.Path}.matchLabelExpressions"))
         .SelectMany(match => NodeLabelWarnings.OfKey(match.Item.Key, $"{match.Path}.key"));
 
+    internal static void ValidateParameters(StringMap parameters, FieldErrors errors)
+    {
+        errors.AtMost("parameters", parameters.Count, MaxParameters);
+        if (parameters.ContainsKey("")) errors.Invalid("parameters", "", "field can not be empty.");
+        if (Names.ByteCount(parameters) > ParameterBytes) errors.TooLong("parameters", ParameterBytes);
+    }
+
     protected override void Validate(StorageClass item, FieldErrors errors)
     {
-        errors.AtMost("parameters", item.Parameters.Count, MaxParameters);
-        if (item.Parameters.ContainsKey("")) errors.Invalid("parameters", "", "field can not be empty.");
-        if (Names.ByteCount(item.Parameters) > ParameterBytes) errors.TooLong("parameters", ParameterBytes);
+        ValidateParameters(item.Parameters, errors);
         Topologies(item.AllowedTopologies, errors);
         if (item.Provisioner.Length > 0 && Names.QualifiedName(item.Provisioner.ToLowerInvariant()) is { } bad)
         {

@@ -67,6 +67,13 @@ internal class ListCodec<T>(ValueCodec<T> element) : ValueCodec<IReadOnlyList<T>
         return true;
     }
 
+    internal sealed override IReadOnlyList<T> ChangeObjects(IReadOnlyList<T> value, Func<TypeSchema, object, object> change)
+    {
+        var changed = new T[value.Count];
+        for (var i = 0; i < changed.Length; i++) changed[i] = Element.ChangeObjects(value[i], change);
+        return changed;
+    }
+
     internal sealed override IReadOnlyList<T> WithDefaults(IReadOnlyList<T> value)
     {
         T[]? changed = null;

@@ -99,6 +99,13 @@ internal abstract class MapCodecOf<TMap, T>(ValueCodec<T> element) : ValueCodec<
         if (named) context.Leave();
         return value;
     }
+
+    internal sealed override TMap ChangeObjects(TMap value, Func<TypeSchema, object, object> change)
+    {
+        var pairs = new List<KeyValuePair<string, T>>();
+        foreach (var (key, item) in value) pairs.Add(new(key, element.ChangeObjects(item, change)));
+        return Build(pairs);
+    }
 }
 
 internal sealed class MapCodec<T>(ValueCodec<T> element) : MapCodecOf<OrdinalMap<T>, T>(element)

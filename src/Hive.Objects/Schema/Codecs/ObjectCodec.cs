@@ -41,4 +41,6 @@ internal sealed class ObjectCodec<T> : ValueCodec<T> where T : class, new()
     internal override bool Same(T left, T right) => Schema.Same(left, right);
 
     internal override T WithDefaults(T value) => (T)Schema.WithDefaults(value);
+
+    internal override T ChangeObjects(T value, Func<TypeSchema, object, object> change) => (T)change(Schema, value);
 }

@@ -29,7 +29,8 @@ internal sealed class NamespaceContent(IEnumerable<ApiResource> kinds, string? @
     /// <summary>Kinds that only the cluster writes, and often.</summary>
     private static readonly string[] Records = ["events", "endpoints", "endpointslices.discovery.k8s.io", "leases.coordination.k8s.io",
         "controllerrevisions.apps", "certificatesigningrequests.certificates.k8s.io", "volumeattachments.storage.k8s.io",
-        "csinodes.storage.k8s.io", "csistoragecapacities.storage.k8s.io", "ipaddresses.networking.k8s.io"];
+        "csinodes.storage.k8s.io", "csistoragecapacities.storage.k8s.io", "ipaddresses.networking.k8s.io",
+        "resourceslices.resource.k8s.io"];
 
     private readonly SortedSet<string> _forbidden = new(StringComparer.Ordinal);
 

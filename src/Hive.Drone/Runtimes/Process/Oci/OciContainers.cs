@@ -106,7 +106,7 @@ internal sealed class OciContainers
         SandboxRecord? sandbox = _sandboxes.Find(id.Pod);
         try
         {
-            OciBundle.Write(bundle, spec, image, _machine.Groups.PathOf(id), place => _shares.Join(place, spec) with
+            OciBundle.Write(bundle, spec, image, _machine.Groups.PathOf(id, spec), place => _shares.Join(place, spec) with
             {
                 Network = sandbox?.Network,
                 Processes = joinedProcess is { } process ? FormattableString.Invariant($"/proc/{process}/ns/pid") : null,
@@ -203,7 +203,7 @@ internal sealed class OciContainers
         {
             Directory.CreateDirectory(bundle);
             await DismantleAsync(program, bundle, id.ToString(), [], CancellationToken.None);
-            OciBundle.Write(bundle, spec, _images.OfCell(), groups.PathOf(id), place => place);
+            OciBundle.Write(bundle, spec, _images.OfCell(), groups.PathOf(id, spec), place => place);
             string[] made = groups.Make(id, spec, endsAsWhole: true);
             ExecOutcome run = await CellCommand.RunAsync(
                 program.File, program.Line(bundle, "run", "--bundle", bundle, id.ToString())[1..], Patience, CancellationToken.None);

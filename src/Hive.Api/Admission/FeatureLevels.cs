@@ -1,0 +1,35 @@
+using Hive.Admission;
+using Hive.Objects;
+using Hive.Queen;
+
+namespace Hive.Api.Admission;
+
+/// <summary>
+/// Refuses new kinds and fields until all queens know them. An older leader would make pods without
+/// the new fields of their template, and would leave objects of the new kinds in deleted namespaces.
+/// </summary>
+internal sealed class FeatureLevels(IQueen queen) : IAdmissionRule
+{
+    private FormatLevel _reached;
+
+    public Status? Admit(AdmissionCall call)
+    {
+        if (call.New is CustomObject || Reached() == FormatTable.Newest) return null;
+        if (call.IsCreate && ApiFeatures.All.Any(feature => feature.Level > _reached && feature.Kinds.Contains(call.New.GetType())))
+        {
+            return Refusal(call, $"the kind {call.Kind.Kind}");
+        }
+        return FeatureFields.NewIn(call.New, call.Old).Where(use => use.Feature.Level > _reached)
+            .Select(use => Refusal(call, use.Path)).FirstOrDefault();
+    }
+
+    // The cluster's level falls while a new member has not run yet. That is no reason to refuse what the cluster already stores.
+    private FormatLevel Reached()
+    {
+        if (_reached < FormatTable.Newest && queen.Status.Level is var level && level > _reached) _reached = level;
+        return _reached;
+    }
+
+    private static Status Refusal(AdmissionCall call, string what) => AdmissionErrors.Forbidden(call,
+        $"{what} can be used once every queen has run this release. Upgrade or start the other queens; hive status lists them");
+}

@@ -1,0 +1,39 @@
+using Xunit;
+
+namespace Hive.Objects.Tests;
+
+public sealed class ApiFeaturesTests
+{
+    [Fact]
+    public void Each_field_of_a_feature_exists() => Assert.All(ApiFeatures.All.SelectMany(feature => feature.Fields), name =>
+    {
+        Type record = typeof(Pod).Assembly.GetType($"Hive.Objects.{name.Split('.')[0]}", throwOnError: true)!;
+        Assert.True(TypeSchema.Of(record).TryFind(name.Split('.')[1], out _));
+    });
+
+    [Fact]
+    public void Stored_object_keeps_a_feature_that_is_off()
+    {
+        var stored = new Lease { Spec = new LeaseSpec { Strategy = "OldestEmulationVersion" } };
+        Lease next = stored with { Spec = stored.Spec with { PreferredHolder = "a" } };
+
+        Assert.Equal(next.Spec, ((Lease)ObjectLifecycle.Update(KindOf<Lease>.Definition, next, stored, "")).Spec);
+        Assert.Empty(KindOf<Lease>.Definition.WarningsOfDropped(next, stored));
+    }
+
+    [Fact]
+    public void Autoscaler_that_was_stored_without_the_group_of_its_target_can_be_changed()
+    {
+        KindDefinition kind = KindOf<HorizontalPodAutoscaler>.Definition;
+        var stored = new HorizontalPodAutoscaler
+        {
+            Metadata = new() { Name = "a", Namespace = "a" },
+            Spec = new() { MaxReplicas = 2, ScaleTargetRef = new() { Kind = "Deployment", Name = "a" } },
+        };
+
+        HiveObject next = ObjectLifecycle.Update(kind, stored with { Spec = stored.Spec with { MaxReplicas = 3 } }, stored, "");
+
+        Assert.NotEmpty(kind.ValidateCreate(next));
+        Assert.Empty(kind.ValidateUpdate(next, stored));
+    }
+}

@@ -1,0 +1,65 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Xunit;
+
+namespace Hive.Peers;
+
+/// <summary>Lists what kube-apiserver has and Hive lacks. For a new version of Kubernetes, the failures are the work to do.</summary>
+[Collection(nameof(Servers))]
+public sealed class VersionTests(Servers servers)
+{
+    [Fact]
+    public Task Hive_has_every_field() => MustLackNothingAsync("/openapi/v2", document =>
+        from type in document["definitions"]!.AsObject()
+        // Hive does not list the answers of discovery and watches.
+        where !type.Key.Contains(".meta.v1.API", StringComparison.Ordinal)
+        where type.Key.Split('.')[^1] is not ("GroupVersionForDiscovery" or "ServerAddressByClientCIDR" or "Info")
+        from field in type.Value!["properties"] as JsonObject ?? []
+        select $"{type.Key}.{field.Key}");
+
+    [Fact]
+    public Task Hive_has_every_resource_with_its_verbs() => MustLackNothingAsync("/openapi/v2", document =>
+        from path in document["paths"]!.AsObject()
+        where !path.Key.EndsWith("/proxy/{path}", StringComparison.Ordinal)
+        from method in path.Value!.AsObject()
+        where method.Value is JsonObject operation && operation.ContainsKey("x-kubernetes-action")
+        select $"{method.Key} {path.Key}");
+
+    [Fact]
+    public Task Hive_reports_the_same_version() => MustLackNothingAsync("/version", version =>
+        version.AsObject().Select(field => field.Key.EndsWith("or", StringComparison.Ordinal) ? $"{field.Key}={field.Value}" : field.Key));
+
+    [Fact]
+    public async Task The_same_features_are_on()
+    {
+        string metrics = await KubectlAsync(servers.KubeConfig, "get", "--raw", "/metrics");
+        string[] enabled =
+        [
+            .. from line in metrics.Split('\n')
+               where line.StartsWith("kubernetes_feature_enabled{", StringComparison.Ordinal) && line.EndsWith('1')
+               select line.Split('"')[1],
+        ];
+        Assert.All(Objects.ApiFeatures.All, feature => Assert.Equal(enabled.Contains(feature.Name), feature.IsOn));
+    }
+
+    [Theory]
+    [InlineData("pod", "fieldsV1\t<FieldsV1>")]
+    [InlineData("customresourcedefinition", "default\t<JSON>")]
+    [InlineData("deviceclass", "parameters\t<RawExtension>")]
+    public async Task Kubectl_explains_raw_json(string kind, string line)
+    {
+        Assert.Contains(line, await KubectlAsync(servers.KubeConfig, "explain", kind, "--recursive"), StringComparison.Ordinal);
+        Assert.Contains(line, await KubectlAsync(servers.Cluster.Kubeconfig, "explain", kind, "--recursive"), StringComparison.Ordinal);
+    }
+
+    private async Task<string> KubectlAsync(string config, params string[] words) =>
+        (await servers.Cluster.KubectlOfAsync(Servers.Program("kubectl"), null, [.. words, $"--kubeconfig={config}"])).Must().Output;
+
+    private async Task MustLackNothingAsync(string path, Func<JsonNode, IEnumerable<string>> parts)
+    {
+        (ApiAnswer kube, ApiAnswer hive) = await servers.AskAsync(HttpMethod.Get, path, null);
+        Assert.NotEmpty(parts(kube.Body!));
+        string[] lacking = [.. parts(kube.Body!).Except(parts(hive.Body!))];
+        Assert.True(lacking.Length == 0, $"Hive lacks {lacking.Length}:\n{string.Join('\n', lacking)}");
+    }
+}
