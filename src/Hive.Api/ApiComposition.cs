@@ -84,7 +84,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             .Behind(new FeatureLevels(queen))
             .BehindCheck(new NodeRequests());
         var routes = new ProxyRoutes(storage, store);
-        _webhooks = new WebhookClient(storage, routes, _dialer, limits);
+        _webhooks = new WebhookClient(routes, _dialer, limits);
         bool isCopy = options.WebhooksOfCluster is not null;
         AskWebhook ask = options.WebhooksOfCluster ?? _webhooks.AskAsync;
         // The server of a branch or a past state has no copies of its own, and other revisions than the cluster.
@@ -103,7 +103,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new EventLeases(store, time), turns, limits, time, isCopy ? null : new StoreShares(queen, _served, authorizer));
         _proxy = new ProxySubresource(routes, reviews, _dialer);
         _extensions = new ExtensionServers(queen, storage);
-        _extensionClient = new ExtensionClient(routes, _dialer, storage, options.Tls);
+        _extensionClient = new ExtensionClient(routes, _dialer, options.Tls);
         _work =
         [
             ("task dispatcher", new TaskDispatcher(queen, storage, _dialer, limits, time, _log).RunAsync),

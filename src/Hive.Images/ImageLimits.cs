@@ -43,4 +43,7 @@ public static class ImageLimits
 
     /// <summary>How long a registry may send nothing.</summary>
     public static readonly TimeSpan Silence = TimeSpan.FromSeconds(60);
+
+    /// <summary>After this time, the next pull deletes the layers of an interrupted one.</summary>
+    public static readonly TimeSpan SparedFor = TimeSpan.FromMinutes(30);
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http;
 using System.Net.Sockets;
+using Hive.Platform;
 
 // Not in Hive.Platform: Hive.Client.Connections forwards this name, and a file that imports both namespaces could use neither.
 namespace Hive;
@@ -24,11 +25,13 @@ public static class Dialing
     public static ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation) =>
         ConnectAsync(context.DnsEndPoint, cancellation);
 
-    /// <summary>Connects over TCP.</summary>
+    /// <summary>Connects over TCP. The addresses of a name are tried side by side.</summary>
     /// <exception cref="SocketException">Nothing answers at the address, or the connection ended at
     /// once.</exception>
     public static ValueTask<Stream> ConnectAsync(EndPoint to, CancellationToken cancellation) =>
-        ConnectAsync(CreateSocket(), to, cancellation);
+        to is DnsEndPoint named && !IPAddress.TryParse(named.Host, out _)
+            ? AddressRace.ConnectAsync(named, cancellation)
+            : ConnectAsync(CreateSocket(), to, cancellation);
 
     /// <summary>Connects a socket. Closes it on failure.</summary>
     /// <exception cref="SocketException">Nothing answers at the address, or the connection ended at

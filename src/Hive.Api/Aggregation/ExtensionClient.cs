@@ -1,15 +1,11 @@
-using System.Globalization;
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Hive.Api.Authentication;
 using Hive.Api.Drones;
 using Hive.Api.Http;
-using Hive.Api.Storage;
 using Hive.Api.Subresources.Proxy;
 using Hive.Objects;
 using Hive.Platform.Certificates;
-using Hive.Store;
 
 namespace Hive.Api.Aggregation;
 
@@ -25,13 +21,12 @@ public sealed class ExtensionClient : IDisposable
 
     private readonly ProxyRoutes _routes;
     private readonly DroneDialer _dialer;
-    private readonly ObjectStorage _storage;
     private readonly TlsIdentity _tls;
     private readonly HttpMessageInvoker _client;
 
-    public ExtensionClient(ProxyRoutes routes, DroneDialer dialer, ObjectStorage storage, TlsIdentity tls)
+    public ExtensionClient(ProxyRoutes routes, DroneDialer dialer, TlsIdentity tls)
     {
-        (_routes, _dialer, _storage, _tls) = (routes, dialer, storage, tls);
+        (_routes, _dialer, _tls) = (routes, dialer, tls);
         _client = new HttpMessageInvoker(new SocketsHttpHandler
         {
             ConnectCallback = ConnectAsync,
@@ -54,11 +49,8 @@ public sealed class ExtensionClient : IDisposable
         APIService service, HttpRequestMessage request, Caller user, CancellationToken cancellation)
     {
         ServiceReferenceOf(service, out string space, out string name, out int port);
-        var named = new ProxyName("https", name, port.ToString(CultureInfo.InvariantCulture));
-        if (!_routes.ToService(_storage.Local, space, named, $"{name}:{named.Port}").TryGet(out ProxyRoute? route, out StatusError? error))
-        {
-            return error;
-        }
+        if (!_routes.ToServer(space, name, port).TryGet(out ProxyRoute? route, out StatusError? error)) return error;
+        if (!request.Headers.Contains("User-Agent")) request.Headers.UserAgent.Add(new("hive", HiveVersion.Text));
         request.Options.Set(TargetKey, (service, route));
         var facts = new List<(string Name, string Value)> { ("X-Remote-User", user.Name) };
         if (user.Uid.Length > 0) facts.Add(("X-Remote-Uid", user.Uid));
@@ -105,23 +97,9 @@ public sealed class ExtensionClient : IDisposable
     private SslClientAuthenticationOptions OptionsOf(APIService service)
     {
         ServiceReferenceOf(service, out string space, out string name, out _);
-        var options = new SslClientAuthenticationOptions
-        {
-            TargetHost = $"{name}.{space}.svc",
-            ClientCertificateContext = _tls.Own.Context,
-        };
-        if (service.Spec.InsecureSkipTLSVerify)
-        {
-            options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-            return options;
-        }
-        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        if (!service.Spec.CaBundle.IsEmpty)
-        {
-            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.ImportFromPem(UserText.Decode(service.Spec.CaBundle.Span).Text);
-        }
-        options.CertificateChainPolicy = policy;
+        ForeignTrust? trust = service.Spec.InsecureSkipTLSVerify ? null : ForeignTrust.OfBundle(service.Spec.CaBundle.Span);
+        SslClientAuthenticationOptions options = ForeignTrust.ForClient(trust);
+        (options.TargetHost, options.ClientCertificateContext) = ($"{name}.{space}.svc", _tls.Own.Context);
         return options;
     }
 

@@ -1,16 +1,16 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using Hive.Admission;
 using Hive.Api.Drones;
 using Hive.Api.Fairness;
 using Hive.Api.Http;
-using Hive.Api.Storage;
 using Hive.Api.Subresources.Proxy;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Platform.Outside;
 
 namespace Hive.Api.Webhooks;
 
@@ -38,35 +38,15 @@ public sealed record WebhookTarget(Uri Url, string Namespace, string Service, By
 /// Each request has its own connection, with a maximum number for each server. A Service is reached
 /// through the drone of its pod, because a queen need not be part of the pods' network.
 /// </summary>
-public sealed class WebhookClient : IDisposable
+public sealed class WebhookClient(ProxyRoutes routes, DroneDialer dialer, ApiLimits limits) : IDisposable
 {
     /// <summary>Maximum length of an error body that is quoted in messages.</summary>
     private const int QuotedCharacters = 200;
 
-    private static readonly HttpRequestOptionsKey<WebhookTarget> TargetKey = new("target");
+    /// <summary>Each change of a webhook's certificates leaves a client behind. A client without a request has no connection.</summary>
+    private const int MostClients = 256;
 
-    private readonly ObjectStorage _storage;
-    private readonly ProxyRoutes _routes;
-    private readonly DroneDialer _dialer;
-    private readonly HttpClient _client;
-
-    public WebhookClient(ObjectStorage storage, ProxyRoutes routes, DroneDialer dialer, ApiLimits limits)
-    {
-        (_storage, _routes, _dialer) = (storage, routes, dialer);
-        var handler = new SocketsHttpHandler
-        {
-            ConnectCallback = ConnectAsync,
-            MaxConnectionsPerServer = limits.WebhookConnections,
-            // Do not reuse connections. A server may close one while the next request is being sent, and then it would be unknown
-            // whether the server received the request.
-            PooledConnectionLifetime = TimeSpan.Zero,
-            AllowAutoRedirect = false,
-            UseProxy = false,
-            UseCookies = false,
-            ActivityHeadersPropagator = null,
-        };
-        _client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = limits.WebhookAnswerBytes };
-    }
+    private readonly ConcurrentDictionary<WebhookTarget, HttpClient> _clients = new();
 
     /// <summary>Never throws because of a server. The result contains the error.</summary>
     public async ValueTask<WebhookAnswer> AskAsync(
@@ -75,22 +55,20 @@ public sealed class WebhookClient : IDisposable
         string query = string.Create(CultureInfo.InvariantCulture, $"timeout={timeout.TotalSeconds:0}s");
         string path = target.Url.PathAndQuery + (target.Url.Query.Length > 0 ? "&" : "?") + query;
         string shown = $"Post \"{target.Url.GetLeftPart(UriPartial.Authority)}{path}\"";
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{PoolOf(target)}{path}")
+        using var request = new HttpRequestMessage(HttpMethod.Post, target.Url.GetLeftPart(UriPartial.Authority) + path)
         {
             Content = new ReadOnlyMemoryContent(question),
         };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         request.Headers.Accept.ParseAdd("application/json");
-        request.Headers.Host = target.Url.Authority;
-        request.Options.Set(TargetKey, target);
         RequestAccount.LetOthersPass();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         ending.CancelAfter(timeout);
         try
         {
-            using HttpResponseMessage answer = await _client.SendAsync(request, ending.Token);
+            using HttpResponseMessage answer = await ClientOf(target).SendAsync(request, ending.Token);
             byte[] body = await answer.Content.ReadAsByteArrayAsync(ending.Token);
-            if (answer.StatusCode == HttpStatusCode.OK) return new WebhookAnswer(body);
+            if (answer.StatusCode is >= HttpStatusCode.OK and <= HttpStatusCode.PartialContent) return new WebhookAnswer(body);
             string text = System.Text.Encoding.UTF8.GetString(body).Trim();
             return new WebhookAnswer(default,
                 $"{shown}: the server answered {(int)answer.StatusCode}{(text.Length == 0 ? "" : $": {text[..Math.Min(text.Length, QuotedCharacters)]}")}");
@@ -107,33 +85,35 @@ public sealed class WebhookClient : IDisposable
         }
     }
 
-    public void Dispose() => _client.Dispose();
-
-    /// <summary>
-    /// A host name that identifies the server and its trusted certificates, so that connections are
-    /// not shared between configurations that differ in either.
-    /// </summary>
-    private static string PoolOf(WebhookTarget target)
+    public void Dispose()
     {
-        byte[] identity = [.. System.Text.Encoding.UTF8.GetBytes($"{target.Namespace}/{target.Service}/{target.Url.Authority}/"),
-            .. target.Authorities.Span];
-        return Convert.ToHexStringLower(SHA256.HashData(identity))[..48] + ".webhook";
+        foreach (HttpClient client in _clients.Values) client.Dispose();
     }
 
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    private HttpClient ClientOf(WebhookTarget target)
     {
-        bool known = context.InitialRequestMessage.Options.TryGetValue(TargetKey, out WebhookTarget? target);
-        Invariant.Check(known && target is not null);
-        var route = new ProxyRoute("https", null, "", "", target.Url.Host, target.Url.Port);
-        if (target.Service.Length > 0)
+        if (_clients.Count > MostClients) _clients.Clear();
+        return _clients.GetOrAdd(target with { Url = new Uri(target.Url, "/") }, CreateClient);
+    }
+
+    private HttpClient CreateClient(WebhookTarget server)
+    {
+        var handler = new OutsideHandler(ForeignTrust.OfBundle(server.Authorities.Span));
+        handler.Sockets.MaxConnectionsPerServer = limits.WebhookConnections;
+        // Do not reuse connections. A server may close one while the next request is being sent, and then it would be unknown
+        // whether the server received the request.
+        handler.Sockets.PooledConnectionLifetime = TimeSpan.Zero;
+        if (server.Service.Length > 0)
         {
-            var service = new ProxyName("https", target.Service, target.Url.Port.ToString(CultureInfo.InvariantCulture));
-            if (!_routes.ToService(_storage.Local, target.Namespace, service, target.Service).TryGet(out route, out StatusError? refused))
-            {
-                throw new IOException(refused.Message);
-            }
+            // A redirect also leads only to this Service.
+            handler.Sockets.UseProxy = false;
+            handler.Sockets.ConnectCallback = (_, cancellation) => ConnectAsync(server, cancellation);
         }
-        return await SecureStreams.CallOutsideAsync(await route.ConnectAsync(_dialer, cancellation), target.Url.Host,
-            target.Authorities.Memory, cancellation);
+        return new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = limits.WebhookAnswerBytes };
     }
+
+    private async ValueTask<Stream> ConnectAsync(WebhookTarget server, CancellationToken cancellation) =>
+        routes.ToServer(server.Namespace, server.Service, server.Url.Port).TryGet(out ProxyRoute? route, out StatusError? refused)
+            ? await route.ConnectAsync(dialer, cancellation)
+            : throw new IOException(refused.Message);
 }

@@ -26,7 +26,7 @@ public sealed class ImagePuller(ImageStore store)
             try
             {
                 using var client = new RegistryClient(endpoint, image, access);
-                return await PullAsync(client, image, cancellation);
+                return await FindAsync(client, image, cancellation) ?? await PullAsync(client, image, cancellation);
             }
             catch (ImageException failure)
             {
@@ -34,6 +34,15 @@ public sealed class ImagePuller(ImageStore store)
             }
         }
         throw new ImageException(string.Join("; ", problems));
+    }
+
+    /// <summary>Finds the stored image for which the name stands at the registry. Returns null if it must be fetched.</summary>
+    private async Task<StoredImage?> FindAsync(RegistryClient client, RemoteImage image, CancellationToken cancellation)
+    {
+        string prefix = $"{image.Registry}/{image.Repository}@";
+        if (!store.HasNameWith(prefix)) return null;
+        string? digest = await client.PeekAsync(cancellation);
+        return digest is null ? null : store.AddName(prefix + digest, $"{image}");
     }
 
     private async Task<StoredImage> PullAsync(RegistryClient client, RemoteImage image, CancellationToken cancellation)
@@ -97,6 +106,11 @@ public sealed class ImagePuller(ImageStore store)
                 File.Delete(file);
                 progress.Unpacked();
             }
+        }
+        catch (ImageException failure) when (failure.IsPassing)
+        {
+            intake.SpareLayers();
+            throw;
         }
         finally
         {

@@ -1,5 +1,10 @@
 using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Hive.Images.Manifests;
+using Hive.Platform;
+using Hive.Platform.Certificates;
+using Hive.Platform.Outside;
 
 namespace Hive.Images.Registries;
 
@@ -23,7 +28,7 @@ public sealed record RegistryAccess
     public string? AuthorityFolder { get; init; }
 
     /// <summary>By default the proxy of <c>HTTPS_PROXY</c>, <c>HTTP_PROXY</c> and <c>NO_PROXY</c>.</summary>
-    public IWebProxy Proxy { get; init; } = HttpClient.DefaultProxy;
+    public ProxyRules Proxy { get; init; } = ProxyRules.OfEnvironment;
 
     public ImagePlatform Platform { get; init; } = ImagePlatform.OfThisMachine;
 
@@ -34,6 +39,29 @@ public sealed record RegistryAccess
         if (!Uri.TryCreate($"https://{host}", UriKind.Absolute, out Uri? own)) throw new ImageException($"\"{registry}\" is no host");
         bool IsOwn(Uri place) => place.Authority == own.Authority;
         return [.. (Mirrors.Any(IsOwn) ? Mirrors : [.. Mirrors, own]).Select(place => new RegistryEndpoint(ApiOf(place), !IsOwn(place)))];
+    }
+
+    /// <summary>A server's own authorities also count for the servers to which it refers, such as that of its tokens.</summary>
+    internal ForeignTrust TrustOf(Uri server) =>
+        new([.. AuthoritiesIn(AuthorityFolder is { } all ? Path.Combine(all, server.Authority) : null)], includesMachine: true);
+
+    internal static X509Certificate2Collection AuthoritiesIn(string? folder)
+    {
+        var authorities = new X509Certificate2Collection();
+        foreach (string file in Directory.Exists(folder) ? Directory.GetFiles(folder, "*.crt") : [])
+        {
+            int before = authorities.Count;
+            try
+            {
+                authorities.ImportFromPem(UserFile.ReadPem(file));
+            }
+            catch (CryptographicException damage)
+            {
+                throw new ImageException($"{file} has a damaged certificate: {damage.Message}", damage);
+            }
+            if (authorities.Count == before) throw new ImageException($"{file} has no certificate in the PEM format");
+        }
+        return authorities;
     }
 
     /// <summary>A path with <c>/v2</c> is complete, as the proxy projects of Harbor need it.</summary>

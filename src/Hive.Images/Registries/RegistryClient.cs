@@ -1,29 +1,45 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
 using Hive.Images.Manifests;
+using Hive.Platform.Outside;
 
 namespace Hive.Images.Registries;
 
 /// <summary>Reads one repository at one endpoint, by the OCI distribution protocol. Everything with a digest is verified.</summary>
 internal sealed class RegistryClient(RegistryEndpoint endpoint, RemoteImage image, RegistryAccess access) : IDisposable
 {
-    private const int MostRedirects = 10, MostIndexes = 4, BufferBytes = 64 << 10, QuotedBytes = 300;
-    private readonly HttpClient _http = new(RegistryHandler.Create(access, endpoint.Api)) { Timeout = ImageLimits.Silence };
+    private const int MostIndexes = 4, MostLogins = 3, BufferBytes = 64 << 10, QuotedBytes = 300;
+    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(15);
+
+    /// <summary>For each server, because a registry can redirect to another one that has its own tokens.</summary>
+    private readonly ConcurrentDictionary<string, AuthenticationHeaderValue?> _authorizations = new();
+    private HttpClient? _http;
     private Uri _api = endpoint.Api;
-    private volatile AuthenticationHeaderValue? _authorization;
 
     private AuthenticationHeaderValue? Login => access.Login is { } login && !endpoint.IsMirror
         ? new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{login.UserName}:{login.Password}")))
         : null;
 
+    /// <summary>Asks for the digest of the image's name by HEAD, which Docker Hub does not count. Null if the answer has none.</summary>
+    public async Task<string?> PeekAsync(CancellationToken cancellation)
+    {
+        using HttpResponseMessage answer = await NamedManifestAsync(HttpMethod.Head, cancellation);
+        // Only the answer to a GET has the registry's reason.
+        if (!answer.IsSuccessStatusCode) return null;
+        if (image.HasDigest) return image.TagOrDigest;
+        return answer.Headers.TryGetValues("Docker-Content-Digest", out IEnumerable<string>? digests) ? digests.First() : null;
+    }
+
     /// <summary>The manifest for this platform, and the digest that the image's name stands for.</summary>
     public async Task<(Manifest.Image Manifest, Digest Named)> ResolveAsync(CancellationToken cancellation)
     {
         Digest? wanted = image.HasDigest ? Digest.Parse(image.TagOrDigest) : null;
-        byte[] document = await FirstManifestAsync(cancellation);
+        HttpResponseMessage answer = await NamedManifestAsync(HttpMethod.Get, cancellation);
+        byte[] document = await ContentAsync(await RequireAsync(answer, cancellation), cancellation);
         Digest named = Digest.Of(document);
         wanted?.Verify(named, "the manifest");
         for (int depth = 0; depth <= MostIndexes; depth++)
@@ -61,26 +77,38 @@ internal sealed class RegistryClient(RegistryEndpoint endpoint, RemoteImage imag
             }, cancellation);
             if (file.Position < blob.Bytes && (problem is null || interruptions == ImageLimits.Interruptions))
             {
-                throw new ImageException($"{blob.Digest} ended after {file.Position} of {blob.Bytes} bytes. {problem}".TrimEnd());
+                throw new ImageException($"{blob.Digest} ended after {file.Position} of {blob.Bytes} bytes. {problem}".TrimEnd())
+                {
+                    IsPassing = problem is not null,
+                };
             }
         }
         blob.Digest.Verify(Digest.Of(hash), "a layer");
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => _http?.Dispose();
+
+    private HttpClient Connect()
+    {
+        var handler = new OutsideHandler(access.TrustOf(endpoint.Api)) { RepeatsFailures = true, AuthorizationAt = AuthorizationAt };
+        (handler.Sockets.Proxy, handler.Sockets.ConnectTimeout) = (access.Proxy, ConnectPatience);
+        return new HttpClient(handler) { Timeout = ImageLimits.Silence };
+    }
+
+    private AuthenticationHeaderValue? AuthorizationAt(Uri address) => _authorizations.GetValueOrDefault(OutsideHandler.ServerOf(address));
 
     /// <summary>A registry on this machine may speak plain HTTP, as container engines allow it.</summary>
-    private async Task<byte[]> FirstManifestAsync(CancellationToken cancellation)
+    private async Task<HttpResponseMessage> NamedManifestAsync(HttpMethod method, CancellationToken cancellation)
     {
         string path = $"manifests/{Uri.EscapeDataString(image.TagOrDigest).Replace("%3A", ":", StringComparison.Ordinal)}";
         try
         {
-            return await ContentAsync(await GetAsync(path, 0, cancellation), cancellation);
+            return await AskAsync(method, path, 0, cancellation);
         }
         catch (ImageException failure) when (_api.IsLoopback && IsHandshake(failure.InnerException) && !IsDistrust(failure.InnerException))
         {
             _api = new UriBuilder(_api) { Scheme = Uri.UriSchemeHttp, Port = _api.IsDefaultPort ? -1 : _api.Port }.Uri;
-            return await ContentAsync(await GetAsync(path, 0, cancellation), cancellation);
+            return await AskAsync(method, path, 0, cancellation);
         }
     }
 
@@ -91,73 +119,69 @@ internal sealed class RegistryClient(RegistryEndpoint endpoint, RemoteImage imag
         return document;
     }
 
-    /// <summary>Logs in when the registry asks for it, also when a token has expired during the pull.</summary>
-    private async Task<HttpResponseMessage> GetAsync(string path, long from, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> GetAsync(string path, long from, CancellationToken cancellation) =>
+        await RequireAsync(await AskAsync(HttpMethod.Get, path, from, cancellation), cancellation);
+
+    private async Task<HttpResponseMessage> RequireAsync(HttpResponseMessage answer, CancellationToken cancellation) =>
+        answer.IsSuccessStatusCode ? answer : throw await RefusalAsync(answer, cancellation);
+
+    /// <summary>Logs in once at each server that asks for it, also when a token has expired during the pull.</summary>
+    private async Task<HttpResponseMessage> AskAsync(HttpMethod method, string path, long from, CancellationToken cancellation)
     {
         // The parameter tells a mirror of several registries which one is meant.
         var address = new Uri($"{_api}{image.Repository}/{path}{(endpoint.IsMirror ? "?ns=" + image.Registry : "")}");
-        HttpResponseMessage answer = await FollowAsync(address, _authorization, from, cancellation);
-        if (answer.StatusCode == HttpStatusCode.Unauthorized && IsSameServer(answer.RequestMessage!.RequestUri!, address))
+        var visited = new List<string>();
+        while (true)
         {
-            AuthenticationHeaderValue[] challenges = [.. answer.Headers.WwwAuthenticate];
-            answer.Dispose();
-            _authorization = await AuthorizeAsync(challenges, cancellation);
-            answer = await FollowAsync(address, _authorization, from, cancellation);
+            HttpResponseMessage answer = await SendAsync(method, address, AuthorizationAt(address), from, cancellation);
+            string server = OutsideHandler.ServerOf(answer.RequestMessage!.RequestUri!);
+            if (answer.StatusCode != HttpStatusCode.Unauthorized || visited.Contains(server) || visited.Count == MostLogins) return answer;
+            visited.Add(server);
+            using (answer)
+            {
+                AuthenticationHeaderValue? login = server == OutsideHandler.ServerOf(address) ? Login : null;
+                _authorizations[server] = await AuthorizeAsync(answer, login, cancellation);
+            }
         }
-        return answer.IsSuccessStatusCode ? answer : throw await RefusalAsync(answer, cancellation);
     }
 
-    private async Task<AuthenticationHeaderValue?> AuthorizeAsync(AuthenticationHeaderValue[] challenges, CancellationToken cancellation)
+    private async Task<AuthenticationHeaderValue?> AuthorizeAsync(
+        HttpResponseMessage refusal, AuthenticationHeaderValue? login, CancellationToken cancellation)
     {
-        if (challenges.FirstOrDefault(c => c.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)) is not { } bearer) return Login;
-        Uri server = TokenChallenge.AddressOf(bearer.Parameter ?? "", _api, image.Repository);
-        HttpResponseMessage answer = await FollowAsync(server, Login, 0, cancellation);
-        if (!answer.IsSuccessStatusCode) throw await RefusalAsync(answer, cancellation);
+        AuthenticationHeaderValue? bearer =
+            refusal.Headers.WwwAuthenticate.FirstOrDefault(c => c.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase));
+        if (bearer is null) return login;
+        Uri server = TokenChallenge.AddressOf(bearer.Parameter ?? "", refusal.RequestMessage!.RequestUri!, image.Repository);
+        HttpResponseMessage answer = await RequireAsync(await SendAsync(HttpMethod.Get, server, login, 0, cancellation), cancellation);
         return new AuthenticationHeaderValue("Bearer", TokenChallenge.TokenIn(await ContentAsync(answer, cancellation)));
     }
 
-    /// <summary>Follows redirects. Only the first server gets the authorization.</summary>
-    private async Task<HttpResponseMessage> FollowAsync(
-        Uri first, AuthenticationHeaderValue? authorization, long from, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method, Uri address, AuthenticationHeaderValue? authorization, long from, CancellationToken cancellation)
     {
-        Uri address = first;
-        for (int redirects = 0; redirects <= MostRedirects; redirects++)
-        {
-            using var request = new HttpRequestMessage(HttpMethod.Get, address);
-            request.Headers.UserAgent.ParseAdd("hive");
-            request.Headers.Accept.ParseAdd(Manifest.MediaTypes + ", */*");
-            if (IsSameServer(address, first)) request.Headers.Authorization = authorization;
-            if (from > 0) request.Headers.Range = new RangeHeaderValue(from, null);
-            HttpResponseMessage answer = await SendAsync(request, cancellation);
-            if ((int)answer.StatusCode is < 300 or > 399 || answer.Headers.Location is not { } location) return answer;
-            answer.Dispose();
-            if (!Uri.TryCreate(address, location, out Uri? next) || !TokenChallenge.IsAsSafe(next, address))
-            {
-                throw new ImageException($"{address.Authority} redirects to a server without TLS");
-            }
-            address = next;
-        }
-        throw new ImageException($"{first.Authority} redirects more than {MostRedirects} times");
-    }
-
-    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
-    {
-        string server = request.RequestUri!.Authority;
+        using var request = new HttpRequestMessage(method, address);
+        request.Headers.Accept.ParseAdd(Manifest.MediaTypes + ", */*");
+        request.Headers.Authorization = authorization;
+        if (from > 0) request.Headers.Range = new RangeHeaderValue(from, null);
+        _http ??= Connect();
         try
         {
             return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
         }
         catch (HttpRequestException failure)
         {
-            string cause = failure.GetBaseException().Message.TrimEnd('.');
+            string server = request.RequestUri!.Authority, cause = failure.GetBaseException().Message.TrimEnd('.');
             string remedy = IsDistrust(failure) && access.AuthorityFolder is { } folder
                 ? $". If the registry has its own authority, put its certificate at {folder}/{endpoint.Api.Authority}/ca.crt"
                 : IsHandshake(failure) ? $". If it has no TLS, add {image.Registry}=http://{server} to the setting registryMirrors" : "";
-            throw new ImageException($"{server} cannot be reached: {cause[..1].ToLowerInvariant()}{cause[1..]}{remedy}", failure);
+            throw new ImageException($"{server} cannot be reached: {cause[..1].ToLowerInvariant()}{cause[1..]}{remedy}", failure)
+            {
+                IsPassing = true,
+            };
         }
         catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
         {
-            throw new ImageException($"{server} does not answer in time", late);
+            throw new ImageException($"{request.RequestUri!.Authority} does not answer in time", late) { IsPassing = true };
         }
     }
 
@@ -167,8 +191,6 @@ internal sealed class RegistryClient(RegistryEndpoint endpoint, RemoteImage imag
     /// <summary>The framework has no code for a refused certificate.</summary>
     private static bool IsDistrust(Exception? failure) =>
         failure?.InnerException is AuthenticationException refused && refused.Message.Contains("certificate", StringComparison.Ordinal);
-
-    private static bool IsSameServer(Uri one, Uri other) => one.Scheme == other.Scheme && one.Authority == other.Authority;
 
     /// <summary>Quotes only the protocol's own errors, because the server may be none that the pod's owner could read from.</summary>
     private async Task<ImageException> RefusalAsync(HttpResponseMessage answer, CancellationToken cancellation)
@@ -185,14 +207,16 @@ internal sealed class RegistryClient(RegistryEndpoint endpoint, RemoteImage imag
         {
             // The status alone is the answer.
         }
-        return new ImageException(words + status switch
+        string meaning = status switch
         {
             HttpStatusCode.NotFound => ": the image was not found",
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden when Login is null =>
                 ": the image does not exist, or the pod needs imagePullSecrets with a login for this registry",
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => $": the user \"{access.Login!.UserName}\" was refused",
+            HttpStatusCode.TooManyRequests => $": {RateLimit.Describe(answer)}",
             _ => "",
-        });
+        };
+        return new ImageException(words + meaning) { IsPassing = OutsideHandler.IsPassing(status) };
     }
 
     /// <summary>Reads a small answer, and disposes it.</summary>

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Hive.Images.Manifests;
+using Hive.Platform.Outside;
 
 namespace Hive.Images.Registries;
 
@@ -13,7 +14,7 @@ internal static partial class TokenChallenge
     {
         var values = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase) { ["scope"] = $"repository:{repository}:pull" };
         foreach (Match match in Parameter().Matches(parameters)) values[match.Groups["name"].Value] = match.Groups["value"].Value;
-        if (!Uri.TryCreate(values.GetValueOrDefault("realm"), UriKind.Absolute, out Uri? realm) || !IsAsSafe(realm, registry))
+        if (!Uri.TryCreate(values.GetValueOrDefault("realm"), UriKind.Absolute, out Uri? realm) || !OutsideHandler.IsAsSafe(realm, registry))
         {
             throw new ImageException($"{registry.Authority} names no server with TLS for its tokens");
         }
@@ -21,10 +22,6 @@ internal static partial class TokenChallenge
         if (values.TryGetValue("service", out string? service)) query = query.Prepend("service=" + Uri.EscapeDataString(service));
         return new UriBuilder(realm) { Query = string.Join('&', query.Prepend(realm.Query.TrimStart('?'))).TrimStart('&') }.Uri;
     }
-
-    /// <summary>A server with TLS must not send a client to one without.</summary>
-    public static bool IsAsSafe(Uri next, Uri first) =>
-        next.Scheme == Uri.UriSchemeHttps || (next.Scheme == Uri.UriSchemeHttp && first.Scheme == Uri.UriSchemeHttp);
 
     public static string TokenIn(byte[] answer) => JsonParts.Read(answer, "the registry's token", root =>
         (root.Member("token").Text() is { Length: > 0 } token ? token : root.Member("access_token").Text()) is { Length: > 0 } found

@@ -52,6 +52,9 @@ internal sealed class ImageIntake(ImageStore store) : IDisposable
     public StoredImage Commit(ImageConfig config, long bytes, IEnumerable<string> names, string? archive = null) =>
         store.Add(new IndexedImage(config.Id.ToString(), bytes, [.. NamesOf(config)], config.Defaults), names, Path.GetFileName(archive));
 
+    /// <summary>Keeps the finished layers for the next attempt.</summary>
+    public void SpareLayers() => store.Spare(_held);
+
     public void Dispose()
     {
         store.Release(_held);

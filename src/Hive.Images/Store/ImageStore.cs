@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Hive.Images.Layers;
 using Hive.Platform;
 
@@ -12,7 +13,7 @@ namespace Hive.Images.Store;
 /// archives/DIGEST  a pushed archive, from which other nodes get the image
 /// scratch/         unfinished pulls, and what is being deleted
 /// </code>
-/// Everything that neither the index nor a running pull names is deleted, also after a crash.
+/// Everything that neither the index nor a running or interrupted pull names is deleted, also after a crash.
 /// </summary>
 public sealed class ImageStore
 {
@@ -24,6 +25,9 @@ public sealed class ImageStore
 
     /// <summary>The layers and archives of running pulls, once for each pull.</summary>
     private readonly List<string> _held = [];
+
+    /// <summary>The layers of interrupted pulls, with the timestamp of the interruption.</summary>
+    private readonly Dictionary<string, long> _spared = [];
     private volatile ImageIndex _index;
 
     /// <param name="freeBytes">Tells the free space of the folder's disk. By default the kernel is asked.</param>
@@ -70,6 +74,8 @@ public sealed class ImageStore
         {
             if (_index.Images.All(image => image.Id != id)) return false;
             Commit(_index.Without(id));
+            // Images are removed to make room.
+            lock (_lock) _spared.Clear();
             return true;
         }
     }
@@ -80,7 +86,11 @@ public sealed class ImageStore
         var unused = new List<string>();
         lock (_lock)
         {
-            HashSet<string> needed = [.. _held, .. _index.Images.SelectMany(image => image.Layers),
+            foreach ((string layer, long since) in _spared)
+            {
+                if (Stopwatch.GetElapsedTime(since) > ImageLimits.SparedFor) _spared.Remove(layer);
+            }
+            HashSet<string> needed = [.. _held, .. _spared.Keys, .. _index.Images.SelectMany(image => image.Layers),
                 .. _index.Names.Select(n => n.Archive ?? "")];
             foreach (string path in Directory.GetFileSystemEntries(Layers).Concat(Directory.GetFileSystemEntries(Archives)))
             {
@@ -98,6 +108,22 @@ public sealed class ImageStore
     internal void Hold(IEnumerable<string> names)
     {
         lock (_lock) _held.AddRange(names);
+    }
+
+    internal void Spare(IEnumerable<string> layers)
+    {
+        lock (_lock)
+        {
+            foreach (string layer in layers) _spared[layer] = Stopwatch.GetTimestamp();
+        }
+    }
+
+    internal bool HasNameWith(string prefix) => _index.Names.Any(entry => entry.Name.StartsWith(prefix, StringComparison.Ordinal));
+
+    /// <summary>Gives a stored image a further name. Returns null if no image has the known one.</summary>
+    internal StoredImage? AddName(string known, string further)
+    {
+        lock (_writing) return _index.Find(known) is { } image ? Add(image, [further], archive: null) : null;
     }
 
     internal void Release(IEnumerable<string> names)

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Hive.Platform.Certificates;
@@ -14,8 +13,6 @@ namespace Hive.Platform.Certificates;
 /// <param name="Own">The certificate of this side.</param>
 public sealed record ForeignTls(CertificateFiles Own) : IPeerTls
 {
-    private const string ServerUsage = "1.3.6.1.5.5.7.3.1", ClientUsage = "1.3.6.1.5.5.7.3.2";
-
     /// <summary>Another certificate for calls. Null: <see cref="Own"/>.</summary>
     public CertificateFiles? Calling { get; init; }
 
@@ -54,9 +51,9 @@ public sealed record ForeignTls(CertificateFiles Own) : IPeerTls
             ClientCertificateContext = (Calling ?? Own).Current,
             EnabledSslProtocols = Versions,
             CipherSuitesPolicy = Ciphers,
-            CertificateChainPolicy = PolicyFor(ServerUsage),
-            RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
-                TrustsAnyServer || (problem = Problem(shown as X509Certificate2, chain, errors, caller: null)) is null,
+            CertificateChainPolicy = ForeignTrust.IdlePolicy(),
+            RemoteCertificateValidationCallback = (_, shown, chain, _) =>
+                TrustsAnyServer || (problem = Problem(ForeignTrust.Sent(shown, chain), host, caller: null)) is null,
         };
         var secure = new SslStream(connection);
         try
@@ -95,35 +92,21 @@ public sealed record ForeignTls(CertificateFiles Own) : IPeerTls
         EnabledSslProtocols = Versions,
         CipherSuitesPolicy = Ciphers,
         ClientCertificateRequired = RequiresCertificate,
-        CertificateChainPolicy = PolicyFor(ClientUsage),
-        RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
+        CertificateChainPolicy = ForeignTrust.IdlePolicy(),
+        RemoteCertificateValidationCallback = (_, shown, chain, _) =>
         {
-            string? problem = RequiresCertificate ? Problem(shown as X509Certificate2, chain, errors, caller) : null;
+            string? problem = RequiresCertificate ? Problem(ForeignTrust.Sent(shown, chain), called: null, caller) : null;
             judged(problem);
             return problem is null;
         },
     };
 
-    private X509ChainPolicy PolicyFor(string usage)
+    private string? Problem(X509Certificate2[] sent, string? called, IPAddress? caller)
     {
-        var policy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        policy.ApplicationPolicy.Add(new Oid(usage));
-        if (Authorities is null) return policy;
-        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        policy.CustomTrustStore.AddRange(Authorities);
-        return policy;
-    }
-
-    private string? Problem(X509Certificate2? shown, X509Chain? chain, SslPolicyErrors errors, IPAddress? caller)
-    {
-        if (shown is null) return "the other side sent no certificate";
-        string of = $"the certificate of {shown.Subject}";
-        if (errors == SslPolicyErrors.RemoteCertificateNameMismatch) return $"{of} does not name the host that was called";
-        if (errors != SslPolicyErrors.None)
-        {
-            IEnumerable<string> reasons = (chain?.ChainStatus ?? []).Select(status => status.StatusInformation.Trim());
-            return $"{of} is not trusted: {string.Join(", ", reasons)}";
-        }
+        ForeignTrust trust = Authorities is null ? ForeignTrust.Machine : new ForeignTrust([.. Authorities]);
+        if (trust.Judge(sent, called, DateTimeOffset.UtcNow) is { } distrust) return distrust;
+        X509Certificate2 shown = sent[0];
+        string of = ChainSearch.Describe(shown);
         if (AllowedNames.Count > 0 && !AllowedNames.Contains(CertificateNames.Of(shown).CommonName)) return $"{of} has no allowed name";
         if (AllowedHosts.Count > 0 && !AllowedHosts.Any(host => shown.MatchesHostname(host, allowCommonName: false)))
         {

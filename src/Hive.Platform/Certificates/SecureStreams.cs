@@ -1,7 +1,5 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 
 namespace Hive.Platform.Certificates;
 
@@ -48,51 +46,6 @@ public static class SecureStreams
             await secure.DisposeAsync();
             throw;
         }
-    }
-
-    /// <summary>
-    /// Starts TLS to a server outside the cluster, such as a webhook. Closes the stream on failure.
-    /// </summary>
-    /// <param name="authorities">PEM certificates of the accepted authorities. Empty: those that
-    /// the machine trusts.</param>
-    /// <exception cref="AuthenticationException">The server is not trusted. The message explains
-    /// why.</exception>
-    public static async Task<SslStream> CallOutsideAsync(
-        Stream connection, string host, ReadOnlyMemory<byte> authorities, CancellationToken cancellation)
-    {
-        var secure = new SslStream(connection);
-        try
-        {
-            SslClientAuthenticationOptions options = OptionsForOutside(authorities.Span);
-            options.TargetHost = host;
-            await secure.AuthenticateAsClientAsync(options, cancellation);
-            return secure;
-        }
-        catch (CryptographicException unreadable)
-        {
-            await secure.DisposeAsync();
-            throw new AuthenticationException("the caBundle contains no certificates in PEM", unreadable);
-        }
-        catch
-        {
-            await secure.DisposeAsync();
-            throw;
-        }
-    }
-
-    /// <summary>The options for a server outside the cluster.</summary>
-    /// <param name="authorities">Certificates in PEM. Empty: those that this machine trusts.</param>
-    public static SslClientAuthenticationOptions OptionsForOutside(ReadOnlySpan<byte> authorities)
-    {
-        var options = new SslClientAuthenticationOptions { EnabledSslProtocols = Versions };
-        if (authorities.IsEmpty) return options;
-        options.CertificateChainPolicy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-        };
-        options.CertificateChainPolicy.CustomTrustStore.ImportFromPem(UserText.Decode(authorities).Text);
-        return options;
     }
 
     /// <summary>Starts TLS as a server, on a thread that may block. Closes the stream on failure.</summary>

@@ -9,6 +9,7 @@ using Hive.Images.Manifests;
 using Hive.Images.Registries;
 using Hive.Images.Store;
 using Hive.Objects;
+using Hive.Platform.Outside;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 
@@ -96,7 +97,7 @@ public sealed class PullProtocolTests : IAsyncLifetime, IDisposable
     {
         // The scripted registry also answers requests for other hosts, as a proxy does. So this name is never resolved.
         await using ScriptedRegistry proxy = await ScriptedRegistry.StartAsync();
-        var access = new RegistryAccess { Proxy = new WebProxy(proxy.Address) };
+        var access = new RegistryAccess { Proxy = new ProxyRules($"{proxy.Address}", $"{proxy.Address}", "") };
         await PullAsync(access);
         Assert.Empty(proxy.Requests);
 

@@ -13,6 +13,7 @@ namespace Hive.Drone.Tests.Images;
 /// <summary>A registry on loopback without TLS, with one image <c>shop:1</c>. A test can answer any request in its place.</summary>
 public sealed class ScriptedRegistry : IAsyncDisposable
 {
+    private const string LayerType = "\"mediaType\":\"application/vnd.oci.image.layer.v1.tar\"";
     private readonly WebApplication _server;
 
     private ScriptedRegistry()
@@ -32,6 +33,14 @@ public sealed class ScriptedRegistry : IAsyncDisposable
 
     /// <summary>Returns true if it has answered.</summary>
     public Func<HttpContext, Task<bool>> Intercept { get; set; } = _ => Task.FromResult(false);
+
+    public bool TellsDigests { get; set; }
+
+    /// <summary>The paths whose content was sent.</summary>
+    public ConcurrentQueue<string> Served { get; } = new();
+
+    /// <summary>The requests that Docker Hub would count against its limit.</summary>
+    public int Counted => Served.Count(path => path.Contains("/manifests/", StringComparison.Ordinal));
 
     public ConcurrentQueue<(string Path, string Authorization)> Requests { get; } = new();
     public Uri Address => new(_server.Urls.Single());
@@ -53,7 +62,7 @@ public sealed class ScriptedRegistry : IAsyncDisposable
     {
         Content[tag] = Encoding.UTF8.GetBytes($$"""
             {"schemaVersion":2,"config":{"mediaType":"application/vnd.oci.image.config.v1+json",{{Add(config)}}},
-             "layers":[{{string.Join(',', layers.Select(layer => $"{{{Add(layer)}}}"))}}]}
+             "layers":[{{string.Join(',', layers.Select(layer => $"{{{LayerType},{Add(layer)}}}"))}}]}
             """);
         return Add(Content[tag]);
     }
@@ -70,7 +79,15 @@ public sealed class ScriptedRegistry : IAsyncDisposable
     {
         Requests.Enqueue((http.Request.Path + http.Request.QueryString, http.Request.Headers.Authorization.ToString()));
         if (await Intercept(http)) return;
-        if (Content.TryGetValue(Path.GetFileName(http.Request.Path.Value!), out byte[]? bytes)) await http.Response.Body.WriteAsync(bytes);
-        else http.Response.StatusCode = StatusCodes.Status404NotFound;
+        if (!Content.TryGetValue(Path.GetFileName(http.Request.Path.Value!), out byte[]? bytes))
+        {
+            http.Response.StatusCode = StatusCodes.Status404NotFound;
+            return;
+        }
+        if (TellsDigests) http.Response.Headers["Docker-Content-Digest"] = Digest.Of(bytes).ToString();
+        (http.Response.ContentType, http.Response.ContentLength) = ("application/vnd.oci.image.manifest.v1+json", bytes.Length);
+        if (HttpMethods.IsHead(http.Request.Method)) return;
+        Served.Enqueue(http.Request.Path.Value!);
+        await http.Response.Body.WriteAsync(bytes);
     }
 }

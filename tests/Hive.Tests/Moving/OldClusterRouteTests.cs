@@ -22,7 +22,7 @@ public sealed class OldClusterRouteTests
         ApiAnswer answer = await AskAsync(site, $"server: 'https://{server.Address}', tls-server-name: '{name}'");
 
         Assert.True(answer.Ok == isAccepted, answer.Message);
-        Assert.Equal(!isAccepted, answer.Message.Contains("NameMismatch", StringComparison.Ordinal));
+        Assert.Equal(!isAccepted, answer.Message.Contains("does not name the host", StringComparison.Ordinal));
     }
 
     [Theory]

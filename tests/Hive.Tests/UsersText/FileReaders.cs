@@ -66,9 +66,9 @@ internal static class FileReaders
             path => new EtcdTls(Flags("--trusted-ca-file", path), "", _ => { }).Authorities("trusted-ca-file")![0].Thumbprint),
         ["CertificateFiles"] = new(Pair, Print, "#", Delivery.Path,
             path => new CertificateFiles(path, path, _ => { }).Current.TargetCertificate.Thumbprint),
-        ["RegistryHandler"] = new(Pem, Print, "#", Delivery.Folder, OfRegistry) { FileName = "ca.crt" },
-        ["SecureStreams"] = new(Pem, Print, "#", Delivery.Bytes,
-            path => SecureStreams.OptionsForOutside(File.ReadAllBytes(path)).CertificateChainPolicy!.CustomTrustStore[0].Thumbprint),
+        ["RegistryAccess"] = new(Pem, Print, "#", Delivery.Folder, OfRegistry) { FileName = "ca.crt" },
+        ["ForeignTrust"] = new(Pem, Print, "#", Delivery.Bytes,
+            path => ForeignTrust.OfBundle(File.ReadAllBytes(path)).Anchors[0].Thumbprint),
         ["IngressCertificates"] = new(Pem, Print, "#", Delivery.Bytes,
             path => PrintOf(IngressCertificates.TextOf(SecretOf("tls.crt", path), "tls.crt"))),
         ["ClientProfile"] = new($$"""{"queens":["https://127.0.0.1:1"],"namespace":"{{Word}}"}""", Word, null, Delivery.Path,
@@ -144,7 +144,7 @@ internal static class FileReaders
         return pods is [var only] ? only.Pod.Spec.Containers[0].Args[0] : log.Lines.Single().Text;
     }
 
-    private static string OfRegistry(string path) => RegistryHandler.AuthoritiesIn(Path.GetDirectoryName(path))[0].Thumbprint;
+    private static string OfRegistry(string path) => RegistryAccess.AuthoritiesIn(Path.GetDirectoryName(path))[0].Thumbprint;
 
     private static string? Seccomp(string path)
     {

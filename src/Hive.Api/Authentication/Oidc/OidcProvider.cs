@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Api.Http;
 using Hive.Platform.Certificates;
+using Hive.Platform.Outside;
 using Hive.Primitives;
 using Microsoft.IdentityModel.Tokens;
 
@@ -42,17 +43,10 @@ internal sealed class OidcProvider : IDisposable
     public OidcProvider(string issuer, string authority, TimeProvider time)
     {
         (Issuer, Authority, _time) = (issuer, authority, time);
-        var handler = new SocketsHttpHandler
-        {
-            ConnectCallback = Dialing.ConnectAsync,
-            SslOptions = SecureStreams.OptionsForOutside(Encoding.UTF8.GetBytes(authority)),
-            MaxConnectionsPerServer = Connections,
-            // A code works once, so its request must not go to a connection that the provider is closing.
-            PooledConnectionLifetime = TimeSpan.Zero,
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            ActivityHeadersPropagator = null,
-        };
+        var handler = new OutsideHandler(ForeignTrust.OfBundle(authority));
+        handler.Sockets.MaxConnectionsPerServer = Connections;
+        // A code works once, so its request must not go to a connection that the provider is closing.
+        handler.Sockets.PooledConnectionLifetime = TimeSpan.Zero;
         _client = new HttpClient(handler) { Timeout = Patience, MaxResponseContentBufferSize = AnswerBytes };
     }
 

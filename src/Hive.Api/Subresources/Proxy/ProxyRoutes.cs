@@ -49,9 +49,18 @@ public sealed class ProxyRoutes(ObjectStorage storage, StoreClient store)
         return Route(at, call.Namespace, pod.Value.Metadata.Name, pod.Value.Status.PodIP, port, name);
     }
 
+    /// <summary>The server of a webhook or an APIService. Unlike a user's proxy, it may be behind an external name.</summary>
+    public Outcome<ProxyRoute> ToServer(string @namespace, string service, int port)
+    {
+        StoreSnapshot at = storage.Local;
+        return storage.Find<Service>(at, @namespace, service)?.Value.Spec is { Type: ServiceType.ExternalName } external
+            ? new ProxyRoute("https", null, @namespace, "", external.ExternalName, port)
+            : ToService(at, @namespace, new ProxyName("https", service, port.ToString(CultureInfo.InvariantCulture)), service);
+    }
+
     /// <summary>A ready pod, or another address, of a Service's port.</summary>
     /// <param name="shown">The Service's name as the caller wrote it, for errors.</param>
-    public Outcome<ProxyRoute> ToService(StoreSnapshot at, string @namespace, ProxyName name, string shown)
+    private Outcome<ProxyRoute> ToService(StoreSnapshot at, string @namespace, ProxyName name, string shown)
     {
         if (storage.Find<Service>(at, @namespace, name.Name) is not { } service) return StatusErrors.NotFound("services", "", name.Name);
         string port = name.Port;

@@ -12,6 +12,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Platform.Outside;
 using Hive.Primitives;
 
 namespace Hive.Commands.Moving;
@@ -70,17 +71,16 @@ internal sealed class OldCluster : IDisposable
 
     private static HttpClient Connect(ClientProfile profile, JsonObject cluster)
     {
-        WebProxy? proxy = $"{cluster["proxy-url"]}" is { Length: > 0 } address ? ProxyAt(new Uri(address)) : null;
-        var handler = new SocketsHttpHandler
+        bool trustsAll = $"{cluster["insecure-skip-tls-verify"]}" == "true";
+        var handler = new OutsideHandler(trustsAll ? null : ForeignTrust.OfBundle(profile.ReadAuthority()));
+        handler.Sockets.SslOptions.ClientCertificateContext = CertificateOf(profile);
+        handler.Sockets.ConnectTimeout = ConnectTimeout;
+        handler.Sockets.AutomaticDecompression = DecompressionMethods.GZip;
+        if ($"{cluster["proxy-url"]}" is { Length: > 0 } address)
         {
-            SslOptions = TlsOf(profile, $"{cluster["insecure-skip-tls-verify"]}" == "true"),
-            // Like kubectl, it takes HTTPS_PROXY for all servers that are not on this machine.
-            UseProxy = proxy is not null || !new Uri(profile.Queens[0]).IsLoopback,
-            Proxy = proxy,
-            ConnectTimeout = ConnectTimeout,
-            AllowAutoRedirect = false,
-            AutomaticDecompression = DecompressionMethods.GZip,
-        };
+            string proxy = new Uri(address).AbsoluteUri;
+            handler.Sockets.Proxy = new ProxyRules(proxy, proxy, exceptions: null);
+        }
         var http = new HttpClient(handler) { Timeout = RequestTimeout };
         http.DefaultRequestHeaders.Accept.Add(new(KubernetesClient.Json));
         http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("hive-import", HiveVersion.Text));
@@ -90,30 +90,12 @@ internal sealed class OldCluster : IDisposable
         return http;
     }
 
-    /// <summary>.NET takes no login from the address, and would print its password in errors.</summary>
-    private static WebProxy ProxyAt(Uri address)
+    private static SslStreamCertificateContext? CertificateOf(ClientProfile profile)
     {
-        var proxy = new WebProxy(address.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped));
-        if (address.UserInfo.Length == 0) return proxy;
-        string[] login = [.. address.UserInfo.Split(':', 2).Select(Uri.UnescapeDataString)];
-        proxy.Credentials = new NetworkCredential(login[0], login.ElementAtOrDefault(1));
-        return proxy;
-    }
-
-    private static SslClientAuthenticationOptions TlsOf(ClientProfile profile, bool trustsAll)
-    {
-        SslClientAuthenticationOptions options = SecureStreams.OptionsForOutside(Encoding.UTF8.GetBytes(profile.ReadAuthority() ?? ""));
-#pragma warning disable CA5359 // The kubeconfig says insecure-skip-tls-verify.
-        if (trustsAll) options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-#pragma warning restore CA5359
-        if (profile.ReadCertificate() is { } certificates && profile.ReadKey() is { } key)
-        {
-            var chain = new X509Certificate2Collection();
-            chain.ImportFromPem(certificates);
-            options.ClientCertificateContext =
-                SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(certificates, key), chain, offline: true);
-        }
-        return options;
+        if (profile.ReadCertificate() is not { } certificates || profile.ReadKey() is not { } key) return null;
+        var chain = new X509Certificate2Collection();
+        chain.ImportFromPem(certificates);
+        return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(certificates, key), chain, offline: true);
     }
 
     private async Task<(ApiAnswer Answer, bool MayPass)> TryAsync(string path, CancellationToken cancellation)
