@@ -148,4 +148,15 @@ public sealed class SigningRequestTests(ApiFixture api) : IClassFixture<ApiFixtu
         Assert.Equal("AuthorityKeyMissing", (string?)conditions[1]!["reason"]);
         await alone.DisposeAsync();
     }
+
+    [Fact]
+    public async Task Request_for_a_kubelets_server_certificate_fails_with_the_reason()
+    {
+        await api.PostAsync(Requests, Body("CN=system:node:n1, O=system:nodes", "kubernetes.io/kubelet-serving", "server auth"));
+        await DecideAsync("Approved");
+
+        JsonNode failed = await UntilAsync(status => status["conditions"]!.AsArray().Count == 2);
+
+        Assert.StartsWith("Hive does not sign for", (string?)failed["status"]!["conditions"]![1]!["message"], StringComparison.Ordinal);
+    }
 }

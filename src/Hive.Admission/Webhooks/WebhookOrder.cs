@@ -141,6 +141,13 @@ public sealed class WebhookOrder
             return null;
         }
         var item = (HiveObject)read.Value;
+        string space = _call.New.Metadata.Namespace;
+        if (space.Length > 0 && item.Metadata.Namespace.Length > 0 && item.Metadata.Namespace != space)
+        {
+            string message = $"admission webhook \"{Webhook.Name}\" changed the namespace of the object";
+            return new Status { Outcome = "Failure", Code = 400, Reason = StatusReason.BadRequest, Message = message };
+        }
+        item = item with { Metadata = item.Metadata with { Namespace = space } };
         item = IsUnstored ? UnstoredForm.Restore(_call, item) : item with { Metadata = item.Metadata with { ResourceVersion = "" } };
         changed = true;
         if (_kind.ApiVersion != _call.Kind.ApiVersion)

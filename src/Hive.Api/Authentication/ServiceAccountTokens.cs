@@ -56,7 +56,8 @@ public sealed class ServiceAccountTokens(ECDsa key, string issuer, ImmutableArra
 
     /// <summary>With the issuer and the audiences that every cluster has.</summary>
     public static ServiceAccountTokens OfCluster(ECDsa key) =>
-        new(key, "https://kubernetes.default.svc", ["https://kubernetes.default.svc", "kubernetes"]);
+        new(key, "https://kubernetes.default.svc",
+            ["https://kubernetes.default.svc", "kubernetes", "https://kubernetes.default.svc.cluster.local"]);
 
     public string Issue(TokenClaims claims)
     {

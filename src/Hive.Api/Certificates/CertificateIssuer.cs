@@ -53,7 +53,8 @@ public sealed class CertificateIssuer(
     }
 
     private static bool IsWaiting(CertificateSigningRequest request) =>
-        request.Metadata.DeletionTimestamp is null && request.Status.Certificate.IsEmpty && SigningRules.IsServed(request.Spec.SignerName)
+        request.Metadata.DeletionTimestamp is null && request.Status.Certificate.IsEmpty
+            && (SigningRules.IsServed(request.Spec.SignerName) || request.Spec.SignerName == SigningRules.Servers)
             && Has(request, RequestConditionType.Approved) && !Has(request, RequestConditionType.Failed);
 
     private static bool Has(CertificateSigningRequest request, string condition) =>

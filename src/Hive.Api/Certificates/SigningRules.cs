@@ -14,6 +14,9 @@ public static class SigningRules
 {
     public const string Clients = "kubernetes.io/kube-apiserver-client", Nodes = "kubernetes.io/kube-apiserver-client-kubelet";
 
+    /// <summary>Its requests fail with a reason, so that their makers do not wait.</summary>
+    public const string Servers = "kubernetes.io/kubelet-serving";
+
     private static readonly string[] AllowedUsages = [KeyUsage.ClientAuth, KeyUsage.DigitalSignature, KeyUsage.KeyEncipherment];
 
     public static bool IsServed(string signer) => signer is Clients or Nodes;
@@ -23,6 +26,11 @@ public static class SigningRules
     /// </summary>
     public static string? Problem(CertificateSigningRequest request)
     {
+        if (request.Spec.SignerName == Servers)
+        {
+            return $"Hive does not sign for {Servers}, because drones get their certificates when they join; "
+                + "use an authority of your own for other servers";
+        }
         if (!request.Spec.Usages.Contains(KeyUsage.ClientAuth) || request.Spec.Usages.Any(usage => !AllowedUsages.Contains(usage)))
         {
             return $"usages must be \"client auth\" and can also contain \"digital signature\" and \"key encipherment\", but not {string.Join(", ", request.Spec.Usages)}";

@@ -47,9 +47,10 @@ public sealed class ObjectWriter(
             AdmissionCall call = Call(kind, at, null, named, "", intent);
             call.HasGeneratedName = named.Metadata.Name != value.Metadata.Name;
             StatusError? refused = fields.Claim(call, intent) ?? StatusError.From(await admission.AdmitAsync(call, cancellation));
-            bool exists = refused is null && storage.Find(at, kind, call.New.Metadata.Namespace, call.New.Metadata.Name) is not null;
+            HiveObject? rival = refused is null ? storage.Find(at, kind, call.New.Metadata.Namespace, call.New.Metadata.Name)?.Value : null;
+            bool exists = rival is not null;
             bool final = fresh && (refused is not null || (exists && !call.HasGeneratedName));
-            if (final) return Final(call, intent, refused ?? StatusErrors.AlreadyExists(kind.Plural, kind.Group, call.New.Metadata.Name));
+            if (final) return Final(call, intent, refused ?? NameTaken(kind, rival!));
             if (refused is null && !exists)
             {
                 if (intent.DryRun) return Final(call, intent, call.New);
@@ -209,6 +210,12 @@ public sealed class ObjectWriter(
 
     public static HiveObject WithRevision(HiveObject value, Revision revision) =>
         value with { Metadata = value.Metadata with { ResourceVersion = revision.ToString() } };
+
+    private static StatusError NameTaken(KindDefinition kind, HiveObject rival)
+    {
+        StatusError error = StatusErrors.AlreadyExists(kind.Plural, kind.Group, rival.Metadata.Name);
+        return rival.Metadata.DeletionTimestamp is null ? error : error with { Message = $"object is being deleted: {error.Message}" };
+    }
 
     private static StatusError OtherUid(KindDefinition kind, string space, string name, HiveObject next, HiveObject current) =>
         StatusErrors.Conflict(kind.Plural, kind.Group, name,

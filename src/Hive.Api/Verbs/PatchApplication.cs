@@ -31,11 +31,30 @@ public sealed class PatchApplication
         {
             PatchOutcome patched = Apply(type, HiveJson.ToNode(current), body, schema, most);
             if (!patched.Ok) return Refuse(patched);
+            if (type == MediaTypes.StrategicPatch)
+            {
+                // Kubernetes converts the result of this patch field by field, and looks at neither its kind nor the form of numbers.
+                (patched.Value["apiVersion"], patched.Value["kind"]) = (apiVersion, kind);
+                MakeIntegers(patched.Value);
+            }
             byte[] json = HiveJson.WriteNode(patched.Value!);
             if (GrowsBeyond(most, current, json)) return BodyValues.TooMany(most);
             return Decode(call, options, schema, apiVersion, kind, json, reported);
         });
     }
+
+    /// <summary>Writes each number such as <c>2.0</c> as an integer.</summary>
+    private static void MakeIntegers(JsonNode? parent)
+    {
+        int count = (parent as JsonObject)?.Count ?? (parent as JsonArray)?.Count ?? 0;
+        for (int at = 0; at < count; at++)
+        {
+            if (parent![at] is not JsonValue value) MakeIntegers(parent[at]);
+            else if (!value.TryGetValue(out long _) && value.TryGetValue(out double number) && IsWhole(number)) parent[at] = (long)number;
+        }
+    }
+
+    private static bool IsWhole(double number) => double.IsInteger(number) && Math.Abs(number) <= 1L << 53;
 
     /// <summary>Patches must not build an object that no body could hold. Its managed fields repeat each value.</summary>
     private static bool GrowsBeyond(int most, HiveObject current, byte[] patched)

@@ -31,12 +31,15 @@ public sealed class PatchVerb(ObjectWriter writer, PatchApplication patches, App
             return StatusErrors.BadRequest(
                 $"the name of the object ({next.Metadata.Name}) does not match the name on the URL ({call.Name})");
         }
-        if (next.Metadata.Namespace != current.Metadata.Namespace)
+        if (!CreateVerb.InPlace(call, next).TryGet(out next, out error)) return error;
+        if (next.Metadata.Uid.Length > 0 && next.Metadata.Uid != current.Metadata.Uid && !IsPinned(next, current))
         {
-            return StatusErrors.BadRequest("the namespace of the provided object does not match the namespace sent on the request");
+            return StatusErrors.Invalid(call.Kind.Kind, call.Kind.Group, call.Name, CauseType.FieldValueInvalid, "metadata.uid",
+                $"Invalid value: \"{next.Metadata.Uid}\": field is immutable");
         }
-        // If the patch sets the resourceVersion, it applies only to that version. Otherwise it applies to the current one.
-        bool pinned = next.Metadata.ResourceVersion != current.Metadata.ResourceVersion;
-        return pinned ? next : next with { Metadata = next.Metadata with { ResourceVersion = "" } };
+        return IsPinned(next, current) ? next : next with { Metadata = next.Metadata with { ResourceVersion = "" } };
     }
+
+    /// <summary>If the patch sets the resourceVersion, it applies only to that version. Otherwise it applies to the current one.</summary>
+    private static bool IsPinned(HiveObject next, HiveObject current) => next.Metadata.ResourceVersion != current.Metadata.ResourceVersion;
 }

@@ -22,9 +22,11 @@ public sealed class JsonPatch
     public static PatchOutcome Apply(JsonObject document, ReadOnlyMemory<byte> patch, long mostCopied) =>
         PatchOutcome.Run(document, patch, (target, parsed) =>
         {
+            // Go writes null for a list that was never filled.
+            if (parsed is null) return target;
             if (parsed is not JsonArray operations)
             {
-                var found = parsed is JsonObject ? "object" : parsed is null ? "null" : parsed.GetValueKind().ToString().ToLowerInvariant();
+                var found = parsed.GetValueKind().ToString().ToLowerInvariant();
                 throw new PatchException(PatchFailure.Malformed, $"json: cannot unmarshal {found} into Go value of type jsonpatch.Patch");
             }
             if (operations.Count > ObjectLimits.JsonPatchOperations)

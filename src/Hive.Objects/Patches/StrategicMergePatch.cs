@@ -16,10 +16,12 @@ public static class StrategicMergePatch
     internal const string DeletePrefix = "$deleteFromPrimitiveList/";
 
     public static PatchOutcome Apply(JsonObject document, ReadOnlyMemory<byte> patch, TypeSchema schema) =>
-        PatchOutcome.Run(document, patch, (target, parsed) =>
-            parsed is JsonObject changes
-                ? MergeObject((JsonObject)target, changes, schema)
-                : throw new PatchException(PatchFailure.Malformed, "error decoding patch: a strategic merge patch must be a JSON object"));
+        PatchOutcome.Run(document, patch, (target, parsed) => parsed switch
+        {
+            null => target,
+            JsonObject changes => MergeObject((JsonObject)target, changes, schema),
+            _ => throw new PatchException(PatchFailure.Malformed, "error decoding patch: a strategic merge patch must be a JSON object"),
+        });
 
     private static JsonObject MergeObject(JsonObject original, JsonObject patch, TypeSchema? schema)
     {

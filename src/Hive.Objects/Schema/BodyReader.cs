@@ -41,6 +41,7 @@ public static class BodyReader
     private static Decoded<object> ReadJson(
         TypeSchema schema, string apiVersion, string kind, ReadOnlyMemory<byte> body, bool strict, string? olderVersion)
     {
+        if (body.Span.Trim(" \t\r\n"u8).SequenceEqual("null"u8)) body = "{}"u8.ToArray();
         if (!JsonSyntax.TryPeek(body.Span, out var givenVersion, out var givenKind, out var syntax))
         {
             return Decoded<object>.Failed(
@@ -81,7 +82,11 @@ public static class BodyReader
         // Options have the same fields in every group. Clients send the group of the resource, the group "meta", or the core
         // group.
         var options = schema.Package == ApiPackage.Meta;
-        if (options || string.IsNullOrEmpty(givenVersion) || givenVersion == apiVersion) return null;
+        // Clients that join group and version send "/v1" for the core group.
+        if (options || string.IsNullOrEmpty(givenVersion) || givenVersion == apiVersion || (givenVersion, apiVersion) is ("/v1", "v1"))
+        {
+            return null;
+        }
         return $"the API version in the data ({givenVersion}) does not match the expected API version ({apiVersion})";
     }
 

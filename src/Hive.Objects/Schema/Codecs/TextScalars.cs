@@ -220,6 +220,7 @@ internal sealed class BytesCodec() : StructCodec<Bytes>(ShapeKind.Bytes)
 
     internal override Bytes ReadJson(ref Utf8JsonReader reader, DecodeContext context)
     {
+        if (reader.TokenType == JsonTokenType.StartArray) return ReadNumbers(ref reader, context);
         if (reader.TokenType != JsonTokenType.String) throw context.WrongType(reader.TokenType, "[]uint8");
         if (reader.TryGetBytesFromBase64(out var bytes)) return bytes;
         // Line breaks inside the base64 text are allowed, because users wrap long secrets.
@@ -233,6 +234,18 @@ internal sealed class BytesCodec() : StructCodec<Bytes>(ShapeKind.Bytes)
     internal override void WriteProto(ReverseProtoWriter writer, int number, Bytes value) => writer.WriteBytes(number, value.Span);
 
     internal override Bytes ReadProtoValue(ref ProtoReader reader) => reader.ReadBytes().ToArray();
+
+    /// <summary>Go also reads bytes as a list of numbers, which is how Rust's serde writes them.</summary>
+    private static byte[] ReadNumbers(ref Utf8JsonReader reader, DecodeContext context)
+    {
+        var bytes = new List<byte>();
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+        {
+            if (reader.TokenType == JsonTokenType.Number && reader.TryGetByte(out var value)) bytes.Add(value);
+            else throw context.WrongType(reader.TokenType, "uint8");
+        }
+        return [.. bytes];
+    }
 
     private static int BadBase64At(string text)
     {
