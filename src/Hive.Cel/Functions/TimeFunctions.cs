@@ -46,9 +46,7 @@ internal static class TimeFunctions
             return TimeSpan.FromMinutes((whole * 60) + (zone[0] == '-' ? -part : part));
         }
         bool isName = zone.Length <= 64 && zone.All(unit => char.IsAsciiLetterOrDigit(unit) || unit is '/' or '_' or '-' or '+');
-        return isName && TimeZoneInfo.TryFindSystemTimeZoneById(zone, out TimeZoneInfo? place)
-            ? place.GetUtcOffset(new DateTimeOffset(time.At(TimeSpan.Zero), TimeSpan.Zero))
-            : null;
+        return isName ? TimeZones.Find(zone)?.Invoke(new DateTimeOffset(time.At(TimeSpan.Zero), TimeSpan.Zero)) : null;
     }
 
     private static int? Number(string text) =>

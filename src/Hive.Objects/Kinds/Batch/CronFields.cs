@@ -1,4 +1,5 @@
 using System.Globalization;
+using Hive.Cel;
 
 namespace Hive.Objects;
 
@@ -47,13 +48,13 @@ internal sealed record CronFields(ulong Minutes, ulong Hours, ulong Days, ulong 
     /// The first later time at which the clocks of the zone match. A time that the start of summer
     /// time skips does not match, and a time that its end repeats matches twice.
     /// </summary>
-    public DateTimeOffset? Next(DateTimeOffset after, TimeZoneInfo zone)
+    public DateTimeOffset? Next(DateTimeOffset after, ZoneOffset zone)
     {
         int lastYear = Math.Min(after.Year + SearchYears, DateTime.MaxValue.Year - 1);
         for (DateTimeOffset time = after.AddSeconds(-after.Second); time.Year <= lastYear;)
         {
             time = time.AddMinutes(1);
-            DateTimeOffset local = TimeZoneInfo.ConvertTime(time, zone);
+            DateTimeOffset local = time.ToOffset(zone(time));
             // The jump ends well before midnight, because the day may be shorter than 24 hours.
             if (!IsDay(local)) time = time.AddHours(Math.Max(20 - local.Hour, 0)).AddMinutes(59 - local.Minute);
             else if (!Has(Hours, local.Hour)) time = time.AddMinutes(59 - local.Minute);

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Hive.Cel;
 
 namespace Hive.Objects;
 
@@ -20,12 +21,12 @@ public sealed class CronSchedule
     public static string? Problem(string text)
     {
         if (text.Contains("TZ", StringComparison.Ordinal)) return "cannot use TZ or CRON_TZ in schedule, use timeZone field instead";
-        Parse(text, TimeZoneInfo.Utc, out var problem);
+        Parse(text, TimeZones.Utc, out var problem);
         return problem;
     }
 
     /// <summary>Whether the name is a known time zone, such as Europe/Berlin.</summary>
-    public static bool IsZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out _);
+    public static bool IsZone(string name) => TimeZones.Find(name) is not null;
 
     /// <summary>
     /// Parses a stored schedule of five fields, or a short form such as <c>@hourly</c> or <c>@every
@@ -36,14 +37,14 @@ public sealed class CronSchedule
         string text, string? zone, [NotNullWhen(true)] out CronSchedule? schedule, [NotNullWhen(false)] out string? problem)
     {
         if (text.Split(' ', 2) is [var first, var rest] && first.Split('=') is ["TZ" or "CRON_TZ", var named]) (text, zone) = (rest, named);
-        var place = TimeZoneInfo.Utc;
-        if (zone is not null && !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out place!))
+        var place = zone is null ? TimeZones.Utc : TimeZones.Find(zone);
+        if (place is null)
         {
             (schedule, problem) = (null, $"unknown time zone {zone}");
             return false;
         }
         schedule = Parse(string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)), place, out problem)
-            ?? (EarlierSchedules.Parse(text, place) is { } next ? new CronSchedule(next) : null);
+            ?? (EarlierSchedules.Parse(text, zone) is { } next ? new CronSchedule(next) : null);
         problem = schedule is null ? problem! : null;
         return schedule is not null;
     }
@@ -78,7 +79,7 @@ public sealed class CronSchedule
         return null;
     }
 
-    private static CronSchedule? Parse(string text, TimeZoneInfo zone, out string? problem)
+    private static CronSchedule? Parse(string text, ZoneOffset zone, out string? problem)
     {
         if (!text.StartsWith(Interval, StringComparison.Ordinal))
         {

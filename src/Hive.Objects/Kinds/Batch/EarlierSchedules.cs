@@ -12,8 +12,10 @@ internal static class EarlierSchedules
     private const int DayOfWeek = 4;
 
     /// <summary>A function from a time to the next time of the schedule. Null if the text is not such a schedule.</summary>
-    public static Func<DateTimeOffset, DateTimeOffset?>? Parse(string text, TimeZoneInfo zone)
+    public static Func<DateTimeOffset, DateTimeOffset?>? Parse(string text, string? zoneName)
     {
+        // Cronos knows only the machine's zones.
+        if (!TimeZoneInfo.TryFindSystemTimeZoneById(zoneName ?? "UTC", out TimeZoneInfo? zone)) return null;
         string[] fields = [.. text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Select(field => field == "?" ? "*" : field)];
         // Cronos requires both kinds of days to match, where either is enough.
         bool either = fields.Length > DayOfWeek && fields[DayOfMonth][0] != '*' && fields[DayOfWeek][0] != '*';
