@@ -270,10 +270,9 @@ public abstract class KindDefinition
     private protected static ObjectMeta ServerOwned(ObjectMeta submitted, ObjectMeta current) => submitted with
     {
         Uid = submitted.Uid.Length == 0 ? current.Uid : submitted.Uid,
-        CreationTimestamp = submitted.CreationTimestamp ?? current.CreationTimestamp,
+        CreationTimestamp = current.CreationTimestamp,
         DeletionTimestamp = current.DeletionTimestamp,
         DeletionGracePeriodSeconds = current.DeletionGracePeriodSeconds,
-        GenerateName = submitted.GenerateName.Length == 0 ? current.GenerateName : submitted.GenerateName,
         SelfLink = "",
     };
 

@@ -44,10 +44,6 @@ internal static class MetadataValidation
         Immutable("metadata.name", updated.Name, current.Name, errors);
         Immutable("metadata.namespace", updated.Namespace, current.Namespace, errors);
         Immutable("metadata.uid", updated.Uid, current.Uid, errors);
-        if (updated.CreationTimestamp != current.CreationTimestamp)
-        {
-            errors.Invalid("metadata.creationTimestamp", updated.CreationTimestamp, "field is immutable");
-        }
         if (current.DeletionTimestamp is null) return;
         var added = updated.Finalizers.Where(finalizer => !current.Finalizers.Contains(finalizer)).ToArray();
         if (added.Length > 0)
