@@ -38,8 +38,13 @@ public static class OidcSettings
         "What a login asks for besides openid. If it is not set, those of email, profile, groups and offline_access that the provider has.",
         text => Entries(text).All(IsWord));
 
+    public static readonly Setting<string> Parameters = Text("oidcParameters", "",
+        "entries NAME=VALUE that the code flow does not need itself, such as prompt=login",
+        "Further parameters of a login at the provider. An empty value leaves out one that Hive would send.",
+        text => Entries(text).All(entry => entry.Split('=', 2) is [{ Length: > 0 } name, _] && !IsOfFlow(name)));
+
     public static ImmutableArray<Setting> All { get; } =
-        [Issuer, ClientId, Authority, UsernameClaim, UsernamePrefix, GroupsClaim, GroupsPrefix, RequiredClaims, Scopes];
+        [Issuer, ClientId, Authority, UsernameClaim, UsernamePrefix, GroupsClaim, GroupsPrefix, RequiredClaims, Scopes, Parameters];
 
     /// <summary>The entries of a list. Unlike those of a <see cref="ListSetting{T}"/>, they keep their case.</summary>
     public static string[] Entries(string text) => text.Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
@@ -53,6 +58,9 @@ public static class OidcSettings
 
         bool TryRead(string text, [MaybeNullWhen(false)] out string value) => isAllowed(value = text);
     }
+
+    private static bool IsOfFlow(string parameter) => parameter is "response_type" or "response_mode" or "client_id" or "scope"
+        or "redirect_uri" or "state" or "code_challenge" or "code_challenge_method";
 
     private static bool IsWord(string text) => !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c));
 

@@ -4,7 +4,7 @@ import { ApiError, session } from './api.js';
 const PATH = '/hive/v1/login';
 const REDIRECT = `${location.origin}/ui/`;
 
-/** @typedef {{ issuer: string, authorization: string, clientId: string, scope: string }} Provider */
+/** @typedef {{ issuer: string, authorization: string, clientId: string, scope: string, parameters?: Record<string, string> }} Provider */
 
 /** @param {Uint8Array} bytes */
 const encode = bytes => btoa(String.fromCharCode(...bytes)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
