@@ -234,6 +234,25 @@ public sealed class NodeTests
         Assert.Null(_cluster.Get<Pod>("default", "steady").Metadata.DeletionTimestamp);
     }
 
+    [Fact]
+    public void Toleration_counts_from_a_taint_without_a_time_or_from_the_later_arrival_of_the_pod()
+    {
+        _drones.Join(Samples.Node("n1"));
+        var patient = new Toleration { Key = "broken", Operator = "Exists", Effect = "NoExecute", TolerationSeconds = 20 };
+        void Add(string name) => _cluster.Put(Samples.Pod(name, Samples.Spec() with { Tolerations = [patient] }, node: "n1"));
+        Add("early");
+        _cluster.Run(30);
+        _cluster.Taint("n1", "broken");
+        _cluster.Run(15);
+        Assert.Single(_cluster.LivingPods);
+        Add("late");
+        _cluster.Change<Hive.Objects.Node>("", "n1", node => node);
+        _cluster.Run(10);
+        Assert.Equal("late", Assert.Single(_cluster.LivingPods).Name);
+        _cluster.Run(15);
+        Assert.Empty(_cluster.LivingPods);
+    }
+
     [Theory]
     [InlineData(60, 60)]
     [InlineData(100_000, NodeAbsence.Seconds)]

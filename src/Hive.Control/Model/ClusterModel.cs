@@ -64,6 +64,7 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
             }
             if (before is null && after is null) continue;
             after?.UnchangedSince = changes.Stamp.Log;
+            after?.TaintedSince = before is null || GainsUndatedTaint(before, after) ? changes.Stamp.Log : before.TaintedSince;
             Replace(key, before, after);
             decoded.Add(new Change(key, before, after, changes.Revision));
         }
@@ -86,7 +87,7 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
         {
             if (!ObjectKey.TryParse(pair.Key.Span, out var key)) continue;
             if (Decode(key, pair, null, null) is not { } stored) continue;
-            stored.UnchangedSince = time;
+            stored.UnchangedSince = stored.TaintedSince = time;
             Replace(key, null, stored);
         }
         At = at;
@@ -202,6 +203,9 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
         return old.Uid == now.Uid && old.Labels.Equals(now.Labels)
             && old.OwnerReferences.SequenceEqual(now.OwnerReferences);
     }
+
+    private static bool GainsUndatedTaint(Stored before, Stored after) => before is Stored<Node> old && after is Stored<Node> node
+        && node.Value.Spec.Taints.Except(old.Value.Spec.Taints).Any(taint => taint is { Effect: TaintEffect.NoExecute, TimeAdded: null });
 
     private void FollowNode(Stored before, Stored after)
     {

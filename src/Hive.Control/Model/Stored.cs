@@ -16,6 +16,9 @@ public abstract class Stored(ObjectKey key, Revision createdAt, Revision modifie
     /// <summary>The record has not changed since this time. After a rebuild of the model, it may be much older.</summary>
     public LogTime UnchangedSince { get; internal set; }
 
+    /// <summary>For a node: since when it has had all its NoExecute taints without <c>timeAdded</c>, which kubectl leaves out.</summary>
+    public LogTime TaintedSince { get; internal set; }
+
     /// <summary>The Kubernetes object. Null for Hive's own records.</summary>
     public abstract HiveObject? Object { get; }
 

@@ -36,6 +36,10 @@ public readonly struct Timers(PlanBuilder? plan, Stamp now, Tenure tenure)
     /// <summary>For a duration on which running pods depend. No jump of the clock and no time without a leader shortens it.</summary>
     public bool HasCertainlyPassed(Stored holder, Time since, long seconds) => IsOver(holder, since, seconds, seconds);
 
+    /// <summary>The same for a begin that no object has a stamp of.</summary>
+    public bool HasCertainlyPassed(LogTime since, long seconds) =>
+        seconds <= 0 || IsReached(After(since, Math.Min(seconds, LongestSeconds)));
+
     /// <summary>For a time that a user has chosen. A clock that has jumped past it must first be trusted.</summary>
     public bool HasCome(Time moment, Stored holder)
     {

@@ -38,7 +38,7 @@ public sealed class TaintEvictionController : IController
         if (view.Find<Pod>(key) is not { IsTerminating: false } pod || !PodRules.HoldsResources(pod.Value)) return Plan.Nothing;
         if (view.Find<Node>("", pod.Value.Spec.NodeName) is not { } node || !HasNoExecute(node.Value)) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        if (node.Value.Spec.Taints.FirstOrDefault(taint => MustLeave(view, plan, pod.Value, node, taint)) is not { } cause)
+        if (node.Value.Spec.Taints.FirstOrDefault(taint => MustLeave(view, plan, pod, node, taint)) is not { } cause)
         {
             return plan.Build();
         }
@@ -53,8 +53,9 @@ public sealed class TaintEvictionController : IController
         return plan.Build();
     }
 
-    private static bool MustLeave(IView view, PlanBuilder plan, Pod pod, Stored<Node> node, Taint taint)
+    private static bool MustLeave(IView view, PlanBuilder plan, Stored<Pod> stored, Stored<Node> node, Taint taint)
     {
+        Pod pod = stored.Value;
         if (taint.Effect != TaintEffect.NoExecute || ToleratedSeconds(view, pod, taint) is not { } seconds) return false;
         if (taint.Key == NodeTaints.Unreachable && Fencing.IsFenced(pod))
         {
@@ -66,8 +67,13 @@ public sealed class TaintEvictionController : IController
             // It may still run, so nothing may take its place.
             return false;
         }
-        if (!plan.Timers.HasCertainlyPassed(node, taint.TimeAdded ?? default, seconds)) return false;
-        if (!NodeTaints.IsDraining(taint)) return true;
+        bool isOver = taint.TimeAdded is { } added
+            ? plan.Timers.HasCertainlyPassed(node, added, seconds)
+            : plan.Timers.HasCertainlyPassed(node.TaintedSince, seconds);
+        if (!isOver) return false;
+        // A pod that came after the taint gets its whole time, too.
+        Time? arrival = PodRules.Condition(pod, PodConditionType.PodScheduled)?.LastTransitionTime ?? pod.Metadata.CreationTimestamp;
+        if (!NodeTaints.IsDraining(taint)) return plan.Timers.HasWaited(stored, arrival ?? default, seconds);
         bool helps = StrandedPods.CanRunElsewhere(view, pod) && !StrandedPods.IsSuccessorRefused(view, pod);
         if (!helps) plan.LookAgain(StrandedPods.AskAgainAfter);
         return helps;
