@@ -60,6 +60,12 @@ internal sealed class Scene(string space)
         lock (_gate)
         {
             if (_facts.Learn(kind, seen.Name)) foreach (SeenObject other in _objects.Values) other.Facts = null;
+            // While a refusal lasts, Kubernetes renews the times of an autoscaler's conditions in each period.
+            if (!isDeleted && kind == "HorizontalPodAutoscaler" && _objects.TryGetValue((kind, seen.Name), out SeenObject? old)
+                && _facts.Of(kind, old.Value).SequenceEqual(_facts.Of(kind, item)))
+            {
+                return;
+            }
             if (isDeleted) _objects.Remove((kind, seen.Name));
             else _objects[(kind, seen.Name)] = seen;
             _version++;

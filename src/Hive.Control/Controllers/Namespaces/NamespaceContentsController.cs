@@ -14,6 +14,10 @@ public sealed class NamespaceContentsController : IController
     private const string CertificateFile = "ca.crt";
     private static readonly ObjectKey Certificate = new(Resources.ClusterCa, "", CertificateFile);
 
+    private static readonly StringMap Description = StringMap.Of(("kubernetes.io/description",
+        "Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP "
+        + "or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters."));
+
     public string Name => "namespace-contents-controller";
 
     public Priority Priority => Priority.User;
@@ -54,11 +58,11 @@ public sealed class NamespaceContentsController : IController
         {
             plan.Create(new ConfigMap
             {
-                Metadata = new ObjectMeta { Name = CertificateMap, Namespace = ns },
+                Metadata = new ObjectMeta { Name = CertificateMap, Namespace = ns, Annotations = Description },
                 Data = StringMap.Of((CertificateFile, pem)),
             });
         }
-        else if (!present.IsTerminating && present.Value.Data.Get(CertificateFile) != pem)
+        else if (!present.IsTerminating && !present.Value.Data.Equals(StringMap.Of((CertificateFile, pem))))
         {
             plan.Replace(present, present.Value with { Data = StringMap.Of((CertificateFile, pem)) });
         }

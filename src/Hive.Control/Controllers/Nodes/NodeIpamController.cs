@@ -52,7 +52,13 @@ public sealed class NodeIpamController(AddressRanges ranges) : IController
                 }
                 assigned.Add($"{NodeRanges.At(range, next[family]++)}");
             }
-            plan.Replace(node, node.Value with { Spec = node.Value.Spec with { PodCIDR = assigned[0], PodCIDRs = assigned } });
+            plan.Try(() =>
+            {
+                plan.Replace(node, node.Value with { Spec = node.Value.Spec with { PodCIDR = assigned[0], PodCIDRs = assigned } });
+                // The first subnet is the one write that every new node gets.
+                if (node.Value.Spec.PodCIDRs.Count > 0) return;
+                plan.Tell(node, EventWriting.Normal, "RegisteredNode", $"Registered Node {node.Key.Name} in Controller");
+            });
             if (plan.IsFull) break;
         }
         if (plan.IsFull) plan.LookAgainNow();
