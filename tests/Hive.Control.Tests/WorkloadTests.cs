@@ -300,7 +300,7 @@ public sealed class WorkloadTests
             """));
         _cluster.Settle();
         ControllerRevision revision = Assert.Single(_cluster.All<ControllerRevision>());
-        Assert.StartsWith("""{"spec":{"template":{"$patch":"replace","metadata":{"creationTimestamp":null,"labels":{"a":"b"}},"spec":"""
+        Assert.StartsWith("""{"spec":{"template":{"$patch":"replace","metadata":{"labels":{"a":"b"}},"spec":"""
             + """{"containers":[{"args":["\u003c\u0026\u003e"],"image":"i",""", $"{revision.Data}", StringComparison.Ordinal);
         Assert.Equal("first", revision.Metadata.Annotations["kubernetes.io/change-cause"]);
     }

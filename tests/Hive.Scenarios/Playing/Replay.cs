@@ -1,19 +1,20 @@
 using System.Globalization;
 using System.Text;
 using Hive.EndToEnd.World;
-using Xunit;
 
 namespace Hive.Scenarios;
 
 /// <summary>Plays one scenario on Hive. After each step it waits until Hive shows what Kubernetes showed.</summary>
 internal sealed class Replay(Scenario scenario, Recording? recording)
 {
+    private const int SideBySide = 24;
+
     /// <summary>With this variable, a step gives up after that many seconds, and the scenario goes on to show more differences.</summary>
     private static readonly TimeSpan? Patience = Environment.GetEnvironmentVariable("HIVE_SCENARIO_SECONDS") is { Length: > 0 } seconds
         ? TimeSpan.FromSeconds(int.Parse(seconds, CultureInfo.InvariantCulture))
         : null;
 
-    private static readonly int SideBySide = Patience is null ? 32 : 128, MostFailedSteps = Patience is null ? 1 : 3;
+    private static readonly int MostFailedSteps = Patience is null ? 1 : 3;
 
     private readonly HashSet<string> _reported = [];
     private readonly List<string> _problems = [];
@@ -37,8 +38,8 @@ internal sealed class Replay(Scenario scenario, Recording? recording)
     private static async Task OpenSessionAsync(TestCluster cluster, string node)
     {
         byte[] key = Encoding.UTF8.GetBytes(Objects.HiveKeys.Sessions + node);
-        var answer = await cluster.Store.PutAsync(key, """{"nodeUid":"","bootId":"","lease":""}"""u8.ToArray(), default);
-        Assert.Null(answer.Error);
+        byte[] session = """{"nodeUid":"","bootId":"","lease":""}"""u8.ToArray();
+        await Poll.UntilAsync(async () => (await cluster.Store.PutAsync(key, session, default)).Error is null, $"{node} has a session");
     }
 
     private async Task PlayAsync(Stage stage)

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
 
@@ -20,12 +20,9 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
 {
     public const string SharedNode = "shared";
 
-    private readonly HttpClient _http = new(ClientHandlers.Create(cluster.Profile.LoadCredentials()))
-    {
-        BaseAddress = api,
-        Timeout = Poll.Limit,
-    };
+    private const int RequestsAtOnce = 8;
 
+    private readonly HttpClient _http = Connect(cluster, api, RequestsAtOnce), _watching = Connect(cluster, api, int.MaxValue);
     private readonly ConcurrentDictionary<string, Scene> _scenes = [];
     private readonly CancellationTokenSource _closing = new();
     private readonly List<Task> _watches = [];
@@ -61,8 +58,8 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
         }, "the webhook is called");
         foreach (ApiResource resource in watched.Select(Resource))
         {
-            ApiAnswer list = await client.GetAsync($"{resource.CollectionPath(null)}?limit=1", default);
-            _watches.Add(WatchAsync(resource, list.ResourceVersion));
+            Reply list = await SendAsync(HttpMethod.Get, $"{resource.CollectionPath(null)}?limit=1", null);
+            _watches.Add(WatchAsync(resource, JsonElement.Parse(list.Body).Text("metadata", "resourceVersion")));
         }
     }
 
@@ -98,7 +95,7 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
 
     public async Task<Reply> SendAsync(HttpMethod method, string path, JsonNode? body, string type = KubernetesClient.Json)
     {
-        using var request = new HttpRequestMessage(method, path) { Version = HttpVersion.Version20 };
+        using var request = new HttpRequestMessage(method, path);
         if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, type);
         using HttpResponseMessage response = await _http.SendAsync(request);
         return new Reply($"{method} {path}", (int)response.StatusCode, await response.Content.ReadAsStringAsync());
@@ -110,40 +107,53 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
         if (_callbacks is not null) await _callbacks.DisposeAsync();
         await Task.WhenAll(_watches);
         _http.Dispose();
+        _watching.Dispose();
         _closing.Dispose();
+    }
+
+    /// <summary>Unlike Hive's own client, this one has no short time-outs and no pings, which a busy machine would miss.</summary>
+    private static HttpClient Connect(TestCluster cluster, Uri api, int connections)
+    {
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPemFile($"{cluster.Pki}/ca.crt");
+        var handler = new SocketsHttpHandler { MaxConnectionsPerServer = connections, UseProxy = false };
+        handler.SslOptions.CertificateChainPolicy = trust;
+        handler.SslOptions.ClientCertificates = [X509Certificate2.CreateFromPemFile($"{cluster.Pki}/admin.crt", $"{cluster.Pki}/admin.key")];
+        return new HttpClient(handler) { BaseAddress = api, Timeout = Poll.Limit };
     }
 
     private Scene? SceneOf(string text) => _scenes.GetValueOrDefault(SceneName().Match(text).Value);
 
     private async Task WatchAsync(ApiResource resource, string revision)
     {
-        try
+        while (!_closing.IsCancellationRequested)
         {
-            // A server ends the watch of a slow client.
-            while (true) revision = await WatchOnceAsync(resource, revision);
-        }
-        catch (Exception) when (_closing.IsCancellationRequested)
-        {
-            // The stage is being closed.
+            try
+            {
+                await foreach (string seen in WatchOnceAsync(resource, revision)) revision = seen;
+            }
+            catch (Exception ended) when (ended is IOException or OperationCanceledException
+                or HttpRequestException { HttpRequestError: not HttpRequestError.ConnectionError, StatusCode: null })
+            {
+                // The stage is being closed, or the server has dropped a slow client. The next watch goes on from the same revision.
+            }
         }
     }
 
-    private async Task<string> WatchOnceAsync(ApiResource resource, string revision)
+    private async IAsyncEnumerable<string> WatchOnceAsync(ApiResource resource, string revision)
     {
         string path = $"{resource.CollectionPath(null)}?watch=true&resourceVersion={revision}";
-        using var request = new HttpRequestMessage(HttpMethod.Get, path) { Version = HttpVersion.Version20 };
-        using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, _closing.Token);
+        using HttpResponseMessage response = await _watching.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, _closing.Token);
         // kube-apiserver answers so until its cache of a new kind is filled.
-        if (response.StatusCode == HttpStatusCode.TooManyRequests) return revision;
+        if (response.StatusCode == HttpStatusCode.TooManyRequests) yield break;
         using var reader = new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(_closing.Token));
         while (await reader.ReadLineAsync(_closing.Token) is { } line)
         {
             JsonElement change = JsonElement.Parse(line), item = change.GetProperty("object");
             if (change.Text("type") == "ERROR") throw new InvalidOperationException($"{path}: {line}");
-            revision = item.Text("metadata", "resourceVersion");
             if (item.Text("metadata", "name") != SharedNode) SceneOf(line)?.See(resource.Kind, item, change.Text("type") == "DELETED");
+            yield return item.Text("metadata", "resourceVersion");
         }
-        return revision;
     }
 
     [GeneratedRegex(@"case\d{4}")]

@@ -13,7 +13,8 @@ public sealed class CronJobController : IController
 
     public Priority Priority => Priority.Workload;
 
-    public IReadOnlyList<Watch> Watches => [Watch.Own(Resources.CronJobs), new(Resources.Jobs, WakeOwner)];
+    public IReadOnlyList<Watch> Watches =>
+        [Watch.Own(Resources.CronJobs), new(Resources.Jobs, WakeOwner), EventWriting.ExpiryWatch<CronJob>()];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
@@ -22,8 +23,13 @@ public sealed class CronJobController : IController
         var cron = stored.Value;
         var jobs = view.OwnedBy<Job>(stored.Uid).Where(job => Ownership.IsControlledBy(job.Value, stored.Uid)).ToList();
         var active = jobs.Where(job => JobStatusRules.FinishedAt(job.Value) is null && !job.IsTerminating).ToList();
-        Forget(plan, stored, jobs, JobConditionType.Complete, cron.Spec.SuccessfulJobsHistoryLimit ?? 3);
-        Forget(plan, stored, jobs, JobConditionType.Failed, cron.Spec.FailedJobsHistoryLimit ?? 1);
+        var surplus = Surplus(jobs, JobConditionType.Complete, cron.Spec.SuccessfulJobsHistoryLimit ?? 3)
+            .Union(Surplus(jobs, JobConditionType.Failed, cron.Spec.FailedJobsHistoryLimit ?? 1)).ToList();
+        foreach (var job in surplus) Delete(plan, stored, job);
+        foreach (var known in cron.Status.Active.ExceptBy(active.Concat(surplus).Select(job => job.Uid), known => known.Uid))
+        {
+            TellEnd(plan, stored, known.Name, jobs.Find(job => job.Uid == known.Uid)?.Value);
+        }
         var references = active.Select(job => Reference(job.Key, job.Uid)).ToList();
         var status = cron.Status with { LastSuccessfulTime = LastSuccess(jobs) ?? cron.Status.LastSuccessfulTime };
         if (cron.Spec.Suspend != true && CronSchedule.TryParse(cron.Spec.Schedule, cron.Spec.TimeZone, out var schedule, out _))
@@ -70,7 +76,12 @@ public sealed class CronJobController : IController
         IView view, PlanBuilder plan, Stored<CronJob> stored, List<Stored<Job>> active, List<ObjectReference> references, Time due)
     {
         var cron = stored.Value;
-        if (cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Forbid && active.Count > 0) return false;
+        if (cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Forbid && active.Count > 0)
+        {
+            const string Why = "Not starting job because prior execution is running and concurrency policy is Forbid";
+            plan.TellOnce(stored, EventWriting.Normal, "JobAlreadyActive", Why);
+            return false;
+        }
         if (cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Replace)
         {
             foreach (var running in active)
@@ -114,13 +125,25 @@ public sealed class CronJobController : IController
         return refusal is null;
     }
 
-    private static void Forget(PlanBuilder plan, Stored<CronJob> stored, List<Stored<Job>> jobs, string outcome, int limit)
+    private static void TellEnd(PlanBuilder plan, Stored<CronJob> stored, string name, Job? job)
+    {
+        if (job is null || JobStatusRules.FinishedAt(job) is null)
+        {
+            plan.Tell(stored, EventWriting.Normal, "MissingJob", $"Active job went missing: {name}");
+            return;
+        }
+        string outcome = job.Status.CompletionTime is null ? JobConditionType.Failed : JobConditionType.Complete;
+        plan.Tell(stored, EventWriting.Normal, "SawCompletedJob", $"Saw completed job: {name}, condition: {outcome}");
+    }
+
+    /// <summary>The oldest jobs with this outcome, beyond the limit of the history.</summary>
+    private static IEnumerable<Stored<Job>> Surplus(List<Stored<Job>> jobs, string outcome, int limit)
     {
         var finished = jobs.Where(
             job => !job.IsTerminating && job.Value.Status.Conditions.Any(
                 condition => condition.Type == outcome && condition.Status == ConditionStatus.True))
             .OrderBy(job => job.CreatedAt).ToList();
-        foreach (var job in finished.Take(finished.Count - limit)) Delete(plan, stored, job);
+        return finished.Take(finished.Count - limit);
     }
 
     private static Time? LastSuccess(List<Stored<Job>> jobs)

@@ -25,7 +25,10 @@ internal sealed class DaemonNode
     public List<Stored<Pod>> Stopping { get; } = [];
     public List<Stored<Pod>> Finished { get; } = [];
 
-    public bool HasPod => _created || Living.Count > 0;
+    /// <summary>The oldest pod that has not ended.</summary>
+    public Stored<Pod>? Oldest => Living.Concat(Stopping).MinBy(pod => pod.CreatedAt);
+
+    public bool HasPod => _created || Living.Count + Stopping.Count > 0;
     public bool HasNewPod => _created || Living.Any(IsNew);
     public bool IsAvailable => Living.Any(IsReady);
 

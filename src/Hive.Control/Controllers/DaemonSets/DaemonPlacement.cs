@@ -10,6 +10,7 @@ internal static class DaemonPlacement
     public const int RetrySeconds = 10;
 
     private const string NameField = "metadata.name";
+    private const string GenerationAnnotation = "deprecated.daemonset.template.generation", GenerationLabel = "pod-template-generation";
 
     // Taints that the control plane sets on nodes with problems do not apply to daemons, because daemons may be needed to
     // solve the problem.
@@ -22,14 +23,17 @@ internal static class DaemonPlacement
         Tolerated("node.kubernetes.io/pid-pressure", TaintEffect.NoSchedule), Tolerated(NodeTaints.Unschedulable, TaintEffect.NoSchedule),
     ];
 
-    public static PodTemplateSpec Template(PodTemplateSpec template, string hash)
+    public static PodTemplateSpec Template(DaemonSet set, string hash)
     {
+        var template = set.Spec.Template;
+        var labels = template.Metadata.Labels.With(TemplateRevisions.HashLabel, hash);
+        if (set.Metadata.Annotations.Get(GenerationAnnotation) is { } generation) labels = labels.With(GenerationLabel, generation);
         IEnumerable<Toleration> more = template.Spec.HostNetwork
             ? [.. Tolerations, Tolerated("node.kubernetes.io/network-unavailable", TaintEffect.NoSchedule)]
             : Tolerations;
         return template with
         {
-            Metadata = template.Metadata with { Labels = template.Metadata.Labels.With(TemplateRevisions.HashLabel, hash) },
+            Metadata = template.Metadata with { Labels = labels },
             Spec = template.Spec with
             {
                 Tolerations = [.. template.Spec.Tolerations, .. more.Where(toleration => !template.Spec.Tolerations.Contains(toleration))],

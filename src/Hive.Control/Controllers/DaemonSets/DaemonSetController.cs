@@ -31,7 +31,7 @@ public sealed class DaemonSetController : IController
         if (TemplateRevisions.Adopt(view, plan, stored, set.Spec.Selector)) return plan.Build();
         var pods = OwnedPods.Claim(view, plan, stored, set.Spec.Selector);
         var revisions = TemplateRevisions.Follow(view, plan, stored, set.Spec.Template);
-        var template = DaemonPlacement.Template(set.Spec.Template, revisions.Hash);
+        var template = DaemonPlacement.Template(set, revisions.Hash);
         var nodes = DaemonNode.All(view, pods, template, revisions.Hash, set.Spec.MinReadySeconds, plan);
         RemoveStray(pods, nodes);
         foreach (var node in nodes) Keep(pods, node, template, plan);
@@ -43,7 +43,7 @@ public sealed class DaemonSetController : IController
         var inUse = pods.Living.Concat(pods.Stopping).Select(pod => pod.Metadata.Labels.Get(TemplateRevisions.HashLabel) ?? "")
             .ToHashSet(StringComparer.Ordinal);
         revisions.Forget(set.Spec.RevisionHistoryLimit ?? 10, inUse);
-        if (!plan.Replace(stored, set with { Status = StatusOf(set, nodes) }) && plan.Count > 0) plan.Pin(stored.Key);
+        if (!plan.Replace(stored, set with { Status = StatusOf(set, nodes, plan) }) && plan.Count > 0) plan.Pin(stored.Key);
         return plan.Build();
     }
 
@@ -61,14 +61,16 @@ public sealed class DaemonSetController : IController
     {
         if (!node.MayStay)
         {
-            foreach (var pod in node.Living.ToArray()) node.Delete(pods, pod);
+            foreach (var pod in node.Living.Concat(node.Finished).ToArray()) node.Delete(pods, pod);
             return;
         }
         foreach (var failed in node.Finished.ToArray())
         {
             // A pod that fails at once must not be replaced without a pause.
             var created = failed.Metadata.CreationTimestamp ?? default;
-            if (plan.Timers.HasWaited(failed, created, DaemonPlacement.RetrySeconds)) node.Delete(pods, failed);
+            if (!plan.Timers.HasWaited(failed, created, DaemonPlacement.RetrySeconds)) continue;
+            node.Delete(pods, failed);
+            if (!failed.IsTerminating) TellEnd(plan, pods.Owner, failed);
         }
         // If a node has two pods of the same revision, delete the younger one.
         foreach (var surplus in node.Living.GroupBy(pod => node.IsNew(pod))
@@ -79,17 +81,26 @@ public sealed class DaemonSetController : IController
         if (node is { ShouldRun: true, Living.Count: 0, Finished.Count: 0, Stopping.Count: 0 }) node.Create(pods, template);
     }
 
-    private static DaemonSetStatus StatusOf(DaemonSet set, IReadOnlyList<DaemonNode> nodes)
+    private static void TellEnd(PlanBuilder plan, Stored set, Stored<Pod> pod)
+    {
+        string which = $"daemon pod {pod.Key.Namespace}/{pod.Key.Name} on node {pod.Value.Spec.NodeName}";
+        bool hasFailed = pod.Value.Status.Phase == PodPhase.Failed;
+        if (hasFailed) plan.Tell(set, EventWriting.Warning, "FailedDaemonPod", $"Found failed {which}, will try to kill it");
+        else plan.Tell(set, EventWriting.Normal, "SucceededDaemonPod", $"Found succeeded {which}, will try to delete it");
+    }
+
+    /// <summary>A node counts by its oldest pod. So it is updated only when its old pod is gone.</summary>
+    private static DaemonSetStatus StatusOf(DaemonSet set, IReadOnlyList<DaemonNode> nodes, PlanBuilder plan)
     {
         var wanted = nodes.Where(node => node.ShouldRun).ToArray();
-        int available = wanted.Count(node => node.IsAvailable);
+        int available = wanted.Count(node => node.Oldest is { } pod && PodRules.IsAvailable(pod, set.Spec.MinReadySeconds, plan));
         return set.Status with
         {
             DesiredNumberScheduled = wanted.Length,
             CurrentNumberScheduled = wanted.Count(node => node.HasPod),
             NumberMisscheduled = nodes.Count(node => !node.ShouldRun && node.HasPod),
-            NumberReady = wanted.Count(node => node.Living.Any(pod => PodRules.IsReady(pod.Value))),
-            UpdatedNumberScheduled = wanted.Count(node => node.HasNewPod),
+            NumberReady = wanted.Count(node => node.Oldest is { } pod && PodRules.IsReady(pod.Value)),
+            UpdatedNumberScheduled = wanted.Count(node => node.Oldest is { } pod ? node.IsNew(pod) : node.HasNewPod),
             NumberAvailable = available,
             NumberUnavailable = wanted.Length - available,
             ObservedGeneration = set.Metadata.Generation,

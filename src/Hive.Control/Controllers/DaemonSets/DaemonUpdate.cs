@@ -47,7 +47,7 @@ internal static class DaemonUpdate
             if (node.Living.Find(pod => !node.IsNew(pod)) is not { } old) continue;
             var next = node.Living.Find(node.IsNew);
             if (next is not null && (node.IsReady(next) || !node.IsReady(old))) node.Delete(pods, old);
-            else if (next is null && !node.IsReady(old)) node.Delete(pods, old);
+            else if (next is null && !node.IsReady(old)) node.Create(pods, template);
             else if (next is null && extra < maxExtra)
             {
                 extra++;

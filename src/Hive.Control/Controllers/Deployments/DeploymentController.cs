@@ -26,7 +26,7 @@ public sealed class DeploymentController : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        if (view.Find<Deployment>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
+        if (view.Find<Deployment>(key) is not { } stored) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
         // The stored Deployment may lack defaults if it did not come through the API server. Its template would then never
         // match that of a ReplicaSet.
@@ -38,14 +38,16 @@ public sealed class DeploymentController : IController
         var rollout = new Rollout(deployment, Claim(view, plan, stored));
         rollout.New = rollout.Sets.FirstOrDefault(set => TemplateHash.Same(set.Value.Spec.Template, deployment.Spec.Template))
             ?? rollout.Sets.LastOrDefault(set => TemplateHash.GiveSamePods(set.Value.Spec.Template, deployment.Spec.Template));
+        if (stored.IsTerminating)
+        {
+            WriteStatus(plan, stored, rollout, DeploymentStatusRules.Counted(rollout, plan.Time));
+            return plan.Build();
+        }
         var before = rollout.Sets.Select(set => set.Replicas).ToList();
         bool created = false;
         int? collisions = null;
-        if (!deployment.Spec.Paused)
-        {
-            if (rollout.New is null && MayCreate(view, rollout)) (created, collisions) = MakeNew(view, rollout);
-            if (rollout.New is { } present) KeepNewInStep(rollout, present);
-        }
+        if (!deployment.Spec.Paused && rollout.New is null && MayCreate(view, rollout)) (created, collisions) = MakeNew(view, rollout);
+        if (rollout.New is { } present) KeepNewInStep(rollout, present);
         if (deployment.Spec.Paused || (!created && ProportionalScaling.IsScaling(rollout))) ProportionalScaling.Step(rollout);
         else Advance(view, rollout);
         var status = DeploymentStatusRules.Of(rollout, created, stored, plan);
@@ -79,11 +81,12 @@ public sealed class DeploymentController : IController
         {
             if (!Ownership.IsControlledBy(set.Value, deployment.Uid)) continue;
             if (selector.Matches(set.Metadata.Labels)) sets.Add(new RolloutSet(set, set.Value));
-            else if (!set.IsTerminating) plan.Replace(set, Ownership.Released(set.Value, deployment.Uid));
+            else if (!set.IsTerminating && !deployment.IsTerminating) plan.Replace(set, Ownership.Released(set.Value, deployment.Uid));
         }
         foreach (var set in view.Orphans<ReplicaSet>(deployment.Value.Namespace, selector))
         {
-            if (!set.IsTerminating) sets.Add(new RolloutSet(set, Ownership.Adopted(set.Value, deployment.Value)));
+            if (set.IsTerminating || deployment.IsTerminating) continue;
+            sets.Add(new RolloutSet(set, Ownership.Adopted(set.Value, deployment.Value)));
         }
         sets.RemoveAll(set => set.Stored!.IsTerminating && set.Replicas == 0 && set.Value.Status.Replicas == 0);
         sets.Sort((left, right) =>
@@ -239,13 +242,13 @@ internal static class RevisionHistory
     public static SortedSet<RolloutSet> Surplus(Rollout rollout, DeploymentStatus status)
     {
         var doomed = new SortedSet<RolloutSet>(Comparer<RolloutSet>.Create((left, right) => string.CompareOrdinal(left.Name, right.Name)));
-        if (!DeploymentStatusRules.IsComplete(rollout.Deployment, status)) return doomed;
+        if (!rollout.Deployment.Spec.Paused && !DeploymentStatusRules.IsComplete(rollout.Deployment, status)) return doomed;
         int kept = rollout.Deployment.Spec.RevisionHistoryLimit ?? 10;
         var idle = rollout.Old
             .Where(set => set.Stored is { IsTerminating: false } && set.Replicas == 0 && set.Value.Status.Replicas == 0
                 && set.Value.Status.ObservedGeneration >= set.Stored.Metadata.Generation)
             .OrderBy(set => DeploymentAnnotations.RevisionOf(set.Value)).ThenBy(set => set.Stored!.CreatedAt).ToList();
-        foreach (var set in idle.Take(Math.Max(0, idle.Count - kept))) doomed.Add(set);
+        foreach (var set in idle.Take(rollout.Old.Count(set => set.Stored is { IsTerminating: false }) - kept)) doomed.Add(set);
         return doomed;
     }
 }

@@ -19,11 +19,23 @@ public static class DeploymentStatusRules
 
     public static DeploymentStatus Of(Rollout rollout, bool newCreated, Stored stored, PlanBuilder plan)
     {
+        var status = Counted(rollout, plan.Time);
+        var conditions = status.Conditions;
+        if (ProgressingCondition(rollout, status, newCreated, stored, plan) is { } progressing)
+        {
+            conditions = With(conditions, progressing, plan.Time);
+        }
+        return status with { Conditions = WithFailure(conditions, rollout, plan.Time) };
+    }
+
+    /// <summary>The status with the numbers of pods, and whether enough are available.</summary>
+    public static DeploymentStatus Counted(Rollout rollout, Time time)
+    {
         var deployment = rollout.Deployment;
         var old = deployment.Status;
         int available = rollout.Sets.Sum(set => set.Value.Status.AvailableReplicas);
         int terminating = rollout.Sets.Sum(set => set.Value.Status.TerminatingReplicas ?? 0);
-        var status = old with
+        return old with
         {
             ObservedGeneration = deployment.Metadata.Generation,
             Replicas = rollout.Sets.Sum(set => set.Value.Status.Replicas),
@@ -32,13 +44,8 @@ public static class DeploymentStatusRules
             AvailableReplicas = available,
             UnavailableReplicas = Math.Max(0, rollout.TotalReplicas - available),
             TerminatingReplicas = terminating == 0 ? null : terminating,
+            Conditions = With(old.Conditions, AvailableCondition(rollout, available), time),
         };
-        var conditions = With(old.Conditions, AvailableCondition(rollout, available), plan.Time);
-        if (ProgressingCondition(rollout, status, newCreated, stored, plan) is { } progressing)
-        {
-            conditions = With(conditions, progressing, plan.Time);
-        }
-        return status with { Conditions = WithFailure(conditions, rollout, plan.Time) };
     }
 
     /// <summary>The status with the reason why the new ReplicaSet was refused.</summary>
@@ -77,7 +84,7 @@ public static class DeploymentStatusRules
     }
 
     private static DeploymentCondition AvailableCondition(Rollout rollout, int available) =>
-        available >= rollout.Wanted - rollout.MaxUnavailable
+        available >= rollout.Wanted - (rollout.IsRolling ? rollout.MaxUnavailable : 0)
             ? Condition(DeploymentConditionType.Available, ConditionStatus.True, "MinimumReplicasAvailable",
                 "Deployment has minimum availability.")
             : Condition(DeploymentConditionType.Available, ConditionStatus.False, "MinimumReplicasUnavailable",
@@ -89,8 +96,14 @@ public static class DeploymentStatusRules
         var deployment = rollout.Deployment;
         var old = deployment.Status.Conditions.Find(DeploymentConditionType.Progressing);
         if (deployment.Spec.Paused)
-            return old?.Reason == DeploymentPaused ? null : Progressing(ConditionStatus.Unknown, DeploymentPaused, "Deployment is paused");
-        if (old?.Reason == DeploymentPaused) return Progressing(ConditionStatus.Unknown, DeploymentResumed, "Deployment is resumed");
+        {
+            if (old?.Reason is DeploymentPaused or ProgressDeadlineExceeded) return null;
+            return Progressing(ConditionStatus.Unknown, DeploymentPaused, "Deployment is paused");
+        }
+        if (old?.Reason == DeploymentPaused && !newCreated)
+        {
+            return Progressing(ConditionStatus.Unknown, DeploymentResumed, "Deployment is resumed");
+        }
         // Without a progress deadline, no progress is reported. The documented meaning of the maximum int is the same.
         if (deployment.Spec.ProgressDeadlineSeconds is not { } deadlineSeconds || deadlineSeconds == int.MaxValue) return null;
         string named = rollout.New is { } target ? $"ReplicaSet \"{target.Name}\"" : $"Deployment \"{deployment.Name}\"";
@@ -102,20 +115,15 @@ public static class DeploymentStatusRules
             return old?.Reason == NewReplicaSetAvailable
                 ? null
                 : Progressing(ConditionStatus.True, NewReplicaSetAvailable, $"{named} has successfully progressed.");
-        if (old is null || old.Reason == NewReplicaSetAvailable && HasRegressed(rollout) || HasProgressed(deployment.Status, status))
+        // Scaling and the loss of pods are no rollout, so they have no deadline.
+        if (old?.Reason == NewReplicaSetAvailable && status.Replicas == status.UpdatedReplicas) return null;
+        if (old is null || HasProgressed(deployment.Status, status))
             return Progressing(ConditionStatus.True, ReplicaSetUpdated, $"{named} is progressing.") with { LastUpdateTime = plan.Time };
         if (old.Reason is NewReplicaSetAvailable or ProgressDeadlineExceeded) return null;
         return plan.Timers.HasExpired(stored, old.LastUpdateTime ?? plan.Time, deadlineSeconds)
             ? Progressing(ConditionStatus.False, ProgressDeadlineExceeded, $"{named} has timed out progressing.")
             : null;
     }
-
-    /// <summary>
-    /// True if the Deployment was complete and a new rollout has started. The progress deadline
-    /// then starts again.
-    /// </summary>
-    private static bool HasRegressed(Rollout rollout) =>
-        rollout.Deployment.Status.ObservedGeneration < rollout.Deployment.Metadata.Generation;
 
     private static bool HasProgressed(DeploymentStatus old, DeploymentStatus now) =>
         now.UpdatedReplicas > old.UpdatedReplicas

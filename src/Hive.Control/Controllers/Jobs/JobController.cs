@@ -22,10 +22,21 @@ public sealed class JobController : IController
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
         var plan = new PlanBuilder(view, now, Name);
-        if (view.Find<Job>(key) is not { IsTerminating: false } stored) return Release(view, plan, key);
+        if (view.Find<Job>(key) is not { } stored) return Release(view, plan, key);
         var job = stored.Value;
-        if (job.Spec.ManagedBy is { } manager && manager != OwnName) return Plan.Nothing;
-        if (JobStatusRules.FinishedAt(job) is { } end) return Expire(plan, stored, end, view, key);
+        bool isOwn = job.Spec.ManagedBy is null or OwnName;
+        if (JobStatusRules.FinishedAt(job) is { } end)
+        {
+            Expire(plan, stored, end);
+            return isOwn || stored.IsTerminating ? Release(view, plan, key) : plan.Build();
+        }
+        if (stored.IsTerminating)
+        {
+            var remaining = OwnedPods.Remaining(view, plan, stored);
+            if (isOwn) plan.Try(() => plan.Replace(stored, job with { Status = JobStatusRules.WithPods(job.Status, remaining) }));
+            return Release(view, plan, key);
+        }
+        if (!isOwn) return Plan.Nothing;
         var pods = OwnedPods.Claim(view, plan, stored, job.Spec.Selector);
         // A pod that the controller has stopped is no failure, so it must not delay the next pod.
         pods.Finished.RemoveAll(pod => pod.IsTerminating && !JobPods.IsTracked(pod));
@@ -33,8 +44,8 @@ public sealed class JobController : IController
         var status = JobStatusRules.Started(job, now, plan);
         var outcome = JobStatusRules.Decided(job)
             ?? progress.Outcome(pods.Living.Count, Restarts(job, pods), JobStatusRules.IsOverdue(stored, status, plan));
-        if (outcome is not null) Delete(pods, pods.Living.Count, isCounted: true);
-        else if (job.Spec.Suspend == true) Delete(pods, pods.Living.Count, isCounted: false);
+        if (outcome is not null) progress.StopAll(pods, plan, isFailure: outcome.Value.Type == JobConditionType.Failed);
+        else if (job.Spec.Suspend == true) Stop(pods, DeletionOrder.Sort(pods.Living));
         else Balance(job, pods, progress, plan);
         pods.AdoptOrphans();
         status = JobStatusRules.Of(job, status, pods, progress, outcome, plan.Time);
@@ -74,26 +85,25 @@ public sealed class JobController : IController
         return plan.Build();
     }
 
-    private static Plan Expire(PlanBuilder plan, Stored<Job> job, Time end, IView view, ObjectKey key)
+    private static void Expire(PlanBuilder plan, Stored<Job> job, Time end)
     {
-        if (job.Value.Spec.TtlSecondsAfterFinished is not { } seconds) return Release(view, plan, key);
-        if (plan.Timers.HasExpired(job, end, seconds))
-        {
-            (var own, plan.Writer) = (plan.Writer, ControllerWriter.Account("ttl-after-finished-controller"));
-            plan.Try(() => plan.Delete(job));
-            plan.Writer = own;
-        }
-        return Release(view, plan, key);
+        if (job.IsTerminating || job.Value.Spec.TtlSecondsAfterFinished is not { } seconds) return;
+        if (!plan.Timers.HasExpired(job, end, seconds)) return;
+        (var own, plan.Writer) = (plan.Writer, ControllerWriter.Account("ttl-after-finished-controller"));
+        var afterItsPods = new DeleteOptions { PropagationPolicy = DeletionPropagation.Foreground };
+        plan.Try(() => plan.Replace(job, Deletion.Request(job.Value, afterItsPods, plan.Time)));
+        plan.Writer = own;
     }
 
     private static void Balance(Job job, OwnedPods pods, JobProgress progress, PlanBuilder plan)
     {
+        if (progress.IsIndexed && !Stop(pods, [.. pods.Living.Where(pod => JobPods.IndexOf(pod.Value) >= job.Spec.Completions)])) return;
         bool waitsForEnd = job.Spec.PodReplacementPolicy == PodReplacementPolicy.Failed;
-        int active = pods.Living.Count + (waitsForEnd ? pods.Stopping.Count(pod => JobPods.IsTracked(pod) || !JobPods.HasEnded(pod)) : 0);
-        int wanted = progress.Wanted(active);
-        if (pods.Living.Count > wanted) Delete(pods, pods.Living.Count - wanted, isCounted: false);
-        if (active >= wanted || IsDelayed(pods, plan)) return;
-        if (progress.IsIndexed) CreateIndexed(job, pods, progress, wanted - active);
+        int active = pods.Living.Count + (waitsForEnd ? pods.Stopping.Count(pod => !JobPods.HasEnded(pod)) : 0);
+        int wanted = progress.Wanted(pods.Living.Count);
+        if (pods.Living.Count > wanted) Stop(pods, DeletionOrder.Sort(pods.Living).Take(pods.Living.Count - wanted));
+        if (active >= wanted || (job.Spec.BackoffLimitPerIndex is null && IsDelayed(pods.Finished, plan))) return;
+        if (progress.IsIndexed) CreateIndexed(job, pods, progress, wanted - active, plan);
         else
         {
             var template = JobPods.Template(job.Spec.Template);
@@ -103,29 +113,29 @@ public sealed class JobController : IController
         }
     }
 
-    private static void CreateIndexed(Job job, OwnedPods pods, JobProgress progress, int missing)
+    private static void CreateIndexed(Job job, OwnedPods pods, JobProgress progress, int missing, PlanBuilder plan)
     {
         var taken = pods.Living.Select(pod => JobPods.IndexOf(pod.Value)).ToHashSet();
         if (job.Spec.PodReplacementPolicy == PodReplacementPolicy.Failed)
         {
-            taken.UnionWith(pods.Stopping.Select(pod => JobPods.IndexOf(pod.Value)));
+            taken.UnionWith(pods.Stopping.Where(pod => !JobPods.HasEnded(pod)).Select(pod => JobPods.IndexOf(pod.Value)));
         }
+        var earlier = pods.Finished.Concat(pods.Stopping.Where(JobPods.IsTracked)).ToLookup(pod => JobPods.IndexOf(pod.Value));
         for (int index = 0; index < job.Spec.Completions && missing > 0; index++)
         {
             if (taken.Contains(index) || progress.Completed.Contains(index) || progress.FailedIndexes.Contains(index)) continue;
-            int failures = pods.Finished.Where(pod => JobPods.IndexOf(pod.Value) == index)
-                .Select(pod => JobPods.EarlierFailures(pod.Value) + 1).DefaultIfEmpty(0).Max();
-            if (!pods.Create(JobPods.Template(job, index, failures))) return;
             missing--;
+            if (job.Spec.BackoffLimitPerIndex is not null && IsDelayed([.. earlier[index]], plan)) continue;
+            if (!pods.Create(JobPods.Template(job, index, earlier[index].MaxBy(pod => pod.CreatedAt)?.Value))) return;
         }
     }
 
     /// <summary>True while the next pod must wait. The pause doubles after each failure in a row.</summary>
-    private static bool IsDelayed(OwnedPods pods, PlanBuilder plan)
+    private static bool IsDelayed(List<Stored<Pod>> ended, PlanBuilder plan)
     {
-        Time lastSuccess = pods.Finished.Where(pod => pod.Value.Status.Phase == PodPhase.Succeeded)
+        Time lastSuccess = ended.Where(pod => pod.Value.Status.Phase == PodPhase.Succeeded)
             .Select(pod => JobPods.EndedAt(pod.Value)).DefaultIfEmpty().Max();
-        var failures = pods.Finished.Where(pod => pod.Value.Status.Phase == PodPhase.Failed && JobPods.EndedAt(pod.Value) > lastSuccess)
+        var failures = ended.Where(pod => pod.Value.Status.Phase == PodPhase.Failed && JobPods.EndedAt(pod.Value) > lastSuccess)
             // A shutdown would otherwise double the pause for each pod of its node.
             .Where(pod => pod.Value.Status.Reason != NodeShutdown.PodReason).ToArray();
         if (failures.MaxBy(pod => JobPods.EndedAt(pod.Value)) is not { } last) return false;
@@ -134,14 +144,12 @@ public sealed class JobController : IController
         return !plan.Timers.HasWaited(last, JobPods.EndedAt(last.Value), delay - 1);
     }
 
-    /// <param name="isCounted">False: the pods lose their finalizer, so that their end is neither a success nor a failure.</param>
-    private static void Delete(OwnedPods pods, int count, bool isCounted)
-    {
-        foreach (var pod in DeletionOrder.Sort(pods.Living).Take(count))
-        {
-            if (!pods.Delete(pod, isCounted ? null : JobPods.Untracked(pod.Value))) return;
-        }
-    }
+    /// <summary>
+    /// Deletes pods without their finalizer, so that their end is neither a success nor a failure. False
+    /// if one remains.
+    /// </summary>
+    private static bool Stop(OwnedPods pods, IEnumerable<Stored<Pod>> surplus) =>
+        surplus.All(pod => pods.Delete(pod, JobPods.Untracked(pod.Value)));
 
     private static int Restarts(Job job, OwnedPods pods) => job.Spec.Template.Spec.RestartPolicy != RestartPolicy.OnFailure ? 0
         : pods.Living.Sum(pod => pod.Value.Status.InitContainerStatuses.Concat(pod.Value.Status.ContainerStatuses)

@@ -11,6 +11,7 @@ namespace Hive.Control.Controllers;
 internal static class JobPods
 {
     private const string FailuresAnnotation = "batch.kubernetes.io/job-index-failure-count";
+    private const string IgnoredAnnotation = "batch.kubernetes.io/job-index-ignored-failure-count";
     private const string IndexVariable = "JOB_COMPLETION_INDEX";
 
     public static bool IsTracked(Stored<Pod> pod) => pod.Metadata.Finalizers.Contains(JobLabels.Tracking);
@@ -49,22 +50,24 @@ internal static class JobPods
             out int index) ? index : -1;
 
     /// <summary>Number of earlier failures of pods with the same index.</summary>
-    public static int EarlierFailures(Pod pod) =>
-        int.TryParse(pod.Metadata.Annotations.Get(FailuresAnnotation), NumberStyles.None, CultureInfo.InvariantCulture, out int failures)
-            ? failures
-            : 0;
+    public static int EarlierFailures(Pod pod) => Number(pod, FailuresAnnotation);
 
     public static PodTemplateSpec Template(PodTemplateSpec template) =>
         template with { Metadata = template.Metadata with { Finalizers = [.. template.Metadata.Finalizers, JobLabels.Tracking] } };
 
-    public static PodTemplateSpec Template(Job job, int index, int failures)
+    /// <param name="failed">The last pod of this index, if there was one.</param>
+    public static PodTemplateSpec Template(Job job, int index, Pod? failed)
     {
         var template = Template(job.Spec.Template);
         string text = index.ToString(CultureInfo.InvariantCulture);
         var annotations = template.Metadata.Annotations.With(JobLabels.CompletionIndex, text);
         if (job.Spec.BackoffLimitPerIndex is not null)
         {
+            int failures = Number(failed, FailuresAnnotation), ignored = Number(failed, IgnoredAnnotation);
+            if (failed is not null && JobFailureRules.ActionFor(job, failed) == PodFailurePolicyAction.Ignore) ignored++;
+            else if (failed is not null) failures++;
             annotations = annotations.With(FailuresAnnotation, failures.ToString(CultureInfo.InvariantCulture));
+            if (ignored > 0) annotations = annotations.With(IgnoredAnnotation, ignored.ToString(CultureInfo.InvariantCulture));
         }
         var variable = new EnvVar
         {
@@ -93,13 +96,17 @@ internal static class JobPods
     /// <summary>The end time of a finished pod, taken from its containers if possible.</summary>
     public static Time EndedAt(Pod pod)
     {
-        Time last = pod.Metadata.DeletionTimestamp ?? pod.Metadata.CreationTimestamp ?? default;
+        Time? deleted = pod.Metadata.DeletionTimestamp?.AddSeconds(-(pod.Metadata.DeletionGracePeriodSeconds ?? 0));
+        Time last = deleted ?? pod.Metadata.CreationTimestamp ?? default;
         foreach (var status in pod.Status.ContainerStatuses)
         {
             if (status.State.Terminated?.FinishedAt is { } finished && finished > last) last = finished;
         }
         return last;
     }
+
+    private static int Number(Pod? pod, string annotation) =>
+        int.TryParse(pod?.Metadata.Annotations.Get(annotation), NumberStyles.None, CultureInfo.InvariantCulture, out int value) ? value : 0;
 
     private static Container WithVariable(Container container, EnvVar variable) =>
         container.Env.Any(env => env.Name == variable.Name) ? container : container with { Env = [.. container.Env, variable] };

@@ -7,14 +7,17 @@ internal sealed class JobProgress
 {
     private readonly Job _job;
 
+    /// <summary>Pods that have ended or are stopping, and keep their finalizer for now.</summary>
+    private readonly List<Stored<Pod>> _uncounted = [];
+
     private JobProgress(Job job)
     {
         _job = job;
-        Succeeded = job.Status.Succeeded;
         Failed = job.Status.Failed;
         int completions = job.Spec.Completions ?? 0;
         Completed = IndexSet.Parse(job.Status.CompletedIndexes, completions);
         FailedIndexes = IndexSet.Parse(job.Status.FailedIndexes, completions);
+        Succeeded = IsIndexed ? Completed.Count : job.Status.Succeeded;
     }
 
     public int Succeeded { get; private set; }
@@ -31,21 +34,37 @@ internal sealed class JobProgress
 
     public bool IsIndexed => _job.Spec.CompletionMode == CompletionMode.Indexed;
 
-    /// <summary>Counts the pods that have ended, and removes their finalizers.</summary>
+    /// <summary>
+    /// Counts the pods that have ended, and removes their finalizers. A deleted pod has failed at once,
+    /// unless the job waits for its end. Otherwise a clean exit after an eviction would complete the job.
+    /// </summary>
     public static JobProgress Count(Job job, OwnedPods pods, PlanBuilder plan)
     {
         var progress = new JobProgress(job);
-        foreach (var pod in pods.Finished.Concat(pods.Stopping).Where(pod => JobPods.IsTracked(pod) && JobPods.HasEnded(pod)).ToArray())
+        bool waitsForEnd = job.Spec.PodReplacementPolicy == PodReplacementPolicy.Failed;
+        HashSet<Stored<Pod>> newest = job.Spec.BackoffLimitPerIndex is null ? [] : NewestOfIndexes(pods);
+        foreach (var pod in pods.Finished.Concat(pods.Stopping).Where(JobPods.IsTracked))
         {
-            if (plan.IsFull)
-            {
-                plan.LookAgainNow();
-                break;
-            }
-            progress.Add(pod.Value);
-            JobPods.Untrack(plan, pod);
+            // Only the newest pod of an index knows the number of its failures, so it stays until it has a successor.
+            bool stays = (waitsForEnd && !JobPods.HasEnded(pod)) || (newest.Contains(pod) && progress.IsRetried(pod.Value));
+            if (stays) progress._uncounted.Add(pod);
+            else if (TryUntrack(plan, pod)) progress.Add(pod.Value);
         }
         return progress;
+    }
+
+    /// <summary>Stops the pods of a job whose outcome is decided. They count as failed if the job has failed.</summary>
+    public void StopAll(OwnedPods pods, PlanBuilder plan, bool isFailure)
+    {
+        foreach (var pod in _uncounted)
+        {
+            if (TryUntrack(plan, pod) && (isFailure || JobPods.HasEnded(pod))) Add(pod.Value);
+        }
+        foreach (var pod in DeletionOrder.Sort(pods.Living))
+        {
+            if (!pods.Delete(pod, JobPods.Untracked(pod.Value))) return;
+            if (isFailure && JobPods.IsTracked(pod)) Failed++;
+        }
     }
 
     /// <summary>
@@ -61,10 +80,6 @@ internal sealed class JobProgress
         {
             return (JobConditionType.Failed, "BackoffLimitExceeded", "Job has reached the specified backoff limit");
         }
-        if (IsIndexed && spec.SuccessPolicy?.Rules.Any(IsMet) == true)
-        {
-            return (JobConditionType.Complete, "SuccessPolicy", "Matched rules of the success policy");
-        }
         if (spec.MaxFailedIndexes is { } most && FailedIndexes.Count > most)
         {
             return (JobConditionType.Failed, "MaxFailedIndexesExceeded", "Job has exceeded the specified maximal number of failed indexes");
@@ -72,6 +87,10 @@ internal sealed class JobProgress
         if (FailedIndexes.Count > 0 && Completed.Count + FailedIndexes.Count >= spec.Completions)
         {
             return (JobConditionType.Failed, "FailedIndexes", "Job has failed indexes");
+        }
+        if (IsIndexed && spec.SuccessPolicy?.Rules.Any(IsMet) == true)
+        {
+            return (JobConditionType.Complete, "SuccessPolicy", "Matched rules of the success policy");
         }
         bool isDone = spec.Completions is { } completions ? Succeeded >= completions : Succeeded > 0 && active == 0;
         return isDone ? (JobConditionType.Complete, "CompletionsReached", "Reached expected number of succeeded pods") : null;
@@ -87,6 +106,34 @@ internal sealed class JobProgress
         }
         // After the first success, no further pod is started. The job ends when the running pods have ended.
         return Succeeded > 0 ? Math.Min(active, parallelism) : parallelism;
+    }
+
+    private static HashSet<Stored<Pod>> NewestOfIndexes(OwnedPods pods) =>
+    [
+        .. pods.Living.Concat(pods.Stopping).Concat(pods.Finished)
+            .GroupBy(pod => JobPods.IndexOf(pod.Value), (_, ofIndex) => ofIndex.MaxBy(pod => pod.CreatedAt)!),
+    ];
+
+    private static bool TryUntrack(PlanBuilder plan, Stored<Pod> pod)
+    {
+        if (plan.IsFull)
+        {
+            plan.LookAgainNow();
+            return false;
+        }
+        JobPods.Untrack(plan, pod);
+        return true;
+    }
+
+    /// <summary>True if the index of this ended or deleted pod gets another pod.</summary>
+    private bool IsRetried(Pod pod)
+    {
+        int index = JobPods.IndexOf(pod);
+        bool isOpen = index >= 0 && index < _job.Spec.Completions && !Completed.Contains(index) && !FailedIndexes.Contains(index);
+        if (!isOpen || pod.Status.Phase == PodPhase.Succeeded) return false;
+        string action = JobFailureRules.ActionFor(_job, pod);
+        return action == PodFailurePolicyAction.Ignore
+            || (action == PodFailurePolicyAction.Count && JobPods.EarlierFailures(pod) < _job.Spec.BackoffLimitPerIndex);
     }
 
     private void Add(Pod pod)

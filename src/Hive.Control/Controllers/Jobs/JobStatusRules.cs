@@ -39,26 +39,30 @@ internal static class JobStatusRules
     public static JobStatus Started(Job job, Stamp now, PlanBuilder plan)
     {
         bool isSuspended = job.Spec.Suspend == true;
-        var status = job.Status with { StartTime = isSuspended ? null : job.Status.StartTime ?? now.Wall.ToTime() };
-        bool wasSuspended = status.Conditions.Find(JobConditionType.Suspended)?.Status == ConditionStatus.True;
+        bool wasSuspended = job.Status.Conditions.Find(JobConditionType.Suspended)?.Status == ConditionStatus.True;
+        bool starts = !isSuspended && (wasSuspended || job.Status.StartTime is null);
+        var status = starts ? job.Status with { StartTime = now.Wall.ToTime() } : job.Status;
         if (isSuspended == wasSuspended) return status;
         return With(status, JobConditionType.Suspended, isSuspended,
             isSuspended ? "JobSuspended" : "JobResumed", isSuspended ? "Job suspended" : "Job resumed", plan.Time);
     }
 
     public static bool IsOverdue(Stored<Job> job, JobStatus status, PlanBuilder plan) =>
-        job.Value.Spec.ActiveDeadlineSeconds is { } seconds && status.StartTime is { } start
-        && plan.Timers.HasExpired(job.Value.Status.StartTime is null ? null : job, start, seconds);
+        job.Value.Spec is { Suspend: not true, ActiveDeadlineSeconds: { } seconds } && status.StartTime is { } start
+        && plan.Timers.HasExpired(job.Value.Status.StartTime == start ? job : null, start, seconds);
+
+    public static JobStatus WithPods(JobStatus status, OwnedPods pods) => status with
+    {
+        Active = pods.Living.Count + pods.Created.Count,
+        Ready = pods.Living.Count(pod => PodRules.IsReady(pod.Value)),
+        Terminating = pods.Stopping.Count(pod => !JobPods.HasEnded(pod)),
+    };
 
     public static JobStatus Of(
         Job job, JobStatus status, OwnedPods pods, JobProgress progress, (string Type, string Reason, string Message)? outcome, Time time)
     {
-        int stopping = pods.Stopping.Count(pod => !JobPods.HasEnded(pod));
-        status = status with
+        status = WithPods(status, pods) with
         {
-            Active = pods.Living.Count + pods.Created.Count,
-            Ready = pods.Living.Count(pod => PodRules.IsReady(pod.Value)),
-            Terminating = stopping,
             Succeeded = progress.Succeeded,
             Failed = progress.Failed,
             CompletedIndexes = progress.IsIndexed ? IndexSet.Format(progress.Completed) : "",
@@ -70,7 +74,7 @@ internal static class JobStatusRules
         status = With(status, isComplete ? JobConditionType.SuccessCriteriaMet : JobConditionType.FailureTarget,
             true, reason, message, time);
         // A job does not end while one of its pods is running.
-        if (status.Active + stopping > 0) return status;
+        if (status.Active + status.Terminating > 0) return status;
         return With(status, type, true, reason, message, time) with { CompletionTime = isComplete ? time : null };
     }
 

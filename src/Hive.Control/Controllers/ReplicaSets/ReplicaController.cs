@@ -31,9 +31,18 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        if (view.Find<T>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
+        if (view.Find<T>(key) is not { } stored) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
         var wanted = WantedBy(stored.Value);
+        var pods = stored.IsTerminating ? OwnedPods.Remaining(view, plan, stored) : Balance(view, plan, stored, wanted);
+        var counts = ReplicaCounts.Of(pods, wanted.Template.Metadata.Labels, wanted.MinReadySeconds, plan);
+        bool statusWritten = plan.Replace(stored, WithStatus(stored.Value, counts));
+        if (!statusWritten && plan.Count > 0) plan.Pin(stored.Key);
+        return plan.Build();
+    }
+
+    private static OwnedPods Balance(IView view, PlanBuilder plan, Stored<T> stored, Wanted wanted)
+    {
         var pods = OwnedPods.Claim(view, plan, stored, wanted.Selector);
         var standIns = StandIns.Settle(view, plan, pods, wanted.MinReadySeconds);
         int missing = wanted.Replicas - pods.Living.Count;
@@ -43,10 +52,7 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         if (missing < 0) DeleteSurplus(pods, standIns, -missing);
         if (plan.Refusal?.Reason != Refusal.FailedCreate) standIns.Create(wanted.Template);
         pods.AdoptOrphans();
-        var counts = ReplicaCounts.Of(pods, wanted.Template.Metadata.Labels, wanted.MinReadySeconds, plan);
-        bool statusWritten = plan.Replace(stored, WithStatus(stored.Value, counts));
-        if (!statusWritten && plan.Count > 0) plan.Pin(stored.Key);
-        return plan.Build();
+        return pods;
     }
 
     private static void DeleteSurplus(OwnedPods pods, StandIns standIns, int surplus)

@@ -14,7 +14,6 @@ internal static class StatefulClaims
     /// </summary>
     public static void Ensure(IView view, PlanBuilder plan, StatefulSet set, string pod)
     {
-        bool goWithSet = set.Spec.PersistentVolumeClaimRetentionPolicy?.WhenDeleted == PersistentVolumeClaimRetentionPolicyType.Delete;
         foreach (var template in set.Spec.VolumeClaimTemplates)
         {
             string name = StatefulIdentity.ClaimName(template, pod);
@@ -37,7 +36,6 @@ internal static class StatefulClaims
                     Namespace = set.Namespace,
                     Labels = StringMap.FromPairs(template.Metadata.Labels.Concat(labels)),
                     Annotations = template.Metadata.Annotations,
-                    OwnerReferences = goWithSet ? [Reference(set)] : [],
                 },
                 Status = new PersistentVolumeClaimStatus { Phase = PersistentVolumeClaimPhase.Pending },
             });
@@ -45,28 +43,33 @@ internal static class StatefulClaims
     }
 
     /// <summary>
-    /// If the policy requires it, makes the claims belong to a pod that is removed by scaling down,
-    /// so that they are deleted with it.
+    /// Gives the claims of a pod the owner that the policy asks for: the pod, the set, or none. A claim
+    /// with another controller gets none.
     /// </summary>
-    public static void GiveTo(IView view, PlanBuilder plan, StatefulSet set, Pod pod)
+    /// <param name="leaving">The pod, if scaling down removes it.</param>
+    public static void SetOwners(IView view, PlanBuilder plan, StatefulSet set, string pod, Pod? leaving)
     {
-        if (set.Spec.PersistentVolumeClaimRetentionPolicy?.WhenScaled != PersistentVolumeClaimRetentionPolicyType.Delete) return;
+        const string Delete = PersistentVolumeClaimRetentionPolicyType.Delete;
+        var policy = set.Spec.PersistentVolumeClaimRetentionPolicy;
+        OwnerReference? wanted = policy?.WhenDeleted == Delete ? Ownership.By(set) : null;
+        // The history takes a claim whose controller is a pod for an ephemeral one, and would not keep it for `hive undelete`.
+        if (leaving is not null && policy?.WhenScaled == Delete) wanted = Ownership.By(leaving) with { Controller = null };
         foreach (var template in set.Spec.VolumeClaimTemplates)
         {
-            if (view.Find<PersistentVolumeClaim>(set.Namespace,
-                StatefulIdentity.ClaimName(template, pod.Name)) is not { IsTerminating: false } claim)
-            {
-                continue;
-            }
-            plan.Replace(claim, claim.Value with { Metadata = claim.Metadata with { OwnerReferences = [Reference(pod)] } });
+            string name = StatefulIdentity.ClaimName(template, pod);
+            if (view.Find<PersistentVolumeClaim>(set.Namespace, name) is not { IsTerminating: false } claim) continue;
+            var owners = claim.Metadata.OwnerReferences
+                .Where(owner => owner.Uid != set.Metadata.Uid && (owner.Kind, owner.Name) != ("Pod", pod)).ToList();
+            if (wanted is not null && !owners.Exists(owner => owner.Controller == true)) owners.Add(wanted);
+            if (owners.SequenceEqual(claim.Metadata.OwnerReferences)) continue;
+            plan.Replace(claim, claim.Value with { Metadata = claim.Metadata with { OwnerReferences = owners } });
         }
     }
 
-    private static OwnerReference Reference(HiveObject owner) => new()
-    {
-        ApiVersion = owner.ApiVersion,
-        Kind = owner.Kind,
-        Name = owner.Name,
-        Uid = owner.Metadata.Uid,
-    };
+    /// <summary>The names of the pods whose claims belong to the set. Scaling down may have removed these pods.</summary>
+    public static IEnumerable<string> PodsOfOwned(IView view, StatefulSet set) =>
+        from claim in view.OwnedBy<PersistentVolumeClaim>(set.Metadata.Uid)
+        let pod = $"{set.Name}-{claim.Key.Name[(claim.Key.Name.LastIndexOf('-') + 1)..]}"
+        where set.Spec.VolumeClaimTemplates.Any(template => StatefulIdentity.ClaimName(template, pod) == claim.Key.Name)
+        select pod;
 }

@@ -6,7 +6,7 @@ namespace Hive.Control.Controllers;
 /// <summary>The permanent names of a StatefulSet's pods and claims.</summary>
 internal static class StatefulIdentity
 {
-    private const string PodNameLabel = "statefulset.kubernetes.io/pod-name";
+    public const string PodNameLabel = "statefulset.kubernetes.io/pod-name";
     private const string IndexLabel = "apps.kubernetes.io/pod-index";
 
     public static string PodName(StatefulSet set, int ordinal) => string.Create(CultureInfo.InvariantCulture, $"{set.Name}-{ordinal}");

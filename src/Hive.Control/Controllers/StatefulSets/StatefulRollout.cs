@@ -20,6 +20,9 @@ internal sealed class StatefulRollout
     private readonly int _partition;
     private readonly SortedDictionary<int, Stored<Pod>> _byOrdinal = [];
 
+    /// <summary>The pods whose claims this plan has dealt with. A plan writes an object only once.</summary>
+    private readonly HashSet<string> _claimsDone = new(StringComparer.Ordinal);
+
     public StatefulRollout(IView view, PlanBuilder plan, StatefulSet set, OwnedPods pods, TemplateRevisions revisions)
     {
         (_view, _plan, _set, _pods, _revisions) = (view, plan, set, pods, revisions);
@@ -44,6 +47,8 @@ internal sealed class StatefulRollout
     public void Run()
     {
         if (Fill() && Shrink() && IsRolling) Update();
+        if (_set.Spec.VolumeClaimTemplates.Count > 0) FollowRetentionPolicy();
+        RestoreNameLabels();
     }
 
     /// <summary>True if the pod was created from this revision.</summary>
@@ -77,7 +82,7 @@ internal sealed class StatefulRollout
 
     private bool Shrink()
     {
-        var surplus = _byOrdinal.Where(entry => entry.Key < _start || entry.Key >= _start + _replicas)
+        var surplus = _byOrdinal.Where(entry => IsSurplus(entry.Key))
             .Select(entry => entry.Value).Reverse().ToArray();
         var lowestUnready = surplus.LastOrDefault(pod => pod.IsTerminating || !PodRules.IsReady(pod.Value));
         foreach (var pod in surplus)
@@ -86,7 +91,7 @@ internal sealed class StatefulRollout
             {
                 // An ordered set is often a cluster with members. If it has lost two, scaling down must not remove a third.
                 if (_isOrdered && pod != lowestUnready && !PodRules.IsReady(pod.Value)) return false;
-                if (!_pods.Delete(pod, alongWith: () => StatefulClaims.GiveTo(_view, _plan, _set, pod.Value))) return false;
+                if (!_pods.Delete(pod, alongWith: () => SetClaimOwners(pod.Key.Name, pod.Value))) return false;
             }
             if (_isOrdered) return false;
         }
@@ -127,11 +132,52 @@ internal sealed class StatefulRollout
 
     private bool EnsureClaims(string pod)
     {
-        if (_plan.Try(() => StatefulClaims.Ensure(_view, _plan, _set, pod)) is not { } refusal) return true;
+        int planned = _plan.Count;
+        var refusal = _plan.Try(() => StatefulClaims.Ensure(_view, _plan, _set, pod));
+        if (_plan.Count > planned) _claimsDone.Add(pod);
+        if (refusal is null) return true;
         _plan.Report(refusal, _pods.Owner, OwnedPods.FailedCreate,
             $"create Claim {refusal.Key.Name} for Pod {pod} in StatefulSet {_set.Name} failed error: {refusal.Message}");
         return false;
     }
+
+    private void FollowRetentionPolicy()
+    {
+        foreach (var (ordinal, pod) in _byOrdinal)
+        {
+            TryWrite(() => SetClaimOwners(pod.Key.Name, IsSurplus(ordinal) && pod.IsTerminating ? pod.Value : null));
+        }
+        foreach (string pod in StatefulClaims.PodsOfOwned(_view, _set)) TryWrite(() => SetClaimOwners(pod, leaving: null));
+    }
+
+    private void SetClaimOwners(string pod, Pod? leaving)
+    {
+        if (_claimsDone.Add(pod)) StatefulClaims.SetOwners(_view, _plan, _set, pod, leaving);
+    }
+
+    /// <summary>Services for single members select by this label. An orphan gets it after its adoption.</summary>
+    private void RestoreNameLabels()
+    {
+        foreach (var pod in _pods.Living.Where(pod => pod.Metadata.Labels.Get(StatefulIdentity.PodNameLabel) != pod.Key.Name))
+        {
+            if (Ownership.ControllerOf(pod.Value) is null) continue;
+            var labels = pod.Metadata.Labels.With(StatefulIdentity.PodNameLabel, pod.Key.Name);
+            TryWrite(() =>
+            {
+                _plan.Replace(pod, pod.Value with { Metadata = pod.Metadata with { Labels = labels } });
+                string message = $"update Pod {pod.Key.Name} in StatefulSet {_set.Name} successful";
+                _plan.Tell(_pods.Owner, EventWriting.Normal, "SuccessfulUpdate", message);
+            });
+        }
+    }
+
+    private void TryWrite(Action write)
+    {
+        if (_plan.IsFull) _plan.LookAgainNow();
+        else _plan.Try(write);
+    }
+
+    private bool IsSurplus(int ordinal) => ordinal < _start || ordinal >= _start + _replicas;
 
     private bool IsOutdated(Stored<Pod> pod, int index) => IsRolling && index >= _partition && !IsOf(pod, _revisions.Latest);
 

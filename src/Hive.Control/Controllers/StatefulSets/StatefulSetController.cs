@@ -17,16 +17,24 @@ public sealed class StatefulSetController : IController
         new(Resources.Pods, WakeNamesake),
         new(Resources.PersistentVolumeClaims, static (in change, view, wake) =>
         {
-            if (change.After is not null) return;
-            foreach (var set in view.All<StatefulSet>(change.Key.Namespace)) wake.Add(set.Key);
+            foreach (var set in view.All<StatefulSet>(change.Key.Namespace))
+            {
+                if (change.Key.Name.Contains(set.Key.Name, StringComparison.Ordinal)) wake.Add(set.Key);
+            }
         }),
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        if (view.Find<StatefulSet>(key) is not { IsTerminating: false } stored) return Plan.Nothing;
+        if (view.Find<StatefulSet>(key) is not { } stored) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
         var set = stored.Value;
+        if (stored.IsTerminating)
+        {
+            var remaining = OwnedPods.Remaining(view, plan, stored);
+            plan.Replace(stored, set with { Status = StatusOf(set, remaining, set.Status.CurrentRevision, set.Status.UpdateRevision, plan) });
+            return plan.Build();
+        }
         if (TemplateRevisions.Adopt(view, plan, stored, set.Spec.Selector)) return plan.Build();
         var pods = OwnedPods.Claim(view, plan, stored, set.Spec.Selector, pod => StatefulIdentity.OrdinalOf(set, pod.Name) >= 0);
         var revisions = TemplateRevisions.Follow(view, plan, stored, set.Spec.Template);
@@ -44,21 +52,20 @@ public sealed class StatefulSetController : IController
     private static StatefulSetStatus StatusOf(StatefulSet set, OwnedPods pods, string current, string latest, PlanBuilder plan)
     {
         int replicas = pods.Living.Count + pods.Stopping.Count + pods.Created.Count;
-        int ready = pods.Living.Count(pod => PodRules.IsReady(pod.Value));
+        var running = pods.Living.Concat(pods.Stopping);
+        int ready = running.Count(pod => PodRules.IsReady(pod.Value));
         int OfRevision(string revision) => pods.Living.Count(pod => StatefulRollout.IsOf(pod, revision))
             + pods.Created.Count(pod => pod.Metadata.Labels.Get(TemplateRevisions.HashLabel) == revision);
         int updated = OfRevision(latest);
         // The update is complete, so its revision becomes the current one.
-        if (set.Spec.UpdateStrategy.Type == StatefulSetUpdateStrategyType.RollingUpdate && updated == replicas && ready == replicas)
-        {
-            current = latest;
-        }
+        bool isComplete = replicas == (set.Spec.Replicas ?? 1) && updated == replicas && ready == replicas;
+        if (set.Spec.UpdateStrategy.Type == StatefulSetUpdateStrategyType.RollingUpdate && isComplete) current = latest;
         return set.Status with
         {
             ObservedGeneration = set.Metadata.Generation,
             Replicas = replicas,
             ReadyReplicas = ready,
-            AvailableReplicas = pods.Living.Count(pod => PodRules.IsAvailable(pod, set.Spec.MinReadySeconds, plan)),
+            AvailableReplicas = running.Count(pod => PodRules.IsAvailable(pod, set.Spec.MinReadySeconds, plan)),
             CurrentReplicas = OfRevision(current),
             UpdatedReplicas = updated,
             CurrentRevision = current,

@@ -61,6 +61,14 @@ public sealed class OwnedPods
         return pods;
     }
 
+    /// <summary>Finds the pods of an owner that is being deleted. It still counts them, but adopts and releases none.</summary>
+    public static OwnedPods Remaining(IView view, PlanBuilder plan, Stored owner)
+    {
+        var pods = new OwnedPods(view, plan, owner);
+        foreach (var pod in view.OwnedBy<Pod>(owner.Uid).Where(pod => Ownership.IsControlledBy(pod.Value, owner.Uid))) pods.Add(pod);
+        return pods;
+    }
+
     /// <summary>
     /// False if the plan is full, or too many of the owner's pods do not run (see
     /// <see cref="PodBacklog"/>). The key is then reconciled again.

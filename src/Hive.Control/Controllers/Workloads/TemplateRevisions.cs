@@ -147,12 +147,6 @@ public sealed class TemplateRevisions
     private static RawJson DataOf(PodTemplateSpec template)
     {
         var node = HiveJson.ToNode(template);
-        IEnumerable<JsonNode?> claims =
-            (node["spec"]?["volumes"] as JsonArray ?? []).Select(volume => volume?["ephemeral"]?["volumeClaimTemplate"]);
-        foreach (var metadata in claims.Append(node).Select(inner => inner?["metadata"]).OfType<JsonObject>())
-        {
-            metadata.TryAdd("creationTimestamp", null);
-        }
         node["$patch"] = "replace";
         return new RawJson(Encoding.UTF8.GetBytes(GoJson.Write(new JsonObject { ["spec"] = new JsonObject { ["template"] = node } })));
     }
