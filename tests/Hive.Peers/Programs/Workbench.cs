@@ -4,6 +4,7 @@ using Xunit;
 namespace Hive.Peers.Programs;
 
 /// <summary>A queen and a drone, and a folder in which other people's programs run with the administrator's kubeconfig.</summary>
+[Collection(nameof(Workbench))]
 public abstract class Workbench : IAsyncLifetime
 {
     private readonly List<(System.Diagnostics.Process Process, Task Logs)> _servers = [];
