@@ -65,7 +65,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         var tokens = ServiceAccountTokens.OfCluster(options.ServiceAccountKey);
         var bootstrap = new BootstrapTokens(storage, store, time);
         var removed = new RemovedNodes(storage, store, time);
-        _people = new IdTokens(time);
+        _people = new IdTokens(time, _log);
         var browsers = new BrowserSessions(limits, time);
         _queens = new QueenProbe(queen, options.Tls, limits, time);
         var authenticator = new Authenticator(new ClientCertificates(options.Tls.Trust, limits, time), tokens, bootstrap,

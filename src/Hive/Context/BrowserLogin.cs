@@ -18,6 +18,9 @@ internal static class BrowserLogin
     /// <summary>kubelogin has the same ones, so a provider that was set up for it needs no change.</summary>
     private static readonly int[] Ports = [8000, 18000];
 
+    private static readonly string[] EntraHosts =
+        ["login.microsoftonline.com", "login.microsoftonline.us", "login.windows.net", "login.partner.microsoftonline.cn"];
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     /// <param name="provider">A queen's description of the provider.</param>
@@ -53,10 +56,14 @@ internal static class BrowserLogin
 
     private static string RandomText() => Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(32));
 
-    private static string LinkOf(JsonObject provider, string redirect, string state, string verifier)
+    internal static string LinkOf(JsonObject provider, string redirect, string state, string verifier)
     {
         string scope = $"{provider["scope"]}";
-        return QueryHelpers.AddQueryString($"{provider["authorization"]}", new Dictionary<string, string?>
+        string address = $"{provider["authorization"]}", host = Uri.TryCreate(address, UriKind.Absolute, out Uri? url) ? url.Host : "";
+        bool isGoogle = host == "accounts.google.com";
+        // OpenID Connect gives a refresh token only with consent. Entra gives it without, and refuses users who may not consent.
+        bool asksConsent = isGoogle || (scope.Split(' ').Contains("offline_access") && !EntraHosts.Contains(host));
+        var query = new Dictionary<string, string?>
         {
             ["response_type"] = "code",
             ["client_id"] = $"{provider["clientId"]}",
@@ -65,9 +72,12 @@ internal static class BrowserLogin
             ["state"] = state,
             ["code_challenge"] = Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(verifier))),
             ["code_challenge_method"] = "S256",
-            // OpenID Connect gives a refresh token only with consent.
-            ["prompt"] = scope.Split(' ').Contains("offline_access") ? "consent" : null,
-        });
+            ["prompt"] = asksConsent ? "consent" : null,
+            // Google has this in place of the scope offline_access.
+            ["access_type"] = isGoogle ? "offline" : null,
+        };
+        foreach ((string name, JsonNode? value) in provider["parameters"] as JsonObject ?? []) query[name] = $"{value}";
+        return QueryHelpers.AddQueryString(address, query.Where(pair => !string.IsNullOrEmpty(pair.Value)));
     }
 
     private static async Task<(WebApplication Server, int Port)> ListenAsync(RequestDelegate serve, CancellationToken cancellation)

@@ -44,7 +44,11 @@ internal static class LoginSession
     {
         if (refresh is null) return null;
         ApiAnswer answer = await client.CreateAsync(LoginEndpoint.Path, new JsonObject { ["refreshToken"] = refresh }, cancellation);
-        if (answer.Code == 401) return null;
+        if (answer.Code == 401)
+        {
+            await Console.Error.WriteLineAsync($"The login was not renewed: {answer.Message}");
+            return null;
+        }
         SavedLogin renewed = LoginOf(answer);
         return renewed with { RefreshToken = renewed.RefreshToken ?? refresh };
     }

@@ -5,13 +5,14 @@ using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Primitives;
 using Hive.Store;
+using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Hive.Api.Authentication.Oidc;
 
 /// <summary>Finds the user of an ID token from the provider that the cluster's settings name.</summary>
-public sealed class IdTokens(TimeProvider time) : IDisposable
+public sealed class IdTokens(TimeProvider time, ILogger log) : IDisposable
 {
     /// <summary>Only algorithms with a private key. With a shared one, each reader of the provider's keys could sign.</summary>
     private static readonly string[] Algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
@@ -47,7 +48,7 @@ public sealed class IdTokens(TimeProvider time) : IDisposable
         {
             if (_provider is { } known && known.Issuer == rules.Issuer && known.Authority == rules.Authority) return known;
             _provider?.Dispose();
-            return _provider = new OidcProvider(rules.Issuer, rules.Authority, time);
+            return _provider = new OidcProvider(rules.Issuer, rules.Authority, time, log);
         }
     }
 

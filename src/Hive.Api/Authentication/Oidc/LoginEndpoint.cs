@@ -80,12 +80,18 @@ public sealed class LoginEndpoint(IdTokens tokens, ObjectStorage storage, ApiLim
         string[] chosen = OidcSettings.Entries(settings.Get(OidcSettings.Scopes));
         // A provider need not list its scopes. Those of the standard are then the best guess.
         IEnumerable<string> usual = document.Scopes.Count > 0 ? UsualScopes.Intersect(document.Scopes) : ["email", "profile"];
+        var parameters = new JsonObject();
+        foreach (string[] entry in OidcSettings.Entries(settings.Get(OidcSettings.Parameters)).Select(entry => entry.Split('=', 2)))
+        {
+            parameters[entry[0]] = entry[1];
+        }
         return new JsonObject
         {
             ["issuer"] = rules.Issuer,
             ["authorization"] = document.Authorization.AbsoluteUri,
             ["clientId"] = rules.ClientId,
             ["scope"] = string.Join(' ', (chosen.Length > 0 ? chosen : usual).Prepend("openid").Distinct()),
+            ["parameters"] = parameters,
         };
     }
 

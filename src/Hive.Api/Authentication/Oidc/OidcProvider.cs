@@ -7,6 +7,7 @@ using Hive.Api.Http;
 using Hive.Platform.Certificates;
 using Hive.Platform.Outside;
 using Hive.Primitives;
+using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Hive.Api.Authentication.Oidc;
@@ -19,7 +20,7 @@ internal sealed record ProviderDocument(
 /// Calls an OpenID Connect provider. It keeps the provider's keys while the provider is away, so that
 /// people who are logged in can go on working.
 /// </summary>
-internal sealed class OidcProvider : IDisposable
+internal sealed partial class OidcProvider : IDisposable
 {
     private const int AnswerBytes = 1 << 20, Connections = 8;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -35,14 +36,15 @@ internal sealed class OidcProvider : IDisposable
 
     private readonly HttpClient _client;
     private readonly TimeProvider _time;
+    private readonly ILogger _log;
     private readonly Lock _gate = new();
     private Task<Outcome<ProviderDocument>>? _fetch;
     private long _fetchBegan;
     private volatile ProviderDocument? _known;
 
-    public OidcProvider(string issuer, string authority, TimeProvider time)
+    public OidcProvider(string issuer, string authority, TimeProvider time, ILogger log)
     {
-        (Issuer, Authority, _time) = (issuer, authority, time);
+        (Issuer, Authority, _time, _log) = (issuer, authority, time, log);
         var handler = new OutsideHandler(ForeignTrust.OfBundle(authority));
         handler.Sockets.MaxConnectionsPerServer = Connections;
         // A code works once, so its request must not go to a connection that the provider is closing.
@@ -84,7 +86,12 @@ internal sealed class OidcProvider : IDisposable
             request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
         }
         request.Content = new FormUrlEncodedContent(form);
-        return await AskAsync(request, cancellation);
+        Outcome<JsonObject> redeemed = await AskAsync(request, cancellation);
+        if (redeemed.Error is { } error && form.TryGetValue("refresh_token", out string? token))
+        {
+            LoginNotRenewed(_log, error.Message.Replace(token, "...", StringComparison.Ordinal));
+        }
+        return redeemed;
     }
 
     public void Dispose() => _client.Dispose();
@@ -100,8 +107,15 @@ internal sealed class OidcProvider : IDisposable
         {
             if (_fetch is not null && (!_fetch.IsCompleted || _time.GetElapsedTime(_fetchBegan) < olderThan)) return _fetch;
             _fetchBegan = _time.GetTimestamp();
-            return _fetch = Task.Run(ReadDocumentAsync);
+            return _fetch = Task.Run(RenewDocumentAsync);
         }
+    }
+
+    private async Task<Outcome<ProviderDocument>> RenewDocumentAsync()
+    {
+        Outcome<ProviderDocument> read = await ReadDocumentAsync();
+        if (read.Error is { } error) KeysNotRenewed(_log, error.Message);
+        return read;
     }
 
     private async Task<Outcome<ProviderDocument>> ReadDocumentAsync()
@@ -178,4 +192,10 @@ internal sealed class OidcProvider : IDisposable
 
     /// <summary>Not 503, which clients take for a queen that is away.</summary>
     private StatusError Trouble(string what) => new(502, "BadGateway", $"the login provider {Issuer} {what}");
+
+    [LoggerMessage(LogLevel.Warning, "the keys for logins were not renewed: {Problem}")]
+    private static partial void KeysNotRenewed(ILogger log, string problem);
+
+    [LoggerMessage(LogLevel.Information, "a login was not renewed: {Problem}")]
+    private static partial void LoginNotRenewed(ILogger log, string problem);
 }

@@ -40,6 +40,9 @@ export async function beginLogin(provider) {
     code_challenge: encode(new Uint8Array(challenge)), code_challenge_method: 'S256',
   };
   for (const [name, value] of Object.entries(query)) link.searchParams.set(name, value);
+  for (const [name, value] of Object.entries(provider.parameters ?? {})) {
+    if (value) link.searchParams.set(name, value);
+  }
   location.assign(link);
 }
 
