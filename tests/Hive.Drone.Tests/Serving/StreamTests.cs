@@ -37,6 +37,23 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Command_gets_all_input_of_a_client_that_closes_at_once()
+    {
+        await RunAsync("sh", "sleep 1000");
+        string file = $"/dev/shm/{Guid.NewGuid()}";
+        static string Exec(string script) => $"exec/default/sh/main?command=sh&command=-c&command={Uri.EscapeDataString(script)}&stdout=1";
+        await using (WebSocketChannels copy = await OpenAsync(Exec($"sleep 1; echo go; wc -c >{file}") + "&stdin=1", "v4.channel.k8s.io"))
+        {
+            await copy[Input].WriteAsync(new byte[200_000]);
+        }
+
+        await using WebSocketChannels read =
+            await OpenAsync(Exec($"until [ -s {file} ]; do sleep 1; done; cat {file}; rm {file}"), "v4.channel.k8s.io");
+
+        Assert.Equal("200000\n", await TextAsync(read[Output]));
+    }
+
+    [Fact]
     public async Task Log_ends_without_a_line_break_if_the_program_wrote_none()
     {
         Pod pod = TestPods.Shell("last", "echo one; echo -n two", container => container with { Image = engine.Shell }, "Never");

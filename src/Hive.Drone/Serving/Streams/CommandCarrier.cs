@@ -9,7 +9,7 @@ namespace Hive.Drone.Serving.Streams;
 
 /// <summary>
 /// Transfers input, output and terminal sizes between a client and a command. Ends when the command
-/// ends or the client disconnects. Then reports how the command ended.
+/// ends or the caller cancels. Then reports how the command ended.
 /// </summary>
 internal static class CommandCarrier
 {
@@ -23,15 +23,16 @@ internal static class CommandCarrier
     public static async Task RunAsync(
         IContainerSession session, CommandStreams client, bool reportsExitCode, CancellationToken cancellation)
     {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(client.Gone, cancellation);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task incoming = Task.WhenAll(SendInputAsync(session, client.Input, over.Token), ResizeAsync(session, client.Sizes, over.Token));
         try
         {
-            await session.CopyOutputAsync(client.Output, client.Errors, over.Token);
+            await session.CopyOutputAsync(
+                new LingeringOutput(client.Output, client.Gone), new LingeringOutput(client.Errors, client.Gone), over.Token);
             int? exitCode = reportsExitCode ? await session.ExitCodeAsync(over.Token) : 0;
             await client.ReportAsync(StatusOf(exitCode), over.Token);
         }
-        catch (OperationCanceledException) when (over.IsCancellationRequested)
+        catch (OperationCanceledException) when (over.IsCancellationRequested || client.Gone.IsCancellationRequested)
         {
             // The client has disconnected.
             return;

@@ -12,6 +12,12 @@ namespace Hive.Drone.Serving.Streams;
 /// </summary>
 internal sealed class CommandEndpoints(IContainerRuntime runtime)
 {
+    /// <summary>
+    /// How long a command may still read its input after the client has left. Before version 5, a
+    /// WebSocket can end the input only by closing, and Ansible copies files in that way.
+    /// </summary>
+    private static readonly TimeSpan InputGrace = TimeSpan.FromSeconds(30);
+
     /// <returns>Empty if the request was answered, otherwise the reason why it is refused.</returns>
     public async Task<(int Code, string Reason)> ExecAsync(HttpContext context, PodView pod, string container)
     {
@@ -22,8 +28,8 @@ internal sealed class CommandEndpoints(IContainerRuntime runtime)
         await using CommandStreams? client = await CommandStreams.AcceptAsync(context, options);
         if (client is null) return default;
         var command = new CommandSpec(options.Command, options.Input, options.Terminal);
-        await CarryAsync(() => runtime.StartCommandAsync(running.RuntimeId, command, context.RequestAborted), client,
-            reportsExitCode: true, context.RequestAborted);
+        await CarryAsync(over => runtime.StartCommandAsync(running.RuntimeId, command, over), client,
+            reportsExitCode: true, grace: options is { Input: true, Terminal: false } ? InputGrace : TimeSpan.Zero, context.RequestAborted);
         return default;
     }
 
@@ -38,18 +44,21 @@ internal sealed class CommandEndpoints(IContainerRuntime runtime)
         }
         await using CommandStreams? client = await CommandStreams.AcceptAsync(context, options);
         if (client is null) return default;
-        await CarryAsync(() => runtime.AttachAsync(running.RuntimeId, options.Input, context.RequestAborted), client,
-            reportsExitCode: false, context.RequestAborted);
+        await CarryAsync(over => runtime.AttachAsync(running.RuntimeId, options.Input, over), client,
+            reportsExitCode: false, grace: TimeSpan.Zero, context.RequestAborted);
         return default;
     }
 
     private static async Task CarryAsync(
-        Func<Task<Opened<IContainerSession>>> open, CommandStreams client, bool reportsExitCode, CancellationToken cancellation)
+        Func<CancellationToken, Task<Opened<IContainerSession>>> open, CommandStreams client, bool reportsExitCode, TimeSpan grace,
+        CancellationToken cancellation)
     {
+        using var over = new CancellationTokenSource();
+        using CancellationTokenRegistration aborted = cancellation.Register(() => over.CancelAfter(grace));
         Opened<IContainerSession> opened;
         try
         {
-            opened = await open();
+            opened = await open(over.Token);
         }
         catch (Exception failure) when (failure is not (OperationCanceledException or InvariantViolation))
         {
@@ -61,7 +70,8 @@ internal sealed class CommandEndpoints(IContainerRuntime runtime)
             await client.ReportAsync(CommandCarrier.Failure(opened.Problem), cancellation);
             return;
         }
-        await using (session) await CommandCarrier.RunAsync(session, client, reportsExitCode, cancellation);
+        using CancellationTokenRegistration closed = client.Gone.Register(() => over.CancelAfter(grace));
+        await using (session) await CommandCarrier.RunAsync(session, client, reportsExitCode, over.Token);
     }
 
     private static ObservedContainer? Running(PodView pod, string container) =>

@@ -9,6 +9,7 @@
     - kubernetes.core.k8s_cp: {namespace: default, pod: shell-1, content: copied, remote_path: "{{ playbook_dir }}/copy"}
     - kubernetes.core.k8s_exec: {namespace: default, pod: shell-1, command: "cat {{ playbook_dir }}/copy"}
       register: read
-      failed_when: read.stdout != "copied"
+      # k8s_cp does not wait for the end of its command.
+      until: read.stdout == "copied"
     - kubernetes.core.k8s_log: {namespace: default, name: shell-0}
     - kubernetes.core.k8s_drain: {name: drone-1}
