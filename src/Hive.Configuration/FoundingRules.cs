@@ -34,6 +34,11 @@ internal static class FoundingRules
             yield return $"\"serviceRange\" ({cluster.ServiceRange}) and \"podRange\" ({cluster.PodRange}) overlap; choose separate ranges";
         }
         foreach (string mistake in cluster.StoreOnly ? [] : RangesWithMachines(cluster)) yield return mistake;
+        if (!cluster.StoreOnly && !cluster.IsOnLoopback && !cluster.Queens.Any(queen => HasPrimaryFamily(cluster, queen)))
+        {
+            yield return $"\"serviceRange\" ({cluster.ServiceRange}) begins with another address family than the queens have, "
+                + "so pods cannot reach the API; give the queens addresses of that family, or found the cluster with other ranges";
+        }
         string[] peers = [.. cluster.Queens.Select(queen => queen.Peer)];
         if (peers.FirstOrDefault(IsLoopback) is { } local && !peers.All(IsLoopback))
         {
@@ -65,6 +70,9 @@ internal static class FoundingRules
             yield return $"\"{key}\" contains {used}, at which a queen or drone listens; choose a range without the machines' addresses";
         }
     }
+
+    private static bool HasPrimaryFamily(ClusterFile cluster, QueenEntry queen) =>
+        IPEndPoint.Parse(queen.Home).AddressFamily == cluster.ServiceRanges.Primary.BaseAddress.AddressFamily;
 
     private static bool IsLoopback(string address) => IPAddress.IsLoopback(IPEndPoint.Parse(address).Address);
 

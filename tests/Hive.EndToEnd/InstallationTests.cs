@@ -18,6 +18,8 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         public async Task InitializeAsync()
         {
             Machines = await ServiceMachines.StartAsync(3);
+            // A refused attempt names the machine's address, and leaves nothing that blocks the next.
+            (await Machines.RunAsync(1, ServiceMachines.Hive, "install", "--address", "192.0.2.1")).MustFail(Machines.Address(1));
             (await Machines.RunAsync(1, ServiceMachines.Hive, "install", "--address", Machines.Address(1))).Must();
             for (int machine = 2; machine <= 3; machine++)
             {

@@ -89,9 +89,15 @@ internal static class InstallCommand
     private static async Task<int> StartServicesAsync(
         InstalledFiles files, string? clusterFile, string? address, string[] names, CancellationToken cancellation)
     {
-        ClusterFile cluster = await TakeOverAsync(clusterFile, address, cancellation);
-        IReadOnlyList<string> units = Units(cluster, names);
+        string? file = clusterFile ?? Array.Find([InstalledPaths.ClusterFile, JoinedFile], System.IO.File.Exists);
+        ClusterFile source = file is null ? NewCluster.At(address ?? "127.0.0.1") : Existing(file, address);
+        bool isInPlace = clusterFile is null && file == InstalledPaths.ClusterFile;
+        ClusterFile cluster = isInPlace ? source : source with { Data = InstalledPaths.StateFolder, AuditPolicy = source.AuditPolicyFile };
+        IReadOnlyList<string> units = Units(source, cluster, names, isNew: file is null);
+        cancellation.ThrowIfCancellationRequested();
+        // Nothing is written before this line, so that a refused attempt cannot block the next.
         Write(files);
+        if (!isInPlace) TakeOver(source, cluster, isNew: file is null);
         files.AllowApiAddress(cluster.ApiAddress is not null);
         files.DelegateSubgroup(true);
         files.CreateBackupFolder();
@@ -117,6 +123,16 @@ internal static class InstallCommand
         return 0;
     }
 
+    /// <summary>The address of the first attempt is accepted, so that the same command continues after a failure.</summary>
+    private static ClusterFile Existing(string file, string? address)
+    {
+        ClusterFile cluster = ClusterOption.Load(file);
+        return address is null || cluster.Queens.Any(queen => queen.Api == OneMachine(address).Queens[0].Api)
+            ? cluster
+            : throw new UsageException(
+                "--address is only for a new cluster, but this machine already has one; change the addresses in the cluster file");
+    }
+
     private static void Write(InstalledFiles files)
     {
         files.WriteProgram(HiveProgram.Executable);
@@ -127,21 +143,8 @@ internal static class InstallCommand
     /// Copies the cluster file and its certificates to the place where the services expect them.
     /// Never copies the state.
     /// </summary>
-    private static async Task<ClusterFile> TakeOverAsync(string? given, string? address, CancellationToken cancellation)
+    private static void TakeOver(ClusterFile source, ClusterFile installed, bool isNew)
     {
-        bool isNew = given is null && !System.IO.File.Exists(InstalledPaths.ClusterFile) && !System.IO.File.Exists(JoinedFile);
-        if (address is not null && !isNew)
-        {
-            throw new UsageException(
-                "--address is only for a new cluster, but this machine already has one; change the addresses in the cluster file");
-        }
-        if (given is null && System.IO.File.Exists(InstalledPaths.ClusterFile)) return ClusterOption.Load(InstalledPaths.ClusterFile);
-        // The file that `hive join` has written.
-        if (given is null && System.IO.File.Exists(JoinedFile)) given = JoinedFile;
-        ClusterFile source = given is null
-            ? OneMachine(address ?? "127.0.0.1")
-            : ClusterOption.Load(given);
-        ClusterFile installed = source with { Data = InstalledPaths.StateFolder, AuditPolicy = source.AuditPolicyFile };
         PrivateFiles.CreateFolder(installed.DataFolder);
         string from = ClusterCertificates.FolderOf(source).Path, to = ClusterCertificates.FolderOf(installed).Path;
         if (from != to && Directory.Exists(from))
@@ -160,7 +163,6 @@ internal static class InstallCommand
         if (isNew) ClusterCertificates.WriteClients(installed, ClusterCertificates.Ensure(installed, TimeProvider.System.GetUtcNow()));
         WholeFiles.CreateFolder(InstalledPaths.ClusterFolder);
         WholeFiles.Write(InstalledPaths.ClusterFile, installed.ToJson() + "\n", WholeFiles.Public);
-        return installed;
     }
 
     /// <summary>
@@ -171,7 +173,7 @@ internal static class InstallCommand
             peerPort: 2380, address: parsed.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6 ? $"[{parsed}]" : address)
         : throw new UsageException($"\"{address}\" is not an IP address");
 
-    private static IReadOnlyList<string> Units(ClusterFile cluster, string[] names)
+    private static IReadOnlyList<string> Units(ClusterFile source, ClusterFile cluster, string[] names, bool isNew)
     {
         bool IsHere(string name, string address) =>
             names.Length == 0 ? LocalEntry.IsOfThisMachine(address) : names.Contains(name, StringComparer.Ordinal);
@@ -188,8 +190,9 @@ internal static class InstallCommand
         {
             throw new UsageException("no member in the cluster file has an address of this machine; select members with --name");
         }
-        CertificateFolder certificates = ClusterCertificates.FolderOf(cluster);
-        if (!cluster.IsOnLoopback && queens.Concat(drones).FirstOrDefault(name => !certificates.Has(name)) is { } without)
+        CertificateFolder certificates = ClusterCertificates.FolderOf(source);
+        bool LacksCertificate(string name) => !certificates.Has(name) && !ClusterCertificates.FolderOf(cluster).Has(name);
+        if (!isNew && !cluster.IsOnLoopback && queens.Concat(drones).FirstOrDefault(LacksCertificate) is { } without)
         {
             throw new UsageException(
                 $"there is no certificate for {without} in {certificates.Path}; run `hive certs` on the machine with the key of the certificate authority, and copy the files here");

@@ -31,9 +31,10 @@ internal static class LocalEntry
             $"every {kind} in the cluster file is already running or belongs to another machine; select one with --name");
 
     /// <summary>True if the address belongs to a network interface of this machine.</summary>
-    public static bool IsOfThisMachine(IPAddress address) => IPAddress.IsLoopback(address)
-        || NetworkInterface.GetAllNetworkInterfaces().SelectMany(card => card.GetIPProperties().UnicastAddresses)
-            .Any(own => own.Address.Equals(address));
+    public static bool IsOfThisMachine(IPAddress address) => IPAddress.IsLoopback(address) || Addresses().Contains(address);
+
+    public static IEnumerable<IPAddress> Addresses() =>
+        NetworkInterface.GetAllNetworkInterfaces().SelectMany(card => card.GetIPProperties().UnicastAddresses).Select(own => own.Address);
 
     /// <param name="endpoint">A member's address, as ADDRESS:PORT.</param>
     public static bool IsOfThisMachine(string endpoint) => IsOfThisMachine(IPEndPoint.Parse(endpoint).Address);
