@@ -95,7 +95,6 @@ internal static class FileReaders
         ["SnapshotFile"] = "a snapshot is no text",
         ["KvCommands"] = "a value is stored byte for byte",
         ["BackupRun"] = "it copies the policy that KubernetesHost reads",
-        ["ExtensionClient"] = "it decodes a caBundle with the call of SecureStreams",
         ["YamlText"] = "it decodes requests, which kubectl has written",
         ["UserFile"] = "the rows use it",
     };
