@@ -73,14 +73,25 @@ public static class ControllerWrites
         bool isTracked = manager.Length > 0 && (write.Old is null || owners.Count > 0);
         if (!isTracked || write.New is not { } value || KindOf(value, cluster, write.Subresource) is not { } kind) return owners;
         if (write.Old is null) return ManagedFields.AfterUpdate(kind, null, kind.WithDefaults(value), manager, "", now);
+        if (owners is [var only] && only.Manager == manager) write = write with { Old = WithNewAddresses(write.Old, value) };
         foreach (var (part, before, after) in Updates(kind, write))
         {
             owners = ManagedFields.AfterUpdate(kind, WithOwners(before, owners), WithOwners(after, owners), manager, part, now);
         }
         if (manager != ControllerManagers.RoleAggregation) return owners;
+        if (value is ClusterRole { Rules.Count: 0 }) return [.. owners.Where(entry => entry.Manager != manager)];
         return [.. owners.Select(entry => entry.Manager == manager ? entry with { Operation = ManagedFieldsOperationType.Apply } : entry)
             .OrderBy(entry => entry.Operation, StringComparer.Ordinal)];
     }
+
+    /// <summary>Hides the change of a list that has one owner as a whole, because comparing thousands of addresses is slow.</summary>
+    private static HiveObject WithNewAddresses(HiveObject old, HiveObject value) => (old, value) switch
+    {
+        (Endpoints { Subsets.Count: > 0 } before, Endpoints { Subsets.Count: > 0 } after) => before with { Subsets = after.Subsets },
+        (EndpointSlice { Endpoints.Count: > 0 } before, EndpointSlice { Endpoints.Count: > 0 } after) =>
+            before with { Endpoints = after.Endpoints },
+        _ => old,
+    };
 
     public static T WithOwners<T>(T item, IReadOnlyList<ManagedFieldsEntry> owners) where T : HiveObject =>
         ReferenceEquals(item.Metadata.ManagedFields, owners)
@@ -94,7 +105,8 @@ public static class ControllerWrites
         if (IsRelease(write))
         {
             HiveObject released = old with { Metadata = old.Metadata with { Finalizers = [] } };
-            return [released is Namespace space ? ("finalize", old, space with { Spec = new NamespaceSpec() }) : ("", old, released)];
+            if (released is Namespace space) return [("finalize", old, space with { Spec = new NamespaceSpec() })];
+            return [(old is CustomResourceDefinition ? Status : "", old, released)];
         }
         if (write.New is not { } value) return [];
         if (write.IsDeletion)

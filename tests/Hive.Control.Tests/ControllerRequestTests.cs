@@ -54,6 +54,13 @@ public sealed class ControllerRequestTests
     }
 
     [Fact]
+    public void Default_role_that_add_ons_apply_has_no_field_owner()
+    {
+        _cluster.Settle();
+        Assert.Empty(_cluster.Get<ClusterRole>("", "system:aggregated-metrics-reader").Metadata.ManagedFields);
+    }
+
+    [Fact]
     public void Refused_deletion_leaves_the_other_deletions_and_the_status()
     {
         _cluster.Put(Samples.ReplicaSet("web", 3));

@@ -196,6 +196,15 @@ public sealed class OwnershipTests
     }
 
     [Fact]
+    public void Emptied_namespace_waits_for_a_foreign_finalizer_in_its_spec()
+    {
+        var team = Samples.Namespace("team") with { Spec = new NamespaceSpec { Finalizers = ["mine.io/hold", "kubernetes"] } };
+        _cluster.Put((Namespace)Deletion.Request(team, new DeleteOptions(), _cluster.Now.Wall.ToTime()));
+        _cluster.Settle();
+        Assert.Equal(["mine.io/hold"], _cluster.Get<Namespace>("", "team").Spec.Finalizers);
+    }
+
+    [Fact]
     public void Replica_set_adopts_matching_orphans_and_releases_pods_that_no_longer_match()
     {
         _cluster.Put(Samples.Pod("orphan"));

@@ -1,3 +1,5 @@
+using Hive.Admission;
+using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
@@ -13,6 +15,8 @@ namespace Hive.Api.Subresources;
 public sealed class EvictionBudgets(ObjectStorage storage, StoreClient store, ObjectWriter writer, TimeProvider time)
 {
     private const int RetrySeconds = 10;
+
+    private static readonly Caller Server = new(ControllerWriter.ApiServer.Name, [.. ControllerWriter.ApiServer.Groups]);
 
     /// <summary>Null if the pod may be evicted.</summary>
     public async ValueTask<StatusError?> ReserveAsync(string space, string name, WriteIntent intent, CancellationToken cancellation)
@@ -36,6 +40,7 @@ public sealed class EvictionBudgets(ObjectStorage storage, StoreClient store, Ob
                 "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.");
         }
         if (!CountsAsDisruption(budgets[0], pod)) return null;
+        intent = intent with { User = Server, FieldManager = ControllerManagers.ApiServer, Options = null };
         Outcome<WriteAnswer> written = await writer.UpdateAsync(
             KindOf<PodDisruptionBudget>.Definition, space, budgets[0].Metadata.Name, "status", intent,
             current => Reserve((PodDisruptionBudget)current, name), cancellation);
@@ -54,13 +59,19 @@ public sealed class EvictionBudgets(ObjectStorage storage, StoreClient store, Ob
             return Blocked(
                 $"The disruption budget {budget.Metadata.Name} needs {status.DesiredHealthy} healthy pods and has {status.CurrentHealthy} currently", 0);
         }
+        Time now = Time.From(time.GetUtcNow());
+        if (status.DisruptionsAllowed == 1 && status.Conditions.Find("DisruptionAllowed") is { } allowed)
+        {
+            Condition spent = allowed with { Status = ConditionStatus.False, Reason = "InsufficientPods" };
+            status = status with { Conditions = status.Conditions.With(spent, now) };
+        }
         return budget with
         {
             Metadata = budget.Metadata with { ResourceVersion = "" },
             Status = status with
             {
                 DisruptionsAllowed = status.DisruptionsAllowed - 1,
-                DisruptedPods = status.DisruptedPods.With(pod, Time.From(time.GetUtcNow())),
+                DisruptedPods = status.DisruptedPods.With(pod, now),
             },
         };
     }

@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using Hive.Admission;
-using Hive.Objects;
 
 namespace Hive.Control;
 
@@ -20,7 +19,6 @@ internal static class ControllerUsers
         {
             ["apiservice-registration-controller"] = ControllerWriter.ApiServer,
             ["attached-volumes-controller"] = ControllerWriter.Account("attachdetach-controller"),
-            [ControllerManagers.RoleAggregation] = ControllerWriter.ApiServer,
             ["csr-cleaner"] = ControllerWriter.Account("certificate-controller"),
             ["customresourcedefinition-controller"] = ControllerWriter.ApiServer,
             ["daemonset-controller"] = ControllerWriter.Account("daemon-set-controller"),

@@ -35,7 +35,9 @@ internal static class AutoscalerRule
             {
                 yield return new Trouble(name, "does not scale", new Finding("autoscaler", Words.Quote(failed.Message),
                     lacksRequest ? "Give each container a request for that resource."
-                    : failed.Type == "AbleToScale" ? "Correct what the message names." : "Check the source of the metric."));
+                    : failed is { Type: "AbleToScale" } or { Reason: "AmbiguousSelector" or "InvalidSelector" }
+                        ? "Correct what the message names."
+                        : "Check the source of the metric."));
             }
         }
     }

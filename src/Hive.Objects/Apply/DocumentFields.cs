@@ -39,8 +39,6 @@ internal static class DocumentFields
     private static FieldSet Everything(Part part)
     {
         var parts = part.Place.PartsOf(part.Value).Select(inner => KeyValuePair.Create(inner.Element, Everything(inner)));
-        return FieldSet.Node(true, part.Place.OwnedIfAbsent is { } name
-            ? parts.Where(inner => inner.Key != name).Append(new(name, FieldSet.Leaf))
-            : parts);
+        return FieldSet.Node(true, parts.Concat(part.Place.OwnedIfAbsent.Select(name => KeyValuePair.Create(name, FieldSet.Leaf))));
     }
 }

@@ -32,8 +32,15 @@ internal readonly record struct Place(ValueShape? Shape, FieldSchema? Field, Str
 
     internal bool IsSet => (Custom?.ListType ?? Field?.Attribute.ListType) == "set";
 
-    /// <summary>The field of the object at this place that Kubernetes writes as null if it is absent, so that it has an owner.</summary>
-    internal string? OwnedIfAbsent => Shape?.Type?.Type == typeof(AzureFilePersistentVolumeSource) ? "f:secretNamespace" : null;
+    /// <summary>The fields of the object at this place that Kubernetes writes as null if absent, so that they have an owner.</summary>
+    internal string[] OwnedIfAbsent => Shape?.Type?.Type.Name switch
+    {
+        nameof(AzureFilePersistentVolumeSource) => ["f:secretNamespace"],
+        nameof(PodCondition) or nameof(JobCondition) or nameof(PersistentVolumeClaimCondition) =>
+            ["f:lastProbeTime", "f:lastTransitionTime"],
+        nameof(NodeCondition) => ["f:lastHeartbeatTime", "f:lastTransitionTime"],
+        _ => [],
+    };
 
     /// <summary>True if an object at this place may have fields that the schema does not name.</summary>
     internal bool TakesAnyKey => Custom is { } custom

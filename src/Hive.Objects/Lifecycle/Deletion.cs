@@ -49,7 +49,7 @@ public static class Deletion
             meta = meta with
             {
                 DeletionTimestamp = now.AddSeconds(grace),
-                DeletionGracePeriodSeconds = grace,
+                DeletionGracePeriodSeconds = value is Namespace ? null : grace,
                 Generation = old.Generation > 0 ? old.Generation + 1 : 0,
             };
         }

@@ -78,7 +78,10 @@ public sealed class ImportTests(LoneQueen next) : IClassFixture<LoneQueen>, IAsy
     {
         async Task<(SavedObject Old, SavedObject Copy)> BothAsync(string path) => (await _old.GetAsync(path), await next.GetAsync(path));
         var (web, sets) = (await BothAsync($"{Apps}/deployments/web"), await next.ListAsync($"{Apps}/replicasets"));
-        Assert.Equal($"{web.Old.Metadata["managedFields"]}{web.Old.Spec}", $"{web.Copy.Metadata["managedFields"]}{web.Copy.Spec}");
+        // Each cluster's controller owns its own status.
+        static string Owners(SavedObject item) =>
+            string.Concat(item.Metadata["managedFields"]!.AsArray().Where(entry => $"{entry!["subresource"]}" != "status"));
+        Assert.Equal($"{Owners(web.Old)}{web.Old.Spec}", $"{Owners(web.Copy)}{web.Copy.Spec}");
         Assert.Equal((await _old.ListAsync($"{Apps}/replicasets")).Select(set => (set.Name, web.Copy.Uid)),
             sets.Select(set => (set.Name, $"{set.Controller?["uid"]}")));
         SavedObject database = await next.GetAsync(Database), password = await next.GetAsync($"{Core}/secrets/password");

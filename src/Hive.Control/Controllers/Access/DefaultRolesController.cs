@@ -17,6 +17,9 @@ public sealed class DefaultRolesController : IController
     /// </summary>
     private static readonly ObjectKey All = new(Roles, "", "");
 
+    /// <summary>Owns no fields, because add-ons apply roles that Hive has by default, such as that of metrics-server.</summary>
+    private static readonly ControllerWriter OfDefaults = ControllerWriter.ApiServer with { Manager = "" };
+
     public string Name => "clusterrole-aggregation-controller";
 
     public Priority Priority => Priority.Housekeeping;
@@ -27,7 +30,7 @@ public sealed class DefaultRolesController : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true };
+        var plan = new PlanBuilder(view, now, Name) { IsDivisible = true, Writer = OfDefaults };
         KeepRoles(view, plan);
         KeepBindings(view, plan);
         if (plan.IsFull) plan.LookAgainNow();
@@ -55,7 +58,7 @@ public sealed class DefaultRolesController : IController
         bool isAggregation = complete.AggregationRule is not null && complete.Metadata.Labels.Equals(present.Metadata.Labels);
         if (isAggregation) plan.Writer = ControllerWriter.Account(ControllerManagers.RoleAggregation, ControllerManagers.RoleAggregation);
         plan.Replace(present, complete);
-        plan.Writer = ControllerWriter.ApiServer;
+        plan.Writer = OfDefaults;
     }
 
     private static void KeepBindings(IView view, PlanBuilder plan)

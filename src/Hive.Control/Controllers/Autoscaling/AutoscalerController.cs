@@ -109,7 +109,7 @@ public sealed class AutoscalerController : IController
                 plan.Tell(stored, EventWriting.Warning, told, message);
                 plan.Tell(stored, EventWriting.Warning, "FailedComputeMetricsReplicas", message);
                 plan.LookAgain(Period);
-                Write(stored.Value.Status with { CurrentReplicas = current }, null);
+                Write(stored.Value.Status with { CurrentReplicas = current, CurrentMetrics = [] }, null);
                 return;
             }
             var calculator = new ReplicaCalculator(target.Pods, current, ScaleTolerance.Of(_spec.Behavior), now);
@@ -121,10 +121,17 @@ public sealed class AutoscalerController : IController
             Decide(target, current, outcomes!);
         }
 
-        /// <summary>Says why the target's pods are not known. Returns null if they are.</summary>
-        private static (string Event, string Reason, string Message)? SelectorProblem(ScaleTarget target)
+        /// <summary>Says why the target's pods cannot be used. Returns null if they can.</summary>
+        private (string Event, string Reason, string Message)? SelectorProblem(ScaleTarget target)
         {
-            const string Invalid = "InvalidSelector";
+            const string Invalid = "InvalidSelector", Ambiguous = "AmbiguousSelector";
+            var rival = view.All<HorizontalPodAutoscaler>(stored.Key.Namespace)
+                .FirstOrDefault(other => other != stored
+                    && !other.IsTerminating && other.Value.Spec.ScaleTargetRef == _spec.ScaleTargetRef);
+            if (rival is not null && target.Pods.Count > 0)
+            {
+                return (Ambiguous, Ambiguous, $"the pods are controlled by multiple HPAs: {stored.Key.Name} and {rival.Key.Name}");
+            }
             if (target.Replicas.Selector.Length == 0) return ("SelectorRequired", Invalid, "the HPA target's scale is missing a selector");
             return LabelQuery.TryParse(target.Replicas.Selector, out _, out var error)
                 ? null
@@ -136,7 +143,8 @@ public sealed class AutoscalerController : IController
             var status = stored.Value.Status with
             {
                 CurrentReplicas = current,
-                CurrentMetrics = [.. outcomes.Where(outcome => outcome.Proposal.Error.Length == 0).Select(outcome => outcome.Status)],
+                // Clients find the value of a metric by its place, so a failed one keeps an empty entry.
+                CurrentMetrics = [.. outcomes.Select(outcome => outcome.Proposal.Error.Length == 0 ? outcome.Status : new MetricStatus())],
             };
             var failed = outcomes.FindAll(outcome => outcome.Proposal.Error.Length > 0);
             var best = outcomes.Except(failed).MaxBy(outcome => outcome.Proposal.Replicas);
@@ -209,7 +217,7 @@ public sealed class AutoscalerController : IController
             plan.Replace(stored, stored.Value with
             {
                 Metadata = metadata,
-                Status = status with { ObservedGeneration = metadata.Generation, Conditions = _conditions },
+                Status = status with { Conditions = _conditions },
             }, subresource: "status");
         }
     }

@@ -70,12 +70,12 @@ public sealed class DefinitionController : IController
     private static CustomResourceDefinitionStatus Judge(IView view, Stored<CustomResourceDefinition> stored, Time now)
     {
         var (spec, status) = (stored.Value.Spec, stored.Value.Status);
-        string? conflict = Conflict(view, stored);
+        var (accepted, conflict) = AcceptNames(view, stored);
         bool established = conflict is null
             || status.Conditions.Find(CustomResourceDefinitionConditionType.Established)?.Status == ConditionStatus.True;
         var conditions = status.Conditions
             .With(Condition(CustomResourceDefinitionConditionType.NamesAccepted, conflict is null,
-                conflict is null ? "NoConflicts" : "NamesConflict", conflict ?? "no conflicts found"), now)
+                conflict?.Reason ?? "NoConflicts", conflict?.Message ?? "no conflicts found"), now)
             .With(Condition(CustomResourceDefinitionConditionType.Established, established,
                 established ? "InitialNamesAccepted" : "NotAccepted",
                 established ? "the initial names have been accepted" : "not all names are accepted"), now);
@@ -83,35 +83,42 @@ public sealed class DefinitionController : IController
         return status with
         {
             Conditions = conditions,
-            AcceptedNames = conflict is null ? spec.Names : status.AcceptedNames,
+            AcceptedNames = accepted,
             StoredVersions = status.StoredVersions.Contains(storage) ? status.StoredVersions : [.. status.StoredVersions, storage],
         };
     }
 
     /// <summary>
-    /// Returns the problem with the names, or null. Within a group, each name belongs to the
-    /// resource that used it first.
+    /// Accepts each name that is free, and returns the last conflict. Within a group, a name belongs to
+    /// the resource that used it first.
     /// </summary>
-    private static string? Conflict(IView view, Stored<CustomResourceDefinition> stored)
+    private static (CustomResourceDefinitionNames Accepted, (string Reason, string Message)? Conflict) AcceptNames(
+        IView view, Stored<CustomResourceDefinition> stored)
     {
-        var names = stored.Value.Spec.Names;
-        foreach (var kind in KindCatalog.BuiltIn.All.Where(kind => kind.Group == stored.Value.Spec.Group))
+        var (group, wanted, had) = (stored.Value.Spec.Group, stored.Value.Spec.Names, stored.Value.Status.AcceptedNames);
+        var builtIn = KindCatalog.BuiltIn.All.Where(kind => kind.Group == group).ToArray();
+        var others = view.All<CustomResourceDefinition>().Where(other => other.Key != stored.Key && other.Value.Spec.Group == group)
+            .Select(other => other.Value.Status.AcceptedNames).ToArray();
+        string[] kinds = [.. builtIn.Select(kind => kind.Kind), .. others.SelectMany(names => new[] { names.Kind, names.ListKind })];
+        string[] resources = [.. builtIn.Select(kind => kind.Plural),
+            .. others.SelectMany(names => names.ShortNames.Concat([names.Plural, names.Singular]))];
+        (string, string)? conflict = null;
+        var accepted = wanted with
         {
-            if (kind.Plural == names.Plural || kind.Kind == names.Kind) return $"\"{names.Plural}\" is already in use";
-        }
-        foreach (var other in view.All<CustomResourceDefinition>())
+            Plural = Choose("PluralConflict", resources, wanted.Plural).Plural,
+            Singular = Choose("SingularConflict", resources, wanted.Singular).Singular,
+            ShortNames = Choose("ShortNamesConflict", resources, wanted.ShortNames).ShortNames,
+            Kind = Choose("KindConflict", kinds, wanted.Kind).Kind,
+            ListKind = Choose("ListKindConflict", kinds, wanted.ListKind).ListKind,
+        };
+        return (accepted, conflict);
+
+        CustomResourceDefinitionNames Choose(string reason, string[] taken, params IReadOnlyList<string> names)
         {
-            if (other.Key == stored.Key || other.Value.Spec.Group != stored.Value.Spec.Group) continue;
-            var taken = other.Value.Status.AcceptedNames;
-            if (taken.Plural.Length == 0) continue;
-            string[] resources = [taken.Plural, taken.Singular, .. taken.ShortNames];
-            foreach (string name in (string[])[names.Plural, names.Singular, .. names.ShortNames])
-            {
-                if (resources.Contains(name)) return $"\"{name}\" is already in use";
-            }
-            if (taken.Kind == names.Kind || taken.ListKind == names.Kind) return $"\"{names.Kind}\" is already in use";
+            if (names.FirstOrDefault(name => name.Length > 0 && taken.Contains(name)) is not { } used) return wanted;
+            conflict = (reason, $"\"{used}\" is already in use");
+            return had;
         }
-        return null;
     }
 
     private static CustomResourceDefinitionCondition Condition(string type, bool holds, string reason, string message) => new()

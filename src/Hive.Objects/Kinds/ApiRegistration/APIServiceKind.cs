@@ -31,6 +31,11 @@ internal sealed class APIServiceKind : KindDefinition<APIService>
         },
     };
 
+    protected override APIService Identify(APIService item) => item.Status.Conditions is not [var local] ? item : item with
+    {
+        Status = new APIServiceStatus { Conditions = [local with { LastTransitionTime = item.Metadata.CreationTimestamp }] },
+    };
+
     protected override void Validate(APIService item, FieldErrors errors)
     {
         var spec = item.Spec;
