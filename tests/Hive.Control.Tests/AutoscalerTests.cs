@@ -230,6 +230,17 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
+    public void Utilization_is_measured_against_the_request_of_the_whole_pod()
+    {
+        Pod pod = Samples.Pod("p", Samples.Spec() with { Resources = new() { Requests = [new("memory", Quantity.FromValue(2))] } });
+        var calculator = new ReplicaCalculator([Samples.Started(pod, default, "10.0.0.1", true)], 1, ScaleTolerance.Of(null), default);
+
+        var proposal = calculator.ByUtilization("memory", "", 50, new Dictionary<string, PodSample> { ["p"] = new(3000, default, 10) });
+
+        Assert.Equal((3, 150), (proposal.Replicas, proposal.Current.AverageUtilization));
+    }
+
+    [Fact]
     public void Pod_without_a_resource_request_is_reported()
     {
         var proposal = new ReplicaCalculator([Samples.Pod("p")], 1, ScaleTolerance.Of(null), default).ByUtilization("cpu", "", 50,

@@ -287,6 +287,7 @@ public sealed class ControllerLawsTests
         cluster.Put(DeletedVolume.RecordFor(new PersistentVolume { Metadata = new() { Uid = "rare" }, Spec = local }, default)!);
         cluster.Put(new PersistentVolumeClaim { Metadata = metadata });
         cluster.Put(new PodGroup { Metadata = metadata });
+        cluster.Put(new VolumeAttributesClass { Metadata = new ObjectMeta { Name = "rare" } });
         cluster.Put(new CertificateSigningRequest { Metadata = new ObjectMeta { Name = "rare" } });
         var version = new CustomResourceDefinitionVersion { Name = "v1", Served = true, Storage = true };
         cluster.Put(new CustomResourceDefinition

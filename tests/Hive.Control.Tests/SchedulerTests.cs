@@ -35,6 +35,32 @@ public sealed class SchedulerTests
     }
 
     [Fact]
+    public void Pod_with_its_own_resources_waits_for_the_upgrade_of_a_drone()
+    {
+        static Node With(Node node, string version) =>
+            node with { Status = node.Status with { NodeInfo = new() { KubeletVersion = version } } };
+        _cluster.Put(With(Samples.Node("n1"), "v1.33.0+hive0.2.0"));
+        _cluster.Put(Samples.Pod("p", Samples.Spec() with { Resources = new() { Requests = [new("cpu", Quantity.FromValue(1))] } }));
+        _cluster.Settle();
+        Assert.Contains("need an upgrade", Scheduled("p").Message, StringComparison.Ordinal);
+
+        _cluster.Change<Node>("", "n1", node => With(node, HiveRelease.Current.NodeVersion));
+        _cluster.Settle();
+
+        Assert.Equal("n1", NodeOf("p"));
+    }
+
+    [Fact]
+    public void Pod_that_claims_a_device_is_told_that_none_is_allocated()
+    {
+        _cluster.Put(Samples.Node("n1"));
+        _cluster.Put(Samples.Pod("p", Samples.Spec() with { ResourceClaims = [new() { Name = "a", ResourceClaimName = "a" }] }));
+        _cluster.Settle();
+
+        Assert.Equal(("", $"0/1 nodes are available: {PodDeviceClaims.NotAllocated}."), (NodeOf("p"), Scheduled("p").Message));
+    }
+
+    [Fact]
     public void Identical_pods_are_not_evaluated_again_until_a_node_changes()
     {
         _cluster.Put(Samples.Node("n1", cpu: "1"));

@@ -48,6 +48,12 @@ internal sealed partial class Differences
         foreach (string name in Volatile) metadata.Remove(name);
         (metadata["annotations"] as JsonObject)?.Remove("deployment.kubernetes.io/revision");
         if (metadata["annotations"] is JsonObject { Count: 0 }) metadata.Remove("annotations");
+        // Only Hive runs controllers here. That of Deployments is the first to write an annotation.
+        if ($"{item["kind"]}" == "Deployment" && metadata["managedFields"] is JsonArray owners)
+        {
+            owners.RemoveAll(entry => $"{entry!["manager"]}" == "kube-controller-manager");
+            foreach (JsonNode? entry in owners) (entry!["fieldsV1"]!["f:metadata"]?["f:annotations"] as JsonObject)?.Remove(".");
+        }
         metadata["managedFields"] = new JsonObject((metadata["managedFields"] as JsonArray ?? [])
             .Select(entry => KeyValuePair.Create($"{entry!["manager"]}/{entry["operation"]}", Present(entry["fieldsV1"]!, item)))
             .Where(entry => entry.Value is not null));

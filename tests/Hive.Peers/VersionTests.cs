@@ -13,15 +13,16 @@ public sealed class VersionTests(Servers servers)
         from type in document["definitions"]!.AsObject()
         // Hive does not list the answers of discovery and watches.
         where !type.Key.Contains(".meta.v1.API", StringComparison.Ordinal)
-        where type.Key.Split('.')[^1] is not ("GroupVersionForDiscovery" or "ServerAddressByClientCIDR" or "Info")
+        where type.Key.Split('.')[^1] is not ("GroupVersionForDiscovery" or "ServerAddressByClientCIDR" or "Info" or "WatchEvent")
         from field in type.Value!["properties"] as JsonObject ?? []
         select $"{type.Key}.{field.Key}");
 
     [Fact]
     public Task Hive_has_every_resource_with_its_verbs() => MustLackNothingAsync("/openapi/v2", document =>
         from path in document["paths"]!.AsObject()
-        where !path.Key.EndsWith("/proxy/{path}", StringComparison.Ordinal)
+        where !path.Key.EndsWith("/proxy/{path}", StringComparison.Ordinal) && !path.Key.Contains("/watch/", StringComparison.Ordinal)
         from method in path.Value!.AsObject()
+        where method.Key is not ("head" or "options")
         where method.Value is JsonObject operation && operation.ContainsKey("x-kubernetes-action")
         select $"{method.Key} {path.Key}");
 

@@ -1,5 +1,6 @@
 # What all scenarios share.
 watched: [
+  volumeattributesclasses,
   pods, events, namespaces, nodes, serviceaccounts, configmaps, secrets, services, endpoints, endpointslices, networkpolicies,
   deployments, replicasets, replicationcontrollers, statefulsets, daemonsets, controllerrevisions, jobs, cronjobs,
   horizontalpodautoscalers, poddisruptionbudgets, resourcequotas, persistentvolumeclaims, persistentvolumes, volumeattachments,

@@ -2,6 +2,43 @@
 
 # Hive differs on purpose. `documented` quotes docs/reference/compatibility.md.
 deliberate:
+- reason: Kubernetes waits silently for the claim. In Hive the pod would wait for ever, so it is told.
+  documented: allocation for `resourceClaims`
+  scenarios: scheduler/holds-a-pod-that-claims
+  lines: ['adds Events: Pod a Warning FailedScheduling', 'adds Pod a: .*PodScheduled.*', 'adds Requests: UPDATE pods/status .*']
+- reason: The Services themselves record which addresses are taken.
+  documented: A Service gets no IPAddress object
+  lines: ['lacks Requests: (CREATE|DELETE) ipaddresses .*']
+- reason: kube-apiserver deletes them itself, past admission. In Hive the controller does.
+  documented: Webhooks see the deletion of the others
+  lines: ['adds Requests: DELETE endpoints by account endpoint-controller']
+- reason: Kubernetes loses it by accident when it fills a slice anew.
+  documented: A mirrored slice keeps its `generateName`
+  scenarios: endpoints/mirror
+  lines: ['adds EndpointSlice \S+: .*metadata.generateName.*']
+- reason: Hive stores no nulls.
+  documented: The empty lists of an EndpointSlice have no owner
+  lines:
+  - 'lacks EndpointSlice \S+: owner kube-controller-manager Update (endpoints|ports)'
+- reason: In Kubernetes the server sets it, and in Hive the controller.
+  documented: The binder owns a volume's `lastPhaseTransitionTime`
+  lines: ['adds PersistentVolume \S+: owner kube-controller-manager Update/status status.lastPhaseTransitionTime']
+- reason: Hive decides by the present state, in which they look like Endpoints that were written before their Service.
+  documented: Endpoints that a user wrote stay
+  scenarios: endpoints/manual-addresses
+  lines: ['adds Endpoints db: .*', 'lacks Requests: DELETE endpoints .*']
+- reason: The pod may have got another node, and nothing is reserved for it any more.
+  documented: A binding clears `nominatedNodeName`
+  scenarios: scheduler/preempts
+  lines: ['lacks Pod b: status.nominatedNodeName .*']
+- reason: A write of the pod would wake the scheduler at once, and it would ask the webhook without a pause.
+  documented: A refused binding gives an event, but no condition
+  scenarios: scheduler/binding-is-refused
+  lines: ['lacks Pod a: .*PodScheduled.*', 'lacks Requests: UPDATE pods/status .*']
+- reason: The next leader must know on which node the pod's room is reserved.
+  documented: the condition `WaitingForVolumes`
+  scenarios: volumes/provisioner-learns
+  lines: ['adds Pod db: .*(PodScheduled|nominatedNodeName).*', 'adds Requests: UPDATE pods/status .*']
 - reason: The status of the object says the same.
   documented: no event `FailedBinding`
   lines: ['lacks Events: PersistentVolumeClaim \S+ Normal FailedBinding']
@@ -48,5 +85,10 @@ chance:
   lines: ['adds Events: HorizontalPodAutoscaler \S+ Warning Failed(Get\w+Metric|ComputeMetricsReplicas)']
 - reason: Kubernetes' autoscaler reports a conflict if its cache is behind.
   lines: ['\w+ Events: HorizontalPodAutoscaler \S+ Warning FailedUpdateStatus']
+- reason: Kubernetes writes a slice without ports again, unchanged, whenever it looks at it.
+  scenarios: endpoints/(name-hosts|pod-lacks)
+  lines: ['lacks Requests: UPDATE endpointslices .*']
+- reason: The binder says this if its periodic pass falls between the creation of a pod and the choice of its node.
+  lines: ['lacks Events: PersistentVolumeClaim \S+ Normal WaitForPodScheduled']
 - reason: kube-apiserver's repair loop reports this if it sees a new Service before its address.
   lines: ['\w+ Events: Service \S+ Warning ClusterIPNotAllocated']

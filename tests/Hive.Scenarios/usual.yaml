@@ -32,6 +32,15 @@ pv:
   apiVersion: v1
   kind: PersistentVolume
   spec: {storageClassName: $ns, accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, hostPath: {path: /none}}
+disk:
+  apiVersion: v1
+  kind: PersistentVolume
+  spec: {storageClassName: $ns, accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, csi: {driver: $ns.test, volumeHandle: $name}}
+class: {apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: $ns.test}
+vac: {apiVersion: storage.k8s.io/v1, kind: VolumeAttributesClass, driverName: $ns.test, parameters: {speed: high}}
+driver: {apiVersion: storage.k8s.io/v1, kind: CSIDriver, spec: {}}
+priority: {apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, value: 100}
+endpoints: {apiVersion: v1, kind: Endpoints, subsets: [{addresses: [{ip: 192.0.2.1}], ports: [{port: 80}]}]}
 # A Herd has the sub-resource scale, and a Note has not.
 herd: {apiVersion: scenarios.test/v1, kind: Herd, spec: {replicas: 1, selector: app=$name}}
 note: {apiVersion: scenarios.test/v1, kind: Note, spec: {}}

@@ -29,6 +29,7 @@ public static class PodConditions
     {
         Type = PodConditionType.DisruptionTarget,
         Status = ConditionStatus.True,
+        ObservedGeneration = pod.Metadata.Generation,
         Reason = reason,
         Message = message,
         LastTransitionTime = now,

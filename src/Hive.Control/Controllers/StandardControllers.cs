@@ -57,6 +57,7 @@ public static class StandardControllers
             new EphemeralClaimController(),
             new ClaimController(),
             new ClaimProtectionController(),
+            new AttributesProtectionController(),
             new AttachmentController(),
             new AttachedVolumesController(),
             new SchedulerController(limits),

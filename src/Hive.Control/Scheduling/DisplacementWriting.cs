@@ -41,6 +41,7 @@ internal static class DisplacementWriting
         {
             Type = PodConditionType.DisruptionTarget,
             Status = ConditionStatus.True,
+            ObservedGeneration = victim.Metadata.Generation,
             Reason = Reason,
             Message = $"{preemptor.Value.Spec.SchedulerName}: preempting to accommodate a higher priority pod",
             LastTransitionTime = plan.Time,

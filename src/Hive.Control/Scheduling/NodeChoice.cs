@@ -12,6 +12,7 @@ internal sealed class NodeChoice(SchedulerCache cache, IView view)
         var (volumes, problem) = pod.Value.Spec.Volumes.Any(volume => PodClaims.NameOf("", volume) is not null)
             ? new VolumePlacement(view, cache.Columns, IsPlaced, taken).Of(pod.Value)
             : (null, "");
+        if (pod.Value.Spec.ResourceClaims.Count > 0) problem = PodDeviceClaims.NotAllocated;
         missing = problem.Length == 0 ? "" : $"0/{cache.Columns.Count} nodes are available: {problem}.";
         return problem.Length == 0 ? cache.Parked.ShapeOf(pod.Value).With(volumes) : null;
     }

@@ -52,6 +52,7 @@ internal static class PlacementWriting
         {
             Type = PodConditionType.PodScheduled,
             Status = ConditionStatus.False,
+            ObservedGeneration = pod.Metadata.Generation,
             Reason = reason,
             Message = message,
             LastTransitionTime = old is { Status: ConditionStatus.False } ? old.LastTransitionTime : plan.Time,

@@ -5,7 +5,7 @@ namespace Hive.Control.Scheduling;
 
 /// <summary>
 /// The effect of a pod's claims on its placement. A volume that exists only on some nodes restricts
-/// the pod to them. A missing volume makes the pod wait. So does a claim of devices.
+/// the pod to them. A missing volume makes the pod wait.
 /// </summary>
 /// <param name="isPlaced">Returns true for pods that have a node, even if the view does not show it yet.</param>
 /// <param name="taken">Volumes that the same decision gives to other pods.</param>
@@ -17,7 +17,6 @@ internal sealed class VolumePlacement(
     /// <summary>The rules of the pod's volumes, or the reason why it must wait. Both are empty if any node will do.</summary>
     public (VolumeRules? Rules, string Problem) Of(Pod pod)
     {
-        if (pod.Spec.ResourceClaims.Count > 0) return (null, PodDeviceClaims.NotAllocated);
         List<PersistentVolume>? bound = null;
         List<OpenClaim>? open = null;
         foreach (var volume in pod.Spec.Volumes)

@@ -12,6 +12,7 @@ internal static class ControllerUsers
         "endpointslicemirroring-controller", "ephemeral-volume-controller", "horizontal-pod-autoscaler", "job-controller",
         "namespace-controller", "node-controller", "pod-garbage-collector", "pvc-protection-controller", "replicaset-controller",
         "replication-controller", "resourcequota-controller", "statefulset-controller", "token-cleaner",
+        "volumeattributesclass-protection-controller",
     ];
 
     private static readonly FrozenDictionary<string, ControllerWriter> ByController =

@@ -42,7 +42,7 @@ public static class ApiFeatures
         new("CoordinatedLeaderElection", null, "LeaseSpec.strategy", "LeaseSpec.preferredHolder"),
         new("MutableCSINodeAllocatableCount", null, "CSIDriverSpec.nodeAllocatableUpdatePeriodSeconds"),
         new("DRAExtendedResource", null, "DeviceClassSpec.extendedResourceName", "PodStatus.extendedResourceClaimStatus"),
-        new("DRADeviceTaints", null, "SliceDevice.taints", "ExactDeviceRequest.tolerations", "DeviceSubRequest.tolerations"),
+        new("DRADeviceTaints", null, "SliceDevice.taints"),
         new("DRAPartitionableDevices", null, "ResourceSliceSpec.perDeviceNodeSelection", "ResourceSliceSpec.sharedCounters",
             "SliceDevice.consumesCounters", "SliceDevice.nodeName", "SliceDevice.nodeSelector", "SliceDevice.allNodes"),
         new("DRADeviceBindingConditions", null,

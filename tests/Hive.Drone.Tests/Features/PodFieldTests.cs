@@ -49,6 +49,25 @@ public abstract class PodFieldTests(IPodEngine engine, RuntimeAbilities column)
             drone.Queens.StatusOf(pod.Name).ContainerStatuses.Any(status => status.State.Terminated?.ExitCode == 137));
     }
 
+    [Fact]
+    public async Task Memory_limit_is_not_lowered_below_the_use()
+    {
+        Needs.Root();
+        Needs.Program("busybox");
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+        await drone.UntilAsync("registered", () => drone.Daemon.IsReady);
+        Pod pod = PodOf(PodSample.All.Single(sample => sample.Name == "limits"), engine.Shell);
+        Container user = pod.Spec.Containers[0] with { Command = ["busybox", "sleep", "600"] };
+        drone.Queens.Put(pod with { Spec = pod.Spec with { Containers = [user] } });
+        await drone.UntilAsync("it runs", () => drone.Queens.StatusOf(pod.Name).Phase == PodPhase.Running);
+
+        user = user with { Resources = new() { Limits = [new("memory", Quantity.FromBytes(4096))] } };
+        drone.Queens.Put(pod with { Spec = pod.Spec with { Containers = [user] }, Status = drone.Queens.StatusOf(pod.Name) });
+
+        await drone.UntilAsync("the resize waits", () => drone.Queens.StatusOf(pod.Name).Conditions.Any(
+            condition => condition.Message.Contains("more than the new limit", StringComparison.Ordinal)));
+    }
+
     internal static Pod PodOf(PodSample sample, string image = "shell", string host = "/host")
     {
         Decoded<Pod> read = HiveJson.Read<Pod>(Encoding.UTF8.GetBytes(sample.ToPod("n1", image, host).ToJsonString()), strict: true);

@@ -74,6 +74,24 @@ public sealed class FeatureTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Claim_of_devices_is_undeleted_and_restored()
+    {
+        using QueenClient queen = await OpenAsync("level-5");
+        await Cluster.StartAllAsync();
+        string[][] ways =
+            [["undelete", "resourceclaim/item", "-n", "early"], ["backup", "restore", "namespace", "early", .. StoredRepository]];
+
+        foreach (string[] way in ways)
+        {
+            await HiveAsync("delete", "resourceclaim", "item", "-n", "early");
+            await HiveAsync(way);
+
+            JsonNode claim = await queen.AskAsync("/apis/resource.k8s.io/v1/namespaces/early/resourceclaims/item");
+            Assert.Equal("gpu", $"{claim["spec"]!["devices"]!["requests"]![0]!["name"]}");
+        }
+    }
+
+    [Fact]
     public async Task Backup_of_f884134a_is_verified_and_restores_a_cluster_with_a_file_that_3b485d8f_ran()
     {
         (await OpenAsync("f884134a")).Dispose();

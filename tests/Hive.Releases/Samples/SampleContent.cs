@@ -15,7 +15,7 @@ internal sealed class SampleContent(TestCluster cluster, QueenClient queen, stri
 
     private const int Writers = 20, WritesOfEach = 3, LeaseSeconds = 1_000_000_000;
 
-    private bool _hasLaterKinds;
+    private bool _hasLaterKinds, _hasLevel5;
 
     /// <summary>Revisions at which the history of this part differs.</summary>
     public List<long> Revisions { get; } = [];
@@ -30,6 +30,14 @@ internal sealed class SampleContent(TestCluster cluster, QueenClient queen, stri
         .. ((string[])["configmaps", "secrets", "serviceaccounts", "services"]).Select(kind => Item("/api/v1", kind)),
         Item("/apis/apps/v1", "deployments"),
         .. _hasLaterKinds ? OfLaterKinds : [],
+        .. _hasLevel5 ? OfLevel5 : [],
+    ];
+
+    private IEnumerable<Question> OfLevel5 =>
+    [
+        Item("/apis/resource.k8s.io/v1", "resourceclaims"),
+        Item("/api/v1", "podtemplates"),
+        new($"/apis/storage.k8s.io/v1/volumeattributesclasses/{part}"),
     ];
 
     private IEnumerable<Question> OfLaterKinds =>
@@ -52,6 +60,8 @@ internal sealed class SampleContent(TestCluster cluster, QueenClient queen, stri
         await WriteObjectsAsync();
         _hasLaterKinds = $"{await queen.AskAsync("/apis")}".Contains("apiextensions.k8s.io", StringComparison.Ordinal);
         if (_hasLaterKinds) await WriteLaterKindsAsync();
+        _hasLevel5 = $"{await queen.AskAsync("/apis")}".Contains("resource.k8s.io", StringComparison.Ordinal);
+        if (_hasLevel5) await ApplyAsync(cluster, "level-5.yaml", part);
     }
 
     private Question Item(string group, string kind) => new($"{group}/namespaces/{part}/{kind}/item");

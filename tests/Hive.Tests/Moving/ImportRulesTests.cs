@@ -55,6 +55,17 @@ public sealed class ImportRulesTests
         return $"{text}";
     }
 
+    [Fact]
+    public void Dropped_field_is_reported() => Assert.Contains("spec.hostnameOverride: dropped",
+        Report(Plan("v1 Pod shop/a | | spec: {hostnameOverride: a, containers: [{name: c, image: i}]}")), StringComparison.Ordinal);
+
+    [Fact]
+    public void Target_of_an_older_autoscaler_gets_its_group()
+    {
+        SavedObject old = Read("autoscaling/v2 HorizontalPodAutoscaler shop/a | | spec: {scaleTargetRef: {kind: Deployment, name: a}}")[0];
+        Assert.Equal("apps/v1", $"{CopyForms.Portable(old).Spec["scaleTargetRef"]!["apiVersion"]}");
+    }
+
     [Theory]
     [InlineData("apps/v1 Deployment kube-system/coredns", "CoreDNS")]
     [InlineData("v1 Service kube-system/kube-dns | | spec: {selector: {a: b}}", "CoreDNS")]

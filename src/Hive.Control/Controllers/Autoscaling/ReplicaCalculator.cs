@@ -160,6 +160,11 @@ public sealed class ReplicaCalculator(IReadOnlyList<Pod> pods, int current, Scal
     private static string? RequestOf(Pod pod, string resource, string container, out long request)
     {
         request = 0;
+        if (container.Length == 0 && pod.Spec.Resources?.Requests.Count > 0)
+        {
+            request = PodResources.Requests(pod.Spec).GetValueOrDefault(resource).MilliValue;
+            return request > 0 ? null : $"missing pod-level request for {resource} in Pod {pod.Name}";
+        }
         var all = pod.Spec.Containers.Concat(pod.Spec.InitContainers.Where(init => init.RestartPolicy == ContainerRestartPolicy.Always))
             .ToList();
         if (container.Length > 0 && all.All(one => one.Name != container)) return $"container {container} not found in Pod {pod.Name}";

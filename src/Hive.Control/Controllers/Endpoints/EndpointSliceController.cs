@@ -28,20 +28,33 @@ public sealed class EndpointSliceController : IController
             return Plan.Nothing;
         }
         var plan = new PlanBuilder(view, now, Name);
+        if (plan.Try(() => Write(view, plan, service)) is { } refusal) Report(plan, service, refusal);
+        if (plan.Count > 0) plan.Pin(service.Key);
+        return plan.Build();
+    }
+
+    private static void Report(PlanBuilder plan, Stored<Service> service, Refusal refusal) =>
+        plan.Report(refusal, service, "FailedToUpdateEndpointSlices",
+            $"Error updating Endpoint Slices for Service {service.Key.Namespace}/{service.Key.Name}: {refusal.Message}");
+
+    private static void Write(IView view, PlanBuilder plan, Stored<Service> service)
+    {
         var targets = ServiceTargets.Of(view, service.Value);
-        var left = new List<Stored<EndpointSlice>>(SlicesOf(view, key));
+        var left = new List<Stored<EndpointSlice>>(SlicesOf(view, service.Key));
         int made = 0;
         // The addresses of a slice are of one family.
         foreach (string family in ServiceAddressing.FamiliesOf(service.Value.Spec))
         {
-            foreach (var (ports, endpoints) in GroupsOf(service.Value, family, targets))
+            var groups = GroupsOf(service.Value, family, targets);
+            // A slice whose ports no pod has any more is filled anew, so that nodes see one change and no gap.
+            var spare = new Queue<Stored<EndpointSlice>>(left.Where(slice => slice.Value.AddressType == family
+                && !groups.Keys.Any(ports => slice.Value.Ports.SequenceEqual(PortsOf(ports)))));
+            foreach (var (ports, endpoints) in groups)
             {
-                made = Place(view, plan, service, left, family, ports, endpoints, made);
+                made = Place(view, plan, service, left, spare, family, PortsOf(ports), endpoints, made);
             }
         }
         foreach (var slice in left) plan.Delete(slice);
-        if (plan.Count > 0) plan.Pin(service.Key);
-        return plan.Build();
     }
 
     /// <summary>The slices that this controller has made for a Service.</summary>
@@ -58,7 +71,7 @@ public sealed class EndpointSliceController : IController
         var groups = new SortedDictionary<IReadOnlyList<TargetPort>, SortedDictionary<string, Endpoint>>(PortListOrder.Instance);
         foreach (var target in targets)
         {
-            if ((target.Ports.Count == 0 && service.Spec.Ports.Count > 0) || target.AddressIn(family) is not { } address) continue;
+            if (target.AddressIn(family) is not { } address) continue;
             if (!groups.TryGetValue(target.Ports, out var group)) groups[target.Ports] = group = new(StringComparer.Ordinal);
             group[target.Pod.Uid] = EndpointOf(service, target, address);
         }
@@ -81,14 +94,12 @@ public sealed class EndpointSliceController : IController
 
     /// <summary>
     /// Assigns endpoints with the same ports to slices: first to their current slice, then to
-    /// slices with free space, then to new ones.
+    /// slices with free space, then to spare or new ones.
     /// </summary>
     private static int Place(
-        IView view, PlanBuilder plan, Stored<Service> service, List<Stored<EndpointSlice>> left,
-        string family, IReadOnlyList<TargetPort> ports, SortedDictionary<string, Endpoint> endpoints, int made)
+        IView view, PlanBuilder plan, Stored<Service> service, List<Stored<EndpointSlice>> left, Queue<Stored<EndpointSlice>> spare,
+        string family, IReadOnlyList<EndpointPort> wanted, SortedDictionary<string, Endpoint> endpoints, int made)
     {
-        IReadOnlyList<EndpointPort> wanted = [.. ports.Select(
-            port => new EndpointPort { Name = port.Name, Protocol = port.Protocol, Port = port.Port, AppProtocol = port.AppProtocol })];
         var waiting = new SortedDictionary<string, Endpoint>(endpoints, StringComparer.Ordinal);
         var kept = new List<(Stored<EndpointSlice> Slice, List<Endpoint> Endpoints)>();
         foreach (var slice in left.Where(slice => slice.Value.AddressType == family && slice.Value.Ports.SequenceEqual(wanted)).ToList())
@@ -120,15 +131,20 @@ public sealed class EndpointSliceController : IController
             }
             var fresh = new List<Endpoint>();
             Fill(fresh, waiting);
-            var added = Filled(NewSlice(view, service.Value, family, wanted, made++), service.Value, fresh);
-            if (plan.Try(() => plan.Create(added)) is { } refusal)
+            if (spare.TryDequeue(out var reused))
             {
-                plan.Report(refusal, service, "FailedToUpdateEndpointSlices",
-                    $"Error updating Endpoint Slices for Service {service.Key.Namespace}/{service.Key.Name}: {refusal.Message}");
+                left.Remove(reused);
+                plan.Replace(reused, Filled(reused.Value with { Ports = wanted }, service.Value, fresh), specChanged: true);
+                continue;
             }
+            var added = Filled(NewSlice(view, service.Value, family, wanted, made++), service.Value, fresh);
+            if (plan.Try(() => plan.Create(added)) is { } refusal) Report(plan, service, refusal);
         }
         return made;
     }
+
+    private static EndpointPort[] PortsOf(IReadOnlyList<TargetPort> ports) => [.. ports.Select(
+        port => new EndpointPort { Name = port.Name, Protocol = port.Protocol, Port = port.Port, AppProtocol = port.AppProtocol })];
 
     private static void Fill(List<Endpoint> endpoints, SortedDictionary<string, Endpoint> waiting)
     {
@@ -188,5 +204,19 @@ public sealed class EndpointSliceController : IController
         Hostname = target.HostnameIn(service) is { Length: > 0 } hostname ? hostname : null,
         NodeName = target.Pod.Value.Spec.NodeName is { Length: > 0 } node ? node : null,
         TargetRef = target.Reference,
+        Zone = target.Zone,
+        Hints = HintsOf(service, target),
     };
+
+    /// <summary>Tells the nodes which of them should use a ready endpoint: those of its zone, or first of all its own.</summary>
+    private static EndpointHints? HintsOf(Service service, ServiceTarget target)
+    {
+        if (service.Spec.TrafficDistribution is not { } distribution || !target.Ready) return null;
+        string node = distribution == TrafficDistribution.PreferSameNode ? target.Pod.Value.Spec.NodeName : "";
+        return target.Zone is null && node.Length == 0 ? null : new EndpointHints
+        {
+            ForZones = target.Zone is { } zone ? [new ForZone { Name = zone }] : [],
+            ForNodes = node.Length > 0 ? [new ForNode { Name = node }] : [],
+        };
+    }
 }

@@ -69,7 +69,7 @@ public sealed class EndpointSliceMirroringController : IController
                 {
                     plan.Replace(present, present.Value with
                     {
-                        Metadata = present.Value.Metadata with { Labels = wanted.Metadata.Labels },
+                        Metadata = present.Metadata with { Labels = wanted.Metadata.Labels, Annotations = wanted.Metadata.Annotations },
                         Endpoints = wanted.Endpoints,
                     });
                 }
@@ -89,6 +89,8 @@ public sealed class EndpointSliceMirroringController : IController
     {
         var labels = endpoints.Metadata.Labels.With(EndpointSliceController.ServiceNameLabel, endpoints.Name)
             .With(EndpointSliceController.ManagedByLabel, Manager);
+        var annotations = endpoints.Metadata.Annotations
+            .Without("kubectl.kubernetes.io/last-applied-configuration").Without("endpoints.kubernetes.io/last-change-trigger-time");
         var groups = new SortedDictionary<(string Type, string Ports), (IReadOnlyList<EndpointPort> Ports, List<Endpoint> Endpoints)>();
         foreach (var subset in endpoints.Subsets)
         {
@@ -113,6 +115,7 @@ public sealed class EndpointSliceMirroringController : IController
                     GenerateName = EndpointSliceController.PrefixOf(endpoints),
                     Namespace = endpoints.Namespace,
                     Labels = labels,
+                    Annotations = annotations,
                     OwnerReferences = [Ownership.By(endpoints)],
                 },
                 AddressType = type,

@@ -60,8 +60,15 @@ public sealed class EndpointsController : IController
             Metadata = value.Metadata with { Labels = LabelsOf(service.Value), Annotations = annotations },
             Subsets = SubsetsOf(service.Value, family, targets),
         };
-        if (present is null) plan.Create(value);
-        else if (!present.IsTerminating) plan.Replace(present, value);
+        if (present is null && plan.Try(() => plan.Create(value)) is { } uncreated)
+        {
+            var missing = new Stored<Hive.Objects.Endpoints>(key with { Resource = Resources.Endpoints }, default, default, value);
+            plan.Report(uncreated, missing, "FailedToCreateEndpoint", uncreated.Message);
+        }
+        if (present is { IsTerminating: false } && plan.Try(() => plan.Replace(present, value)) is { } unchanged)
+        {
+            plan.Report(unchanged, present, "FailedToUpdateEndpoint", unchanged.Message);
+        }
         if (plan.Count > 0) plan.Pin(service.Key);
         return plan.Build();
     }

@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Control.Controllers;
 
@@ -21,6 +22,9 @@ public readonly record struct TargetPort(string Name, string Protocol, int Port,
 /// because the pod's last report may be wrong.</param>
 public sealed record ServiceTarget(Stored<Pod> Pod, bool Ready, bool Serving, bool Terminating, IReadOnlyList<TargetPort> Ports)
 {
+    /// <summary>The zone of the pod's node. Null if it has none.</summary>
+    public string? Zone { get; init; }
+
     /// <summary>The pod's address of a family; null if it has none.</summary>
     public string? AddressIn(string family) =>
         Pod.Value.Status is var status && AddressFamilies.Of(status.PodIP) == family
@@ -54,17 +58,17 @@ public static class ServiceTargets
         foreach (var pod in view.Matching<Pod>(service.Namespace, Selector.Of(service.Spec.Selector)))
         {
             if (pod.Value.Status.PodIP.Length == 0 || PodRules.IsFinished(pod.Value)) continue;
-            bool serving = PodRules.IsReady(pod.Value)
-                && !(view.Find<Node>("", pod.Value.Spec.NodeName) is { } node && NodeTaints.IsLost(node.Value));
+            var node = view.Find<Node>("", pod.Value.Spec.NodeName);
+            bool serving = PodRules.IsReady(pod.Value) && !IsLost(node);
             bool ready = service.Spec.PublishNotReadyAddresses || (serving && !pod.IsTerminating);
-            targets.Add(new ServiceTarget(pod, ready, serving, pod.IsTerminating, PortsOf(service, pod.Value)));
+            targets.Add(new ServiceTarget(pod, ready, serving, pod.IsTerminating, PortsOf(service, pod.Value)) { Zone = ZoneOf(node) });
         }
         return targets;
     }
 
     /// <summary>
     /// A changed Service wakes its own key. A changed pod wakes the Services that select it, or did
-    /// so before the change. A node that is lost or returns wakes the Services of its pods.
+    /// so before the change. A node that is lost, returns or changes its zone wakes the Services of its pods.
     /// </summary>
     public static IReadOnlyList<Watch> Watches { get; } =
     [
@@ -72,12 +76,14 @@ public static class ServiceTargets
         new(Resources.Pods, static (in change, view, wake) => WakeSelecting(change.Key.Namespace, change.Before, change.After, view, wake)),
         new(Resources.Nodes, static (in change, view, wake) =>
         {
-            if (IsLost(change.Before) == IsLost(change.After)) return;
+            if (IsLost(change.Before) == IsLost(change.After) && ZoneOf(change.Before) == ZoneOf(change.After)) return;
             foreach (var pod in view.PodsOn(change.Key.Name)) WakeSelecting(pod.Key.Namespace, pod, null, view, wake);
         }),
     ];
 
     private static bool IsLost(Stored? node) => node is Stored<Node> known && NodeTaints.IsLost(known.Value);
+
+    private static string? ZoneOf(Stored? node) => node?.Metadata.Labels.Get(NodeOutline.ZoneLabel) is { Length: > 0 } zone ? zone : null;
 
     private static void WakeSelecting(string space, Stored? before, Stored? after, IView view, IWakeList wake)
     {
@@ -117,7 +123,7 @@ public static class ServiceTargets
 
     private static int Named(Pod pod, string name, string protocol)
     {
-        foreach (var container in pod.Spec.Containers)
+        foreach (var container in pod.Spec.Containers.Concat(pod.Spec.InitContainers.Where(one => one.RestartPolicy is not null)))
         {
             foreach (var port in container.Ports)
             {

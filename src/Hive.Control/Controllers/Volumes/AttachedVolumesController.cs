@@ -31,6 +31,9 @@ public sealed class AttachedVolumesController : IController
                 Wake(wake, one.Value);
             }
         }),
+        // These only say which pods get an event.
+        Watch.ReadOnly(Resources.Pods),
+        Watch.ReadOnly(Resources.PersistentVolumeClaims),
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
@@ -44,7 +47,20 @@ public sealed class AttachedVolumesController : IController
         if (node.Value.Status.VolumesAttached.SequenceEqual(attached)) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
         plan.Replace(node, node.Value with { Status = node.Value.Status with { VolumesAttached = attached } });
+        var added = attached.Except(node.Value.Status.VolumesAttached).Select(volume => volume.Name).ToHashSet(StringComparer.Ordinal);
+        foreach (var pod in view.PodsOn(key.Name)) TellOfAttached(view, plan, pod, added);
         return plan.Build();
+    }
+
+    private static void TellOfAttached(IView view, PlanBuilder plan, Stored<Pod> pod, HashSet<string> added)
+    {
+        foreach (string claim in PodClaims.Of(pod.Value))
+        {
+            string name = view.Find<PersistentVolumeClaim>(pod.Key.Namespace, claim)?.Value.Spec.VolumeName ?? "";
+            if (view.Find<PersistentVolume>("", name)?.Value.Spec.Csi is not { } source) continue;
+            if (!added.Contains(CsiNames.InUse(source.Driver, source.VolumeHandle))) continue;
+            plan.Tell(pod, EventWriting.Normal, "SuccessfulAttachVolume", $"AttachVolume.Attach succeeded for volume \"{name}\"");
+        }
     }
 
     private static void Wake(IWakeList wake, VolumeAttachment attachment) =>

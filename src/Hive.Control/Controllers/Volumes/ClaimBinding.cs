@@ -1,3 +1,4 @@
+using Hive.Admission;
 using Hive.Objects;
 
 namespace Hive.Control.Controllers;
@@ -7,9 +8,12 @@ internal static class ClaimBinding
 {
     private const string Yes = "yes";
 
+    private static readonly ControllerWriter Binder = ControllerWriter.Account("persistent-volume-binder");
+
     /// <summary>Writes nothing if they are bound already.</summary>
     public static void Write(PlanBuilder plan, Stored<PersistentVolumeClaim> claim, Stored<PersistentVolume> volume)
     {
+        ControllerWriter chooser = plan.Writer;
         var (metadata, status) = (volume.Metadata, volume.Value.Status);
         if (!VolumeMatching.IsFor(volume.Value, claim))
         {
@@ -21,11 +25,15 @@ internal static class ClaimBinding
             Spec = volume.Value.Spec.ClaimRef?.Uid == claim.Uid
                 ? volume.Value.Spec
                 : volume.Value.Spec with { ClaimRef = Reference(claim) },
-            Status = status.Phase == PersistentVolumePhase.Bound
+            // A scheduler only chooses the volume. The binder sets its phase when it sees the bound claim.
+            Status = status.Phase == PersistentVolumePhase.Bound || chooser == ControllerWriter.Scheduler
                 ? status
                 : new PersistentVolumeStatus { Phase = PersistentVolumePhase.Bound, LastPhaseTransitionTime = plan.Time },
         };
-        bool changesVolume = plan.Replace(volume, held), changesClaim = plan.Replace(claim, Bound(claim.Value, held));
+        bool changesVolume = plan.Replace(volume, held);
+        plan.Writer = Binder;
+        bool changesClaim = plan.Replace(claim, Bound(claim.Value, held));
+        plan.Writer = chooser;
         if (changesVolume) plan.PinIncarnation(claim);
         else if (changesClaim) plan.Pin(volume.Key);
     }
@@ -37,6 +45,7 @@ internal static class ClaimBinding
         Namespace = claim.Key.Namespace,
         Name = claim.Key.Name,
         Uid = claim.Uid,
+        ResourceVersion = claim.ModifiedAt.ToString(),
     };
 
     public static PersistentVolumeClaim Bound(PersistentVolumeClaim claim, PersistentVolume volume)
@@ -53,6 +62,10 @@ internal static class ClaimBinding
                 AccessModes = volume.Spec.AccessModes,
                 // Once bound, the claim shows the size of the file system, which grows after the volume.
                 Capacity = claim.Status.Phase == PersistentVolumeClaimPhase.Bound ? claim.Status.Capacity : UsableSize(volume),
+                // Later changes are reported by the driver's resizer.
+                CurrentVolumeAttributesClassName = claim.Status.Phase == PersistentVolumeClaimPhase.Pending
+                    ? volume.Spec.VolumeAttributesClassName
+                    : claim.Status.CurrentVolumeAttributesClassName,
             },
         };
     }

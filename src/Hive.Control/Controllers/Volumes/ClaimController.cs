@@ -83,7 +83,12 @@ public sealed class ClaimController : IController
 
     private static void Lose(PlanBuilder plan, Stored<PersistentVolumeClaim> claim, string reason, string message)
     {
-        plan.Replace(claim, claim.Value with { Status = new PersistentVolumeClaimStatus { Phase = PersistentVolumeClaimPhase.Lost } });
+        var lost = new PersistentVolumeClaimStatus
+        {
+            Phase = PersistentVolumeClaimPhase.Lost,
+            CurrentVolumeAttributesClassName = claim.Value.Status.CurrentVolumeAttributesClassName,
+        };
+        plan.Replace(claim, claim.Value with { Status = lost });
         plan.Tell(claim, EventWriting.Warning, reason, message);
     }
 

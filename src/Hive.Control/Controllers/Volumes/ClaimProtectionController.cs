@@ -13,20 +13,14 @@ public sealed class ClaimProtectionController : IController
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
-        if (view.Find<PersistentVolumeClaim>(key) is not { IsTerminating: true } claim
-            || !claim.Metadata.Finalizers.Contains(Deletion.ClaimFinalizer))
-        {
-            return Plan.Nothing;
-        }
-        // A pod that is on no node yet does not get there: the scheduler refuses claims that go.
-        if (UsedClaims.Users(view, key).Any(pod => pod.Value.Spec.NodeName.Length > 0)) return Plan.Nothing;
+        if (view.Find<PersistentVolumeClaim>(key) is not { } claim) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        var released = claim.Value with
+        Protection.Restore(plan, claim, Deletion.ClaimFinalizer);
+        // A pod that is on no node yet does not get there: the scheduler refuses claims that go.
+        if (Protection.Holds(claim, Deletion.ClaimFinalizer) && !UsedClaims.Users(view, key).Any(pod => pod.Value.Spec.NodeName.Length > 0))
         {
-            Metadata = claim.Metadata with { Finalizers = [.. claim.Metadata.Finalizers.Where(name => name != Deletion.ClaimFinalizer)] },
-        };
-        if (Deletion.IsDue(released)) plan.Remove(claim);
-        else plan.Replace(claim, released);
+            Protection.Release(plan, claim, Deletion.ClaimFinalizer);
+        }
         return plan.Build();
     }
 }

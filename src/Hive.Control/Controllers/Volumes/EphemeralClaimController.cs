@@ -18,13 +18,9 @@ public sealed class EphemeralClaimController : IController
         {
             if (change.Is<Pod>() is { } pod && HasEphemeral(pod)) wake.Add(change.Key);
         }),
-        new(Resources.PersistentVolumeClaims, static (in change, _, wake) =>
+        new(Resources.PersistentVolumeClaims, static (in change, view, wake) =>
         {
-            if (change.After is not null || change.Was<PersistentVolumeClaim>() is not { } gone) return;
-            if (Ownership.ControllerOf(gone) is { Kind: "Pod" } owner)
-            {
-                wake.Add(new ObjectKey(Resources.Pods, change.Key.Namespace, owner.Name));
-            }
+            foreach (var pod in UsedClaims.Users(view, change.Key).Where(user => HasEphemeral(user.Value))) wake.Add(pod.Key);
         }),
     ];
 
@@ -36,7 +32,13 @@ public sealed class EphemeralClaimController : IController
         {
             if (volume.Ephemeral?.VolumeClaimTemplate is not { } template || plan.IsFull) continue;
             string name = PodClaims.NameOf(key.Name, volume)!;
-            if (view.Find<PersistentVolumeClaim>(key.Namespace, name) is not null) continue;
+            if (view.Find<PersistentVolumeClaim>(key.Namespace, name) is { } present)
+            {
+                if (Ownership.IsControlledBy(present.Value, pod.Uid)) continue;
+                plan.TellOnce(pod, EventWriting.Warning, "FailedBinding",
+                    $"ephemeral volume {volume.Name}: PVC {key.Namespace}/{name} was not created for this pod (pod is not owner)");
+                continue;
+            }
             var claim = new PersistentVolumeClaim
             {
                 Metadata = new ObjectMeta

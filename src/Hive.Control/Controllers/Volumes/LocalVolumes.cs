@@ -100,6 +100,11 @@ internal static class LocalVolumes
         {
             now = now with { Spec = now.Spec with { Capacity = wanted } };
         }
+        if (claim.Value.Spec.VolumeAttributesClassName is { Length: > 0 } attributes)
+        {
+            plan.TellOnce(claim, EventWriting.Warning, "VolumeModifyFailed",
+                $"the class {attributes} has no effect, because volumes of {LocalStorage.Provisioner} are folders without attributes");
+        }
         plan.Replace(volume, now);
         plan.Replace(claim, claim.Value with { Status = claim.Value.Status with { Capacity = now.Spec.Capacity } });
     }

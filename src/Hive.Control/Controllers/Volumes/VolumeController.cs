@@ -10,6 +10,8 @@ namespace Hive.Control.Controllers;
 /// </summary>
 public sealed class VolumeController : IController
 {
+    private static readonly ControllerWriter Protector = ControllerWriter.Account("pv-protection-controller");
+
     public string Name => "persistentvolume-controller";
 
     public Priority Priority => Priority.Housekeeping;
@@ -29,7 +31,7 @@ public sealed class VolumeController : IController
         var spec = volume.Value.Spec;
         var claim = spec.ClaimRef is { Uid.Length: > 0 } held && view.Find<PersistentVolumeClaim>(held.Namespace, held.Name) is { } found
             && found.Uid == held.Uid ? found.Value : null;
-        if (claim is not null && (claim.Spec.VolumeName.Length == 0 || claim.Spec.VolumeName == key.Name)) return Plan.Nothing;
+        if (claim is not null && (claim.Spec.VolumeName.Length == 0 || claim.Spec.VolumeName == key.Name)) return Protected(plan, volume);
         var next = spec.ClaimRef is not { Uid.Length: > 0 } ? In(plan, volume.Value, PersistentVolumePhase.Available)
             : claim is null || IsMadeToBeDeleted(volume.Value) ? Released(plan, volume)
             : Unbound(plan, volume.Value);
@@ -38,6 +40,13 @@ public sealed class VolumeController : IController
         else if (volume.IsTerminating) Unprotect(plan, volume, next);
         else if (isOwnToDelete) Delete(plan, volume, next);
         else plan.Replace(volume, next);
+        return plan.Count > 0 ? plan.Build() : Protected(plan, volume);
+    }
+
+    private static Plan Protected(PlanBuilder plan, Stored<PersistentVolume> volume)
+    {
+        plan.Writer = Protector;
+        Protection.Restore(plan, volume, Deletion.VolumeFinalizer);
         return plan.Build();
     }
 
@@ -91,7 +100,7 @@ public sealed class VolumeController : IController
     private static void Unprotect(PlanBuilder plan, Stored<PersistentVolume> volume, PersistentVolume next)
     {
         next = Unprotected(next);
-        plan.Writer = ControllerWriter.Account("pv-protection-controller");
+        plan.Writer = Protector;
         if (Deletion.IsDue(next)) plan.Remove(volume);
         else plan.Replace(volume, next);
     }

@@ -28,6 +28,11 @@ public static class VolumeMatching
         if (volume.IsTerminating) return $"the volume is marked for deletion \"{volume.Key.Name}\"";
         if (SizeOf(offer.Capacity) < SizeOf(wish.Resources.Requests)) return "requested PV is too small";
         if (!anyClass && StorageClasses.Of(volume.Value) != (StorageClasses.Of(claim) ?? "")) return "storageClassName does not match";
+        // Hive's own volumes have no attributes, and a restored claim must find its volume all the same.
+        if ((offer.VolumeAttributesClassName ?? "") != (wish.VolumeAttributesClassName ?? "") && !LocalStorage.Owns(volume.Value))
+        {
+            return "volumeAttributesClassName does not match";
+        }
         if (IsBlock(offer.VolumeMode) != IsBlock(wish.VolumeMode)) return "incompatible volumeMode";
         return wish.AccessModes.All(offer.AccessModes.Contains) ? null : "incompatible accessMode";
     }

@@ -54,6 +54,11 @@ internal sealed class StatefulSetKind : KindDefinition<StatefulSet>
     {
         WorkloadValidation.Validate("statefulset", item.Spec.Selector, item.Spec.Template, errors,
             item.Spec.VolumeClaimTemplates.Select(claim => claim.Metadata.Name));
+        foreach (var (claim, at) in item.Spec.VolumeClaimTemplates.At("spec.volumeClaimTemplates"))
+        {
+            errors.Filled($"{at}.metadata.name", claim.Metadata.Name, Names.Label);
+            PersistentVolumeClaimKind.ValidateSpec(claim.Spec, $"{at}.spec", errors);
+        }
         var strategy = item.Spec.UpdateStrategy;
         if (strategy.Type == StatefulSetUpdateStrategyType.OnDelete && strategy.RollingUpdate is not null)
         {

@@ -12,7 +12,7 @@ public sealed record NetworkPolicy() : HiveObject("networking.k8s.io/v1", "Netwo
 [Schema(ApiPackage.Networking, "The pods and the rules of a policy.")]
 public sealed record NetworkPolicySpec
 {
-    [Field("podSelector", 1, Required = true, Doc = "The pods to which the policy applies. Empty for all pods of the namespace.")]
+    [Field("podSelector", 1, Doc = "The pods to which the policy applies. Empty for all pods of the namespace.")]
     public LabelSelector PodSelector { get; init; } = new();
 
     [Field("ingress", 2, ListType = "atomic", Doc = "Connections that the pods may accept.")]

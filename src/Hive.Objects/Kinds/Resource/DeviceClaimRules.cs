@@ -61,11 +61,22 @@ internal static class DeviceClaimRules
             errors.Required(path, "exactly one of `exactly` or `firstAvailable` is required");
         }
         if (request.Exactly is { } exact) Choice(exact.Selectors, exact.AllocationMode, exact.Count, $"{path}.exactly", errors);
+        Tolerations(request.Exactly?.Tolerations ?? [], $"{path}.exactly", errors);
         errors.AtMost($"{path}.firstAvailable", request.FirstAvailable.Count, MaxChoices);
         errors.Unique($"{path}.firstAvailable", request.FirstAvailable, choice => choice.Name, ".name");
         foreach (var (choice, at) in request.FirstAvailable.At($"{path}.firstAvailable").Take(MaxChoices))
         {
             Choice(choice.Selectors, choice.AllocationMode, choice.Count, at, errors);
+            Tolerations(choice.Tolerations, at, errors);
+        }
+    }
+
+    private static void Tolerations(IReadOnlyList<DeviceToleration> tolerations, string path, FieldErrors errors)
+    {
+        foreach (var (toleration, at) in tolerations.At($"{path}.tolerations"))
+        {
+            if (toleration is not { Operator: TolerationOperator.Exists, Value.Length: > 0 }) continue;
+            errors.Invalid($"{at}.value", toleration.Value, "must be empty for operator `Exists`");
         }
     }
 
