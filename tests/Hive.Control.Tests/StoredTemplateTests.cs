@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Objects;
 
@@ -69,6 +70,23 @@ public sealed class StoredTemplateTests
     {
         Store(Workload(kind, Invalid));
         Assert.NotEmpty(Pods());
+    }
+
+    [Theory]
+    [InlineData("StatefulSet")]
+    [InlineData("DaemonSet")]
+    public void Revision_with_the_bytes_of_version_1_33_stays_the_current_one(string kind)
+    {
+        Store(Workload(kind, Earlier));
+        string[] pods = Pods();
+        var revision = Assert.Single(_cluster.All<ControllerRevision>());
+        JsonNode data = JsonNode.Parse(revision.Data.ToString())!;
+        data["spec"]!["template"]!["metadata"]!.AsObject().Insert(0, "creationTimestamp", null);
+
+        Store(revision with { Data = new RawJson(Encoding.UTF8.GetBytes(data.ToJsonString())) });
+
+        Assert.Equal(pods, Pods());
+        Assert.Contains("creationTimestamp", Assert.Single(_cluster.All<ControllerRevision>()).Data.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -72,5 +72,6 @@ internal sealed class KubernetesPeer(TestCluster cluster) : IAsyncDisposable
     }
 
     private void Start(string name, params string[] words) => _processes.Add(Process.Start("sh",
-        ["-c", "log=$1; shift; GOGC=400 exec \"$@\" >\"$log\" 2>&1", "sh", $"{cluster.Folder}/{name}.log", Servers.Program(name), .. words]));
+        ["-c", "log=$1; shift; GOGC=400 exec \"$@\" >\"$log\" 2>&1", "sh", $"{cluster.Folder}/{name}.log",
+            Servers.Program(name), .. words]));
 }

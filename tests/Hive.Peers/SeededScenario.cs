@@ -13,7 +13,8 @@ internal static partial class SeededScenario
     private static readonly Dictionary<string, string[]> Grammar = Scenario.ReadFile("seeded.yaml").AsObject()
         .ToDictionary(rule => rule.Key, rule => rule.Value!.AsArray().Select(choice => $"{choice}").ToArray());
 
-    public static Scenario Of(int seed) => Scenario.Of($"seeds-{(seed - 1) / PerCluster}", $"{seed}", Scenario.Parse(Steps(seed), Steps(seed)));
+    public static Scenario Of(int seed) =>
+        Scenario.Of($"seeds-{(seed - 1) / PerCluster}", $"{seed}", Scenario.Parse(Steps(seed), Steps(seed)));
 
     /// <summary>The steps as YAML, to be copied into a file of scenarios.</summary>
     public static string StepsOf(Scenario scenario) => Steps(int.Parse(scenario.Name, CultureInfo.InvariantCulture));

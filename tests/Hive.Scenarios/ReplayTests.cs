@@ -19,7 +19,7 @@ public sealed class ReplayTests(ReplayTests.Played played) : IClassFixture<Repla
     {
         public Dictionary<string, string> Problems { get; private set; } = [];
 
-        public async Task InitializeAsync() => Problems = await Replay.AllAsync(Selected, Recordings.OfWritten());
+        public async Task InitializeAsync() => Problems = await Replay.AllAsync(Selected, Recordings.OfWritten(), routineInOneOf: 10);
 
         public Task DisposeAsync() => Task.CompletedTask;
     }

@@ -51,5 +51,9 @@ objects:
     clientConfig: {url: $url/admit, caBundle: $authority}
     rules: [{operations: ["*"], apiGroups: ["*"], apiVersions: ["*"], resources: ["*/*"]}]
     matchConditions:
+    - name: not-routine
+      expression: >-
+        !request.?namespace.orValue('').startsWith('case1') ||
+        !(request.operation + ' ' + request.resource.resource + '/' + request.?subResource.orValue('')).matches('^($routine)/?$')
     - name: of-controllers
       expression: request.dryRun || (request.userInfo.username.startsWith('system:') && !(request.resource.resource in ['events', 'leases']))

@@ -1,4 +1,5 @@
-# All that may differ from a recording. Each of `lines` is a regular expression for a whole line of a failure. `scenarios` narrows an entry.
+# All that may differ from a recording. Each of `lines` is a regular expression for a whole line of a failure.
+# `scenarios` narrows an entry by names, and `steps` by the JSON of the steps.
 
 # Hive differs on purpose. `documented` quotes docs/reference/compatibility.md.
 deliberate:
@@ -39,6 +40,27 @@ deliberate:
   documented: the condition `WaitingForVolumes`
   scenarios: volumes/provisioner-learns
   lines: ['adds Pod db: .*(PodScheduled|nominatedNodeName).*', 'adds Requests: UPDATE pods/status .*']
+- reason: The controller checks the quota while it decides, so a write that cannot succeed costs no call.
+  documented: Webhooks do not see a controller's object that a quota refuses
+  steps: '"kind":"ResourceQuota"'
+  lines: ['lacks Requests: CREATE (jobs|pods) by account \S+']
+- reason: The writes of one decision are one transaction, and are reviewed together.
+  documented: also see the other writes of that decision
+  steps: '"refuse":"CREATE (jobs|persistentvolumeclaims)"'
+  lines: ['adds Requests: (UPDATE cronjobs/status|CREATE pods) by account (cronjob|statefulset)-controller']
+- reason: Kubernetes goes on reporting the old pods as updated.
+  documented: A Deployment's status stays current while its ReplicaSet is refused
+  scenarios: deployments/quota-refuses-the-replicaset
+  lines: ['\w+ Deployment web: (owner \S+ \S+ )?status.(updatedReplicas|observedGeneration).*']
+- reason: Kubernetes loses the owner when a patch of the Scale changes nothing.
+  documented: a scale to the same number leaves the owner
+  scenarios: ^seeds
+  steps: '(?s)"(replicas|to)":(\d).*"scale":"\w+/a","to":\2'
+  lines: ['adds \w+ a: owner user Update(/scale)? spec.replicas']
+- reason: Kubernetes loses the owner only because it leaves a zero out of a Scale.
+  documented: A scale to 0 takes `replicas`
+  steps: '"to":0'
+  lines: ['adds \w+ \S+: owner user Update/scale spec.replicas']
 - reason: The status of the object says the same.
   documented: no event `FailedBinding`
   lines: ['lacks Events: PersistentVolumeClaim \S+ Normal FailedBinding']
@@ -90,5 +112,15 @@ chance:
   lines: ['lacks Requests: UPDATE endpointslices .*']
 - reason: The binder says this if its periodic pass falls between the creation of a pod and the choice of its node.
   lines: ['lacks Events: PersistentVolumeClaim \S+ Normal WaitForPodScheduled']
+- reason: The garbage collector can delete the pod of a deleted Job before the Job's controller has let it go. It then counts as failed.
+  steps: '"delete":"(cron)?job/\w+","propagation":"Foreground"'
+  lines:
+  - 'lacks Job \S+: (status.failed \d|status.conditions\[\] .*type:FailureTarget\}|owner \S+ \S+ status.(failed|conditions))'
+- reason: The update of a new claim's owner can meet the volume controller's.
+  scenarios: statefulsets/.*claims
+  lines: ['lacks Events: StatefulSet db Warning FailedUpdate']
+- reason: The controller of CronJobs can see its own deletion of a Job before its own status.
+  steps: 'JobsHistoryLimit":0|"Replace"'
+  lines: ['lacks Events: CronJob \S+ Normal MissingJob']
 - reason: kube-apiserver's repair loop reports this if it sees a new Service before its address.
   lines: ['\w+ Events: Service \S+ Warning ClusterIPNotAllocated']

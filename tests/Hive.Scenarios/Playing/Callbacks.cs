@@ -34,6 +34,7 @@ internal sealed class Callbacks(WebApplication server, string authority, Func<st
     }
 
     public string FillIn(string json) => json
+        .Replace("$routine", Stage.RoutineRequests, StringComparison.Ordinal)
         .Replace("$url", server.Urls.First(), StringComparison.Ordinal)
         .Replace("\"$port\"", $"{new Uri(server.Urls.First()).Port}", StringComparison.Ordinal)
         .Replace("$authority", authority, StringComparison.Ordinal);
@@ -66,13 +67,15 @@ internal sealed class Callbacks(WebApplication server, string authority, Func<st
         bool isAllowed = request.Text("name") == Stage.SharedNode || (sceneOf(review)?.Admit(request) ?? true);
         string verdict = isAllowed ? "true" : """false,"status":{"code":403,"message":"the scenario refuses this"}""";
         return $$$"""
-            {"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","response":{"uid":"{{{request.Text("uid")}}}","allowed":{{{verdict}}}}}
+            {"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview",
+             "response":{"uid":"{{{request.Text("uid")}}}","allowed":{{{verdict}}}}}
             """;
     }
 
     private static string PodMetrics(Scene scene)
     {
-        string usage = string.Join(',', scene.Metrics.Where(one => one.Key is "cpu" or "memory").Select(one => $"\"{one.Key}\":\"{one.Value}\""));
+        var resources = scene.Metrics.Where(one => one.Key is "cpu" or "memory");
+        string usage = string.Join(',', resources.Select(one => $"\"{one.Key}\":\"{one.Value}\""));
         IEnumerable<string> items = scene.Find("Pod").Where(pod => pod.Phase == "Running" && usage.Length > 0).Select(pod => $$"""
             {"metadata":{"name":"{{pod.Name}}","namespace":"{{scene.Namespace}}"},"timestamp":"{{ScriptedNodes.Ago(default)}}",
              "window":"1s","containers":[{"name":"main","usage":{ {{usage}} } }]}

@@ -15,7 +15,8 @@ internal sealed partial class Facts
     /// <summary>Numbers the hash or the minute at the end of an object's name. Returns false if there is no new one.</summary>
     public bool Learn(string kind, string name)
     {
-        if (kind is not ("ReplicaSet" or "ControllerRevision" or "Job") || Hashed().Match(name) is not { Success: true } match) return false;
+        if (kind is not ("ReplicaSet" or "ControllerRevision" or "Job")) return false;
+        if (Hashed().Match(name) is not { Success: true } match) return false;
         string owner = match.Groups[1].Value, hash = match.Groups[2].Value;
         if (_hashes.ContainsKey(hash)) return false;
         _hashesOfOwners[owner] = _hashesOfOwners.GetValueOrDefault(owner) + 1;

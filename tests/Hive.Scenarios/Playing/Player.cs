@@ -73,7 +73,8 @@ internal sealed partial class Player(Stage stage, Scene scene, Scenario scenario
             case "wait" or "until":
                 break;
             case "finish" or "fail" or "ready" or "unready" or "stop":
-                SeenObject[] pods = [.. scene.Find("Pod", $"{subject}".Split('/')[^1]).Where(pod => verb == "stop" ? pod.IsTerminating : !pod.HasEnded)];
+                SeenObject[] named = scene.Find("Pod", $"{subject}".Split('/')[^1]);
+                SeenObject[] pods = [.. named.Where(pod => verb == "stop" ? pod.IsTerminating : !pod.HasEnded)];
                 if (pods.Length == 0 && !IsSet(action, "mayFail")) throw new InvalidDataException($"there is no {subject} to {verb}");
                 foreach (SeenObject pod in pods.Take(most)) await ReportAsync(verb, pod, action);
                 break;
@@ -85,7 +86,8 @@ internal sealed partial class Player(Stage stage, Scene scene, Scenario scenario
 
     private void Judge(JsonObject action, Reply reply)
     {
-        if (IsSet(action, "mayFail") || action.ContainsKey("evict")) scene.Note("Answers", $"{++_answers}. {action.First().Key} {reply.Code}");
+        string verb = action.First().Key;
+        if (IsSet(action, "mayFail") || verb == "evict") scene.Note("Answers", $"{++_answers}. {verb} {reply.Code}");
         else reply.Check();
     }
 

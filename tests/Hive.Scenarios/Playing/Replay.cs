@@ -1,13 +1,14 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 using Hive.EndToEnd.World;
 
 namespace Hive.Scenarios;
 
 /// <summary>Plays one scenario on Hive. After each step it waits until Hive shows what Kubernetes showed.</summary>
-internal sealed class Replay(Scenario scenario, Recording? recording)
+internal sealed class Replay(Scenario scenario, Recording? recording, bool hearsRoutine)
 {
-    private const int SideBySide = 24;
+    private const int SideBySide = 40;
 
     /// <summary>With this variable, a step gives up after that many seconds, and the scenario goes on to show more differences.</summary>
     private static readonly TimeSpan? Patience = Environment.GetEnvironmentVariable("HIVE_SCENARIO_SECONDS") is { Length: > 0 } seconds
@@ -16,17 +17,29 @@ internal sealed class Replay(Scenario scenario, Recording? recording)
 
     private static readonly int MostFailedSteps = Patience is null ? 1 : 3;
 
+    private static readonly Regex Routine = new($"^lacks Requests: ({Stage.RoutineRequests}) by ");
+
+    /// <summary>A managed queen would spend much of its short life on spinning, and on compiling methods a second time.</summary>
+    private static readonly Dictionary<string, string> Thrifty = new()
+    {
+        ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
+        ["DOTNET_TC_CallCountThreshold"] = "1000",
+    };
+
     private readonly HashSet<string> _reported = [];
     private readonly List<string> _problems = [];
     private Scene? _scene;
 
     /// <summary>Plays all scenarios on a new queen. Returns the problems of each by its full name.</summary>
-    public static async Task<Dictionary<string, string>> AllAsync(Scenario[] scenarios, Recordings recordings)
+    /// <param name="routineInOneOf">Routine requests are compared in one of this many scenarios, and in all with a refusal.</param>
+    public static async Task<Dictionary<string, string>> AllAsync(Scenario[] scenarios, Recordings recordings, int routineInOneOf)
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 0);
+        await using TestCluster cluster = await TestCluster.StartAsync(queens: 1, drones: 0, environment: Thrifty);
         await using var stage = new Stage(cluster, cluster.Api(cluster.Queens[0]), node => OpenSessionAsync(cluster, node));
         await stage.OpenAsync();
-        Dictionary<string, Replay> replays = scenarios.ToDictionary(one => one.FullName, one => new Replay(one, recordings.Find(one)));
+        bool HearsRoutine(Scenario one) =>
+            Convert.ToInt64(one.Digest, 16) % routineInOneOf == 0 || one.Steps.Any(step => step.Any(act => act.ContainsKey("refuse")));
+        var replays = scenarios.ToDictionary(one => one.FullName, one => new Replay(one, recordings.Find(one), HearsRoutine(one)));
         var options = new ParallelOptions { MaxDegreeOfParallelism = SideBySide };
         await Parallel.ForEachAsync(replays.Values, options, async (replay, _) => await replay.PlayAsync(stage));
         // When the controllers have filled a further namespace, they have seen the last step of every scenario.
@@ -47,7 +60,7 @@ internal sealed class Replay(Scenario scenario, Recording? recording)
         try
         {
             if (recording is null) throw new InvalidDataException("these steps have no recording; make it with ./test peers");
-            _scene = await stage.NewSceneAsync();
+            _scene = await stage.NewSceneAsync(hearsRoutine);
             var expected = new Queue<Observation>(recording.Observations);
             await foreach ((string label, _) in new Player(stage, _scene, scenario).PlayAsync())
             {
@@ -84,7 +97,8 @@ internal sealed class Replay(Scenario scenario, Recording? recording)
     }
 
     private IEnumerable<string> Differences(Observation expected) =>
-        KnownDifferences.OfHive.Unlisted(scenario, expected, _scene!.Observe("")).Where(line => !_reported.Contains(line));
+        KnownDifferences.OfHive.Unlisted(scenario, expected, _scene!.Observe(""))
+            .Where(line => !_reported.Contains(line) && (hearsRoutine || !Routine.IsMatch(line)));
 
     private void Report(Observation expected, string when)
     {

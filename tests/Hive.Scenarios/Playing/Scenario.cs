@@ -17,9 +17,11 @@ internal sealed record Scenario(string Topic, string Name, int Nodes, JsonObject
 
     public string FullName => $"{Topic}/{Name}";
 
+    /// <summary>The steps as JSON, one in each line.</summary>
+    public string Text { get; } = string.Join('\n', Steps.Select(step => string.Concat(step.Select(action => action.ToJsonString()))));
+
     /// <summary>Tells whether a recording was made of these steps.</summary>
-    public string Digest { get; } =
-        DigestOf($"{Nodes} {string.Join('\n', Steps.Select(step => string.Concat(step.Select(action => action.ToJsonString()))))}");
+    public string Digest => DigestOf($"{Nodes} {Text}");
 
     /// <summary>Whether the pattern in <c>HIVE_SCENARIOS</c> matches. Without one, all are selected.</summary>
     public bool IsSelected => Regex.IsMatch(FullName, Environment.GetEnvironmentVariable("HIVE_SCENARIOS") ?? "");

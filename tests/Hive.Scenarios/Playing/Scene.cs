@@ -99,10 +99,12 @@ internal sealed class Scene(string space)
             foreach (var alike in _objects.Values.GroupBy(seen => $"{seen.Kind} {_facts.Mask(seen.Name)}"))
             {
                 int count = alike.Count();
-                var facts = alike.SelectMany(seen => seen.Facts ??= _facts.Of(seen.Kind, seen.Value)).CountBy(fact => fact);
-                subjects[alike.Key] = [$"count {count}", .. facts.Select(fact => fact.Value == count ? fact.Key : $"{fact.Key} x{fact.Value}")];
+                var facts = alike.SelectMany(seen => seen.Facts ??= _facts.Of(seen.Kind, seen.Value)).CountBy(fact => fact)
+                    .Select(fact => fact.Value == count ? fact.Key : $"{fact.Key} x{fact.Value}");
+                subjects[alike.Key] = [$"count {count}", .. facts];
             }
-            foreach (var noted in _history.GroupBy(entry => entry.Subject, entry => _facts.Mask(entry.Fact))) subjects[noted.Key] = [.. noted];
+            var history = _history.GroupBy(entry => entry.Subject, entry => _facts.Mask(entry.Fact));
+            foreach (var noted in history) subjects[noted.Key] = [.. noted];
         }
         return new Observation(label, subjects);
     }

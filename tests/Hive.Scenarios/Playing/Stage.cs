@@ -20,6 +20,10 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
 {
     public const string SharedNode = "shared";
 
+    /// <summary>The requests that nearly every scenario causes many times. A queen opens a TLS connection for each.</summary>
+    public const string RoutineRequests = "CREATE (configmaps|serviceaccounts|replicasets|pods|pods/binding)"
+        + "|UPDATE (deployments|replicasets|replicationcontrollers|statefulsets|daemonsets|jobs)/status";
+
     private const int RequestsAtOnce = 8;
 
     private readonly HttpClient _http = Connect(cluster, api, RequestsAtOnce), _watching = Connect(cluster, api, int.MaxValue);
@@ -47,7 +51,8 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
         await Poll.UntilAsync(async () =>
         {
             _catalog = (await ResourceCatalog.LearnAsync(client, default)).Catalog ?? new([]);
-            return watched.All(kind => _catalog.Find(kind) is not null) && (await client.GetAsync("/api/v1/namespaces/default", default)).Ok;
+            return watched.All(kind => _catalog.Find(kind) is not null)
+                && (await client.GetAsync("/api/v1/namespaces/default", default)).Ok;
         }, "all watched kinds are served");
         await AddNodeAsync(SharedNode, SharedNode);
         foreach (JsonObject item in Scenario.OneOrMany(setup["objects"]!)) (await CreateAsync("default", item)).Check();
@@ -69,9 +74,10 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
         _catalog.FindKind($"{item["apiVersion"]}", $"{item["kind"]}") ?? throw new InvalidDataException($"{item["kind"]} is not served");
 
     /// <summary>Creates a namespace, and waits until the controllers have filled it.</summary>
-    public async Task<Scene> NewSceneAsync()
+    /// <param name="hearsRoutine">False: the webhook is not asked about <see cref="RoutineRequests"/>.</param>
+    public async Task<Scene> NewSceneAsync(bool hearsRoutine = true)
     {
-        var scene = new Scene($"case{Interlocked.Increment(ref _sceneCount):D4}");
+        var scene = new Scene($"case{(hearsRoutine ? 0 : 1)}{Interlocked.Increment(ref _sceneCount):D3}");
         _scenes[scene.Namespace] = scene;
         (await CreateAsync("", UsualObjects.Expand(new() { ["namespace"] = scene.Namespace }))).Check();
         await Poll.UntilAsync(() => scene.Find("ServiceAccount").Length > 0 && scene.Find("ConfigMap").Length > 0, "a namespace is filled");
@@ -90,7 +96,8 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
         ApiResource resource = Resource(item);
         if (resource.Kind == "Node") await keepAlive($"{item["metadata"]!["name"]}");
         string manager = resource.Kind == "Node" ? ScriptedNodes.Manager : "user";
-        return await SendAsync(HttpMethod.Post, $"{resource.CollectionPath(resource.Namespaced ? space : null)}?fieldManager={manager}", item);
+        string path = resource.CollectionPath(resource.Namespaced ? space : null);
+        return await SendAsync(HttpMethod.Post, $"{path}?fieldManager={manager}", item);
     }
 
     public async Task<Reply> SendAsync(HttpMethod method, string path, JsonNode? body, string type = KubernetesClient.Json)
@@ -118,7 +125,8 @@ internal sealed partial class Stage(TestCluster cluster, Uri api, Func<string, T
         trust.CustomTrustStore.ImportFromPemFile($"{cluster.Pki}/ca.crt");
         var handler = new SocketsHttpHandler { MaxConnectionsPerServer = connections, UseProxy = false };
         handler.SslOptions.CertificateChainPolicy = trust;
-        handler.SslOptions.ClientCertificates = [X509Certificate2.CreateFromPemFile($"{cluster.Pki}/admin.crt", $"{cluster.Pki}/admin.key")];
+        handler.SslOptions.ClientCertificates =
+            [X509Certificate2.CreateFromPemFile($"{cluster.Pki}/admin.crt", $"{cluster.Pki}/admin.key")];
         return new HttpClient(handler) { BaseAddress = api, Timeout = Poll.Limit };
     }
 

@@ -32,7 +32,7 @@ scenarios:
   scales-a-stuck-rollout-in-proportion:
   - create: {deployment: web, replicas: 3}
   - *bad
-  - {scale: deployment/web, to: 7}
+  - {scale: deployment/web, to: 6}
   - {scale: deployment/web, to: 2}
   only-scales-while-paused:
   - create: {deployment: web}

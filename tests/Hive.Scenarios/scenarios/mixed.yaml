@@ -36,7 +36,8 @@ scenarios:
     - {apiVersion: batch/v1, kind: Job, metadata: {name: "off"}, spec: {suspend: true, template: *once}}
     - {apiVersion: v1, kind: Service, metadata: {name: web, labels: {own: label}}, spec: {selector: {app: none}, ports: [{name: a, port: 1, targetPort: http}]}}
     - {apiVersion: v1, kind: Service, metadata: {name: db}, spec: {clusterIP: None, selector: {app: none}, ports: [{port: 1}]}}
-    - {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: db}, spec: {maxUnavailable: 1, selector: {matchLabels: {app: db}}}}
+  - {ready: pod/db, all: true}
+  - create: {pdb: db, maxUnavailable: 1}
   - finish: pod/job
   - finish: pod/idx
   - {set: deployment/web, to: &edit {template: {spec: {terminationGracePeriodSeconds: 3000}}}}

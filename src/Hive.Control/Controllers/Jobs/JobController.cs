@@ -42,8 +42,11 @@ public sealed class JobController : IController
         pods.Finished.RemoveAll(pod => pod.IsTerminating && !JobPods.IsTracked(pod));
         var progress = JobProgress.Count(job, pods, plan);
         var status = JobStatusRules.Started(job, now, plan);
+        int staying = job.Spec.Suspend == true ? 0 : pods.Living.Count;
         var outcome = JobStatusRules.Decided(job)
-            ?? progress.Outcome(pods.Living.Count, Restarts(job, pods), JobStatusRules.IsOverdue(stored, status, plan));
+            ?? progress.Outcome(staying, Restarts(job, pods), JobStatusRules.IsOverdue(stored, status, plan));
+        // A job that ends is neither suspended nor resumed.
+        if (outcome is not null) status = status with { Conditions = job.Status.Conditions };
         if (outcome is not null) progress.StopAll(pods, plan, isFailure: outcome.Value.Type == JobConditionType.Failed);
         else if (job.Spec.Suspend == true) Stop(pods, DeletionOrder.Sort(pods.Living));
         else Balance(job, pods, progress, plan);

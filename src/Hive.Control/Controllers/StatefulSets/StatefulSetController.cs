@@ -32,7 +32,8 @@ public sealed class StatefulSetController : IController
         if (stored.IsTerminating)
         {
             var remaining = OwnedPods.Remaining(view, plan, stored);
-            plan.Replace(stored, set with { Status = StatusOf(set, remaining, set.Status.CurrentRevision, set.Status.UpdateRevision, plan) });
+            var counted = StatusOf(set, remaining, set.Status.CurrentRevision, set.Status.UpdateRevision, plan);
+            plan.Replace(stored, set with { Status = counted });
             return plan.Build();
         }
         if (TemplateRevisions.Adopt(view, plan, stored, set.Spec.Selector)) return plan.Build();
