@@ -43,15 +43,15 @@ deliberate:
 - reason: The controller checks the quota while it decides, so a write that cannot succeed costs no call.
   documented: Webhooks do not see a controller's object that a quota refuses
   steps: '"kind":"ResourceQuota"'
-  lines: ['lacks Requests: CREATE (jobs|pods) by account \S+']
+  lines: ['lacks Requests: CREATE (jobs|pods|persistentvolumeclaims) by account \S+']
 - reason: The writes of one decision are one transaction, and are reviewed together.
   documented: also see the other writes of that decision
   steps: '"refuse":"CREATE (jobs|persistentvolumeclaims)"'
   lines: ['adds Requests: (UPDATE cronjobs/status|CREATE pods) by account (cronjob|statefulset)-controller']
-- reason: Kubernetes goes on reporting the old pods as updated.
-  documented: A Deployment's status stays current while its ReplicaSet is refused
-  scenarios: deployments/quota-refuses-the-replicaset
-  lines: ['\w+ Deployment web: (owner \S+ \S+ )?status.(updatedReplicas|observedGeneration).*']
+- reason: Kubernetes makes the revision again after the garbage collector has deleted it.
+  documented: A StatefulSet that is being deleted makes no revisions
+  steps: '"delete":"statefulset/\w+","propagation":"Foreground"'
+  lines: ['lacks ControllerRevision \S+: count 1']
 - reason: Kubernetes loses the owner when a patch of the Scale changes nothing.
   documented: a scale to the same number leaves the owner
   scenarios: ^seeds
@@ -76,13 +76,9 @@ deliberate:
 - reason: Admission counts the objects themselves, so no quota is charged for an object that is then refused.
   documented: Only the controller writes the status of a quota
   lines: ['lacks Requests: UPDATE resourcequotas/status by system:apiserver .*', '\w+ ResourceQuota \S+: owner kube-\S+ Update/status status.used.*']
-- reason: A controller learns of a full quota while it plans.
-  documented: Webhooks do not see a controller's object that a quota refuses
-  scenarios: quotas/.*-is-refused
-  lines: ['lacks Requests: CREATE (jobs|persistentvolumeclaims) by account .*']
 - reason: Kubernetes keeps the counts of the old template, which say that all pods are new.
   documented: A Deployment's status stays current while its ReplicaSet is refused
-  scenarios: quotas/replicaset-is-refused
+  scenarios: quotas/replicaset-is-refused|deployments/quota-refuses
   lines: ['\w+ Deployment \S+: .*status.(updatedReplicas|observedGeneration).*']
 - reason: Hive's controllers have no log that a user could read.
   documented: A refusal that Kubernetes only logs gives a warning
@@ -116,6 +112,9 @@ chance:
   steps: '"delete":"(cron)?job/\w+","propagation":"Foreground"'
   lines:
   - 'lacks Job \S+: (status.failed \d|status.conditions\[\] .*type:FailureTarget\}|owner \S+ \S+ status.(failed|conditions))'
+- reason: The same, after an earlier failure.
+  steps: '(?s)"fail".*"delete":"job/\w+","propagation":"Foreground"'
+  lines: ['adds Job \S+: status.failed 1']
 - reason: The update of a new claim's owner can meet the volume controller's.
   scenarios: statefulsets/.*claims
   lines: ['lacks Events: StatefulSet db Warning FailedUpdate']

@@ -10,10 +10,10 @@ scenarios:
   - delete: pod/log
   tolerates-a-taint: [nodes: 1, *taint, create: {daemonset: log, podSpec: {hostNetwork: true, tolerations: [{key: gpu, operator: Exists}]}}]
   rolls-out-and-back: [*log, &v2 {image: daemonset/log, to: v2}, {image: daemonset/log, to: v1}]
-  surges: [create: {daemonset: log, updateStrategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}}, *v2]
+  surges: [create: {daemonset: log, updateStrategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}}, *v2, delete: pod/log]
   updates-the-unready-pod-first: [nodes: 2, *log, unready: pod/log, *v2]
   updates-on-delete: [create: {daemonset: log, updateStrategy: {type: OnDelete}}, *v2, delete: pod/log]
   replaces-pods-that-ended: [*log, fail: pod/log, finish: pod/log]
-  limits-its-history: [create: {daemonset: log, revisionHistoryLimit: 0}, *v2]
+  limits-its-history: [create: {daemonset: log, revisionHistoryLimit: 1}, *v2, {image: daemonset/log, to: v3}]
   adopts-what-it-orphaned: [*log, {delete: daemonset/log, propagation: Orphan}, *log]
   shows-that-pods-are-refused: [refuse: CREATE pods, *log]

@@ -43,7 +43,7 @@ public sealed class DaemonSetController : IController
         var inUse = pods.Living.Concat(pods.Stopping).Select(pod => pod.Metadata.Labels.Get(TemplateRevisions.HashLabel) ?? "")
             .ToHashSet(StringComparer.Ordinal);
         // A user may need the last revision to go back from a template whose pods are refused.
-        if (plan.Refusal is null) revisions.Forget(set.Spec.RevisionHistoryLimit ?? 10, inUse);
+        if (plan.Refusal is null) revisions.Forget(set.Spec.RevisionHistoryLimit ?? 10, inUse, countsUsed: true);
         if (!plan.Replace(stored, set with { Status = StatusOf(set, nodes, plan) }) && plan.Count > 0) plan.Pin(stored.Key);
         return plan.Build();
     }

@@ -44,6 +44,8 @@ internal static class DaemonUpdate
         int extra = nodes.Count(node => node.HasNewPod && node.Living.Any(pod => !node.IsNew(pod)));
         foreach (var node in nodes)
         {
+            // Two pods may run side by side, so a node need not wait for the end of its last one.
+            if (node is { Living.Count: 0, Finished.Count: 0, Stopping.Count: > 0 }) node.Create(pods, template);
             if (node.Living.Find(pod => !node.IsNew(pod)) is not { } old) continue;
             var next = node.Living.Find(node.IsNew);
             if (next is not null && (node.IsReady(next) || !node.IsReady(old))) node.Delete(pods, old);

@@ -88,14 +88,15 @@ public sealed class TemplateRevisions
         element is { ValueKind: JsonValueKind.Object } map && map.TryGetProperty(name, out var value) ? value : null;
 
     /// <summary>
-    /// Deletes the oldest revisions above the limit. Revisions in use are kept and do not count.
+    /// Deletes the oldest revisions above the limit. Revisions in use are kept.
     /// A negative limit keeps all.
     /// </summary>
-    public void Forget(int limit, IReadOnlySet<string> inUse)
+    /// <param name="countsUsed">Whether older revisions that are in use count towards the limit.</param>
+    public void Forget(int limit, IReadOnlySet<string> inUse, bool countsUsed = false)
     {
         if (limit < 0) return;
         var unused = _old.Where(revision => !inUse.Contains(revision.Key.Name) && !inUse.Contains(HashOf(revision))).ToList();
-        foreach (var revision in unused.Take(unused.Count - limit)) _plan.Try(() => _plan.Delete(revision));
+        foreach (var revision in unused.Take((countsUsed ? _old : unused).Count - limit)) _plan.Try(() => _plan.Delete(revision));
     }
 
     /// <summary>Wakes the owner of a changed revision, or all that might adopt it.</summary>
