@@ -148,10 +148,13 @@ public sealed class UserRightsTests(ApiFixture api) : IClassFixture<ApiFixture>
     }
 
     [Fact]
-    public void Default_roles_name_nothing_of_later_versions()
+    public void Default_roles_have_the_rights_of_the_served_version()
     {
-        Assert.DoesNotContain(DefaultRoles.Roles.SelectMany(role => role.Rules), rule => rule.ApiGroups.Contains("resource.k8s.io"));
-        Assert.DoesNotContain(DefaultRoles.Roles.Single(role => role.Name == "system:monitoring").Rules, rule => rule.Resources.Count > 0);
+        static string[] Named(string role, string group) => [.. DefaultRoles.Roles.Single(one => one.Name == role).Rules
+            .Where(rule => rule.ApiGroups.Contains(group)).SelectMany(rule => rule.Resources)];
+
+        Assert.Equal(["resourceclaims", "resourceclaimtemplates"], Named("system:aggregate-to-edit", "resource.k8s.io"));
+        Assert.Equal(["nodes/metrics"], Named("system:monitoring", ""));
     }
 
     private async Task<string> TokenAsync(string spec)

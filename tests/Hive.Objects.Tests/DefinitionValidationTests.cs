@@ -28,7 +28,7 @@ public sealed class DefinitionValidationTests
     [InlineData("""{"type":"integer","default":0,"x-kubernetes-validations":[{"rule":"self > 0"}]}""", "[spec].default")]
     [InlineData("""{"type":"integer","default":0,"x-kubernetes-validations":[{"rule":"self != oldSelf"}]}""", "[spec].default")]
     [InlineData("""{"type":"integer","x-kubernetes-validations":[{"rule":"true","reason":"Other"}]}""", "[0].reason")]
-    [InlineData("""{"type":"string","x-kubernetes-validations":[{"rule":"cel.bind(a, self, a == a)"}]}""", "[0].rule")]
+    [InlineData("""{"type":"string","x-kubernetes-validations":[{"rule":"cel.bind(a, true, a)"}]}""", "[0].rule")]
     [InlineData("""{"x-kubernetes-preserve-unknown-fields":true,"x-kubernetes-validations":[{"rule":"true"}]}""", "-validations")]
     [InlineData("""{"type":"array","x-kubernetes-list-type":"set","items":{"type":"object"}}""", "items.x-kubernetes-map-type")]
     [InlineData("""{"type":"array","x-kubernetes-list-type":"set","items":{"type":"string","nullable":true}}""", "items.nullable")]
