@@ -47,6 +47,10 @@ public abstract class PodFieldTests(IPodEngine engine, RuntimeAbilities column)
 
         await drone.UntilAsync("one is killed", () =>
             drone.Queens.StatusOf(pod.Name).ContainerStatuses.Any(status => status.State.Terminated?.ExitCode == 137));
+        // Other tests remove groups meanwhile, and the search skips those.
+        string group = Directory.EnumerateDirectories("/sys/fs/cgroup", $"pod-{pod.Metadata.Uid}", SearchOption.AllDirectories).First();
+        drone.Queens.Delete(pod.Name, 0);
+        await drone.UntilAsync("the pod's control group is removed", () => !Directory.Exists(group));
     }
 
     [Fact]
