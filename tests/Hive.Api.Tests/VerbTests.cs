@@ -53,7 +53,9 @@ public sealed class VerbTests(ApiFixture api) : IClassFixture<ApiFixture>
     [InlineData("/api/v1/namespaces/default/pods",
         """{"metadata":{"name":"listed"},"spec":{"schedulerName":"none","containers":[{"name":"c","image":"i"}]}}""")]
     [InlineData("/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers",
-        """{"metadata":{"name":"listed"},"spec":{"maxReplicas":2,"scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"x"}}}""")]
+        """
+        {"metadata":{"name":"listed"},"spec":{"maxReplicas":2,"scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"x"}}}
+        """)]
     public async Task Listed_object_is_the_object_without_its_kind(string path, string body)
     {
         await api.PostAsync(path, body);

@@ -42,8 +42,8 @@ public sealed class KindRulesTests
         """{"spec":{"podSelector":{},"ingress":[{"from":[{"ipBlock":{"cidr":"10.0.0.0/8","except":["11.0.0.0/16"]}}]}]}}""",
         "spec.ingress[0].from[0].ipBlock.except[0]", "Invalid value: \"11.0.0.0/16\": must be a strict subset of `cidr`")]
     [InlineData("autoscaling/v2", "HorizontalPodAutoscaler",
-        """{"spec":{"minReplicas":3,"maxReplicas":2,"scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"web"}}}""", "spec.maxReplicas",
-        "Invalid value: 2: must be greater than or equal to `minReplicas`")]
+        """{"spec":{"minReplicas":3,"maxReplicas":2,"scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"web"}}}""",
+        "spec.maxReplicas", "Invalid value: 2: must be greater than or equal to `minReplicas`")]
     [InlineData("policy/v1", "PodDisruptionBudget", """{"spec":{"minAvailable":"101%","selector":{}}}""", "spec.minAvailable",
         "Invalid value: \"101%\": must not be greater than 100%")]
     [InlineData("rbac.authorization.k8s.io/v1", "Role", """{"rules":[{"verbs":["get"],"nonResourceURLs":["/x"]}]}""",

@@ -91,7 +91,8 @@ public static class FeatureTable
         },
         new(PodFeatures.HugePageLimits, "a limit of huge pages", "limits.hugepages-*")
         {
-            OfContainer = (pod, c) => ContainerShares.Limits(pod, c).Keys.Any(name => name.StartsWith("hugepages-", StringComparison.Ordinal)),
+            OfContainer = (pod, c) =>
+                ContainerShares.Limits(pod, c).Keys.Any(name => name.StartsWith("hugepages-", StringComparison.Ordinal)),
         },
         new(PodFeatures.SharedProcesses, "the processes of its other containers", "shareProcessNamespace, targetContainerName")
         {
