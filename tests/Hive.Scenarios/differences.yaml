@@ -52,6 +52,10 @@ deliberate:
   documented: A StatefulSet that is being deleted makes no revisions
   steps: '"delete":"statefulset/\w+","propagation":"Foreground"'
   lines: ['lacks ControllerRevision \S+: count 1']
+- reason: Kubernetes forgets them with the stopped pod, so each suspension gives the index new tries.
+  documented: An index keeps its failures over a suspension
+  steps: '(?s)backoffLimitPerIndex.*"fail".*"suspend"'
+  lines: ['\w+ Pod \S+: metadata.annotations.batch.kubernetes.io/job-index-failure-count \d']
 - reason: Kubernetes loses the owner when a patch of the Scale changes nothing.
   documented: a scale to the same number leaves the owner
   scenarios: ^seeds
