@@ -122,6 +122,9 @@ chance:
 - reason: The update of a new claim's owner can meet the volume controller's.
   scenarios: statefulsets/.*claims
   lines: ['lacks Events: StatefulSet db Warning FailedUpdate']
+- reason: The controller of CronJobs can run between the removal of the last Job and that of its CronJob.
+  steps: '"delete":"cronjob/\w+","propagation":"Foreground"'
+  lines: ['lacks Events: CronJob \S+ Normal MissingJob']
 - reason: The controller of CronJobs can see its own deletion of a Job before its own status.
   steps: 'JobsHistoryLimit":0|"Replace"'
   lines: ['lacks Events: CronJob \S+ Normal MissingJob']
