@@ -56,6 +56,10 @@ deliberate:
   documented: An index keeps its failures over a suspension
   steps: '(?s)backoffLimitPerIndex.*"fail".*"suspend"'
   lines: ['\w+ Pod \S+: metadata.annotations.batch.kubernetes.io/job-index-failure-count \d']
+- reason: "`hive rollback` saves a claim by removing its owner, which must not come back."
+  documented: gets its owner at its creation and when the spec changes
+  scenarios: statefulsets/retains-claims-after
+  lines: ['lacks Requests: UPDATE persistentvolumeclaims by account statefulset-controller']
 - reason: Kubernetes loses the owner when a patch of the Scale changes nothing.
   documented: a scale to the same number leaves the owner
   scenarios: ^seeds

@@ -11,17 +11,19 @@ internal sealed class KnownDifferences
     /// <summary>For each line that has differed, the rules that name it.</summary>
     private readonly ConcurrentDictionary<string, Rule[]> _allowed = [];
 
-    private KnownDifferences(params string[] sections) => _rules =
+    private KnownDifferences(bool inBothDirections) => _rules =
     [
-        .. from section in sections
-           from rule in Scenario.OneOrMany(Scenario.ReadFile("differences.yaml")[section]!)
-           from line in rule["lines"]!.AsArray()
+        .. from section in Scenario.ReadFile("differences.yaml").AsObject()
+           from rule in Scenario.OneOrMany(section.Value!)
+           from listed in rule["lines"]!.AsArray()
+           let line = inBothDirections ? Regex.Replace($"{listed}", "^(lacks|adds) ", @"\w+ ") : $"{listed}"
            select new Rule(new Regex($@"^(?:{line})(?: x\d+)?$"), new Regex($"{rule["scenarios"]}"), new Regex($"{rule["steps"]}")),
     ];
 
-    public static KnownDifferences OfHive { get; } = new("deliberate", "chance");
+    public static KnownDifferences OfHive { get; } = new(inBothDirections: false);
 
-    public static KnownDifferences BetweenRuns { get; } = new("chance");
+    /// <summary>Kubernetes need not repeat the lines that Hive is not held to.</summary>
+    public static KnownDifferences BetweenRuns { get; } = new(inBothDirections: true);
 
     /// <summary>A line begins with <c>lacks</c> if only the recording has it, and otherwise with <c>adds</c>.</summary>
     public IEnumerable<string> Unlisted(Scenario scenario, Observation recorded, Observation seen) =>

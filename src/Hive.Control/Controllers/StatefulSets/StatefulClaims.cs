@@ -14,6 +14,7 @@ internal static class StatefulClaims
     /// </summary>
     public static void Ensure(IView view, PlanBuilder plan, StatefulSet set, string pod)
     {
+        bool goWithSet = set.Spec.PersistentVolumeClaimRetentionPolicy?.WhenDeleted == PersistentVolumeClaimRetentionPolicyType.Delete;
         foreach (var template in set.Spec.VolumeClaimTemplates)
         {
             string name = StatefulIdentity.ClaimName(template, pod);
@@ -36,6 +37,7 @@ internal static class StatefulClaims
                     Namespace = set.Namespace,
                     Labels = StringMap.FromPairs(template.Metadata.Labels.Concat(labels)),
                     Annotations = template.Metadata.Annotations,
+                    OwnerReferences = goWithSet ? [Ownership.By(set)] : [],
                 },
                 Status = new PersistentVolumeClaimStatus { Phase = PersistentVolumeClaimPhase.Pending },
             });
@@ -54,6 +56,9 @@ internal static class StatefulClaims
         OwnerReference? wanted = policy?.WhenDeleted == Delete ? Ownership.By(set) : null;
         // The history takes a claim whose controller is a pod for an ephemeral one, and would not keep it for `hive undelete`.
         if (leaving is not null && policy?.WhenScaled == Delete) wanted = Ownership.By(leaving) with { Controller = null };
+        // `hive rollback` saves a claim by removing its owner. So only a new spec, or the deletion of the pod, gives it one.
+        bool mayOwn = set.Status.ObservedGeneration < set.Metadata.Generation || leaving is { Metadata.DeletionTimestamp: null };
+        if (wanted is not null && !mayOwn) return;
         foreach (var template in set.Spec.VolumeClaimTemplates)
         {
             string name = StatefulIdentity.ClaimName(template, pod);
