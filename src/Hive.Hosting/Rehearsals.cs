@@ -72,21 +72,23 @@ internal sealed class Rehearsals(Func<ControllerCatalog> controllers) : IRehears
             },
         };
 
-    public byte[]? Explain(StoreSnapshot now, string space, string pod)
+    public byte[]? Explain(StoreSnapshot now, string space, string pod, CancellationToken cancellation)
     {
         var key = new ObjectKey(Resources.Pods, space, pod);
         if (Read(now.Get(key.ToStoreKey())) is not { } found) return null;
         Placement placement = found.Spec.NodeName.Length == 0 ? new(null, NamedItsNode: false) : PlacementOf(now, key);
         var model = new ClusterModel(controllers().Storage);
+        // Decoding all objects is most of the work.
+        KeyValue WhileWanted(KeyValue pair) => cancellation.IsCancellationRequested ? throw new OperationCanceledException() : pair;
         // For a placed pod, use the state of the cluster just before its placement, if it is still kept.
         bool isThen = false;
         if (placement.At is { } bound)
         {
             var before = new Revision(bound.Value - 1);
             isThen = ModelScan.TryAll(now, before, out IEnumerable<KeyValue> pairs);
-            if (isThen) model.Load(pairs, before);
+            if (isThen) model.Load(pairs.Select(WhileWanted), before);
         }
-        if (!isThen) model.Load(now);
+        if (!isThen) model.Load(ModelScan.All(now).Select(WhileWanted), now.Revision, now.Stamp.Log);
         var view = new View(model, now.AppliedTerm);
         PlacementReport report = PlacementReport.Of(view, found with { Spec = found.Spec with { NodeName = "" } },
             isThen ? PlacedBefore(now, view, placement.At!.Value, key) : []);

@@ -61,4 +61,12 @@ public sealed class BranchTests
         Assert.Null(Value(branch, "a/1"));
         Assert.Equal("one", _store.Value("a/1"));
     }
+
+    [Fact]
+    public void Copy_ends_when_it_is_cancelled()
+    {
+        _store.Put("a/1", "one");
+        Assert.Throws<OperationCanceledException>(() =>
+            StoreBranch.TryMake(_store.Store.Snapshot(), Revision.Zero, [B("a/")], out _, new CancellationToken(canceled: true)));
+    }
 }

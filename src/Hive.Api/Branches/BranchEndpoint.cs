@@ -62,7 +62,7 @@ internal sealed class BranchEndpoint(
         string? guest = GuestOf(request);
         if (isTransaction && guest is not null) return request.Access!.Forbidden(guest, "a transaction needs a role that names this path");
         if (isTransaction && !(await store.FreshAsync(request.Cancellation)).TryGet(out _, out StatusError? unread)) return unread;
-        Outcome<string> created = await request.Account.WorkAsync(_ => branches.Create(isTransaction, guest));
+        Outcome<string> created = await request.Account.WorkAsync(budget => branches.Create(isTransaction, guest, budget.Cancellation));
         if (!created.TryGet(out string? name, out StatusError? error)) return error;
         var answer = new JsonObject { ["name"] = name, ["path"] = $"/branches/{name}" };
         if (isTransaction) answer["transaction"] = true;
@@ -123,7 +123,7 @@ internal sealed class BranchEndpoint(
     {
         ReadResult read = await queen.ReadAsync(request.Cancellation);
         if (read.Snapshot is not { } now) return StatusErrors.Unavailable($"the state cannot be read now: {read.Code}");
-        byte[]? report = await request.Account.WorkAsync(_ => rehearsals.Explain(now, space, pod));
+        byte[]? report = await request.Account.WorkAsync(budget => rehearsals.Explain(now, space, pod, budget.Cancellation));
         if (report is null) return StatusErrors.NotFound("pods", "", pod);
         await request.AnswerJsonAsync(200, report);
         return null;

@@ -58,7 +58,7 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
     /// <summary>Makes a branch of the current cluster and returns its name.</summary>
     /// <param name="isTransaction">The writes to the branch are collected, so that they can be committed.</param>
     /// <param name="guest">See <see cref="ServedBranch.Guest"/>.</param>
-    public Outcome<string> Create(bool isTransaction, string? guest = null)
+    public Outcome<string> Create(bool isTransaction, string? guest, CancellationToken cancellation)
     {
         lock (_making)
         {
@@ -66,7 +66,8 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
             StoreSnapshot now = queen.Store.Snapshot();
             IEnumerable<KeyValue> pairs = Prefixes.SelectMany(prefix => now.Scan(prefix, KeySpace.End(prefix.Span)));
             if (MakeRoom(pairs, guest is null) is { } refused) return refused;
-            var branch = new ServedBranch(Copy(now), queen, options with { IsTransaction = isTransaction }, Decoded, () => HasRoom)
+            StoreBranch copy = Copy(now, cancellation);
+            var branch = new ServedBranch(copy, queen, options with { IsTransaction = isTransaction }, Decoded, () => HasRoom)
             {
                 UsedAt = options.Time.GetTimestamp(),
                 MadeAt = now.Revision.Value,
@@ -79,9 +80,9 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
     }
 
     /// <summary>Copies the objects of a state. The copy shares their bytes.</summary>
-    public StoreBranch Copy(StoreSnapshot of)
+    public StoreBranch Copy(StoreSnapshot of, CancellationToken cancellation)
     {
-        StoreError error = StoreBranch.TryMake(of, of.Revision, Prefixes, out StoreBranch? state);
+        StoreError error = StoreBranch.TryMake(of, of.Revision, Prefixes, out StoreBranch? state, cancellation);
         Invariant.Check(error == StoreError.None, $"the newest revision cannot be copied: {error}");
         return state!;
     }

@@ -28,5 +28,5 @@ public interface IRehearsals
     byte[] Run(PlanRun run);
 
     /// <summary>Reports each node's verdict about a pod. Null if there is no such pod.</summary>
-    byte[]? Explain(StoreSnapshot now, string space, string pod);
+    byte[]? Explain(StoreSnapshot now, string space, string pod, CancellationToken cancellation);
 }

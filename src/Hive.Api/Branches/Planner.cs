@@ -26,7 +26,7 @@ internal sealed class Planner(IQueen queen, BranchTable branches, IRehearsals re
         bool Allows(AccessRequest access) => rights.Allows(access, branch.MadeAt);
         ApiLimits limits = options.Limits;
         long begun = options.Time.GetTimestamp();
-        StoreBranch unchanged = branches.Copy(branch.Origin);
+        StoreBranch unchanged = branches.Copy(branch.Origin, cancellation);
         long objects = Count(changed) + Count(unchanged);
         // Each branch has a cache of its own, because one revision means different objects in them.
         ObjectStorage ofChanged = new(queen, limits, options.Storage), ofUnchanged = new(queen, limits, options.Storage);

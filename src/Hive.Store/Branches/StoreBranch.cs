@@ -24,7 +24,9 @@ public sealed class StoreBranch
     /// revisions and older versions are not copied.
     /// </summary>
     /// <param name="at">Zero: the newest revision. Errors: Compacted, FutureRevision.</param>
-    public static StoreError TryMake(StoreSnapshot source, Revision at, IEnumerable<ReadOnlyMemory<byte>> prefixes, out StoreBranch? branch)
+    public static StoreError TryMake(
+        StoreSnapshot source, Revision at, IEnumerable<ReadOnlyMemory<byte>> prefixes, out StoreBranch? branch,
+        CancellationToken cancellation = default)
     {
         branch = null;
         var revision = at == Revision.Zero ? source.Revision : at;
@@ -36,7 +38,7 @@ public sealed class StoreBranch
             pairs.AddRange(found);
         }
         branch = new StoreBranch(source.AppliedTerm, (revision == source.Revision ? null : source.StampOf(revision)) ?? source.Stamp);
-        branch.Fill(source, pairs);
+        branch.Fill(source, pairs, cancellation);
         branch.Apply(new AdvanceRevisionCommand(revision));
         return StoreError.None;
     }
@@ -66,7 +68,7 @@ public sealed class StoreBranch
     /// Writes the pairs in the order of their mod revisions. Pairs of the same revision are written
     /// together.
     /// </summary>
-    private void Fill(StoreSnapshot source, List<KeyValue> pairs)
+    private void Fill(StoreSnapshot source, List<KeyValue> pairs, CancellationToken cancellation)
     {
         var leases = new SortedSet<LeaseId>();
         foreach (var pair in pairs)
@@ -80,6 +82,7 @@ public sealed class StoreBranch
             Apply(new AdvanceRevisionCommand(new Revision(together.Key.Value - 1)));
             foreach (var some in together.Chunk(StoreLimits.OperationsPerTransaction))
             {
+                cancellation.ThrowIfCancellationRequested();
                 var puts = some.Select(
                     pair => (Operation)new PutOperation(pair.Key, pair.Value, leases.Contains(pair.Lease) ? pair.Lease : default));
                 Apply(new MutateCommand(new TxnOperation([], [.. puts], [])));

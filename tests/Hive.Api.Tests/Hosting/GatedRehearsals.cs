@@ -24,5 +24,5 @@ public sealed class GatedRehearsals : IRehearsals
         }
     }
 
-    public byte[]? Explain(StoreSnapshot now, string space, string pod) => "{}"u8.ToArray();
+    public byte[]? Explain(StoreSnapshot now, string space, string pod, CancellationToken cancellation) => "{}"u8.ToArray();
 }
