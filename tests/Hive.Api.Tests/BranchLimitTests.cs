@@ -162,6 +162,6 @@ public sealed class BranchLimitTests : IAsyncLifetime
             }
         }
 
-        public byte[]? Explain(StoreSnapshot now, string space, string pod) => null;
+        public byte[]? Explain(StoreSnapshot now, string space, string pod, CancellationToken cancellation) => null;
     }
 }

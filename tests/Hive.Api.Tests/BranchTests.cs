@@ -187,6 +187,6 @@ public sealed class BranchTests : IAsyncLifetime
             return Encoding.UTF8.GetBytes(new JsonObject { ["refused"] = run.Review([write]).Refusals[0]?.Message }.ToJsonString());
         }
 
-        public byte[]? Explain(StoreSnapshot now, string space, string pod) => null;
+        public byte[]? Explain(StoreSnapshot now, string space, string pod, CancellationToken cancellation) => null;
     }
 }

@@ -191,6 +191,6 @@ public sealed class SecretEncryptionTests : IAsyncLifetime
     {
         public byte[] Run(PlanRun run) => "{}"u8.ToArray();
 
-        public byte[]? Explain(StoreSnapshot now, string space, string pod) => null;
+        public byte[]? Explain(StoreSnapshot now, string space, string pod, CancellationToken cancellation) => null;
     }
 }
