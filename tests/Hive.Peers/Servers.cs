@@ -35,7 +35,7 @@ public sealed class Servers : IAsyncLifetime
         return (answers[0], answers[1]);
     }
 
-    public void StartControllers() => _peer.StartControllers();
+    public void StartControllers(params string[] flags) => _peer.StartControllers(flags);
 
     /// <summary>Starts a kubelet for the kube-apiserver. It ends when its input is closed.</summary>
     public Process StartNode(string folder)

@@ -11,12 +11,12 @@ IngressClassController: An Ingress controller is an add-on in Kubernetes.
 IngressStatusController: An Ingress controller is an add-on in Kubernetes.
 StorageClassController: Kubernetes has no default class.
 PodGroupController: Groups of pods need another scheduler in Kubernetes.
+EventExpiryController: In Kubernetes, a lease of etcd removes an event.
 DeletedVolumeController: It removes the folders of Hive's local volumes.
 
-# Kubernetes does the same work, but a scenario cannot show it.
+# A scenario cannot show these. HousekeepingTests of Hive.Peers compares them.
 KubernetesServiceController: It keeps one Service for the whole cluster, and a scenario sees only its own objects.
 ServiceRangeController: It keeps one ServiceCIDR for the whole cluster.
 PriorityClassController: It keeps the two system classes for the whole cluster.
 JoinTokenController: It acts only in kube-system, and a scenario has its own namespace.
 SigningRequestCleaner: Kubernetes' cleaner runs once an hour.
-EventExpiryController: Events expire after an hour.

@@ -2,7 +2,7 @@ using Hive.Objects;
 
 namespace Hive.Control.Controllers;
 
-/// <summary>Deletes expired join tokens.</summary>
+/// <summary>Deletes join tokens that have expired, or whose end is no time.</summary>
 public sealed class JoinTokenController : IController
 {
     private const string Home = "kube-system", NamePrefix = "bootstrap-token-", SecretType = "bootstrap.kubernetes.io/token";
@@ -31,10 +31,10 @@ public sealed class JoinTokenController : IController
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
         if (view.Find<Secret>(key) is not { IsTerminating: false, Value.Type: SecretType } secret) return Plan.Nothing;
-        if (!secret.Value.Data.TryGetValue("expiration", out var text) || !Time.TryParse(text.ToString(), out var end)) return Plan.Nothing;
+        if (!secret.Value.Data.TryGetValue("expiration", out var text) || text.IsEmpty) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
         // The API server refuses an expired token, so its deletion can wait.
-        if (plan.Timers.HasCome(end, secret)) plan.Delete(secret);
+        if (!Time.TryParse(text.ToString(), out var end) || plan.Timers.HasCome(end, secret)) plan.Delete(secret);
         return plan.Build();
     }
 
