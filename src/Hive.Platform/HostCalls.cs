@@ -35,6 +35,9 @@ public static partial class HostCalls
         if (chown(path, uint.MaxValue, group) != 0) throw new IOException($"chown failed: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
+    /// <summary>Sets the umask 022 for this process and its children. A secret file must state its own mode.</summary>
+    public static void UseUsualUmask() => _ = umask((uint)(UnixFileMode.GroupWrite | UnixFileMode.OtherWrite));
+
     public static uint UserId => geteuid();
 
     public static bool IsRoot => UserId == 0;
@@ -74,6 +77,9 @@ public static partial class HostCalls
 
     [LibraryImport("libc")]
     private static partial uint geteuid();
+
+    [LibraryImport("libc")]
+    private static partial uint umask(uint mask);
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int chown(string path, uint user, uint group);

@@ -11,7 +11,7 @@ internal sealed class MountTable
     private MountTable(Entry[] entries) => _entries = entries;
 
     /// <param name="Root">The folder of the file system that is shown at <paramref name="Point"/>.</param>
-    private sealed record Entry(int Id, int Parent, string Device, string Root, string Point, bool IsShared, bool IsSlave);
+    private sealed record Entry(int Id, int Parent, string Device, string Root, string Point, bool IsShared, bool IsSlave, bool IsNoExec);
 
     public static MountTable Read() => new([.. SystemFile.EachLine("/proc/self/mountinfo").Select(Parse)]);
 
@@ -43,6 +43,8 @@ internal sealed class MountTable
     public (bool Sends, bool Receives) PropagationOf(int mount) =>
         _entries.FirstOrDefault(entry => entry.Id == mount) is { } own ? (own.IsShared, own.IsShared || own.IsSlave) : default;
 
+    public bool ForbidsPrograms(int mount) => _entries.Any(entry => entry.Id == mount && entry.IsNoExec);
+
     private string[] PointsOf(Func<Entry, bool> wanted) => [.. _entries.Where(wanted).Select(entry => entry.Point).OrderBy(p => p.Length)];
 
     /// <summary>The path as the kernel lists it, and the mount of its folder. Null if that folder is missing.</summary>
@@ -63,7 +65,7 @@ internal sealed class MountTable
     {
         string[] fields = line.Split(' ');
         return new Entry(int.Parse(fields[0], CultureInfo.InvariantCulture), int.Parse(fields[1], CultureInfo.InvariantCulture),
-            fields[2], Unescape(fields[3]), Unescape(fields[4]), Has("shared:"), Has("master:"));
+            fields[2], Unescape(fields[3]), Unescape(fields[4]), Has("shared:"), Has("master:"), fields[5].Split(',').Contains("noexec"));
 
         bool Has(string tag) => fields.Skip(6).TakeWhile(field => field != "-").Any(f => f.StartsWith(tag, StringComparison.Ordinal));
     }

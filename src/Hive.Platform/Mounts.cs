@@ -67,6 +67,13 @@ public static partial class Mounts
     /// <summary>True if the mount at a point shows a folder with the name of this one. Does not touch the mount, which may hang.</summary>
     public static bool Shows(string point, string folder) => Path.GetFileName(MountTable.Read().RootAt(point)) == Path.GetFileName(folder);
 
+    /// <summary>True if a path lies on a mount with <c>noexec</c>.</summary>
+    public static bool ForbidsPrograms(string path)
+    {
+        using var opened = PathCalls.Open(null, path, 0);
+        return MountTable.Read().ForbidsPrograms(PathCalls.MountOf(opened));
+    }
+
     /// <summary>Whether new mounts below a path reach other mount namespaces, and whether theirs arrive.</summary>
     public static (bool Sends, bool Receives) PropagationOf(string path)
     {

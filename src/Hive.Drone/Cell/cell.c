@@ -7,6 +7,7 @@
 //   enter SPEC PID … runs a command inside such a container
 //   terminal TTY SPEC PID …  the same, on a terminal
 //   true             exits with 0 (used to try what this machine allows)
+//   trial            the program of the trial pod: reads a mounted file, and replaces a folder of its image
 //   (none, with CNI_COMMAND set) tells containerd the address of a pod that the drone connects
 //
 // SPEC is a file of NUL-terminated fields, each a key followed by its values; see read_spec.
@@ -700,6 +701,17 @@ static void enter(const char *terminal, const char *path, const char *pid, char 
     become_and_run(2, arguments);
 }
 
+// ---- trial -----------------------------------------------------------------------------------------------------------------------------
+// TrialPod.cs has the same paths and exit codes.
+enum { AT_REMOVEDIR = 0x200 };
+static void trial(void) {
+    char first;
+    i64 file = S(SYS_openat, AT_FDCWD, "/mounted/file", O_RDONLY, 0);
+    if (S(SYS_read, file, &first, 1) != 1) leave(10);
+    if (S(SYS_unlinkat, AT_FDCWD, "/trial/folder/inner", AT_REMOVEDIR) < 0 || S(SYS_unlinkat, AT_FDCWD, "/trial/folder", AT_REMOVEDIR) < 0) leave(11);
+    leave(S(SYS_mkdirat, AT_FDCWD, "/trial/folder", 0755) < 0 ? 11 : 0);
+}
+
 __attribute__((used, noreturn)) void entry(i64 *stack) {
     i64 argc = stack[0]; char **argv = (char **)(stack + 1), **env = argv + argc + 1;
     const char *applet = argc > 1 ? argv[1] : "pause", *connect = variable(env, "CNI_COMMAND");
@@ -707,9 +719,10 @@ __attribute__((used, noreturn)) void entry(i64 *stack) {
     if (same(applet, "pause")) pause_forever();
     if (same(applet, "sample-web")) sample_web(env);
     if (same(applet, "true")) leave(0);
+    if (same(applet, "trial")) trial();
     if (same(applet, "shim") && argc == 3) shim(argv[2]);
     if (same(applet, "enter") && argc > 4) enter(0, argv[2], argv[3], argv + 4);
     if (same(applet, "terminal") && argc > 5) enter(argv[2], argv[3], argv[4], argv + 5);
-    say(2, "hive-cell: pause | sample-web | shim SPEC | enter SPEC PID COMMAND... | terminal TTY SPEC PID COMMAND... | true\n");
+    say(2, "hive-cell: pause | sample-web | shim SPEC | enter SPEC PID COMMAND... | terminal TTY SPEC PID COMMAND... | true | trial\n");
     leave(2); for (;;) { }
 }

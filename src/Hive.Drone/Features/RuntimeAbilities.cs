@@ -13,22 +13,23 @@ public sealed record RuntimeAbilities(string Title, string Remedy)
     public static readonly RuntimeAbilities Docker = new("Docker", "Run the pod on a node with containerd 2.0 or later")
     {
         Missing = StrictGroups | UnmaskedProc | UserNamespace | HugePageLimits,
-        Conditional = Seccomp | AppArmor | SeLinux | RecursiveReadOnly | SharedLimits,
-        Warned = SeLinux | HugePageLimits,
+        Conditional = Seccomp | AppArmor | SeLinux | RecursiveReadOnly | Limits | SharedLimits,
+        Warned = SeLinux | HugePageLimits | Limits,
     };
 
     public static readonly RuntimeAbilities Containerd = new("containerd", "")
     {
-        Conditional = StrictGroups | Seccomp | AppArmor | SeLinux | RecursiveReadOnly | HugePageLimits | UserNamespace | SharedLimits,
-        Warned = SeLinux | HugePageLimits,
+        Conditional = StrictGroups | Seccomp | AppArmor | SeLinux | RecursiveReadOnly | HugePageLimits | UserNamespace
+            | Limits | SharedLimits,
+        Warned = SeLinux | HugePageLimits | Limits,
     };
 
     /// <summary>The process runtime, if it leaves isolation to crun or runc.</summary>
     public static readonly RuntimeAbilities BuiltInIsolated = new(
         "the process runtime with crun or runc", "Run the pod on a node with containerd 2.0 or later")
     {
-        Missing = AppArmor | SeLinux | HugePageLimits | UserNamespace,
-        Conditional = Limits | SharedLimits | HostPorts | Seccomp | RecursiveReadOnly | RuntimeClass,
+        Missing = SeLinux | HugePageLimits | UserNamespace,
+        Conditional = Limits | SharedLimits | HostPorts | Seccomp | AppArmor | RecursiveReadOnly | RuntimeClass,
         Warned = SeLinux | HugePageLimits | Limits | SharedLimits | HostPorts,
     };
 

@@ -20,6 +20,9 @@ public static class BuiltInImages
     /// <summary>The image of pod sandboxes.</summary>
     public const string Pause = "hive.io/pause:1";
 
+    /// <summary>The image of the <see cref="TrialPod"/>.</summary>
+    internal const string Trial = "hive.io/trial:1";
+
     /// <summary>For the process runtime: the host's file system, with a private layer for changes.</summary>
     public const string Host = "hive.io/host:1";
 
@@ -31,8 +34,18 @@ public static class BuiltInImages
     {
         SampleWeb => "sample-web",
         Pause => "pause",
+        Trial => "trial",
         _ => null,
     };
+
+    /// <summary>The folders that an image has for its applet, parents first.</summary>
+    internal static IEnumerable<(string Name, UnixFileMode Mode)> FoldersOf(string applet)
+    {
+        string[] usual = ["etc/", "tmp/", "proc/", "sys/", "dev/"];
+        string[] deleted = applet == AppletOf(Trial) ? ["trial/", "trial/folder/", "trial/folder/inner/"] : [];
+        foreach (string name in usual) yield return (name, (UnixFileMode)0b111_101_101);
+        foreach (string name in deleted) yield return (name, (UnixFileMode)0b111_111_111);
+    }
 
     /// <summary>The cell for this processor.</summary>
     /// <exception cref="PlatformNotSupportedException">There is none for this processor.</exception>
@@ -62,16 +75,16 @@ public static class BuiltInImages
     }
 
     /// <summary>A root file system that contains only the cell, as a tar archive.</summary>
-    public static byte[] RootTar()
+    public static byte[] RootTar(string applet = "")
     {
         using var output = new MemoryStream();
         using (var tar = new TarWriter(output, TarEntryFormat.Ustar, leaveOpen: true))
         {
-            foreach (string directory in new[] { "etc/", "tmp/", "proc/", "sys/", "dev/" })
+            foreach ((string directory, UnixFileMode mode) in FoldersOf(applet))
             {
                 tar.WriteEntry(new UstarTarEntry(TarEntryType.Directory, directory)
                 {
-                    Mode = (UnixFileMode)0b111_101_101,
+                    Mode = mode,
                     ModificationTime = DateTimeOffset.UnixEpoch,
                 });
             }

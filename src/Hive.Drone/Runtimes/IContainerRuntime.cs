@@ -309,6 +309,9 @@ public sealed record MountSpec(
 {
     /// <summary>True if the mounts below the source are read-only too.</summary>
     public bool RecursiveReadOnly { get; init; }
+
+    /// <summary>True if the drone made the source for pods. An engine with SELinux must label it, or the container is denied.</summary>
+    public bool NeedsLabel { get; init; }
 }
 
 /// <summary>A device of the machine in a container.</summary>

@@ -9,6 +9,8 @@ namespace Hive.Drone.Runtimes;
 /// </summary>
 internal static class KernelFeatures
 {
+    public const string MemoryLack = "the kernel's memory controller is off. Add cgroup_enable=memory to the kernel's command line";
+
     private const int SysResourceCapability = 24;
 
     public static string? SeccompLack { get; } =
@@ -27,15 +29,23 @@ internal static class KernelFeatures
             ? null
             : "this machine has no control groups for huge pages";
 
+    public static bool HasSeLinux { get; } = File.Exists("/sys/fs/selinux/enforce");
+
     public static bool HasUnifiedProcessLimits { get; } = Read("/sys/fs/cgroup/cgroup.controllers").Split().Contains("pids");
 
+    public static bool HasUnifiedMemoryLimits { get; } = Read("/sys/fs/cgroup/cgroup.controllers").Split().Contains("memory");
+
     public static bool HasUnifiedControlGroups { get; } = File.Exists("/sys/fs/cgroup/cgroup.controllers");
+
+    public static bool LacksMemoryController => HasUnifiedControlGroups && !HasUnifiedMemoryLimits;
+
+    public static string? MemoryLimitLack => LacksMemoryController ? MemoryLack : null;
 
     /// <summary>A negative out-of-memory score needs CAP_SYS_RESOURCE in the machine's first user namespace.</summary>
     public static int LowestScore { get; } = MayLowerScores() ? -1000 : 0;
 
     private static bool MayLowerScores() =>
-        Read("/proc/self/uid_map").Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["0", "0", "4294967295"]
+        !UserNamespace.IsNested
         && Read("/proc/self/status").Split("CapEff:") is [_, var rest]
         && (ulong.Parse(rest.Split('\n')[0], NumberStyles.HexNumber, CultureInfo.InvariantCulture) & (1UL << SysResourceCapability)) != 0;
 

@@ -55,7 +55,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         DroneOptions options, IContainerRuntime runtime, IQueenLink link, ProbeRunner probes, DroneJournal journal,
         DroneServer server, DroneLoop loop,
         EventSender events, NodeKeeper keeper, UsageMeter meter, HealthWatch health, LogLinker logs, DevicePlugins plugins,
-        CsiVolumes csi, ClaimFolders claims, FileStream @lock)
+        CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, FileStream @lock)
     {
         (_runtime, _link, _probes, _journal, _server, _loop, _lock, _options) =
             (runtime, link, probes, journal, server, loop, @lock, options);
@@ -63,11 +63,12 @@ public sealed class DroneDaemon : IAsyncDisposable
         server.Figures = () => meter.Figures;
         _keeper = keeper;
         server.IsReady = () => keeper is { IsRegistered: true, MayWithdrawAbsence: false } && loop.HasSession && loop.RuntimeWell
-            && string.IsNullOrEmpty(options.Network?.Problem);
+            && string.IsNullOrEmpty(options.Network?.Problem) && trial.Problem.Length == 0;
         _work =
         [
             Guard("The drone's loop", loop.RunAsync(_stop.Token), options, _stop.Token),
             Guard("The node keeper", keeper.RunAsync(_stop.Token), options, _stop.Token),
+            Guard("The trial of the runtime", trial.RunAsync(runtime, loop, _stop.Token), options, _stop.Token),
             Guard("The usage meter", meter.RunAsync(_stop.Token), options, _stop.Token),
             Guard("The health watch", health.RunAsync(_stop.Token), options, _stop.Token),
             Guard("The log linker", logs.RunAsync(_stop.Token), options, _stop.Token),
@@ -110,10 +111,14 @@ public sealed class DroneDaemon : IAsyncDisposable
     public static async Task<DroneDaemon> StartAsync(DroneOptions options, IQueenLink link, CancellationToken cancellation)
     {
         options = options with { DataDirectory = Path.GetFullPath(options.DataDirectory) };
+        // Containers inherit the umask, and their users must pass the folders that the drone creates.
+        HostCalls.UseUsualUmask();
         FileStream own = Lock(options.DataDirectory);
         string machineBoot = NodeDescription.MachineBootId;
         string bootId = $"{machineBoot}/{IdentityOf(options.DataDirectory)}";
-        IContainerRuntime runtime = await RuntimeSelection.OpenAsync(options, machineBoot, mayBeSilent: true, cancellation);
+        var trial = new RuntimeTrial(options);
+        IContainerRuntime runtime = await RuntimeSelection.OpenAsync(options, trial, machineBoot, mayBeSilent: true, cancellation);
+        await trial.BeginAsync(runtime, cancellation);
         foreach (string note in runtime.Notes) options.Log.RuntimeNote(runtime.Name, note);
         DroneJournal journal = OpenJournal(options, machineBoot);
         var shared = new SharedImages(Path.Combine(options.DataDirectory, "shared-images"));
@@ -168,14 +173,14 @@ public sealed class DroneDaemon : IAsyncDisposable
         {
             throw new DroneStartException($"the drone cannot listen on {options.Listen}: {failure.Message}", failure);
         }
-        var keeper = new NodeKeeper(link, description, loop, options, server.Port);
+        var keeper = new NodeKeeper(link, description, loop, options, server.Port) { TrialProblem = () => trial.Problem };
         shared.Changed += keeper.PostAgain;
         plugins.Changed += keeper.PostAgain;
         keeper.WithDevices = plugins.AddTo;
         server.Probes = figures.Probes;
         keeper.Health = () => health.Current;
         return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, health,
-            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, own);
+            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, own);
     }
 
     /// <summary>
@@ -187,8 +192,8 @@ public sealed class DroneDaemon : IAsyncDisposable
     public static async Task RemovePodsAsync(DroneOptions options, CancellationToken cancellation)
     {
         await using FileStream own = Lock(options.DataDirectory);
-        await using IContainerRuntime runtime =
-            await RuntimeSelection.OpenAsync(options, NodeDescription.MachineBootId, mayBeSilent: false, cancellation);
+        await using IContainerRuntime runtime = await RuntimeSelection.OpenAsync(
+            options, new RuntimeTrial(options), NodeDescription.MachineBootId, mayBeSilent: false, cancellation);
         await PodRemoval.RemoveAllAsync(runtime, options.Log, cancellation);
     }
 

@@ -11,20 +11,27 @@ namespace Hive.Drone.Shell;
 /// <param name="Notices">What the drone would log about its choice.</param>
 public sealed record RuntimeForecast(RuntimeChoice Runtime, string? Problem, IReadOnlyList<string> Notices)
 {
-    /// <summary>Changes neither the drone's folder nor an engine. For the process runtime, it runs a trial container.</summary>
+    /// <summary>Runs the drone's trial pod. Only its two small images stay in an engine.</summary>
     /// <param name="scratch">A folder that does not exist, on the drone's disk. It is removed afterwards.</param>
     public static async Task<RuntimeForecast> MakeAsync(RuntimePlace place, string scratch, CancellationToken cancellation)
     {
+        HostCalls.UseUsualUmask();
         var notices = new List<string>();
         Task<string?> GreetAsync(RuntimeChoice runtime) => runtime switch
         {
             RuntimeChoice.Docker => GreetDockerAsync(place.DockerSocket, cancellation),
             RuntimeChoice.Containerd => ContainerdRuntime.FindSilenceAsync(place.ContainerdSocket, cancellation),
-            _ => TryIsolationAsync(scratch, notices.Add, cancellation),
+            _ => TryIsolationAsync(place, scratch, notices.Add, cancellation),
         };
 
-        (RuntimeChoice chosen, _) = await RuntimeSelection.ChooseAsync(place, GreetAsync, notices.Add, cancellation);
-        return new RuntimeForecast(chosen, await GreetAsync(chosen), notices);
+        Task<string?> TryAsync(RuntimeChoice engine, bool isInUse) => EngineTrial.RunAsync(engine, place, scratch, isInUse, cancellation);
+
+        (RuntimeChoice chosen, bool isKept) =
+            await RuntimeSelection.ChooseAsync(place, GreetAsync, engine => TryAsync(engine, isInUse: false), notices.Add, cancellation);
+        string? problem = await GreetAsync(chosen);
+        bool wasTried = chosen == RuntimeChoice.Process || (place.Runtime == RuntimeChoice.Auto && !isKept);
+        if (!wasTried) problem ??= await TryAsync(chosen, isKept);
+        return new RuntimeForecast(chosen, problem, notices);
     }
 
     private static async Task<string?> GreetDockerAsync(string socket, CancellationToken cancellation)
@@ -33,14 +40,15 @@ public sealed record RuntimeForecast(RuntimeChoice Runtime, string? Problem, IRe
         return await engine.TryVersionAsync(cancellation) is (null, var problem) ? problem : null;
     }
 
-    private static async Task<string?> TryIsolationAsync(string scratch, Action<string> notice, CancellationToken cancellation)
+    private static async Task<string?> TryIsolationAsync(
+        RuntimePlace place, string scratch, Action<string> notice, CancellationToken cancellation)
     {
         if (!HostCalls.IsRoot) return "only root can use crun and runc";
         string node = $"trial-{Path.GetRandomFileName()}";
         try
         {
             await using ProcessRuntime runtime = await ProcessRuntime.OpenAsync(
-                scratch, node, NodeDescription.MachineBootId, cancellation, options: new ProcessOptions { Notice = notice });
+                scratch, node, NodeDescription.MachineBootId, cancellation, place.HasPodNetwork, new ProcessOptions { Notice = notice });
             // The trial is not interrupted, because its mounts must be gone before the folder is deleted.
             return await runtime.FindLackAsync(PodFeatures.RuntimeClass, "", CancellationToken.None);
         }

@@ -16,15 +16,16 @@ internal static class RuntimeSelection
     /// <param name="mayBeSilent">Return the engine that this drone has used so far, even if it does not answer.</param>
     /// <exception cref="DroneStartException">The chosen runtime is not available.</exception>
     public static async Task<IContainerRuntime> OpenAsync(
-        DroneOptions options, string machineBoot, bool mayBeSilent, CancellationToken cancellation)
+        DroneOptions options, RuntimeTrial trial, string machineBoot, bool mayBeSilent, CancellationToken cancellation)
     {
-        var place = new RuntimePlace(
-            options.Runtime, options.DataDirectory, options.DockerSocket, options.ContainerdSocket, options.Network is not null);
+        var place = RuntimePlace.Of(options);
         var opened = new Dictionary<RuntimeChoice, (IContainerRuntime Runtime, string? Problem)>();
         async Task<string?> GreetAsync(RuntimeChoice choice) =>
             (opened[choice] = await RuntimeCatalog.OpenAsync(choice, options, machineBoot, cancellation)).Problem;
 
-        (RuntimeChoice chosen, bool isKept) = await ChooseAsync(place, GreetAsync, options.Log.Notice, cancellation);
+        Task<string?> TryAsync(RuntimeChoice choice) => trial.TryEngineAsync(choice, cancellation);
+
+        (RuntimeChoice chosen, bool isKept) = await ChooseAsync(place, GreetAsync, TryAsync, options.Log.Notice, cancellation);
         if (!opened.ContainsKey(chosen)) await GreetAsync(chosen);
         foreach (RuntimeChoice other in opened.Keys.Where(choice => choice != chosen)) await opened[other].Runtime.DisposeAsync();
         (IContainerRuntime runtime, string? problem) = opened[chosen];
@@ -46,16 +47,18 @@ internal static class RuntimeSelection
     }
 
     /// <summary>Changes nothing itself.</summary>
-    /// <param name="greet">Returns null if an engine can be used, otherwise the reason.</param>
+    /// <param name="greet">Returns null if an engine answers, otherwise the reason.</param>
+    /// <param name="tryPod">Returns null if a pod can run on an engine, otherwise the reason.</param>
     /// <param name="notice">Is told why an engine of this machine is not taken.</param>
     /// <returns>The runtime, and whether the drone has used it so far.</returns>
     public static async Task<(RuntimeChoice Runtime, bool IsKept)> ChooseAsync(
-        RuntimePlace place, Func<RuntimeChoice, Task<string?>> greet, Action<string> notice, CancellationToken cancellation)
+        RuntimePlace place, Func<RuntimeChoice, Task<string?>> greet, Func<RuntimeChoice, Task<string?>> tryPod,
+        Action<string> notice, CancellationToken cancellation)
     {
         RuntimeChoice? before = RuntimeCatalog.Find(Recorded(place)) ?? Guess(place);
         RuntimeChoice chosen = place.Runtime != RuntimeChoice.Auto ? place.Runtime
             : before is RuntimeChoice.Docker or RuntimeChoice.Containerd ? before.Value
-            : await FindAsync(place, isNew: before is null, greet, notice, cancellation);
+            : await FindAsync(place, isNew: before is null, greet, tryPod, notice, cancellation);
         return (chosen, chosen == before);
     }
 
@@ -78,12 +81,15 @@ internal static class RuntimeSelection
 
     /// <summary>Docker, else containerd, else the process runtime. Only a new drone looks for containerd.</summary>
     private static async Task<RuntimeChoice> FindAsync(
-        RuntimePlace place, bool isNew, Func<RuntimeChoice, Task<string?>> greet, Action<string> notice, CancellationToken cancellation)
+        RuntimePlace place, bool isNew, Func<RuntimeChoice, Task<string?>> greet, Func<RuntimeChoice, Task<string?>> tryPod,
+        Action<string> notice, CancellationToken cancellation)
     {
         if (File.Exists(place.DockerSocket))
         {
             string? problem = await greet(RuntimeChoice.Docker);
-            if (problem is null && (isNew || !HasProcesses(place))) return RuntimeChoice.Docker;
+            bool mayChange = isNew || !HasProcesses(place);
+            if (mayChange) problem ??= await tryPod(RuntimeChoice.Docker);
+            if (problem is null && mayChange) return RuntimeChoice.Docker;
             notice(problem is not null
                 ? $"this drone does not use {RuntimeAbilities.Docker.Title}: {problem}"
                 : "this drone keeps the process runtime although Docker answers, because it has containers. "
@@ -94,6 +100,7 @@ internal static class RuntimeSelection
             string? obstacle = !place.HasPodNetwork
                 ? "its pods need Hive's pod network, which this drone does not have"
                 : await ContainerdRuntime.FindOtherUserAsync(place.ContainerdSocket, cancellation) ?? await greet(RuntimeChoice.Containerd);
+            obstacle ??= await tryPod(RuntimeChoice.Containerd);
             if (obstacle is null) return RuntimeChoice.Containerd;
             notice($"this drone does not use containerd: {obstacle}");
         }

@@ -1,3 +1,4 @@
+using Hive.Platform;
 using Hive.Primitives;
 
 namespace Hive.Images.Layers;
@@ -33,6 +34,8 @@ internal sealed class LayerChanges
         (string named, string name) = _tree.Split(item.Name);
         // The root belongs to the container, whatever a layer says about it.
         if (name.Length == 0) return;
+        // A user namespace may not create devices. Each container gets the usual ones anyway.
+        if (UserNamespace.IsNested && item.Kind is TarItemKind.CharacterDevice or TarItemKind.BlockDevice) return;
         if (name == Opaque) HideContent(_tree.Enter(named));
         else if (name.StartsWith(Whiteout, StringComparison.Ordinal)) ApplyWhiteout(named, name[Whiteout.Length..]);
         else _tree.Write(item, $"{_tree.Enter(named)}/{name}", content);
@@ -81,12 +84,13 @@ internal sealed class LayerChanges
     }
 
     /// <summary>
-    /// Attributes in <c>trusted.</c> would steer overlayfs, and SELinux labels belong to the
-    /// machine that made the image.
+    /// Attributes in <c>trusted.</c> and <c>user.overlay.</c> would steer overlayfs, and SELinux labels
+    /// belong to the machine that made the image.
     /// </summary>
     private static void SetAttribute(string full, string name, byte[] value)
     {
         if (name.StartsWith("trusted.", StringComparison.Ordinal) || name == "security.selinux") return;
+        if (name.StartsWith("user.overlay.", StringComparison.Ordinal)) return;
         if (!FileCalls.TrySetAttribute(full, name, value) && name == Capabilities)
         {
             throw new IOException("the file system of the drone's folder cannot store the capabilities of programs");

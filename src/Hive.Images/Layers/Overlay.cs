@@ -10,7 +10,13 @@ public static partial class Overlay
     private const UnixFileMode UsualFolder = (UnixFileMode)0b111_101_101;
 
     /// <summary>Without these features, the changes are complete files and can serve as a layer.</summary>
-    private const string Plain = "index=off,metacopy=off,redirect_dir=off";
+    private static string Plain => $"index=off,metacopy=off,redirect_dir={(Marks.Length > 0 ? "nofollow" : "off")}{Marks}";
+
+    /// <summary>
+    /// The end of an overlay's options. In a user namespace, the kernel can mark a deleted folder only by
+    /// attributes of users, which it offers since Linux 5.11.
+    /// </summary>
+    public static string Marks { get; } = UserNamespace.IsNested && Environment.OSVersion.Version >= new Version(5, 11) ? ",userxattr" : "";
 
     public static string Changes(string folder) => Path.Combine(folder, "upper");
 

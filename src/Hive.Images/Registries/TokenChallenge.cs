@@ -14,7 +14,8 @@ internal static partial class TokenChallenge
     {
         var values = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase) { ["scope"] = $"repository:{repository}:pull" };
         foreach (Match match in Parameter().Matches(parameters)) values[match.Groups["name"].Value] = match.Groups["value"].Value;
-        if (!Uri.TryCreate(values.GetValueOrDefault("realm"), UriKind.Absolute, out Uri? realm) || !OutsideHandler.IsAsSafe(realm, registry))
+        if (!Uri.TryCreate(values.GetValueOrDefault("realm"), UriKind.Absolute, out Uri? realm)
+            || !OutsideHandler.IsAsSafe(realm, registry))
         {
             throw new ImageException($"{registry.Authority} names no server with TLS for its tokens");
         }

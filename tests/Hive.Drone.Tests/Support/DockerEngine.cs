@@ -19,6 +19,9 @@ public sealed class DockerEngine : IContainerEngine, IAsyncLifetime
     public string Shell => "local/shell:1";
     public string Socket => Path.Combine(_directory, "docker.sock");
 
+    /// <summary>A folder that the engine sees as empty, as a snap does.</summary>
+    public string? HiddenFolder { get; init; }
+
     public async Task InitializeAsync()
     {
         await RunAsync("ip", "link", "add", "name", _bridge, "type", "bridge");
@@ -30,7 +33,10 @@ public sealed class DockerEngine : IContainerEngine, IAsyncLifetime
 
     public async Task StartAsync()
     {
-        var start = new ProcessStartInfo("dockerd") { RedirectStandardOutput = true, RedirectStandardError = true };
+        string[] line = HiddenFolder is null
+            ? ["dockerd"]
+            : ["unshare", "--mount", "sh", "-c", "mount -t tmpfs tmpfs \"$0\" && exec dockerd \"$@\"", HiddenFolder];
+        var start = new ProcessStartInfo(line[0], line[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (string argument in new[]
         {
             "--data-root", Path.Combine(_directory, "data"), "--exec-root", Path.Combine(_directory, "exec"), "--pidfile",

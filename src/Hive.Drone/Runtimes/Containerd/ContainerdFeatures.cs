@@ -14,6 +14,7 @@ internal static class ContainerdFeatures
         ContainerdConnection containerd, PodFeatures feature, string handler, CancellationToken cancellation)
     {
         if (feature == PodFeatures.Seccomp) return KernelFeatures.SeccompLack;
+        if (feature == PodFeatures.Limits) return KernelFeatures.MemoryLimitLack;
         ContainerdAnswer<Cri.StatusResponse> answer =
             await containerd.AskAsync(containerd.Pods.StatusAsync, new Cri.StatusRequest { Verbose = true }, cancellation);
         return answer.Value is { } status

@@ -45,6 +45,9 @@ public sealed class ContainerdRuntime : IContainerRuntime
         _observer = new ContainerdObserver(_containerd, _node, _starts);
     }
 
+    /// <summary>False leaves containerd's pod network as it is. Pods must then use the machine's network.</summary>
+    internal bool LinksPods { get; init; } = true;
+
     public string Name => "containerd";
 
     public string? ControlGroup => _configs.GroupParent;
@@ -59,7 +62,8 @@ public sealed class ContainerdRuntime : IContainerRuntime
     /// <returns>Null, or why containerd cannot be used.</returns>
     public Task<string?> GreetAsync(CancellationToken cancellation) => AskAsync(_containerd, _socketPath, async (version, settings) =>
     {
-        if (await PodLinkage.InstallAsync(_containerd, settings, cancellation) is { Length: > 0 } problem) return problem;
+        string problem = LinksPods ? await PodLinkage.InstallAsync(_containerd, settings, cancellation) : "";
+        if (problem.Length > 0) return problem;
         if ((string?)settings?["sandboxImage"] is { Length: > 0 } pause) await _images.EnsureSandboxImageAsync(pause, cancellation);
         string usual = (string?)settings?["containerd"]?["defaultRuntimeName"] is { Length: > 0 } name ? name : "runc";
         bool isSystemd = (bool?)settings?["containerd"]?["runtimes"]?[usual]?["options"]?["SystemdCgroup"] == true;

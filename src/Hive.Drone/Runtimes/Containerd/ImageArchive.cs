@@ -100,7 +100,7 @@ internal static class ImageArchive
     /// <summary>An image with the cell as its one program.</summary>
     public static Stream OfCell(string name, string applet)
     {
-        byte[] layer = BuiltInImages.RootTar();
+        byte[] layer = BuiltInImages.RootTar(applet);
         byte[] config = Encoding.UTF8.GetBytes(new JsonObject
         {
             ["architecture"] = RuntimeInformation.OSArchitecture == Architecture.X64

@@ -96,6 +96,7 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
         HostPath = mount.Source,
         ContainerPath = mount.Target,
         Readonly = mount.ReadOnly,
+        SelinuxRelabel = mount.NeedsLabel,
         RecursiveReadOnly = mount.RecursiveReadOnly,
         Propagation = mount.Propagation switch
         {
@@ -112,7 +113,7 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
             p => new Cri.HugepageLimit { PageSize = HugePageSize.KernelName(p.PageBytes), Limit = (ulong)p.Limit }));
         resources.OomScoreAdj = spec.OutOfMemoryScore;
         // As in Kubernetes, the kernel kills all processes of a container that is out of memory.
-        if (KernelFeatures.HasUnifiedControlGroups) resources.Unified["memory.oom.group"] = "1";
+        if (KernelFeatures.HasUnifiedMemoryLimits) resources.Unified["memory.oom.group"] = "1";
         if (KernelFeatures.HasUnifiedProcessLimits && spec.ProcessLimit is { } most)
         {
             resources.Unified["pids.max"] = most.ToString(CultureInfo.InvariantCulture);
@@ -125,7 +126,8 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
         CpuShares = amounts.Shares,
         CpuPeriod = amounts.Period,
         CpuQuota = amounts.Quota,
-        MemoryLimitInBytes = amounts.MemoryLimitBytes,
+        // runc refuses a value whose controller is missing.
+        MemoryLimitInBytes = KernelFeatures.LacksMemoryController ? 0 : amounts.MemoryLimitBytes,
     };
 
     private Cri.LinuxContainerSecurityContext SecurityOf(ContainerSpec spec)

@@ -11,6 +11,7 @@ internal static class DockerFeatures
         feature switch
         {
             PodFeatures.Seccomp => KernelFeatures.SeccompLack,
+            PodFeatures.Limits => KernelFeatures.MemoryLimitLack,
             PodFeatures.AppArmor => await LacksAsync(engine, "apparmor", cancellation)
                 ? KernelFeatures.AppArmorLack ?? "Docker does not use AppArmor. Install the package apparmor, and restart Docker"
                 : null,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Hive.Images.Layers;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes.Process;
@@ -48,7 +49,7 @@ internal sealed class CellSpec
     {
         foreach (string part in new[] { "upper", "work", "merged" }) Directory.CreateDirectory(Path.Combine(directory, part));
         Add("merged", Path.Combine(directory, "merged"));
-        Add("overlay", $"lowerdir={image.Root},upperdir={Path.Combine(directory, "upper")},workdir={Path.Combine(directory, "work")}");
+        Add("overlay", $"lowerdir={image.Root},upperdir={directory}/upper,workdir={directory}/work{Overlay.Marks}");
         foreach (string kernel in new[] { "/proc", "/sys", "/dev" }) Add("bind", kernel, kernel, "d");
         // These are optional, because the machine's mounts can be removed before the container starts.
         foreach (MountSpec mount in image.IsHost ? HostMounts() : []) Add("bind", mount.Source, mount.Target, "do");

@@ -10,8 +10,6 @@ namespace Hive.Drone.Runtimes.Process;
 /// </summary>
 internal sealed class ControlGroups
 {
-    public const string MemoryLack = "the kernel's memory controller is off. Add cgroup_enable=memory to the kernel's command line";
-
     private const string Mount = "/sys/fs/cgroup";
 
     /// <summary>Memory comes first and cpu last, also in the records of containers.</summary>

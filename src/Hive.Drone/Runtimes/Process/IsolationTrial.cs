@@ -15,6 +15,7 @@ internal static class IsolationTrial
     public static async Task<string> RunAsync(ProcessPaths paths, string cell, CancellationToken cancellation)
     {
         if (!HostCalls.IsRoot) return "not root";
+        if (FindBanOnPrograms(paths) is { } ban) return ban;
         if (paths.Root.AsSpan().IndexOfAny(',', ':', '\\') >= 0)
         {
             return "the name of the data directory contains a comma, colon or backslash";
@@ -42,6 +43,11 @@ internal static class IsolationTrial
         }
         return "";
     }
+
+    /// <summary>Says what to do if the kernel runs no program from the drone's folder. Returns null otherwise.</summary>
+    public static string? FindBanOnPrograms(ProcessPaths paths) => Mounts.ForbidsPrograms(paths.Root)
+        ? $"{paths.Root} is mounted with noexec. Mount it without that option, and restart the drone"
+        : null;
 
     private static string Said(ExecOutcome outcome) =>
         outcome.Output.Trim() is { Length: > 0 } said ? said : $"an empty test program ended with {outcome.ExitCode}";

@@ -15,9 +15,10 @@ internal sealed class ProcessFeatures(RuntimeAbilities abilities, ProcessMachine
         PodFeatures.ReadOnlyMounts when !machine.HasOwnRoots => "the drone cannot mount. Run it as root",
         PodFeatures.Limits or PodFeatures.SharedLimits when machine.Groups is null =>
             "the drone cannot write control groups. Run it as root",
-        PodFeatures.Limits or PodFeatures.SharedLimits when !machine.Groups.LimitsMemory => ControlGroups.MemoryLack,
+        PodFeatures.Limits or PodFeatures.SharedLimits when !machine.Groups.LimitsMemory => KernelFeatures.MemoryLack,
         PodFeatures.HostPorts when !machine.HasPodNetwork => "the drone has no pod network. Run it as root, and install nftables",
         PodFeatures.Seccomp => KernelFeatures.SeccompLack,
+        PodFeatures.AppArmor => (await isolated.AppArmor.LoadAsync(cancellation)).Lack,
         PodFeatures.RecursiveReadOnly => KernelFeatures.RecursiveReadOnlyLack,
         PodFeatures.RuntimeClass => await isolated.FindLackAsync(handler, cancellation),
         _ => null,

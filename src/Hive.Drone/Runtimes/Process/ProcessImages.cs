@@ -54,7 +54,10 @@ internal sealed class ProcessImages(ProcessPaths paths, bool isolated)
         {
             if (!File.Exists(cell) || !SystemFile.ReadBytes(cell).AsSpan().SequenceEqual(bytes))
             {
-                Directory.CreateDirectory(root);
+                foreach ((string name, UnixFileMode mode) in BuiltInImages.FoldersOf(applet))
+                {
+                    Directory.CreateDirectory(Path.Combine(root, name)).UnixFileMode = mode;
+                }
                 ProgramFile.Write(cell, bytes);
             }
         }

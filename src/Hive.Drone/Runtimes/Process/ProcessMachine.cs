@@ -22,7 +22,7 @@ internal sealed record ProcessMachine(
             yield return "CPU limits are not enforced and the memory limit applies to each process, "
                 + $"because control groups are not writable ({GroupProblem})";
         }
-        if (Groups is { LimitsMemory: false }) yield return $"memory limits are not enforced, because {ControlGroups.MemoryLack}";
+        if (Groups is { LimitsMemory: false }) yield return $"memory limits are not enforced, because {KernelFeatures.MemoryLack}";
         if (!HasPodNetwork)
         {
             yield return "pods share the network of this machine: hostPort has no effect, and programs must listen on POD_IP";

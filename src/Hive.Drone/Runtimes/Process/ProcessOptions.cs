@@ -17,4 +17,7 @@ public sealed record ProcessOptions
     /// <summary>Where crun and runc may be.</summary>
     public IReadOnlyList<string> ProgramFolders { get; init; } =
         [.. $"{Environment.GetEnvironmentVariable("PATH")}:{ContainerProgram.UsualPath}".Split(':').Where(Path.IsPathRooted)];
+
+    /// <summary>The path of a program. Null if it is not installed.</summary>
+    internal string? Locate(string name) => ProgramFolders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 }

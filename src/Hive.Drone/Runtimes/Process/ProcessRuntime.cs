@@ -91,6 +91,18 @@ public sealed class ProcessRuntime : IContainerRuntime
         return new ProcessRuntime(machine, bootId, node, options ?? new ProcessOptions());
     }
 
+    /// <summary>
+    /// Runs the <see cref="TrialPod"/>, and returns null or what is wrong. A drone that lacks crun and runc,
+    /// a pod network or control groups is meant for the built-in images, which only need the cell.
+    /// </summary>
+    internal async Task<string?> TryPodAsync(CancellationToken cancellation)
+    {
+        if (IsolationTrial.FindBanOnPrograms(_paths) is { } ban) return ban;
+        bool isEquipped = _isolated.IsInstalled && _machine is { HasPodNetwork: true, Groups: not null };
+        string? lack = isEquipped ? await _isolated.FindLackAsync("", cancellation) : null;
+        return lack is null ? null : $"a trial pod fails, because {lack}";
+    }
+
     /// <summary>Only pushed images can be exported, because the layers of others are kept unpacked.</summary>
     public Task<Stream?> ExportImageAsync(string reference, CancellationToken cancellation) =>
         Task.FromResult(_registryImages.Export(reference));

@@ -11,6 +11,8 @@ namespace Hive.Drone.Shell;
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so it holds nothing to release.")]
 internal sealed class NodeKeeper
 {
+    public const string SilentRuntime = "the container runtime does not answer";
+
     private static readonly TimeSpan LeaseEvery = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StatusEvery = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
@@ -34,6 +36,9 @@ internal sealed class NodeKeeper
 
     /// <summary>Returns the resources that are short, and the fault that keeps pods from starting.</summary>
     public Func<Usage.NodeHealth> Health { get; set; } = () => Usage.NodeHealth.Sound;
+
+    /// <inheritdoc cref="RuntimeTrial.Problem"/>
+    public Func<string> TrialProblem { get; init; } = () => "";
 
     /// <summary>Adds the resources of device plugins.</summary>
     public Func<NodeStatus, NodeStatus> WithDevices { get; set; } = status => status;
@@ -127,7 +132,8 @@ internal sealed class NodeKeeper
     /// <summary>The reason why pods cannot start here now. Empty if the node is ready.</summary>
     private string Problem() =>
         _isShuttingDown ? NodeShutdown.Message
-        : !_loop.RuntimeWell ? "the container runtime does not answer"
+        : !_loop.RuntimeWell ? SilentRuntime
+        : TrialProblem() is { Length: > 0 } failure ? failure
         : _options.Network is { Problem: { Length: > 0 } problem } ? $"the pod network is not ready: {problem}"
         : _options.Obstacle();
 

@@ -37,6 +37,7 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
                 return ([], $"volume {mount.Name} has volumeMode Block, but is specified in volumeMounts");
             }
             if (volume.HostPath is { Type: null or "" }) HostPaths.CreateIfMissing(source);
+            bool isOwn = volumes.IsMadeHere(volume, source);
             (string inside, string problem) = SubPathOf(mount, variables);
             if (problem.Length > 0) return ([], problem);
             if (inside.Length > 0)
@@ -54,18 +55,18 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
             mounts.Add(new MountSpec(
                 source, Absolute(mount.MountPath), mount.ReadOnly || volumes.IsReadOnly(volume), Directory.Exists(source), mount.Name,
                 PropagationOf(mount))
-            { RecursiveReadOnly = isRecursive && WantsRecursion(mount) });
+            { RecursiveReadOnly = isRecursive && WantsRecursion(mount), NeedsLabel = isOwn });
         }
-        mounts.Add(new MountSpec(LastWords(order),
-            order.Container.TerminationMessagePath is { Length: > 0 } path ? Absolute(path) : "/dev/termination-log", false, false));
+        mounts.Add(OwnFile(LastWords(order),
+            order.Container.TerminationMessagePath is { Length: > 0 } path ? Absolute(path) : "/dev/termination-log"));
         string domain = DomainOf(order.Pod);
         if (!mounts.Any(m => m.Target == HostsPath))
         {
-            mounts.Add(new MountSpec(HostsFile(order, podAddress, domain), HostsPath, false, false));
+            mounts.Add(OwnFile(HostsFile(order, podAddress, domain), HostsPath));
         }
         if (ResolverFile(order, domain) is { } resolver && !mounts.Any(m => m.Target == ResolverPath))
         {
-            mounts.Add(new MountSpec(resolver, ResolverPath, false, false));
+            mounts.Add(OwnFile(resolver, ResolverPath));
         }
         return (mounts.ToImmutable(), "");
     }
@@ -99,6 +100,8 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
 
     public static bool WantsRecursion(VolumeMount mount) =>
         mount is { ReadOnly: true, RecursiveReadOnly: RecursiveReadOnlyMode.Enabled or RecursiveReadOnlyMode.IfPossible };
+
+    private static MountSpec OwnFile(string source, string target) => new(source, target, false, false) { NeedsLabel = true };
 
     private static string Absolute(string path) => path.StartsWith('/') ? path : "/" + path;
 

@@ -65,6 +65,10 @@ internal sealed class VolumeKeeper
         return DriverOf(volume)?.Source(volume, path) ?? path;
     }
 
+    /// <summary>True if a volume's source lies in the drone's folder, and belongs neither to the machine nor to a server.</summary>
+    public bool IsMadeHere(Volume volume, string source) => volume is { HostPath: null, Nfs: null, Csi: null }
+        && (new FileInfo(source).LinkTarget ?? source).StartsWith(_dataDirectory.TrimEnd('/') + "/", StringComparison.Ordinal);
+
     /// <summary>Disk usage of the pod's emptyDir volumes, in bytes.</summary>
     public long DiskUse(DesiredPod pod) =>
         pod.Pod.Spec.Volumes.Where(v => v.EmptyDir is { } empty && empty.Medium.Length == 0).Sum(v => DiskUse(pod, v));

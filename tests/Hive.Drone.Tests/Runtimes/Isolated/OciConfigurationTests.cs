@@ -215,6 +215,23 @@ public sealed class OciConfigurationTests
     [InlineData("", 15)]
     public void Stop_signal_is_read_as_images_write_it(string written, int number) => Assert.Equal(number, SignalNumbers.Of(written));
 
+    [Theory]
+    [InlineData(null, false, "usual")]
+    [InlineData(null, true, null)]
+    [InlineData("unconfined", false, null)]
+    [InlineData("own", false, "own")]
+    public void Container_gets_the_default_AppArmor_profile_unless_it_opts_out(string? asked, bool isPrivileged, string? given)
+    {
+        JsonObject made = Of(Spec with { AppArmorProfile = asked, Privileged = isPrivileged }, Place with { DefaultProfile = "usual" });
+
+        Assert.Equal(given, (string?)made["process"]!["apparmorProfile"]);
+    }
+
+    [Theory]
+    [InlineData("{\"msg\":\"old\",\"level\":\"error\"}\n{\"msg\":\"no file\",\"level\":\"error\"}\n")]
+    [InlineData("{\n  \"msg\": \"no file\",\n  \"level\": \"error\"\n}\n{\n  \"msg\": \"note\",\n  \"level\": \"warning\"\n}\n")]
+    public void Last_error_is_found_in_entries_of_one_or_several_lines(string log) => Assert.Equal("no file", OciProgram.LastError(log));
+
     private static JsonObject Of(ContainerSpec spec, ContainerPlace? place = null) => OciConfiguration.Of(spec, Image, place ?? Place);
 
     private static JsonNode MountAt(JsonObject configuration, string target) =>

@@ -34,4 +34,8 @@ internal sealed record ContainerPlace(string Root, string ControlGroup, Containe
     public bool HasSeccomp { get; init; }
     public bool HasUnifiedControlGroups { get; init; }
     public bool IsArm { get; init; }
+    public bool IsInUserNamespace { get; init; }
+
+    /// <summary>The AppArmor profile of a container that names none. Null if the machine cannot load it.</summary>
+    public string? DefaultProfile { get; init; }
 }

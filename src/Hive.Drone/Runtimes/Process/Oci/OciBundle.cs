@@ -16,6 +16,8 @@ internal static class OciBundle
     /// <summary>Each container has its own of these.</summary>
     private static readonly string[] OwnDevices = ["/dev/console", "/dev/ptmx", "/dev/pts", "/dev/shm", "/dev/mqueue"];
 
+    private static readonly string[] KernelFolders = ["/dev", "/proc", "/sys"];
+
     private static readonly ulong BoundingSet = ulong.Parse(
         SystemFile.EachLine("/proc/self/status").First(line => line.StartsWith("CapBnd:", StringComparison.Ordinal))["CapBnd:".Length..],
         NumberStyles.HexNumber, CultureInfo.InvariantCulture);
@@ -38,6 +40,7 @@ internal static class OciBundle
             HasSeccomp = KernelFeatures.SeccompLack is null,
             HasUnifiedControlGroups = KernelFeatures.HasUnifiedControlGroups,
             IsArm = RuntimeInformation.ProcessArchitecture == Architecture.Arm64,
+            IsInUserNamespace = UserNamespace.IsNested,
         });
         // The configuration contains the variables, which may include secrets.
         WholeFiles.Write(Path.Combine(bundle, OciProgram.Configuration),
@@ -63,13 +66,26 @@ internal static class OciBundle
         File.SetUnixFileMode(hostname, (UnixFileMode)0b110_100_100);
         yield return new MountSpec(hostname, "/etc/hostname", spec.ReadOnlyRoot, false);
         if (File.Exists(Resolver)) yield return new MountSpec(Resolver, Resolver, true, false);
-        // A second mount of the image's own folder stays writable when the root becomes read-only.
-        foreach (string volume in spec.ReadOnlyRoot ? image.Volumes : [])
+        string[] covered = [.. KernelFolders, .. spec.Mounts.Select(mount => mount.Target)];
+        foreach (string inside in image.Volumes.Select(volume => RootedPath.Resolve(root, volume)).Distinct())
         {
-            string inside = RootedPath.Resolve(root, volume);
-            if (inside.Length == 0 || File.Exists(root + inside) || spec.Mounts.Any(mount => IsWithin(inside, mount.Target))) continue;
-            yield return new MountSpec(Directory.CreateDirectory(root + inside).FullName, inside, false, true);
+            if (inside.Length == 0 || File.Exists(root + inside) || covered.Any(folder => IsWithin(inside, folder))) continue;
+            yield return new MountSpec(PrepareVolume(bundle, inside), inside, false, true);
         }
+    }
+
+    /// <summary>
+    /// Returns the source for a <c>VOLUME</c> of the image. As a mount of its own, it stays writable in a
+    /// read-only root. An empty one is taken from beneath the overlay, so that Docker or BuildKit can
+    /// mount overlays in it. It still counts as the container's storage there.
+    /// </summary>
+    private static string PrepareVolume(string bundle, string inside)
+    {
+        string folder = Directory.CreateDirectory(Overlay.Merged(bundle) + inside).FullName;
+        if (Directory.EnumerateFileSystemEntries(folder).Any()) return folder;
+        // This makes the kernel copy the folder to the changes, with its owner.
+        File.SetUnixFileMode(folder, File.GetUnixFileMode(folder));
+        return Overlay.Changes(bundle) + inside;
     }
 
     private static bool IsWithin(string path, string folder) =>

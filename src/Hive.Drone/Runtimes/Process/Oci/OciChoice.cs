@@ -3,7 +3,7 @@ using Hive.Platform;
 namespace Hive.Drone.Runtimes.Process.Oci;
 
 /// <summary>
-/// Chooses between crun and runc, when the first container needs one. Each must pass a trial,
+/// Chooses between crun and runc. Each must pass a trial,
 /// because a version may not work with a machine's control groups. A failed search is repeated, so
 /// a package that is installed later needs no restart of the drone.
 /// </summary>
@@ -16,6 +16,8 @@ internal sealed class OciChoice(ProcessPaths paths, ProcessOptions options, Func
     private readonly Dictionary<string, Task<string?>> _trials = new(StringComparer.Ordinal);
     private string _told = "";
 
+    public bool IsInstalled => Names.Any(name => options.Locate(name) is not null);
+
     /// <summary>The program, or why there is none and what to do.</summary>
     /// <param name="handler">The handler of the pod's runtime class. Empty for either program.</param>
     public async Task<(OciProgram? Program, string Lack)> FindAsync(string handler, CancellationToken cancellation)
@@ -26,7 +28,7 @@ internal sealed class OciChoice(ProcessPaths paths, ProcessOptions options, Func
         }
         if (!HostCalls.IsRoot) return (null, "the drone is not root. Run it as root, with the package crun or runc installed");
         string[] wanted = handler.Length > 0 ? [handler] : Names;
-        OciProgram[] installed = [.. wanted.Select(Locate).OfType<string>().Select(file => new OciProgram(file, paths))];
+        OciProgram[] installed = [.. wanted.Select(options.Locate).OfType<string>().Select(file => new OciProgram(file, paths))];
         var problems = new List<string>();
         foreach (OciProgram program in installed)
         {
@@ -51,8 +53,6 @@ internal sealed class OciChoice(ProcessPaths paths, ProcessOptions options, Func
         }
         return (null, string.Join(", and ", problems));
     }
-
-    private string? Locate(string name) => options.ProgramFolders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
     /// <summary>Says nothing as long as the choice stays the same.</summary>
     private void Tell(string choice)

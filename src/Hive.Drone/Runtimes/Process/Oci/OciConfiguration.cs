@@ -26,6 +26,8 @@ internal static class OciConfiguration
             ["mounts"] = OciMounts.Of(spec, place),
             ["linux"] = LinuxOf(spec, place, capabilities),
         };
+        string? profile = spec.AppArmorProfile ?? (spec.Privileged ? null : place.DefaultProfile);
+        if (profile is not (null or "unconfined")) configuration["process"]!["apparmorProfile"] = profile;
         if (place.Uts is not null) configuration["hostname"] = spec.Hostname;
         return configuration;
     }
@@ -109,7 +111,8 @@ internal static class OciConfiguration
         var sysctls = new Dictionary<string, string>(place.Sysctls, StringComparer.Ordinal);
         if (place.Network is null) return sysctls;
         sysctls.TryAdd("net.ipv4.ip_unprivileged_port_start", "0");
-        sysctls.TryAdd("net.ipv4.ping_group_range", "0 2147483647");
+        // The kernel refuses groups that a user namespace does not map.
+        if (!place.IsInUserNamespace) sysctls.TryAdd("net.ipv4.ping_group_range", "0 2147483647");
         return sysctls;
     }
 

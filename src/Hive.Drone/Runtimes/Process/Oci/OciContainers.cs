@@ -37,7 +37,13 @@ internal sealed class OciContainers
         (_machine, _paths, _containers, _sandboxes, _images) = (machine, machine.Paths, containers, sandboxes, images);
         _shares = new PodShares(_paths);
         _choice = new OciChoice(_paths, options, TryAsync);
+        AppArmor = new DefaultAppArmor(options);
     }
+
+    public DefaultAppArmor AppArmor { get; }
+
+    /// <summary>True if the machine has crun or runc.</summary>
+    public bool IsInstalled => _choice.IsInstalled;
 
     /// <summary>Why no container can be isolated, and what to do. Null if one can.</summary>
     public async Task<string?> FindLackAsync(string handler, CancellationToken cancellation) =>
@@ -95,6 +101,7 @@ internal sealed class OciContainers
     {
         // An earlier start may have been too late, or the drone may have ended during it.
         if (_containers.Find(id) is { } earlier) await DismantleAsync(id, earlier, cancellation);
+        (string? profile, _) = await AppArmor.LoadAsync(cancellation);
         string bundle = _paths.Container(id);
         string[] groups = _machine.Groups!.Make(id, spec, endsAsWhole: true);
         ContainerRecordFile record = ContainerRecordFile.Of(id, spec, image, groups) with
@@ -109,6 +116,7 @@ internal sealed class OciContainers
             OciBundle.Write(bundle, spec, image, _machine.Groups.PathOf(id, spec), place => _shares.Join(place, spec) with
             {
                 Network = sandbox?.Network,
+                DefaultProfile = profile,
                 Processes = joinedProcess is { } process ? FormattableString.Invariant($"/proc/{process}/ns/pid") : null,
                 Sysctls = (sandbox?.Sysctls ?? []).ToImmutableSortedDictionary(StringComparer.Ordinal),
             });
@@ -153,7 +161,7 @@ internal sealed class OciContainers
             {
                 if (_containers.RunningProcesses(holder) is not null) return OrderOutcome.Done;
                 if (_containers.Find(holder) is { } ended) await RemoveHolderAsync(holder, ended, CancellationToken.None);
-                ContainerSpec pause = OwnProgram(holder, member.Sandbox, "pause") with
+                ContainerSpec pause = Pause(holder, member.Sandbox) with
                 {
                     Hostname = member.Hostname,
                     HostNetwork = member.HostNetwork,
@@ -191,24 +199,29 @@ internal sealed class OciContainers
         Mounts.Clear(Overlay.Merged(bundle));
     }
 
-    /// <summary>Runs an empty program with all protection that a pod can get.</summary>
+    /// <summary>Runs the container of the <see cref="TrialPod"/>. Returns null, or what failed.</summary>
     private async Task<string?> TryAsync(OciProgram program)
     {
         if (!_machine.HasOwnRoots) return $"containers cannot have their own root: {_machine.RootProblem}";
         if (_machine.Groups is not { } groups) return $"control groups are not writable: {_machine.GroupProblem}";
         var id = new ContainerId(new PodUid("trial"), Path.GetFileName(program.File), 0);
         string bundle = Path.Combine(_paths.Root, "oci", "trial-" + id.Container);
-        ContainerSpec spec = OwnProgram(id, new ObservedSandbox("", true, null, 0), "true");
+        string network = Path.Combine(bundle, "network");
         try
         {
             Directory.CreateDirectory(bundle);
             await DismantleAsync(program, bundle, id.ToString(), [], CancellationToken.None);
-            OciBundle.Write(bundle, spec, _images.OfCell(), groups.PathOf(id, spec), place => place);
+            ContainerSpec spec = TrialPod.Prepare(bundle, new PodIdentity(id.Pod, "", ""), new ObservedSandbox("", true, null, 0));
+            (string? profile, _) = await AppArmor.LoadAsync(CancellationToken.None);
+            if (_machine.HasPodNetwork) NetworkNamespaces.Create(network);
+            OciBundle.Write(bundle, spec, _images.Find(spec.Image)!, groups.PathOf(id, spec),
+                place => place with { Network = _machine.HasPodNetwork ? network : null, DefaultProfile = profile });
             string[] made = groups.Make(id, spec, endsAsWhole: true);
             ExecOutcome run = await CellCommand.RunAsync(
                 program.File, program.Line(bundle, "run", "--bundle", bundle, id.ToString())[1..], Patience, CancellationToken.None);
-            string? problem = run.ExitCode == 0 ? null : OciProgram.ErrorIn(bundle) ?? $"{run.Output}{run.Problem}".Trim();
+            string? problem = TrialPod.Judge(run.ExitCode, OciProgram.ErrorIn(bundle) ?? $"{run.Output}{run.Problem}".Trim());
             await DismantleAsync(program, bundle, id.ToString(), made, CancellationToken.None);
+            NetworkNamespaces.Remove(network);
             FileTree.Delete(bundle);
             return problem;
         }
@@ -218,7 +231,7 @@ internal sealed class OciContainers
         }
     }
 
-    private static ContainerSpec OwnProgram(ContainerId id, ObservedSandbox sandbox, string applet) => new()
+    private static ContainerSpec Pause(ContainerId id, ObservedSandbox sandbox) => new()
     {
         Pod = new PodIdentity(id.Pod, "", ""),
         Container = id.Container,
@@ -228,7 +241,7 @@ internal sealed class OciContainers
         ImageId = "",
         Sandbox = sandbox,
         Hostname = "hive",
-        Command = [BuiltInImages.CellPath, applet],
+        Command = [BuiltInImages.CellPath, "pause"],
         User = Nobody,
         Group = Nobody,
         ReadOnlyRoot = true,

@@ -22,10 +22,15 @@ internal sealed record OciProgram(string File, ProcessPaths Paths)
 
     /// <summary>The last error in the bundle's log. Null if it has none.</summary>
     public static string? ErrorIn(string bundle) => System.IO.File.Exists(Path.Combine(bundle, Log))
-        ? SystemFile.EachLine(Path.Combine(bundle, Log)).Select(ErrorOf).LastOrDefault(error => error is not null)
+        ? LastError(SystemFile.ReadText(Path.Combine(bundle, Log)))
         : null;
 
     public static void ClearLog(string bundle) => System.IO.File.Delete(Path.Combine(bundle, Log));
+
+    /// <summary>An entry is one line, or several for newer versions of crun. Only its first line begins with a brace.</summary>
+    internal static string? LastError(string log) => log.Replace("\n{", "\0{", StringComparison.Ordinal)
+        .Split('\0', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+        .Select(ErrorOf).LastOrDefault(error => error is not null);
 
     private static string? ErrorOf(string line)
     {
