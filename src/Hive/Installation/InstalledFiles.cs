@@ -11,19 +11,20 @@ namespace Hive.Installation;
 /// <param name="commands">The root of the command line, for the manual pages.</param>
 internal sealed class InstalledFiles(string root, string prefix, System.CommandLine.Command commands)
 {
-    private const string OfPackage = "/usr", ByHand = "/usr/local";
+    private const string OfPackage = "/usr", ByHand = "/usr/local", InBin = "/bin/hive", InLibrary = "/lib/hive/hive";
 
     /// <summary>
     /// The prefix for a program: that of packages if a package has installed it, otherwise that of
     /// manual installations.
     /// </summary>
-    public static string PrefixOf(string executable) => executable == OfPackage + "/lib/hive/hive" ? OfPackage : ByHand;
+    public static string PrefixOf(string executable) =>
+        executable is OfPackage + InLibrary or OfPackage + InBin && File.Exists(OfPackage + InLibrary) ? OfPackage : ByHand;
 
     /// <summary>Whether a package has installed the program. Only the package manager may remove its files.</summary>
     public bool IsPackaged => root == "/" && prefix == OfPackage;
 
     /// <summary>The path that users and services call.</summary>
-    public string Command => prefix + "/bin/hive";
+    public string Command => prefix + InBin;
 
     private string Library => prefix + "/lib/hive";
 
@@ -38,19 +39,40 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
     /// </summary>
     public void WriteProgram(string executable)
     {
+        // All users call the program and read its manual.
+        HostCalls.UseUsualUmask();
         // A package has installed this program, so it must not be replaced here.
-        if (Path.GetFullPath(executable) == Real(Library + "/hive")) return;
-        string next = Real(Library) + WholeFiles.Unfinished, link = Real(Command) + WholeFiles.Unfinished;
-        FileTree.Delete(next);
-        WholeFiles.CreateFolder(next);
-        // An ahead-of-time compiled program is one file. Otherwise the assemblies beside it belong to it.
-        if (!RuntimeFeature.IsDynamicCodeSupported) File.Copy(executable, Path.Combine(next, "hive"));
-        else CopyFolder(Path.GetDirectoryName(executable)!, next);
-        WholeFiles.ReplaceFolder(next, Real(Library));
-        WholeFiles.CreateFolder(Path.GetDirectoryName(Real(Command))!);
-        File.Delete(link);
-        File.CreateSymbolicLink(link, Path.GetRelativePath(Path.GetDirectoryName(Command)!, Library + "/hive"));
-        WholeFiles.Rename(link, Real(Command));
+        if (IsPackaged && PrefixOf(executable) == OfPackage) return;
+        if (Path.GetFullPath(executable) == Real(prefix + InLibrary)) return;
+        string library = Real(Library) + WholeFiles.Unfinished, command = Real(Command) + WholeFiles.Unfinished;
+        FileTree.Delete(library);
+        WholeFiles.CreateFolder(library);
+        WholeFiles.CreateFolder(Path.GetDirectoryName(command)!);
+        File.Delete(command);
+        if (RuntimeFeature.IsDynamicCodeSupported) PlaceAssemblies(executable, library, command);
+        else PlaceExecutable(executable, library, command);
+    }
+
+    /// <summary>
+    /// A new file gets the SELinux label of its folder, and systemd cannot start a service from one of
+    /// <c>lib</c>. The path in that folder is a link, for scripts that name it.
+    /// </summary>
+    private void PlaceExecutable(string executable, string library, string command)
+    {
+        File.Copy(executable, command);
+        File.SetUnixFileMode(command, (UnixFileMode)0b111_101_101);
+        WholeFiles.Place(command, Real(Command));
+        File.CreateSymbolicLink(Path.Combine(library, "hive"), "../.." + InBin);
+        WholeFiles.ReplaceFolder(library, Real(Library));
+    }
+
+    /// <summary>A program that is not compiled ahead of time needs the assemblies beside it.</summary>
+    private void PlaceAssemblies(string executable, string library, string command)
+    {
+        CopyFolder(Path.GetDirectoryName(executable)!, library);
+        WholeFiles.ReplaceFolder(library, Real(Library));
+        File.CreateSymbolicLink(command, ".." + InLibrary);
+        WholeFiles.Rename(command, Real(Command));
     }
 
     /// <summary>Writes the systemd units, shell completions and manual pages.</summary>

@@ -45,7 +45,11 @@ public sealed class PowerCutTests : IDisposable
         await RunAsync("install", "--root", _scratch["root"]);
 
         (string[] before, string[] after) = MustBeDurable(library);
-        Assert.Contains(before, call => IsSync(call, library + ".new/hive"));
+        string command = _scratch["root/usr/local/bin/hive"];
+        bool isManaged = new FileInfo(command).LinkTarget is not null;
+        Assert.Equal(File.Exists(Tool.Hive + ".dll"), isManaged);
+        Assert.Contains(before, call => IsSync(call, isManaged ? library + ".new/hive" : command + ".new"));
+        if (!isManaged) MustBeDurable(command);
         Assert.Contains(after, call => call.Contains("\"former\"", StringComparison.Ordinal));
         MustBeDurable(_scratch["root/etc/systemd/system/hive-queen@.service"]);
     }
