@@ -68,6 +68,18 @@ public sealed class DoctorTests(SmallCluster small) : IClassFixture<SmallCluster
     }
 
     [Theory]
+    [InlineData("cpuset cpu io memory pids\n", "version 2")]
+    [InlineData("cpuset cpu io pids\n", "the memory controller is off, so memory limits are not enforced")]
+    public void Missing_memory_controller_is_named(string controllers, string found) =>
+        Assert.Equal(found, MachineCheck.Groups(controllers).Found);
+
+    [Theory]
+    [InlineData("nftables v0.9.8 (E.D.S.)\n", true)]
+    [InlineData("nftables v1.0.6 (Lester Gooch #5)\n", false)]
+    public void Old_nft_is_named(string version, bool isOld) =>
+        Assert.Equal(isOld, MachineCheck.Rules(version).Found.Contains("older than 1.0.2", StringComparison.Ordinal));
+
+    [Theory]
     [InlineData("ip", "filter", "INPUT", "drop", "none that")]
     [InlineData("ip", "filter", "input", "drop", "the chain input")]
     [InlineData("inet", "firewalld", "filter_INPUT", "accept", "firewalld rejects")]

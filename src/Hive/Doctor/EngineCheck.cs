@@ -35,9 +35,9 @@ internal sealed class EngineCheck : ICheck
     {
         (string runtime, string advice) = forecast.Runtime switch
         {
-            RuntimeChoice.Docker => ($"Docker at {place.DockerSocket}", "start Docker, or set another \"runtime\" for the drone"),
+            RuntimeChoice.Docker => ($"Docker at {place.DockerSocket}", "start or mend Docker, or set another \"runtime\" for the drone"),
             RuntimeChoice.Containerd =>
-                ($"containerd at {place.ContainerdSocket}", "start containerd, or set another \"runtime\" for the drone"),
+                ($"containerd at {place.ContainerdSocket}", "start or mend containerd, or set another \"runtime\" for the drone"),
             _ => ("the process runtime", "to run the images of registries, run the drone and this command as root, with crun or runc"),
         };
         string found = string.Join("; ", [$"{drone} takes {runtime}", .. forecast.Notices]);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Commands.Health;
 using Hive.Primitives;
@@ -18,7 +16,9 @@ internal sealed class NetworkCheck : ICheck
         {
             findings.AddRange(JudgePaths(nodes));
         }
-        if (await ListChainsAsync(cancellation) is { } chains) findings.AddRange(JudgeFirewall(chains));
+        // Only root gets this list.
+        string? chains = await MachineProgram.AskAsync("nft", ["--json", "list", "chains"], cancellation);
+        if (chains is ['{', ..]) findings.AddRange(JudgeFirewall(chains, await TrustsPodsAsync(patient, cancellation)));
         return findings;
     }
 
@@ -37,7 +37,8 @@ internal sealed class NetworkCheck : ICheck
 
     /// <summary>A drone opens the filter table of iptables. It cannot overrule a table of another program.</summary>
     /// <param name="listing">The output of <c>nft --json list chains</c>.</param>
-    internal static List<Finding> JudgeFirewall(string listing)
+    /// <param name="trustsPods">True if the pods' ranges are in firewalld's zone <c>trusted</c>.</param>
+    internal static List<Finding> JudgeFirewall(string listing, bool trustsPods = false)
     {
         JsonNode[] chains =
             [.. (DeepJson.Parse(listing)?["nftables"] as JsonArray ?? []).Select(item => item?["chain"]).OfType<JsonNode>()];
@@ -54,30 +55,20 @@ internal sealed class NetworkCheck : ICheck
                    "make sure that it accepts the pods' range (\"podRange\") as a source"
                        + (hook == "forward" ? ", and `ct status dnat`" : ", and the nodes' addresses")),
         ];
-        if (chains.Any(chain => (string?)chain["table"] == "firewalld"))
+        if (!trustsPods && chains.Any(chain => (string?)chain["table"] == "firewalld"))
         {
             findings.Add(new Finding(Firewall, Verdict.Warning, "firewalld rejects the packets of pods unless it trusts them",
                 "run `firewall-cmd --permanent --zone=trusted --add-source=RANGE` for the pods' range (\"podRange\") and for the "
-                    + "nodes' network, then `firewall-cmd --reload`"));
+                    + "nodes' network, and `firewall-cmd --permanent --add-port=80/tcp --add-port=443/tcp` for the Ingress, "
+                    + "then `firewall-cmd --reload`"));
         }
         return findings.Count > 0 ? findings : [new Finding(Firewall, Verdict.Ok, "none that a drone cannot open for its pods")];
     }
 
-    /// <summary>Null without nft or without root.</summary>
-    private static async Task<string?> ListChainsAsync(CancellationToken cancellation)
+    private static async Task<bool> TrustsPodsAsync(Patient patient, CancellationToken cancellation)
     {
-        try
-        {
-            using Process? nft = Process.Start(
-                new ProcessStartInfo("nft", ["--json", "list", "chains"]) { RedirectStandardOutput = true, RedirectStandardError = true });
-            if (nft is null) return null;
-            string listing = await nft.StandardOutput.ReadToEndAsync(cancellation);
-            await nft.WaitForExitAsync(cancellation);
-            return nft.ExitCode == 0 && listing.StartsWith('{') ? listing : null;
-        }
-        catch (Win32Exception)
-        {
-            return null;
-        }
+        if (patient.Cluster is not { } cluster) return false;
+        string sources = await MachineProgram.AskAsync("firewall-cmd", ["--zone=trusted", "--list-sources"], cancellation) ?? "";
+        return Objects.AddressRanges.Parse(cluster.PodRange).All.All(range => sources.Split().Contains(range.ToString()));
     }
 }
