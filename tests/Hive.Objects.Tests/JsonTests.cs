@@ -133,11 +133,14 @@ public class JsonTests
     [InlineData("{\"metadata\":{\"name\":\"a\",}}")]
     [InlineData("\"text\"")]
     [InlineData("{\"metadata\":{\"name\":\"\\ud800\"}}")]
-    [InlineData("null")]
     public void Malformed_JSON_gives_an_error_and_no_exception(string body)
     {
         Assert.False(KindCatalog.BuiltIn.Of<Pod>().Read(Encoding.UTF8.GetBytes(body), BodyFormat.Json, false).Ok);
     }
+
+    [Fact]
+    public void Null_is_an_empty_object_as_in_Kubernetes() =>
+        Assert.Equal("", KindCatalog.BuiltIn.Of<Pod>().Read("null"u8.ToArray(), BodyFormat.Json, false).Value!.Metadata.Name);
 
     [Fact]
     public void Nesting_above_the_limit_is_rejected()
