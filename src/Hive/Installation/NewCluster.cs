@@ -9,7 +9,10 @@ namespace Hive.Installation;
 internal static class NewCluster
 {
     /// <exception cref="UsageException">The cluster could not run at this address.</exception>
-    public static ClusterFile At(string address)
+    public static ClusterFile At(string address) => WithRanges(Checked(address), IPAddress.Parse(address));
+
+    /// <summary>Like <see cref="At"/>, for a restored cluster, whose backup has the ranges.</summary>
+    public static ClusterFile Checked(string address)
     {
         ClusterFile cluster = InstallCommand.OneMachine(address);
         IPAddress chosen = IPAddress.Parse(address);
@@ -25,7 +28,7 @@ internal static class NewCluster
             if (ListenAddresses.Try(IPEndPoint.Parse(listen)) is null) continue;
             throw new UsageException($"Hive cannot listen at {listen}; stop the program on this port, or give a file with --cluster");
         }
-        return WithRanges(cluster, chosen);
+        return cluster;
     }
 
     /// <summary>Pods reach the API only if their ranges are of the queen's family, and do not contain its address.</summary>

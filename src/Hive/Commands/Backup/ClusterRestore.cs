@@ -126,7 +126,7 @@ internal static class ClusterRestore
     private static ClusterFile Machine(string? address)
     {
         InstallCommand.CheckMachine();
-        if (!File.Exists(InstalledPaths.ClusterFile)) return InstallCommand.OneMachine(address ?? "127.0.0.1");
+        if (!File.Exists(InstalledPaths.ClusterFile)) return NewCluster.Checked(address ?? "127.0.0.1");
         ClusterFile installed = ClusterOption.Load(InstalledPaths.ClusterFile, isFounded: true);
         if (installed.Queens is not [var queen] || !LocalEntry.IsOfThisMachine(queen.Home)
             || (address is not null && IPEndPoint.Parse(queen.Home).Address.ToString() != address))
