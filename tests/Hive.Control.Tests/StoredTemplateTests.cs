@@ -80,7 +80,7 @@ public sealed class StoredTemplateTests
         Store(Workload(kind, Earlier));
         string[] pods = Pods();
         var revision = Assert.Single(_cluster.All<ControllerRevision>());
-        JsonNode data = JsonNode.Parse(revision.Data.ToString())!;
+        JsonNode data = JsonNode.Parse(revision.Data.ToString()!)!;
         data["spec"]!["template"]!["metadata"]!.AsObject().Insert(0, "creationTimestamp", null);
 
         Store(revision with { Data = new RawJson(Encoding.UTF8.GetBytes(data.ToJsonString())) });

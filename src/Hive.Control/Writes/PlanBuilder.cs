@@ -128,7 +128,8 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         var kind = KindOf<T>.Definition;
         var key = new ObjectKey(kind.QualifiedResource, value.Metadata.Namespace, value.Metadata.Name);
         var cluster = new ViewReader(view, _created);
-        var sibling = _lastPod is { } last && value is Pod next && AreAlike(last.Submitted, next) ? _lastPod : null;
+        bool isLikeLast = value is Pod next && _lastPod is { } last && AreAlike(last.Submitted, next);
+        var sibling = isLikeLast ? _lastPod : null;
         var owners = sibling?.Owners ?? ControllerWrites.OwnersAfter(new ControllerWrite(null, value, Writer), cluster, Time);
         var call = new AdmissionCall(
             kind, null, ControllerWrites.WithOwners(value, owners), "", Writer.In(view.Settings), cluster, NewUid(key), Time);
