@@ -37,6 +37,7 @@ internal sealed class JobProgress
     /// <summary>
     /// Counts the pods that have ended, and removes their finalizers. A deleted pod has failed at once,
     /// unless the job waits for its end. Otherwise a clean exit after an eviction would complete the job.
+    /// As in Kubernetes, the newest pod of an index with its own limit counts only once it has a successor.
     /// </summary>
     public static JobProgress Count(Job job, OwnedPods pods, PlanBuilder plan)
     {

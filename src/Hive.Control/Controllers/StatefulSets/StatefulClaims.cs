@@ -15,7 +15,7 @@ internal static class StatefulClaims
     public static void Ensure(IView view, PlanBuilder plan, StatefulSet set, string pod)
     {
         bool goWithSet = set.Spec.PersistentVolumeClaimRetentionPolicy?.WhenDeleted == PersistentVolumeClaimRetentionPolicyType.Delete;
-        foreach (var template in set.Spec.VolumeClaimTemplates)
+        foreach (var template in StatefulIdentity.ClaimTemplates(set))
         {
             string name = StatefulIdentity.ClaimName(template, pod);
             if (view.Find<PersistentVolumeClaim>(set.Namespace, name) is { } present)
@@ -58,11 +58,13 @@ internal static class StatefulClaims
         if (leaving is not null && policy?.WhenScaled == Delete) wanted = Ownership.By(leaving) with { Controller = null };
         // `hive rollback` saves a claim by removing its owner. So only a new spec, or the deletion of the pod, gives it one.
         bool mayOwn = set.Status.ObservedGeneration < set.Metadata.Generation || leaving is { Metadata.DeletionTimestamp: null };
-        if (wanted is not null && !mayOwn) return;
-        foreach (var template in set.Spec.VolumeClaimTemplates)
+        foreach (var template in StatefulIdentity.ClaimTemplates(set))
         {
             string name = StatefulIdentity.ClaimName(template, pod);
             if (view.Find<PersistentVolumeClaim>(set.Namespace, name) is not { IsTerminating: false } claim) continue;
+            // The plan of the new spec may have been full or refused. A claim that must stay cannot wait for the next spec.
+            bool goesWithPod = claim.Metadata.OwnerReferences.Any(owner => (owner.Kind, owner.Name) == ("Pod", pod));
+            if (wanted is not null && !mayOwn && !goesWithPod) continue;
             var owners = claim.Metadata.OwnerReferences
                 .Where(owner => owner.Uid != set.Metadata.Uid && (owner.Kind, owner.Name) != ("Pod", pod)).ToList();
             if (wanted is not null && !owners.Exists(owner => owner.Controller == true)) owners.Add(wanted);

@@ -22,11 +22,15 @@ internal static class StatefulIdentity
             && PodName(set, ordinal) == pod ? ordinal : -1;
     }
 
+    /// <summary>The templates of claims. Of several with one name, the last counts.</summary>
+    public static IEnumerable<PersistentVolumeClaim> ClaimTemplates(StatefulSet set) =>
+        set.Spec.VolumeClaimTemplates.GroupBy(template => template.Metadata.Name, StringComparer.Ordinal).Select(same => same.Last());
+
     /// <summary>The template for the pod with this ordinal: its names, and its claims as volumes.</summary>
     public static PodTemplateSpec TemplateFor(StatefulSet set, PodTemplateSpec template, int ordinal, string revision)
     {
         string name = PodName(set, ordinal);
-        var claims = set.Spec.VolumeClaimTemplates.Select(claim => new Volume
+        var claims = ClaimTemplates(set).Select(claim => new Volume
         {
             Name = claim.Metadata.Name,
             PersistentVolumeClaim = new PersistentVolumeClaimVolumeSource { ClaimName = ClaimName(claim, name) },
