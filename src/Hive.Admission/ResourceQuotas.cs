@@ -11,7 +11,7 @@ namespace Hive.Admission;
 /// </summary>
 public sealed class ResourceQuotas : IAdmissionRule
 {
-    /// <summary>If a quota limits these resources, every container must specify them.</summary>
+    /// <summary>If a quota limits these resources, the pod or every container must specify them.</summary>
     private static readonly string[] MustBeStated = ["cpu", "limits.cpu", "limits.memory", "memory", "requests.cpu", "requests.memory"];
 
     public Status? Admit(AdmissionCall call)
@@ -22,8 +22,7 @@ public sealed class ResourceQuotas : IAdmissionRule
         foreach (var quota in call.Cluster.All<ResourceQuota>(ns))
         {
             if (!QuotaCharges.Covers(quota, call.New)) continue;
-            if (call.IsCreate && call.New is Pod pod && !PodLevelResources.AreSet(pod.Spec)
-                && Unstated(quota, pod.Spec) is { Length: > 0 } unstated)
+            if (call.IsCreate && call.New is Pod pod && Unstated(quota, pod.Spec) is { Length: > 0 } unstated)
             {
                 return AdmissionErrors.Forbidden(call, $"failed quota: {quota.Metadata.Name}: must specify {unstated}");
             }
@@ -51,17 +50,18 @@ public sealed class ResourceQuotas : IAdmissionRule
 
     private static string Unstated(ResourceQuota quota, PodSpec spec) => string.Join("; ", MustBeStated
         .Where(quota.Spec.Hard.ContainsKey)
+        .Where(name => spec.Resources is null || !States(spec.Resources, name))
         .Select(name => (Name: name, Containers: string.Join(",", spec.Containers.Concat(spec.InitContainers)
-            .Where(container => !States(container, name)).Select(container => container.Name))))
+            .Where(container => !States(container.Resources, name)).Select(container => container.Name))))
         .Where(missing => missing.Containers.Length > 0)
         .Select(missing => $"{missing.Name} for: {missing.Containers}"));
 
-    private static bool States(Container container, string name)
+    private static bool States(ResourceRequirements amounts, string name)
     {
         int dot = name.IndexOf('.', StringComparison.Ordinal);
         return (name.StartsWith("limits.", StringComparison.Ordinal)
-            ? container.Resources.Limits
-            : container.Resources.Requests).ContainsKey(name[(dot + 1)..]);
+            ? amounts.Limits
+            : amounts.Requests).ContainsKey(name[(dot + 1)..]);
     }
 
     private static string Show(OrdinalMap<Quantity> amounts, string[] names) =>

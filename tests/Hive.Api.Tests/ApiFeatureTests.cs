@@ -60,6 +60,15 @@ public sealed class ApiFeatureTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Pod_with_only_its_own_request_of_processor_time_does_not_escape_a_quota_of_memory()
+    {
+        await _api.PostAsync($"{Space}/resourcequotas", Body("""{"hard":{"limits.memory":"100Mi"}}"""));
+
+        await RefusedAsync($"{Space}/pods", Body("""{"resources":{"requests":{"cpu":"1m"}},"containers":[{"name":"c","image":"i"}]}"""),
+            "must specify limits.memory for: c");
+    }
+
+    [Fact]
     public async Task Quota_of_an_attributes_class_counts_only_its_claims()
     {
         string gold = Body("""
