@@ -47,7 +47,11 @@ public sealed class ImagePuller(ImageStore store)
 
     private async Task<StoredImage> PullAsync(RegistryClient client, RemoteImage image, CancellationToken cancellation)
     {
-        (Manifest.Image manifest, Digest named) = await client.ResolveAsync(cancellation);
+        (byte[] document, Digest named) = await client.NamedDocumentAsync(cancellation);
+        string pinned = $"{image with { TagOrDigest = named.ToString() }}";
+        // Some registries tell no digest in the answer to HEAD.
+        if (store.AddName(pinned, $"{image}") is { } stored) return stored;
+        Manifest.Image manifest = await client.ResolveAsync(document, cancellation);
         var config = ImageConfig.Parse(await client.ConfigAsync(manifest.Config, cancellation), manifest.Layers.Length);
         Download own = await TakeTurnAsync(config.Id, image, cancellation);
         try
@@ -57,8 +61,7 @@ public sealed class ImagePuller(ImageStore store)
             own.Progress = new PullProgress(missing.Sum(layer => manifest.Layers[layer].Bytes), missing.Length);
             await FetchAsync(client, intake, config, [.. missing.Select(layer => (layer, manifest.Layers[layer]))], own.Progress,
                 cancellation);
-            return intake.Commit(config, manifest.Layers.Sum(layer => layer.Bytes) + manifest.Config.Bytes,
-                [$"{image}", $"{image with { TagOrDigest = named.ToString() }}"]);
+            return intake.Commit(config, manifest.Layers.Sum(layer => layer.Bytes) + manifest.Config.Bytes, [$"{image}", pinned]);
         }
         finally
         {

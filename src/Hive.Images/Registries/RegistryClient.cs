@@ -34,18 +34,24 @@ internal sealed class RegistryClient(RegistryEndpoint endpoint, RemoteImage imag
         return answer.Headers.TryGetValues("Docker-Content-Digest", out IEnumerable<string>? digests) ? digests.First() : null;
     }
 
-    /// <summary>The manifest for this platform, and the digest that the image's name stands for.</summary>
-    public async Task<(Manifest.Image Manifest, Digest Named)> ResolveAsync(CancellationToken cancellation)
+    /// <summary>The manifest or index that the image's name stands for, with its digest.</summary>
+    public async Task<(byte[] Document, Digest Named)> NamedDocumentAsync(CancellationToken cancellation)
     {
         Digest? wanted = image.HasDigest ? Digest.Parse(image.TagOrDigest) : null;
         HttpResponseMessage answer = await NamedManifestAsync(HttpMethod.Get, cancellation);
         byte[] document = await ContentAsync(await RequireAsync(answer, cancellation), cancellation);
         Digest named = Digest.Of(document);
         wanted?.Verify(named, "the manifest");
+        return (document, named);
+    }
+
+    /// <summary>Follows indexes to the manifest for this platform.</summary>
+    public async Task<Manifest.Image> ResolveAsync(byte[] document, CancellationToken cancellation)
+    {
         for (int depth = 0; depth <= MostIndexes; depth++)
         {
             Manifest manifest = Manifest.Parse(document);
-            if (manifest is not Manifest.Index index) return ((Manifest.Image)manifest, named);
+            if (manifest is not Manifest.Index index) return (Manifest.Image)manifest;
             document = await DocumentAsync("manifests", index.For(access.Platform).Digest, cancellation);
         }
         throw new ImageException($"the image has more than {MostIndexes} indexes inside each other");

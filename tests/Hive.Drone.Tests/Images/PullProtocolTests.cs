@@ -118,12 +118,12 @@ public sealed class PullProtocolTests : IAsyncLifetime, IDisposable
                "platform":{"os":"linux","architecture":"arm64","variant":"v8"}}]}
             """);
 
+        var failure = await Assert.ThrowsAsync<ImageException>(() =>
+            PullAsync(new RegistryAccess { Platform = new ImagePlatform("linux", "s390x") }));
         StoredImage image = await PullAsync(new RegistryAccess { Platform = new ImagePlatform("linux", "arm64") });
 
         Assert.Equal("arm", await _store.PathsAsync(image));
         Assert.Contains($"{_registry.Image.Registry}/shop@{Digest.Of(_registry.Content["1"])}", image.Names);
-        var failure = await Assert.ThrowsAsync<ImageException>(() =>
-            PullAsync(new RegistryAccess { Platform = new ImagePlatform("linux", "s390x") }));
         Assert.EndsWith("exists for linux/amd64, linux/arm64/v8", failure.Message, StringComparison.Ordinal);
     }
 

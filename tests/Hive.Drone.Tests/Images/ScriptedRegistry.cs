@@ -1,25 +1,32 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
 using System.Text;
 using Hive.Images;
 using Hive.Images.Registries;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Hive.Drone.Tests.Images;
 
-/// <summary>A registry on loopback without TLS, with one image <c>shop:1</c>. A test can answer any request in its place.</summary>
+/// <summary>A registry on loopback, with one image <c>shop:1</c>. A test can answer any request in its place.</summary>
 public sealed class ScriptedRegistry : IAsyncDisposable
 {
     private const string LayerType = "\"mediaType\":\"application/vnd.oci.image.layer.v1.tar\"";
     private readonly WebApplication _server;
 
-    private ScriptedRegistry()
+    private ScriptedRegistry(Socket? socket, SslServerAuthenticationOptions? tls)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener =>
+        {
+            if (tls is not null) listener.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls) });
+        }));
+        if (socket is not null) builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => socket);
         _server = builder.Build();
         _server.Run(ServeAsync);
     }
@@ -46,9 +53,10 @@ public sealed class ScriptedRegistry : IAsyncDisposable
     public Uri Address => new(_server.Urls.Single());
     public RemoteImage Image => new(Address.Authority, "shop", "1");
 
-    public static async Task<ScriptedRegistry> StartAsync()
+    /// <param name="socket">A bound socket, which the registry takes over. By default it takes a free port.</param>
+    public static async Task<ScriptedRegistry> StartAsync(Socket? socket = null, SslServerAuthenticationOptions? tls = null)
     {
-        var registry = new ScriptedRegistry();
+        var registry = new ScriptedRegistry(socket, tls);
         registry.Publish("1", TestLayers.Config([], Layers), Layers);
         await registry._server.StartAsync();
         return registry;
@@ -85,7 +93,8 @@ public sealed class ScriptedRegistry : IAsyncDisposable
             return;
         }
         if (TellsDigests) http.Response.Headers["Docker-Content-Digest"] = Digest.Of(bytes).ToString();
-        (http.Response.ContentType, http.Response.ContentLength) = ("application/vnd.oci.image.manifest.v1+json", bytes.Length);
+        string kind = bytes.AsSpan().IndexOf("\"manifests\""u8) < 0 ? "manifest" : "index";
+        (http.Response.ContentType, http.Response.ContentLength) = ($"application/vnd.oci.image.{kind}.v1+json", bytes.Length);
         if (HttpMethods.IsHead(http.Request.Method)) return;
         Served.Enqueue(http.Request.Path.Value!);
         await http.Response.Body.WriteAsync(bytes);
