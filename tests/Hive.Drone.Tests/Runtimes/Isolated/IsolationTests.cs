@@ -132,6 +132,24 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
     }
 
     [Fact]
+    public async Task Overlay_can_be_mounted_in_an_empty_volume_of_the_image()
+    {
+        await engine.ImportAsync("local/builder:1", JsonNode.Parse("""
+            {"Volumes":{"/var/lib/builder":{}},"Cmd":["sh","-ec","exec >/dev/termination-log 2>&1; eval \"$0; $1\"",
+              "cd /var/lib/builder; busybox mkdir low up work all",
+              "busybox mount -t overlay -o lowerdir=low,upperdir=up,workdir=work none all; echo built >all/file; cat up/file"]}
+            """)!.AsObject(), BuiltInEngine.Busybox());
+        await using DroneUnderTest drone = await StartAsync();
+        Pod pod = TestPods.Of("builder",
+            [new Container { Name = "main", Image = "local/builder:1", SecurityContext = new() { Privileged = true } }]);
+
+        drone.Queens.Put(pod with { Spec = pod.Spec with { RestartPolicy = "Never" } });
+
+        await drone.UntilAsync("ended", () => Of(drone, "builder")?.State.Terminated is not null);
+        Assert.Equal("built\n", Of(drone, "builder")!.State.Terminated!.Message);
+    }
+
+    [Fact]
     public async Task Mounts_propagate_in_both_directions_from_a_shared_mount_only()
     {
         await using DroneUnderTest drone = await StartAsync();
