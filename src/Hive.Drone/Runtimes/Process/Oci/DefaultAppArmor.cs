@@ -1,5 +1,7 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Hive.Platform;
+using Hive.Primitives;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Drone.Runtimes.Process.Oci;
@@ -34,7 +36,7 @@ internal sealed class DefaultAppArmor(ProcessOptions options)
     public async Task<(string? Name, string? Lack)> LoadAsync(CancellationToken cancellation)
     {
         if (KernelFeatures.AppArmorLack is { } lack) return (null, lack);
-        if (_isCurrent && IsLoaded()) return (Name, null);
+        if (_isCurrent && IsLoaded(Name + " (")) return (Name, null);
         if (options.Locate("apparmor_parser") is not { } parser) return (null, "apparmor_parser is missing. Install the package apparmor");
         string head = File.Exists("/etc/apparmor.d/" + Abi) ? $"abi <{Abi}>,\n" : "";
         using SafeFileHandle file = MemoryFile.Create(Encoding.UTF8.GetBytes(head + Profile));
@@ -47,7 +49,24 @@ internal sealed class DefaultAppArmor(ProcessOptions options)
         return (null, problem);
     }
 
+    /// <summary>
+    /// AppArmor 4 gives crun a profile that only names it. A process that cannot gain privileges keeps that
+    /// profile beside its own, and the machine's profiles would attach to it. So crun starts without the name.
+    /// </summary>
+    /// <param name="bundle">The folder with the container's configuration.</param>
+    /// <param name="line">The runtime's command line that creates a process of the container.</param>
+    public string[] WithoutStacking(string bundle, string[] line)
+    {
+        if (KernelFeatures.AppArmorLack is not null || Path.GetFileName(line[0]) != "crun") return line;
+        JsonNode process = DeepJson.Parse(SystemFile.ReadBytes(Path.Combine(bundle, OciProgram.Configuration)))!["process"]!;
+        bool wouldStack = process["apparmorProfile"] is not null && (bool?)process["noNewPrivileges"] == true;
+        if (!wouldStack || !IsLoaded("crun (unconfined)")) return line;
+        if (options.Locate("aa-exec") is not { } launcher) return line;
+        return [launcher, "-p", "unconfined", "--", .. line];
+    }
+
     /// <summary><c>aa-remove-unknown</c> unloads each profile that has no file.</summary>
-    private static bool IsLoaded() =>
-        File.Exists(LoadedProfiles) && SystemFile.EachLine(LoadedProfiles).Any(line => line.Split(' ')[0] == Name);
+    /// <param name="start">The start of a line such as <c>NAME (MODE)</c>.</param>
+    private static bool IsLoaded(string start) =>
+        File.Exists(LoadedProfiles) && SystemFile.EachLine(LoadedProfiles).Any(line => line.StartsWith(start, StringComparison.Ordinal));
 }

@@ -75,7 +75,8 @@ internal sealed class OciContainers
         SafeFileHandle file = MemoryFile.Create(Encoding.UTF8.GetBytes(description));
         // Without a log file, the caller sees why a command could not be run.
         string state = new OciProgram(runtime, _paths).State;
-        return ([runtime, "--root", state, "exec", "--process", MemoryFile.PathOf(file), id.ToString()], file);
+        string[] line = [runtime, "--root", state, "exec", "--process", MemoryFile.PathOf(file), id.ToString()];
+        return (AppArmor.WithoutStacking(_paths.Container(id), line), file);
     }
 
     /// <summary>Ends a container's processes, and removes its control groups, its root and the runtime's state.</summary>
@@ -140,10 +141,8 @@ internal sealed class OciContainers
         CellSpec cell = CellSpec.Supervising(_paths, id, spec).Add("cwd", bundle).Add("env", "PATH=" + ContainerProgram.UsualPath)
             .Add("pidfile", number).Add("console", OciProgram.Console).Add("members", Path.Combine(groups[0], "cgroup.procs"));
         string[] console = spec.Tty ? ["--console-socket", OciProgram.Console] : [];
-        foreach (string word in program.Line(bundle, ["create", "--bundle", bundle, "--pid-file", number, .. console, id.ToString()]))
-        {
-            cell.Add("arg", word);
-        }
+        string[] create = program.Line(bundle, ["create", "--bundle", bundle, "--pid-file", number, .. console, id.ToString()]);
+        foreach (string word in AppArmor.WithoutStacking(bundle, create)) cell.Add("arg", word);
         foreach (string word in program.Line(bundle, "start", id.ToString())) cell.Add("start", word);
         return cell;
     }
@@ -217,8 +216,8 @@ internal sealed class OciContainers
             OciBundle.Write(bundle, spec, _images.Find(spec.Image)!, groups.PathOf(id, spec),
                 place => place with { Network = _machine.HasPodNetwork ? network : null, DefaultProfile = profile });
             string[] made = groups.Make(id, spec, endsAsWhole: true);
-            ExecOutcome run = await CellCommand.RunAsync(
-                program.File, program.Line(bundle, "run", "--bundle", bundle, id.ToString())[1..], Patience, CancellationToken.None);
+            string[] line = AppArmor.WithoutStacking(bundle, program.Line(bundle, "run", "--bundle", bundle, id.ToString()));
+            ExecOutcome run = await CellCommand.RunAsync(line[0], line[1..], Patience, CancellationToken.None);
             string? problem = TrialPod.Judge(run.ExitCode, OciProgram.ErrorIn(bundle) ?? $"{run.Output}{run.Problem}".Trim());
             await DismantleAsync(program, bundle, id.ToString(), made, CancellationToken.None);
             NetworkNamespaces.Remove(network);
