@@ -14,6 +14,7 @@ internal sealed class OciChoice(ProcessPaths paths, ProcessOptions options, Func
     private static readonly string[] Names = ["crun", "runc"];
 
     private readonly Dictionary<string, Task<string?>> _trials = new(StringComparer.Ordinal);
+    private readonly OciCopies _copies = new(paths, options);
     private string _told = "";
 
     public bool IsInstalled => Names.Any(name => options.Locate(name) is not null);
@@ -28,7 +29,8 @@ internal sealed class OciChoice(ProcessPaths paths, ProcessOptions options, Func
         }
         if (!HostCalls.IsRoot) return (null, "the drone is not root. Run it as root, with the package crun or runc installed");
         string[] wanted = handler.Length > 0 ? [handler] : Names;
-        OciProgram[] installed = [.. wanted.Select(options.Locate).OfType<string>().Select(file => new OciProgram(file, paths))];
+        IEnumerable<string> files = wanted.Select(options.Locate).OfType<string>().Select(_copies.Choose);
+        OciProgram[] installed = [.. files.Select(file => new OciProgram(file, paths))];
         var problems = new List<string>();
         foreach (OciProgram program in installed)
         {
