@@ -40,6 +40,9 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     private LogTime? _lookAgainAt;
     private long _bytes;
 
+    /// <summary>Replacements that are not yet in <see cref="_bytes"/>. Most plans end before their size is needed.</summary>
+    private readonly Stack<HiveObject> _uncounted = [];
+
     /// <summary>The refusal that cancels the current <see cref="Try"/>, or the whole plan.</summary>
     private Refusal? _cancelledBy;
 
@@ -52,7 +55,7 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// <summary>
     /// True if the plan has reached its maximum size. The rest follows in the next reconcile.
     /// </summary>
-    public bool IsFull => _writes.Count >= ControlLimits.Default.WritesPerPlan || _bytes >= ControlLimits.Default.PlanBytes;
+    public bool IsFull => _writes.Count >= ControlLimits.Default.WritesPerPlan || CountBytes() >= ControlLimits.Default.PlanBytes;
 
     /// <summary>True if the writes do not depend on each other. A refusal then cancels only its own write.</summary>
     public bool IsDivisible { get; init; }
@@ -204,8 +207,16 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         if (ObjectCodec.SameBytes(present, value)) return false;
         var write = new ControllerWrite(present, value, Writer) { Subresource = subresource };
         value = ControllerWrites.WithOwners(value, ControllerWrites.OwnersAfter(write, new ViewReader(view, []), Time));
+        int planned = _writes.Count;
         Add(old, write.IsDeletion, new Write.Replace(old.Key, old.ModifiedAt, value) { Writer = Writer, Subresource = subresource });
+        if (_writes.Count > planned) _uncounted.Push(value);
         return true;
+    }
+
+    private long CountBytes()
+    {
+        while (_uncounted.TryPop(out HiveObject? replacement)) _bytes += ObjectCodec.Encode(replacement).Length;
+        return _bytes;
     }
 
     /// <summary>Sets the replicas through the sub-resource <c>scale</c>. The schema of a custom resource can refuse the number.</summary>

@@ -22,7 +22,7 @@ public sealed class CronJobController : IController
         var plan = new PlanBuilder(view, now, Name);
         var cron = stored.Value;
         var jobs = view.OwnedBy<Job>(stored.Uid).Where(job => Ownership.IsControlledBy(job.Value, stored.Uid)).ToList();
-        var active = jobs.Where(job => JobStatusRules.FinishedAt(job.Value) is null && !job.IsTerminating).ToList();
+        var active = jobs.Where(job => JobStatusRules.FinishedAt(job.Value) is null).ToList();
         var surplus = Surplus(jobs, JobConditionType.Complete, cron.Spec.SuccessfulJobsHistoryLimit ?? 3)
             .Union(Surplus(jobs, JobConditionType.Failed, cron.Spec.FailedJobsHistoryLimit ?? 1)).ToList();
         foreach (var job in surplus) Delete(plan, stored, job);
@@ -84,7 +84,7 @@ public sealed class CronJobController : IController
         }
         if (cron.Spec.ConcurrencyPolicy == ConcurrencyPolicy.Replace)
         {
-            foreach (var running in active)
+            foreach (var running in active.Where(job => !job.IsTerminating && IsScheduled(cron, job.Value)))
             {
                 if (!Delete(plan, stored, running)) return false;
                 references.RemoveAll(reference => reference.Uid == running.Uid);
@@ -115,6 +115,13 @@ public sealed class CronJobController : IController
         plan.Tell(stored, EventWriting.Normal, "SuccessfulCreate", $"Created job {name}");
         references.Add(Reference(key, plan.NewUid(key)));
         return true;
+    }
+
+    /// <summary>False for a job that a user has started from the template. Jobs of earlier releases show it only by their name.</summary>
+    private static bool IsScheduled(CronJob cron, Job job)
+    {
+        if (job.Metadata.Annotations.ContainsKey("cronjob.kubernetes.io/instantiate")) return false;
+        return job.Name.StartsWith(cron.Name + "-", StringComparison.Ordinal) && job.Name[(cron.Name.Length + 1)..].All(char.IsAsciiDigit);
     }
 
     private static bool Delete(PlanBuilder plan, Stored<CronJob> stored, Stored<Job> job)

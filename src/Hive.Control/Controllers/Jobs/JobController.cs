@@ -17,7 +17,8 @@ public sealed class JobController : IController
 
     public Priority Priority => Priority.Workload;
 
-    public IReadOnlyList<Watch> Watches => [Watch.Own(Resources.Jobs), OwnedPods.WakeOwners<Job>(job => job.Spec.Selector)];
+    public IReadOnlyList<Watch> Watches =>
+        [Watch.Own(Resources.Jobs), OwnedPods.WakeOwners<Job>(job => job.Spec.Selector), new(Resources.Namespaces, WakeLeaving)];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
@@ -40,7 +41,8 @@ public sealed class JobController : IController
         var pods = OwnedPods.Claim(view, plan, stored, job.Spec.Selector);
         // A pod that the controller has stopped is no failure, so it must not delay the next pod.
         pods.Finished.RemoveAll(pod => pod.IsTerminating && !JobPods.IsTracked(pod));
-        var progress = JobProgress.Count(job, pods, plan);
+        bool isLeaving = view.Find<Namespace>("", key.Namespace) is { IsTerminating: true };
+        var progress = JobProgress.Count(job, pods, plan, getsSuccessors: !isLeaving);
         var status = JobStatusRules.Started(job, now, plan);
         int staying = job.Spec.Suspend == true ? 0 : pods.Living.Count;
         var outcome = JobStatusRules.Decided(job)
@@ -66,6 +68,12 @@ public sealed class JobController : IController
         }
         if (!plan.Replace(stored, job with { Status = status }) && plan.Count > 0) plan.Pin(stored.Key);
         return plan.Build();
+    }
+
+    private static void WakeLeaving(in Change change, IView view, IWakeList wake)
+    {
+        if (change is not { Before.IsTerminating: false, After.IsTerminating: true }) return;
+        foreach (var job in view.All<Job>(change.Key.Name)) wake.Add(job.Key);
     }
 
     private static bool IsSuspended(JobStatus status) => status.Conditions.Find(JobConditionType.Suspended)?.Status == ConditionStatus.True;

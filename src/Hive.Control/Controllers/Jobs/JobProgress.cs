@@ -39,11 +39,12 @@ internal sealed class JobProgress
     /// unless the job waits for its end. Otherwise a clean exit after an eviction would complete the job.
     /// As in Kubernetes, the newest pod of an index with its own limit counts only once it has a successor.
     /// </summary>
-    public static JobProgress Count(Job job, OwnedPods pods, PlanBuilder plan)
+    /// <param name="getsSuccessors">False in a namespace that is being deleted, which would wait for such a pod for ever.</param>
+    public static JobProgress Count(Job job, OwnedPods pods, PlanBuilder plan, bool getsSuccessors)
     {
         var progress = new JobProgress(job);
         bool waitsForEnd = job.Spec.PodReplacementPolicy == PodReplacementPolicy.Failed;
-        HashSet<Stored<Pod>> newest = job.Spec.BackoffLimitPerIndex is null ? [] : NewestOfIndexes(pods);
+        HashSet<Stored<Pod>> newest = job.Spec.BackoffLimitPerIndex is null || !getsSuccessors ? [] : NewestOfIndexes(pods);
         foreach (var pod in pods.Finished.Concat(pods.Stopping).Where(JobPods.IsTracked))
         {
             // Only the newest pod of an index knows the number of its failures, so it stays until it has a successor.
