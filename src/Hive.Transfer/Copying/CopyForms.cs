@@ -31,6 +31,7 @@ internal static class CopyForms
             item.Json["data"].Drop("token", "ca.crt", "namespace");
             item.Metadata["annotations"].Drop(AccountUid);
         }
+        CompleteScaleTarget(item);
         switch (item.Type)
         {
             case "Pod":
@@ -38,11 +39,6 @@ internal static class CopyForms
                 break;
             case "Job.batch" when $"{item.Spec["manualSelector"]}" != "true":
                 DropJobIdentity(item);
-                break;
-            // Before Kubernetes 1.34, a target needed no group.
-            case "HorizontalPodAutoscaler.autoscaling" when item.Spec["scaleTargetRef"] is JsonObject target
-                && $"{target["kind"]}" is "Deployment" or "ReplicaSet" or "StatefulSet" && !$"{target["apiVersion"]}".Contains('/'):
-                target["apiVersion"] = "apps/v1";
                 break;
             case "PersistentVolumeClaim":
                 item.Metadata["annotations"].Drop(
@@ -149,6 +145,7 @@ internal static class CopyForms
         if (isTied && HaveSameContent(Portable(saved).Json, Portable(present).Json)) return null;
         var next = new SavedObject(ObjectContent.ToReplace(isUndo ? saved.Json : Portable(saved).Json, present.Json));
         if (present.Json["status"] is { } status) next.Json["status"] = status.DeepClone();
+        if (!JsonNode.DeepEquals(next.Json["spec"], present.Json["spec"])) CompleteScaleTarget(next);
         if (isUndo) return WithIdentityOf(present, next).Json;
         // Admission gave the copy the default class.
         if (saved.Type == "Ingress.networking.k8s.io" && present.Spec["ingressClassName"] is { } standard)
@@ -248,5 +245,13 @@ internal static class CopyForms
         }
         status["startTime"] ??= end["lastTransitionTime"]?.DeepClone();
         return status;
+    }
+
+    /// <summary>Before Kubernetes 1.34, the target of an autoscaler needed no group.</summary>
+    private static void CompleteScaleTarget(SavedObject item)
+    {
+        if (item.Type != "HorizontalPodAutoscaler.autoscaling" || item.Spec["scaleTargetRef"] is not JsonObject target) return;
+        bool isOfApps = $"{target["kind"]}" is "Deployment" or "ReplicaSet" or "StatefulSet";
+        if (isOfApps && !$"{target["apiVersion"]}".Contains('/')) target["apiVersion"] = "apps/v1";
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Hive.Commands.Moving;
 using Hive.Objects;
 using Hive.Transfer.Copying;
@@ -64,6 +65,8 @@ public sealed class ImportRulesTests
     {
         SavedObject old = Read("autoscaling/v2 HorizontalPodAutoscaler shop/a | | spec: {scaleTargetRef: {kind: Deployment, name: a}}")[0];
         Assert.Equal("apps/v1", $"{CopyForms.Portable(old).Spec["scaleTargetRef"]!["apiVersion"]}");
+        JsonNode undone = CopyForms.Replacement(old, CopyForms.Portable(old), isUndo: true)!;
+        Assert.Equal("apps/v1", $"{undone["spec"]!["scaleTargetRef"]!["apiVersion"]}");
     }
 
     [Theory]
