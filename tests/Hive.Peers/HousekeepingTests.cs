@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Xunit;
@@ -11,7 +8,6 @@ namespace Hive.Peers;
 public sealed class HousekeepingTests(Servers servers) : IClassFixture<Servers>
 {
     private const string Secrets = "/api/v1/namespaces/kube-system/secrets";
-    private const string Requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests";
     private const string Past = "2020-01-01T00:00:00Z", Future = "2200-01-01T00:00:00Z";
 
     [Theory]
@@ -29,17 +25,11 @@ public sealed class HousekeepingTests(Servers servers) : IClassFixture<Servers>
     }
 
     [Fact]
-    public async Task Same_join_tokens_and_signing_requests_are_deleted()
+    public async Task Same_join_tokens_are_deleted()
     {
-        string[] kept =
-        [
-            await TokenAsync("aaaaaa", Future), await TokenAsync("bbbbbb", null), await TokenAsync("cccccc", Past, "Opaque"),
-            await RequestAsync("a-pending", null, null), await RequestAsync("b-just-denied", "Denied", null),
-        ];
-        string[] deleted =
-            [await TokenAsync("yyyyyy", Past), await TokenAsync("zzzzzz", "tomorrow"), await RequestAsync("z-denied", "Denied", Past)];
+        string[] kept = [await TokenAsync("aaaaaa", Future), await TokenAsync("bbbbbb", null), await TokenAsync("cccccc", Past, "Opaque")];
+        string[] deleted = [await TokenAsync("yyyyyy", Past), await TokenAsync("zzzzzz", "tomorrow")];
 
-        // The cleaner of requests runs at its start, and then once an hour.
         servers.StartControllers("--controllers=*,tokencleaner");
 
         foreach (string path in deleted)
@@ -70,24 +60,9 @@ public sealed class HousekeepingTests(Servers servers) : IClassFixture<Servers>
         return $"{Secrets}/bootstrap-token-{id}";
     }
 
-    private async Task<string> RequestAsync(string name, string? decision, string? decidedAt)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        string pem = new CertificateRequest("CN=someone", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
-        await SendAsync(HttpMethod.Post, Requests, $$"""
-            {"metadata": {"name": "{{name}}"}, "spec": {"signerName": "peers.test/none", "usages": ["client auth"],
-             "request": "{{Convert.ToBase64String(Encoding.ASCII.GetBytes(pem))}}"} }
-            """);
-        if (decision is null) return $"{Requests}/{name}";
-        var condition = new JsonObject { ["type"] = decision, ["status"] = "True", ["lastUpdateTime"] = decidedAt };
-        await SendAsync(HttpMethod.Patch, $"{Requests}/{name}/approval", $$"""{"status": {"conditions": [{{condition}}]} }""");
-        return $"{Requests}/{name}";
-    }
-
     private async Task SendAsync(HttpMethod method, string path, string? body)
     {
-        string type = method == HttpMethod.Patch ? "application/merge-patch+json" : KubernetesClient.Json;
-        var (kube, hive) = await servers.AskAsync(method, path, body is null ? null : JsonNode.Parse(body), type);
+        var (kube, hive) = await servers.AskAsync(method, path, body is null ? null : JsonNode.Parse(body));
         Assert.True(kube.Ok && hive.Ok, $"{path}: Kubernetes {kube.Code} {kube.Message}, Hive {hive.Code} {hive.Message}");
     }
 }

@@ -62,7 +62,8 @@ public sealed class Servers : IAsyncLifetime
         Cluster = await TestCluster.StartAsync(queens: 1, drones: 0);
         Hive = Cluster.Kubernetes();
         _peer = new KubernetesPeer(Cluster);
-        await _peer.StartAsync();
+        JsonNode file = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(Cluster.Folder, "cluster.json")))!;
+        await _peer.StartAsync($"--service-cluster-ip-range={file["serviceRange"]}");
         string hive = Cluster.Api(Cluster.Queens[0]).GetLeftPart(UriPartial.Authority);
         await File.WriteAllTextAsync(KubeConfig,
             (await File.ReadAllTextAsync(Cluster.Kubeconfig)).Replace(hive, _peer.Address, StringComparison.Ordinal));

@@ -19,4 +19,6 @@ KubernetesServiceController: It keeps one Service for the whole cluster, and a s
 ServiceRangeController: It keeps one ServiceCIDR for the whole cluster.
 PriorityClassController: It keeps the two system classes for the whole cluster.
 JoinTokenController: It acts only in kube-system, and a scenario has its own namespace.
+
+# No test can wait for this. Its times are those of the source of Kubernetes.
 SigningRequestCleaner: Kubernetes' cleaner runs once an hour.
