@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # The scenes in the arm64 guest. The caller sets `root`, `work`, `program` (x86-64) and `arm_program`.
-: "${root:?}" "${work:?}" "${program:?}" "${arm_program:?}" "${inside:?}" "${outside:?}"
-registry=$outside:5000
-servers=()
+: "${root:?}" "${work:?}" "${program:?}" "${arm_program:?}" "${inside:?}" "${registry:?}"
 
 # The guest installs the package, and joins as a drone.
 need_node() {
@@ -32,26 +30,16 @@ scene_package() {
   hive delete pod neighbour
 }
 
-stop_servers() {
-  [ ${#servers[@]} -gt 0 ] || return 0
-  kill "${servers[@]}" 2>/dev/null || true
-  wait "${servers[@]}" || true
-  servers=()
-}
-
 # Makes Hive's image for both architectures, and serves both under one name.
 publish_images() {
   local -x DOCKER_HOST=unix://$work/docker.sock
   local type=application/vnd.docker.distribution.manifest entries=() kind
-  echo "{version: 0.1, storage: {filesystem: {rootdirectory: $work/registry}}, http: {addr: '$registry'}}" >"$work/registry.yaml"
-  docker-registry serve "$work/registry.yaml" >"$work/registry.log" 2>&1 &
-  servers+=($!)
+  start_registry
   # With a /run of its own, the engine finds no containerd of the machine.
   unshare --mount sh -c 'mount -t tmpfs run /run && exec "$@"' - dockerd -H "$DOCKER_HOST" --data-root "$work/docker" \
     --storage-driver vfs --bridge none --iptables=false --ip-forward=false >"$work/docker.log" 2>&1 &
   servers+=($!)
   eventually "the engine answers" docker version
-  eventually "the registry answers" curl -fsS "http://$registry/v2/"
   HIVE_BINARY=$program "$root/packaging/make-image" hive:amd64
   HIVE_BINARY=$arm_program "$root/packaging/make-image" --arch arm64 hive:arm64
   for kind in amd64 arm64; do

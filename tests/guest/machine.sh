@@ -3,7 +3,7 @@
 # namespace of its own.
 : "${architecture:?}" "${image:?}" "${work:?}"
 outside=10.78.0.1 inside=10.78.0.2
-qemu=
+qemu='' kernel_words=''
 
 # Without hardware virtualization, a boot takes minutes.
 patience=900
@@ -16,7 +16,7 @@ eventually() {
       cat "$work/last"
       fail "not within $patience s: $what"
     fi
-    sleep 1
+    sleep "${pause:-1}"
   done
 }
 
@@ -29,13 +29,14 @@ guest() {
 
 hang_up() { ssh -F none -o ControlPath="$work/ssh" -O exit "root@$inside" 2>/dev/null || true; }
 
-create_machine() {
+create_network() {
   ip link set lo up
   ip tuntap add tap0 mode tap
   ip address add $outside/24 dev tap0
   ip link set tap0 up
-  qemu-img create -q -f qcow2 -F raw -b "$image/disk" "$work/disk"
 }
+
+create_disk() { qemu-img create -q -f qcow2 -F raw -b "$image/disk" "$work/disk"; }
 
 # become_qemu DRIVE KERNEL_WORDS QEMU_WORDS... : replaces this shell by the guest.
 become_qemu() {
@@ -46,6 +47,9 @@ become_qemu() {
     boot="root=/dev/nvme0n1 rootwait console=ttyAMA0"
   else
     machine=(qemu-system-x86_64 -accel tcg -cpu Nehalem)
+    # The clock of a busy guest then counts instructions, so Hive's time-outs do not expire on a slow machine. Only for a cluster
+    # that lies wholly in the guest.
+    [ -z "${has_own_clock:-}" ] || machine+=(-icount shift=0)
     # Some virtual machines have the device without the processor's support, and cannot boot a kernel with it.
     if [ -w /dev/kvm ] && grep -qwE 'vmx|svm' /proc/cpuinfo; then machine=(qemu-system-x86_64 -accel kvm -cpu host); fi
     machine+=(-initrd "$image/initrd" -drive "$1,if=virtio")
@@ -64,8 +68,17 @@ start_machine() {
 }
 
 switch_on() {
-  start_machine 0 ""
+  start_machine 0 "$kernel_words"
   eventually "the guest has booted" guest true
+}
+
+# replace_machine IMAGE KERNEL_WORDS : boots a new guest in place of the present one.
+replace_machine() {
+  cut_power
+  image=$1 kernel_words=$2
+  create_disk
+  say "booting the guest"
+  switch_on
 }
 
 # Until the next boot, the kernel's timers write nothing to the disk. In a slow guest they would hide a missing sync.
