@@ -56,6 +56,24 @@ public sealed class DeletionProgressTests
         Assert.Single(_cluster.All<Job>());
     }
 
+    [Fact]
+    public void Dependent_of_a_kind_that_is_not_established_stays()
+    {
+        const string Version = "{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object} } }";
+        void Define(string plural, string names) => _cluster.Put(Written.Object<CustomResourceDefinition>($"{plural}.x.io",
+            "metadata: {namespace: null}",
+            $"spec: {{group: x.io, scope: Namespaced, names: {{plural: {plural}, {names}}}, versions: [{Version}]}}"));
+        Define("as", "kind: A, shortNames: [b]");
+        _cluster.Put(Written.Object<ConfigMap>("c", "metadata: {ownerReferences: [{apiVersion: x.io/v1, kind: B, name: b, uid: u}]}"));
+        _cluster.Run(1);
+
+        Define("bs", "kind: B");
+        _cluster.Run(5);
+
+        Assert.Equal("B", _cluster.Find<CustomResourceDefinition>("", "bs.x.io")!.Status.AcceptedNames.Kind);
+        Assert.NotNull(_cluster.Find<ConfigMap>("default", "c"));
+    }
+
     private Job FirstRun(string policy)
     {
         _cluster.Put(Written.Object<CronJob>("save",

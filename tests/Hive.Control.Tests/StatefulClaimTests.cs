@@ -19,6 +19,35 @@ public sealed class StatefulClaimTests
     }
 
     [Fact]
+    public void New_policy_reaches_more_claims_than_one_plan_holds()
+    {
+        PutSet(100, "a", "b", "c");
+        foreach ((string policy, int owned) in new[] { ("Retain", 0), ("Delete", 300) })
+        {
+            _cluster.ChangeSpec<StatefulSet>("default", "db", set => set with
+            {
+                Spec = set.Spec with { PersistentVolumeClaimRetentionPolicy = new() { WhenDeleted = policy, WhenScaled = policy } },
+            });
+            _cluster.Run(2);
+
+            Assert.Equal(owned, OwnerKinds().Count());
+        }
+    }
+
+    [Fact]
+    public void Outdated_pod_that_has_failed_is_deleted_once()
+    {
+        PutSet(1, "a");
+        Pod pod = _cluster.All<Pod>()[0];
+        StringMap outdated = pod.Metadata.Labels.With("controller-revision-hash", "older");
+
+        _cluster.Put(pod with { Metadata = pod.Metadata with { Labels = outdated }, Status = pod.Status with { Phase = PodPhase.Failed } });
+        _cluster.Run(2);
+
+        Assert.NotNull(_cluster.All<Pod>()[0].Metadata.DeletionTimestamp);
+    }
+
+    [Fact]
     public void Two_templates_with_one_name_give_one_claim()
     {
         PutSet(1, "a", "a");

@@ -76,11 +76,17 @@ public static class ViewReading
         string group = apiVersion.Split('/')[0];
         foreach (var definition in resource.Length == 0 ? view.All<CustomResourceDefinition>() : [])
         {
-            if (definition.Value.Spec.Group != group || definition.Value.Status.AcceptedNames.Kind != kind) continue;
+            if (definition.Value.Spec.Group != group || definition.Value.ServedKind() != kind) continue;
             (resource, namespaced) = (definition.Key.Name, definition.Value.Spec.Scope != "Cluster");
         }
         return resource.Length > 0;
     }
+
+    /// <summary>The kind that a definition serves. Empty until it is established.</summary>
+    internal static string ServedKind(this CustomResourceDefinition definition) =>
+        definition.Status.Conditions.Find(CustomResourceDefinitionConditionType.Established)?.Status == ConditionStatus.True
+            ? definition.Status.AcceptedNames.Kind
+            : "";
 
     public static Stored<T>? Find<T>(this IView view, ObjectKey key) where T : class => view.Find(key) as Stored<T>;
 

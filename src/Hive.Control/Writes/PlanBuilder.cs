@@ -40,8 +40,9 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     private LogTime? _lookAgainAt;
     private long _bytes;
 
-    /// <summary>Replacements that are not yet in <see cref="_bytes"/>. Most plans end before their size is needed.</summary>
-    private readonly Stack<HiveObject> _uncounted = [];
+    /// <summary>Only the first <see cref="_counted"/> are in <see cref="_bytes"/>. Most plans end before their size is needed.</summary>
+    private readonly List<HiveObject> _replacements = [];
+    private int _counted;
 
     /// <summary>The refusal that cancels the current <see cref="Try"/>, or the whole plan.</summary>
     private Refusal? _cancelledBy;
@@ -85,6 +86,7 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     public Refusal? Try(Action writes)
     {
         var (outer, written, created, told) = (_cancelledBy, _writes.Count, _created.Count, _events.Count);
+        var (bytes, counted, replaced) = (_bytes, _counted, _replacements.Count);
         _cancelledBy = null;
         writes();
         (Refusal? refusal, _cancelledBy) = (_cancelledBy, outer);
@@ -92,6 +94,8 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         _written.ExceptWith(_writes.Skip(written).Select(write => write.Key));
         _writes.RemoveRange(written, _writes.Count - written);
         _created.RemoveRange(created, _created.Count - created);
+        _replacements.RemoveRange(replaced, _replacements.Count - replaced);
+        (_bytes, _counted) = (bytes, counted);
         _events.RemoveRange(told, _events.Count - told);
         if (!refusal.IsExpected) _unreported.Add(refusal);
         return refusal;
@@ -209,13 +213,20 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         value = ControllerWrites.WithOwners(value, ControllerWrites.OwnersAfter(write, new ViewReader(view, []), Time));
         int planned = _writes.Count;
         Add(old, write.IsDeletion, new Write.Replace(old.Key, old.ModifiedAt, value) { Writer = Writer, Subresource = subresource });
-        if (_writes.Count > planned) _uncounted.Push(value);
+        if (_writes.Count > planned) _replacements.Add(value);
         return true;
+    }
+
+    /// <summary>False if the plan is full. The key is then reconciled again at once.</summary>
+    public bool HasRoomOrLooksAgain()
+    {
+        if (IsFull) LookAgainNow();
+        return !IsFull;
     }
 
     private long CountBytes()
     {
-        while (_uncounted.TryPop(out HiveObject? replacement)) _bytes += ObjectCodec.Encode(replacement).Length;
+        while (_counted < _replacements.Count) _bytes += ObjectCodec.Encode(_replacements[_counted++]).Length;
         return _bytes;
     }
 

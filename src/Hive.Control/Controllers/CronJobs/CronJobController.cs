@@ -25,7 +25,10 @@ public sealed class CronJobController : IController
         var active = jobs.Where(job => JobStatusRules.FinishedAt(job.Value) is null).ToList();
         var surplus = Surplus(jobs, JobConditionType.Complete, cron.Spec.SuccessfulJobsHistoryLimit ?? 3)
             .Union(Surplus(jobs, JobConditionType.Failed, cron.Spec.FailedJobsHistoryLimit ?? 1)).ToList();
-        foreach (var job in surplus) Delete(plan, stored, job);
+        foreach (var job in surplus)
+        {
+            if (plan.HasRoomOrLooksAgain()) Delete(plan, stored, job);
+        }
         foreach (var known in cron.Status.Active.ExceptBy(active.Concat(surplus).Select(job => job.Uid), known => known.Uid))
         {
             TellEnd(plan, stored, known.Name, jobs.Find(job => job.Uid == known.Uid)?.Value);

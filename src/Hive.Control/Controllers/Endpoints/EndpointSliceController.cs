@@ -54,6 +54,8 @@ public sealed class EndpointSliceController : IController
                 made = Place(view, plan, service, left, spare, family, PortsOf(ports), endpoints, made);
             }
         }
+        // In a full plan, these slices may have endpoints that have no new place yet.
+        if (left.Count == 0 || !plan.HasRoomOrLooksAgain()) return;
         foreach (var slice in left) plan.Delete(slice);
     }
 

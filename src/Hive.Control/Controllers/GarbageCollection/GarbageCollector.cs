@@ -103,8 +103,8 @@ public sealed class GarbageCollector : IController
     private static void WakeDefined(in Change change, IView view, IWakeList wake)
     {
         if (change.Was<CustomResourceDefinition>() is not { } before || change.Is<CustomResourceDefinition>() is not { } after) return;
-        string kind = after.Status.AcceptedNames.Kind;
-        if (before.Status.AcceptedNames.Kind == kind) return;
+        string kind = after.ServedKind();
+        if (before.ServedKind() == kind) return;
         foreach (var stored in view.All<Namespace>().Select(space => space.Key.Name).Prepend("").SelectMany(view.InNamespace))
         {
             if (stored.Metadata.OwnerReferences.Any(owner => owner.Kind == kind)) wake.Add(stored.Key);

@@ -32,6 +32,9 @@ internal sealed class JobProgress
     /// <summary>True if a rule of the failure policy ends the job.</summary>
     public bool FailsByPolicy { get; private set; }
 
+    /// <summary>True if some ended pods did not fit in the plan. One of them may have failed.</summary>
+    public bool IsPartial { get; private set; }
+
     public bool IsIndexed => _job.Spec.CompletionMode == CompletionMode.Indexed;
 
     /// <summary>
@@ -50,7 +53,7 @@ internal sealed class JobProgress
             // Only the newest pod of an index knows the number of its failures, so it stays until it has a successor.
             bool stays = (waitsForEnd && !JobPods.HasEnded(pod)) || (newest.Contains(pod) && progress.IsRetried(pod.Value));
             if (stays) progress._uncounted.Add(pod);
-            else if (TryUntrack(plan, pod)) progress.Add(pod.Value);
+            else if (progress.TryUntrack(plan, pod)) progress.Add(pod.Value);
         }
         return progress;
     }
@@ -90,6 +93,7 @@ internal sealed class JobProgress
         {
             return (JobConditionType.Failed, "FailedIndexes", "Job has failed indexes");
         }
+        if (IsPartial) return null;
         if (IsIndexed && spec.SuccessPolicy?.Rules.Any(IsMet) == true)
         {
             return (JobConditionType.Complete, "SuccessPolicy", "Matched rules of the success policy");
@@ -116,11 +120,11 @@ internal sealed class JobProgress
             .GroupBy(pod => JobPods.IndexOf(pod.Value), (_, ofIndex) => ofIndex.MaxBy(pod => pod.CreatedAt)!),
     ];
 
-    private static bool TryUntrack(PlanBuilder plan, Stored<Pod> pod)
+    private bool TryUntrack(PlanBuilder plan, Stored<Pod> pod)
     {
-        if (plan.IsFull)
+        if (!plan.HasRoomOrLooksAgain())
         {
-            plan.LookAgainNow();
+            IsPartial = true;
             return false;
         }
         JobPods.Untrack(plan, pod);

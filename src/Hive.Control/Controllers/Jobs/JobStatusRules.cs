@@ -73,8 +73,8 @@ internal static class JobStatusRules
         bool isComplete = type == JobConditionType.Complete;
         status = With(status, isComplete ? JobConditionType.SuccessCriteriaMet : JobConditionType.FailureTarget,
             true, reason, message, time);
-        // A job does not end while one of its pods is running.
-        if (status.Active + status.Terminating > 0) return status;
+        // A job does not end while one of its pods is running or uncounted.
+        if (status.Active + status.Terminating > 0 || progress.IsPartial) return status;
         return With(status, type, true, reason, message, time) with { CompletionTime = isComplete ? time : null };
     }
 

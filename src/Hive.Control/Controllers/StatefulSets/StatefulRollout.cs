@@ -42,6 +42,9 @@ internal sealed class StatefulRollout
     /// <summary>The revision for pods below the partition.</summary>
     public string CurrentRevision { get; }
 
+    /// <summary>True if the plan had no room for all claims and labels.</summary>
+    public bool IsCutShort { get; private set; }
+
     private bool IsRolling => _set.Spec.UpdateStrategy.Type == StatefulSetUpdateStrategyType.RollingUpdate;
 
     public void Run()
@@ -108,6 +111,8 @@ internal sealed class StatefulRollout
         for (int index = _replicas - 1; index >= _partition; index--)
         {
             if (!_byOrdinal.TryGetValue(_start + index, out var pod) || pod.IsTerminating || !IsOutdated(pod, index)) continue;
+            // Fill has deleted it in this plan.
+            if (PodRules.IsFinished(pod.Value)) continue;
             if (IsHealthy(pod))
             {
                 if (unavailable >= most) return;
@@ -173,8 +178,8 @@ internal sealed class StatefulRollout
 
     private void TryWrite(Action write)
     {
-        if (_plan.IsFull) _plan.LookAgainNow();
-        else _plan.Try(write);
+        if (_plan.HasRoomOrLooksAgain()) _plan.Try(write);
+        else IsCutShort = true;
     }
 
     private bool IsSurplus(int ordinal) => ordinal < _start || ordinal >= _start + _replicas;

@@ -43,6 +43,8 @@ public sealed class StatefulSetController : IController
         rollout.Run();
         pods.AdoptOrphans();
         var status = StatusOf(set, pods, rollout.CurrentRevision, revisions.Latest, plan);
+        // Claims get their owners only while the spec is new.
+        if (rollout.IsCutShort) status = status with { ObservedGeneration = set.Status.ObservedGeneration };
         var inUse = pods.Living.Concat(pods.Stopping).Select(pod => pod.Metadata.Labels.Get(TemplateRevisions.HashLabel) ?? "")
             .Append(status.CurrentRevision).ToHashSet(StringComparer.Ordinal);
         revisions.Forget(set.Spec.RevisionHistoryLimit ?? 10, inUse);

@@ -143,6 +143,7 @@ public sealed class OwnedPods
     {
         foreach (var pod in Living.Where(pod => Ownership.ControllerOf(pod.Value) is null))
         {
+            if (!_plan.HasRoomOrLooksAgain()) return;
             _plan.Try(() => _plan.Replace(pod, Ownership.Adopted(pod.Value, _owner.Object!)));
         }
     }
