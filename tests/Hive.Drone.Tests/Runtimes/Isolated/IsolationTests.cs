@@ -1,6 +1,8 @@
+using System.Formats.Tar;
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Drone.Tests.Images;
 using Hive.Drone.Tests.Serving;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
@@ -129,6 +131,31 @@ public sealed class IsolationTests(BuiltInEngine engine) : IClassFixture<BuiltIn
         ContainerStateTerminated ended = drone.Queens.History.SelectMany(status => status.ContainerStatuses)
             .Select(container => container.State.Terminated).OfType<ContainerStateTerminated>().First();
         Assert.Equal((3, "/new/place kept\n"), (ended.ExitCode, ended.Message));
+    }
+
+    [Theory]
+    [InlineData("/data")]
+    [InlineData("/opt/app")]
+    public async Task Volume_of_the_image_does_not_cover_one_of_the_pod_behind_a_link(string volume)
+    {
+        await engine.ImportAsync("local/linked:1", new JsonObject { ["Volumes"] = new JsonObject { [volume] = new JsonObject() } },
+            BuiltInEngine.Busybox(),
+            TestLayers.Of([TestLayers.File("opt/app/data/own", ""), TestLayers.Link(TarEntryType.SymbolicLink, "data", "/opt/app/data")]));
+        await using DroneUnderTest drone = await StartAsync();
+        string kept = Directory.CreateDirectory(Path.Combine(drone.Directory, "kept")).FullName;
+        Pod pod = TestPods.Of("linked", [new Container
+        {
+            Name = "main",
+            Image = "local/linked:1",
+            Command = ["sh", "-c", "echo row >/data/rows"],
+            VolumeMounts = [new() { Name = "data", MountPath = "/data" }],
+        }]);
+        Volume data = new() { Name = "data", HostPath = new() { Path = kept } };
+
+        drone.Queens.Put(pod with { Spec = pod.Spec with { RestartPolicy = "Never", Volumes = [data] } });
+
+        await drone.UntilAsync("ended", () => Of(drone, "linked")?.State.Terminated is not null);
+        Assert.Equal("row\n", await File.ReadAllTextAsync(Path.Combine(kept, "rows")));
     }
 
     [Fact]

@@ -34,7 +34,8 @@ internal static class OciBundle
         var user = ContainerUser.Of(spec, image.Defaults.User, ReadIn(root, "/etc/passwd"), ReadIn(root, "/etc/group"));
         ContainerPlace place = join(new ContainerPlace(root, controlGroup, user)
         {
-            DefaultMounts = [.. DefaultMounts(bundle, spec, image.Defaults)],
+            DefaultMounts = [.. DefaultMounts(bundle, spec)],
+            ImageVolumes = [.. ImageVolumes(bundle, spec, image.Defaults)],
             Devices = [.. DevicesOf(spec)],
             AvailableCapabilities = BoundingSet,
             HasSeccomp = KernelFeatures.SeccompLack is null,
@@ -59,13 +60,18 @@ internal static class OciBundle
             : throw new ContainerRefusedException($"the image's {path} has more than {LargestAccountFile} bytes");
     }
 
-    private static IEnumerable<MountSpec> DefaultMounts(string bundle, ContainerSpec spec, ImageDefaults image)
+    private static IEnumerable<MountSpec> DefaultMounts(string bundle, ContainerSpec spec)
     {
-        string hostname = Path.Combine(bundle, "hostname"), root = Overlay.Merged(bundle);
+        string hostname = Path.Combine(bundle, "hostname");
         File.WriteAllText(hostname, spec.Hostname + "\n");
         File.SetUnixFileMode(hostname, (UnixFileMode)0b110_100_100);
         yield return new MountSpec(hostname, "/etc/hostname", spec.ReadOnlyRoot, false);
         if (File.Exists(Resolver)) yield return new MountSpec(Resolver, Resolver, true, false);
+    }
+
+    private static IEnumerable<MountSpec> ImageVolumes(string bundle, ContainerSpec spec, ImageDefaults image)
+    {
+        string root = Overlay.Merged(bundle);
         string[] covered = [.. KernelFolders, .. spec.Mounts.Select(mount => mount.Target)];
         foreach (string inside in image.Volumes.Select(volume => RootedPath.Resolve(root, volume)).Distinct())
         {

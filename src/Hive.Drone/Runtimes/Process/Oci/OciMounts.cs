@@ -27,7 +27,9 @@ internal static class OciMounts
         IEnumerable<(string Target, JsonObject Entry)> all = kernel.Where(mount => IsFree(mount.Target))
             .Select(mount => (mount.Target, Entry(mount.Target, mount.Type, mount.Type, mount.Options.Split(','))))
             .Concat(place.DefaultMounts.Where(mount => IsFree(mount.Target)).Concat(spec.Mounts).Select(Bind));
-        return Items(all.OrderBy(mount => mount.Target.Count(c => c == '/')).Select(mount => mount.Entry));
+        // The image's volumes come first. A link can lead a volume of the pod into one of them, which must not cover it.
+        var ofImage = place.ImageVolumes.OrderBy(mount => mount.Target.Length).Select(Bind);
+        return Items(ofImage.Concat(all.OrderBy(mount => mount.Target.Count(c => c == '/'))).Select(mount => mount.Entry));
     }
 
     /// <summary>Mounts propagate only if the container's root lets them. Null: the runtime's default.</summary>
