@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
@@ -7,6 +8,7 @@ using Xunit;
 namespace Hive.Peers;
 
 /// <summary>A queen, and a kube-apiserver with the same certificates. The kube-apiserver has no controllers at first.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "xunit calls DisposeAsync.")]
 public sealed class Servers : IAsyncLifetime
 {
     private ResourceCatalog _catalog = null!;

@@ -71,13 +71,13 @@ public sealed class DoctorTests(SmallCluster small) : IClassFixture<SmallCluster
     [InlineData("cpuset cpu io memory pids\n", "version 2")]
     [InlineData("cpuset cpu io pids\n", "the memory controller is off, so memory limits are not enforced")]
     public void Missing_memory_controller_is_named(string controllers, string found) =>
-        Assert.Equal(found, MachineCheck.Groups(controllers).Found);
+        Assert.Equal(found, Doctor.MachineCheck.Groups(controllers).Found);
 
     [Theory]
     [InlineData("nftables v0.9.8 (E.D.S.)\n", true)]
     [InlineData("nftables v1.0.6 (Lester Gooch #5)\n", false)]
     public void Old_nft_is_named(string version, bool isOld) =>
-        Assert.Equal(isOld, MachineCheck.Rules(version).Found.Contains("older than 1.0.2", StringComparison.Ordinal));
+        Assert.Equal(isOld, Doctor.MachineCheck.Rules(version).Found.Contains("older than 1.0.2", StringComparison.Ordinal));
 
     [Theory]
     [InlineData("ip", "filter", "INPUT", "drop", "none that")]

@@ -59,6 +59,8 @@ internal sealed class RuntimeTrial(DroneOptions options)
     private async Task TryAsync(IContainerRuntime runtime, IEnumerable<ObservedPod> pods, CancellationToken cancellation)
     {
         bool isProven = pods.SelectMany(pod => pod.Containers).Any(container => container.Phase == ContainerPhase.Running);
+        // A built-in image runs without crun and runc, so it does not refute their failure.
+        if (runtime is ProcessRuntime && _problem is not ("" or NodeKeeper.SilentRuntime)) isProven = false;
         string? problem = isProven ? null
             : runtime is ProcessRuntime builtIn ? await builtIn.TryPodAsync(cancellation)
             : await TryEngineAsync(RuntimeCatalog.Find(runtime.Name)!.Value, cancellation);

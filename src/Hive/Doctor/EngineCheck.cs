@@ -15,15 +15,18 @@ internal sealed class EngineCheck : ICheck
 
     public async Task<IReadOnlyList<Finding>> LookAsync(Patient patient, CancellationToken cancellation)
     {
-        string scratch = Path.Combine(patient.ExistingFolder, $".hive-doctor-trial-{Path.GetRandomFileName()}");
         DroneEntry?[] drones = [.. (patient.Cluster?.Drones ?? [])
             .Where(drone => LocalEntry.IsOfThisMachine(IPEndPoint.Parse(drone.Listen).Address)).DefaultIfEmpty()];
         var findings = new List<Finding>();
         foreach (DroneEntry? drone in drones)
         {
+            // A drone's folder can be a disk of its own.
+            string? own = drone is null ? null : Path.Combine(patient.DataFolder, drone.Name);
+            string disk = Directory.Exists(own) ? own : patient.ExistingFolder;
+            string scratch = Path.Combine(disk, $".hive-doctor-trial-{Path.GetRandomFileName()}");
             var place = new RuntimePlace(
                 RuntimeCatalog.Find(drone?.Runtime) ?? RuntimeChoice.Auto,
-                drone is null ? scratch : Path.Combine(patient.DataFolder, drone.Name),
+                own ?? scratch,
                 drone?.Socket ?? RuntimeCatalog.DockerSocket, drone?.Socket ?? RuntimeCatalog.ContainerdSocket,
                 HasPodNetwork: Environment.IsPrivilegedProcess && MachineCheck.HasNft);
             findings.Add(Judge(drone?.Name ?? "a new drone", place, await RuntimeForecast.MakeAsync(place, scratch, cancellation)));

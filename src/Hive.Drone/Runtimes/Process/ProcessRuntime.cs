@@ -100,7 +100,7 @@ public sealed class ProcessRuntime : IContainerRuntime
         if (IsolationTrial.FindBanOnPrograms(_paths) is { } ban) return ban;
         bool isEquipped = _isolated.IsInstalled && _machine is { HasPodNetwork: true, Groups: not null };
         string? lack = isEquipped ? await _isolated.FindLackAsync("", cancellation) : null;
-        return lack is null ? null : $"a trial pod fails, because {lack}";
+        return lack is null ? null : $"a trial pod fails, because {lack}. To run only built-in images, remove crun and runc";
     }
 
     /// <summary>Only pushed images can be exported, because the layers of others are kept unpacked.</summary>
