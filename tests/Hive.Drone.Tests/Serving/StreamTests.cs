@@ -42,7 +42,9 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
         await RunAsync("sh", "sleep 1000");
         string file = $"/dev/shm/{Guid.NewGuid()}";
         static string Exec(string script) => $"exec/default/sh/main?command=sh&command=-c&command={Uri.EscapeDataString(script)}&stdout=1";
-        await using (WebSocketChannels copy = await OpenAsync(Exec($"sleep 1; echo go; wc -c >{file}") + "&stdin=1", "v4.channel.k8s.io"))
+        // The last command keeps the output open, because containerd ends the input of a command that closes its output.
+        string counts = $"sleep 1; echo go; wc -c >{file}; echo counted";
+        await using (WebSocketChannels copy = await OpenAsync(Exec(counts) + "&stdin=1", "v4.channel.k8s.io"))
         {
             await copy[Input].WriteAsync(new byte[200_000]);
         }
