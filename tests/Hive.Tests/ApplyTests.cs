@@ -47,7 +47,9 @@ public sealed class ApplyTests(SmallCluster small) : IClassFixture<SmallCluster>
     [Fact]
     public async Task Lists_are_merged_by_their_schema()
     {
+        // Older versions of kubectl take a file that begins with a brace for JSON.
         static string Objects(int port, string strategy) => $$$"""
+            ---
             {apiVersion: v1, kind: Service, metadata: {name: merged, finalizers: [a.io/a]}, spec: {ports: [{name: a, port: {{{port}}} }]}}
             ---
             apiVersion: apps/v1

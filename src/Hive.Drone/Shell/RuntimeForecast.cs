@@ -59,7 +59,8 @@ public sealed record RuntimeForecast(RuntimeChoice Runtime, string? Problem, IRe
         finally
         {
             Mounts.Clear(scratch);
-            FileTree.Delete(scratch);
+            // A read-only disk also refuses to delete what it does not have.
+            if (Directory.Exists(scratch)) FileTree.Delete(scratch);
             ControlGroups.RemoveParents(node);
         }
     }
