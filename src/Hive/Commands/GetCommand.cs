@@ -21,7 +21,7 @@ internal static class GetCommand
     };
     private static readonly Option<string> Form = new("--output", "-o")
     {
-        Description = "wide, json, yaml or name",
+        Description = "table, wide, json, yaml or name",
         DefaultValueFactory = _ => "table",
     };
     private static readonly Option<bool> Follow = new("--watch", "-w") { Description = "Continue to run, and print each change" };

@@ -28,7 +28,7 @@ internal static class PlanCommand
             Description = "Assume that this node is lost",
             AllowMultipleArgumentsPerToken = true,
         };
-        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        var form = new Option<string>("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
         var command = new Command("plan", "Show the effect of manifests or of the loss of a node, without changing anything")
         {
             files,

@@ -11,7 +11,7 @@ internal static class VersionCommand
 {
     public static Command Create()
     {
-        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        var form = new Option<string>("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
         var command = new Command("version", "Show the versions of Hive and of its APIs") { form };
         command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() =>
         {

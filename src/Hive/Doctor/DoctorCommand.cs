@@ -19,7 +19,7 @@ internal static class DoctorCommand
 
     public static Command Create()
     {
-        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        var form = new Option<string>("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
         var command = new Command("doctor", "Check this machine and its cluster, and suggest solutions") { ClusterOption.File, form };
         command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(async () =>
         {

@@ -6,40 +6,54 @@ namespace Hive.Tests.Reference;
 /// <summary>Writes the reference of the commands from their definitions.</summary>
 internal static class CommandReference
 {
+    /// <summary>An option that at least this many commands have with one meaning is described once.</summary>
+    private const int LeastSharers = 3;
+
     public static string Write()
     {
         RootCommand root = HiveCommandLine.Create();
         Command[] commands = [.. Shown(root)];
-        return string.Join('\n',
+        string[] shared = SharedItems(commands);
+        string[] paragraphs =
         [
-            ReferencePage.Table(["command", "purpose"],
-                commands.Select(command => new[] { $"[`{command.Name}`](#hive-{command.Name})", Lines(command)[0] })),
-            ReferencePage.Table(["option of all commands", "meaning"],
-                root.Options.Where(option => option.Recursive && option.ValueType == typeof(string)).Select(Row)),
-            .. commands.SelectMany(command => Sections(command, $"hive {command.Name}", "##")),
-        ]);
+            string.Join(", ", commands.Select(command => $"[`{command.Name}`](#hive-{command.Name})")) + "\n",
+            "## Options of all commands\n",
+            string.Concat(root.Options.Where(option => option.Recursive && option.ValueType == typeof(string)).Select(Item)),
+            "## Shared options\n",
+            string.Concat(shared),
+            .. commands.SelectMany(command => Sections(command, $"hive {command.Name}", "##", shared)),
+        ];
+        return string.Join('\n', paragraphs);
     }
 
-    private static IEnumerable<string> Sections(Command command, string name, string level)
+    /// <summary>Of several meanings of one name, only the most frequent is shared.</summary>
+    private static string[] SharedItems(Command[] commands) => [.. commands.SelectMany(AllOptions).GroupBy(Item)
+        .Where(same => same.Count() >= LeastSharers).OrderByDescending(same => same.Count())
+        .DistinctBy(same => same.First().Name).Select(same => same.Key).Order(StringComparer.Ordinal)];
+
+    private static IEnumerable<Option> AllOptions(Command command) =>
+        command.Options.Where(option => !option.Hidden).Concat(Shown(command).SelectMany(AllOptions));
+
+    private static IEnumerable<string> Sections(Command command, string name, string level, string[] shared)
     {
         yield return $"{level} {name}\n";
         yield return string.Join(' ', Lines(command).Select(AsSentence)) + "\n";
         Argument[] arguments = [.. command.Arguments.Where(argument => !argument.Hidden)];
         if (arguments.Length > 0) yield return $"`{name} {string.Join(' ', arguments.Select(Use))}`\n";
-        string[][] rows =
-        [
-            .. arguments.Where(argument => argument.Description is not null)
-                .Select(argument => new[] { $"`{argument.Name.ToUpperInvariant()}`", Escape(argument.Description) }),
-            .. command.Options.Where(option => !option.Hidden).Select(Row),
-        ];
-        if (rows.Length > 0) yield return ReferencePage.Table(["argument", "meaning"], rows);
-        foreach (string section in Shown(command).SelectMany(part => Sections(part, $"{name} {part.Name}", level + "#")))
+        ILookup<bool, Option> byShared = command.Options.Where(option => !option.Hidden).ToLookup(option => shared.Contains(Item(option)));
+        string sharedNames = string.Join(", ", byShared[true].Select(option => $"`{option.Name}`"));
+        string items = string.Concat(arguments.Where(argument => argument.Description is not null)
+            .Select(argument => $"- `{argument.Name.ToUpperInvariant()}`: {Escape(argument.Description)}\n")
+            .Concat(byShared[false].Select(Item)));
+        if (sharedNames.Length > 0) items += $"- [Shared](#shared-options): {sharedNames}\n";
+        if (items.Length > 0) yield return items;
+        foreach (string section in Shown(command).SelectMany(part => Sections(part, $"{name} {part.Name}", level + "#", shared)))
         {
             yield return section;
         }
     }
 
-    private static string[] Row(Option option)
+    private static string Item(Option option)
     {
         bool isSwitch = option.Arity.MaximumNumberOfValues == 0 || option.ValueType == typeof(bool);
         string names = string.Join(", ", option.Aliases.Prepend(option.Name));
@@ -47,7 +61,7 @@ internal static class CommandReference
             ? null
             : Convert.ToString(option.GetDefaultValue(), CultureInfo.InvariantCulture);
         string note = option.Required ? " (required)" : string.IsNullOrEmpty(usual) ? "" : $" (default: `{usual}`)";
-        return [$"`{names}{(isSwitch ? "" : " VALUE")}`", Escape(option.Description) + note];
+        return $"- `{names}{(isSwitch ? "" : " VALUE")}`: {Escape(option.Description)}{note}\n";
     }
 
     private static string Use(Argument argument)

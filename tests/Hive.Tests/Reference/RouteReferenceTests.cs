@@ -13,17 +13,20 @@ public sealed class RouteReferenceTests
     [Fact]
     public void Security_page_says_what_each_default_role_can_do()
     {
+        IEnumerable<string[]> rows = Routes.All.GroupBy(route => string.Join('|', Rules(route)))
+            .Select(same => Rules(same.First()).Prepend(string.Join(" <br>", same.Select(Describe))).ToArray());
         string table = ReferencePage.Table(
-            ["route", "reads or writes", "role in the cluster", "role in a namespace", "also", "cost", "audit"], Routes.All.Select(Row));
+            ["routes, and what they read or write", "role in the cluster", "role in a namespace", "also", "cost", "audit"], rows);
         Route planning = Routes.All.First(route => route.Rule == RouteRule.Writers);
 
         new ReferencePage("../security").MustContain("routes", $"{table}\nThe writers are {Roles(planning, inCluster: false)}.\n");
     }
 
-    private string[] Row(Route route) =>
+    private static string Describe(Route route) =>
+        $"{route.Methods} `{route.Path}`: {route.Content}" + (route.Subject is null ? "" : "; needs `get` on the named object");
+
+    private string[] Rules(Route route) =>
     [
-        $"{route.Methods} `{route.Path}`",
-        route.Content + (route.Subject is null ? "" : "; needs `get` on the named object"),
         route.Rule == RouteRule.Writers ? "writers" : Roles(route, inCluster: true),
         route.Rule == RouteRule.Writers ? "writers" : Roles(route, inCluster: false),
         route.Rule switch

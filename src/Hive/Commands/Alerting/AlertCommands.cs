@@ -25,7 +25,7 @@ internal static class AlertCommands
 
     private static Command List()
     {
-        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        var form = new Option<string>("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
         var command = new Command("list", "Show receivers, open alerts and silences") { form };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {

@@ -71,7 +71,7 @@ internal static class BackupCommands
 
     private static Command List()
     {
-        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        var form = new Option<string>("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
         var id = new Argument<string?>("backup") { Description = "Show the volumes of this backup", Arity = ArgumentArity.ZeroOrOne };
         Command command = RepositoryOptions.WithRepository(new Command("list", "Show the backups in a repository") { id, form });
         command.SetAction((parsed, cancellation) =>

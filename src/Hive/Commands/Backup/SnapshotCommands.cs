@@ -21,7 +21,7 @@ internal static class SnapshotCommands
     private static readonly Argument<string> SnapshotOrArchive = new("file") { Description = "The snapshot, or the folder of an archive" };
     private static readonly Option<string> Form = new("--output", "-o")
     {
-        Description = "json or yaml",
+        Description = "table, json or yaml",
         DefaultValueFactory = _ => "table",
     };
 

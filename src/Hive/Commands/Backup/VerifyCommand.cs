@@ -22,7 +22,7 @@ internal static class VerifyCommand
         Description = "A folder with room for the largest volume (default: the variable TMPDIR, or /var/tmp)",
     };
     private static readonly Option<string> Form =
-        new("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        new("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
 
     public static Command Create()
     {

@@ -30,7 +30,7 @@ internal static class StatusCommand
 
     public static Command Create()
     {
-        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        var form = new Option<string>("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
         var command = new Command("status", "Show queens and drones") { form };
         command.SetAction((parsed, cancellation) => CommandContext.RunOnStoreAsync(parsed, async context =>
         {

@@ -16,7 +16,8 @@ internal static class KvCommands
 {
     private static readonly Argument<string> Key = new("key");
     private static readonly Option<bool> Prefix = new("--prefix") { Description = "All keys that start with KEY" };
-    private static readonly Option<string> Form = new("--output", "-o") { Description = "json", DefaultValueFactory = _ => "table" };
+    private static readonly Option<string> Form =
+        new("--output", "-o") { Description = "table or json", DefaultValueFactory = _ => "table" };
 
     public static Command Create() => new("kv", "Read and write the key-value store")
     {

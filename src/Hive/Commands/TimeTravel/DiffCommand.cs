@@ -25,7 +25,7 @@ internal static class DiffCommand
     private static readonly Option<string?> To = new("--to") { Description = "The newer point (default: now)" };
     private static readonly Option<string> Form = new("--output", "-o")
     {
-        Description = "json or yaml",
+        Description = "table, json or yaml",
         DefaultValueFactory = _ => "table",
     };
 

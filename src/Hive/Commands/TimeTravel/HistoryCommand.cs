@@ -33,7 +33,7 @@ internal static class HistoryCommand
             Description = "TYPE NAME or TYPE/NAME; nothing, or namespace/NAME, means everything in the namespace",
             Arity = new ArgumentArity(0, 2),
         };
-        var form = new Option<string>("--output", "-o") { Description = "wide, json or yaml", DefaultValueFactory = _ => "table" };
+        var form = new Option<string>("--output", "-o") { Description = "table, wide, json or yaml", DefaultValueFactory = _ => "table" };
         var command = new Command("history", "Show who changed what, and crashes, lost nodes and elections, newest first")
         {
             what,

@@ -21,7 +21,7 @@ internal static class VolumeCommands
 
     private static Command List()
     {
-        var form = new Option<OutputForm>("--output", "-o") { Description = "Output format" };
+        var form = new Option<OutputForm>("--output", "-o") { Description = "table, wide, json, yaml or name" };
         var command = new Command("list", "Show the volumes of all namespaces, the deleted ones, and folders that were left behind")
         {
             CommandContext.Namespace, form,

@@ -18,7 +18,7 @@ internal static class WhyCommand
             Arity = new ArgumentArity(0, 2),
         };
         var to = new Option<string?>("--to") { Description = "Ask whether the pod reaches service/NAME[.NAMESPACE][:PORT]" };
-        var form = new Option<string>("--output", "-o") { Description = "json or yaml", DefaultValueFactory = _ => "table" };
+        var form = new Option<string>("--output", "-o") { Description = "table, json or yaml", DefaultValueFactory = _ => "table" };
         var command = new Command("why", "Say what is wrong, since which change, and how to undo it")
         {
             what,
