@@ -1,5 +1,7 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.EndToEnd.Manual;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -8,6 +10,11 @@ namespace Hive.EndToEnd;
 /// <summary>Machines with a real systemd, joined to one cluster by <c>hive install</c> and the lines that <c>hive token create</c> prints.</summary>
 public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClassFixture<InstallationTests.Cluster>
 {
+    private static readonly CodeBlock[] Guide = CodeBlock.Read("docs/three-machines.md");
+
+    /// <summary>The first block installs the cluster.</summary>
+    private static readonly CodeBlock[] Steps = [.. Guide.Where(block => block.Mark == $"run by {nameof(InstallationTests)}")];
+
     private readonly ServiceMachines _machines = cluster.Machines;
 
     /// <summary>Three machines, each with a queen and a drone.</summary>
@@ -20,13 +27,7 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
             Machines = await ServiceMachines.StartAsync(3);
             // A refused attempt names the machine's address, and leaves nothing that blocks the next.
             (await Machines.RunAsync(1, ServiceMachines.Hive, "install", "--address", "192.0.2.1")).MustFail(Machines.Address(1));
-            (await Machines.RunAsync(1, ServiceMachines.Hive, "install", "--address", Machines.Address(1))).Must();
-            for (int machine = 2; machine <= 3; machine++)
-            {
-                string line = (await Machines.RunAsync(1, "hive", "token", "create", "--queen")).Must().Output.Trim();
-                (await Machines.RunAsync(machine, [ServiceMachines.Hive, .. line.Split(' ')[1..], "--name", $"queen-{machine}", "--drone",
-                    $"drone-{machine}", "--install"])).Must();
-            }
+            await new MachineSteps(Machines).RunAsync(Steps[0].Lines);
             await UntilWellAsync(Machines);
         }
 
@@ -34,6 +35,37 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         {
             if (Machines is not null) await Machines.DisposeAsync();
         }
+    }
+
+    [Fact]
+    public async Task Guide_leads_to_a_site_a_backup_alerts_and_a_login()
+    {
+        const string Topic = "https://ntfy.sh/my-secret-topic";
+        Needs.Installed("restic");
+        string[] lines = [.. Steps.Skip(1).SelectMany(block => block.Lines)];
+        Assert.Contains($"hive alert add ntfy {Topic}", lines);
+        // This process has the last address of the machines' network.
+        var address = new IPEndPoint(IPAddress.Parse(_machines.Address(254)), 0);
+        await using var ntfy = MockServer.Tcp(address, (socket, closing) => MockHttp.AnswerAsync(socket, "200 OK", "", closing));
+        var reader = new MachineSteps(_machines);
+        reader.Values[Topic] = $"http://{ntfy.Address}/topic";
+        await File.WriteAllTextAsync(_machines.FileOf(1, "/root/site.yaml"), Guide.Single(block => block.Language == "yaml").Text);
+
+        await reader.RunAsync(lines);
+
+        foreach (int machine in Enumerable.Range(1, 3))
+        {
+            // The cluster has no authority to order from, so each node shows its own certificate.
+            string route = $"www.example.com:443:{_machines.Address(machine)}";
+            await Rerun.ProgramUntilAsync(async () =>
+            {
+                ToolResult site = await _machines.RunAsync(1, "curl", "-fsSk", "-m", "20", "--resolve", route, "https://www.example.com");
+                return site.ExitCode == 0 ? null : site.All;
+            });
+        }
+        Assert.NotEqual(0, ntfy.Accepted);
+        await reader.RunAsync(["hive backup verify", "kubectl --kubeconfig ada.yaml get nodes"]);
+        await reader.RunAsync(["hive alert remove ntfy", "hive config unset backupRepository", "hive delete -f site.yaml"]);
     }
 
     [Fact]

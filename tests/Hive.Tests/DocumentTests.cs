@@ -23,7 +23,7 @@ public static class Documents
 }
 
 /// <summary>The commands in the documentation must work.</summary>
-public sealed partial class DocumentTests(SmallCluster small) : IClassFixture<SmallCluster>
+public sealed class DocumentTests(SmallCluster small) : IClassFixture<SmallCluster>
 {
     /// <summary>The start of each command that is run, and a pattern for what it prints. The first match counts.</summary>
     private static readonly (string Command, string Prints)[] Outputs =
@@ -45,6 +45,8 @@ public sealed partial class DocumentTests(SmallCluster small) : IClassFixture<Sm
         ("hive undelete", @"configmap/colours"),
         ("hive encryption status", @"ENCRYPTS WITH +HAS\n\S+ +first +first"),
         ("hive encryption rotate", @"Secrets are encrypted again"),
+        ("hive alert silence", @"silenced until"),
+        ("hive kubeconfig --user alice", @"alice"),
         ("hive plan", @"No pod would start or end"),
         ("kubectl get nodes", @"drone-1 +Ready"),
         ("kubectl wait", @"condition met"),
@@ -105,10 +107,10 @@ public sealed partial class DocumentTests(SmallCluster small) : IClassFixture<Sm
         }
         Directory.CreateSymbolicLink(Path.Combine(folder, "examples"), Path.Combine(Tool.Repository, "examples"));
 
-        foreach (Match block in Commands().Matches(page))
+        foreach (CodeBlock block in CodeBlock.Parse(page).Where(one => one.IsShell && one.Mark.Length == 0))
         {
-            bool hasClients = !isFirstPage || block.Groups[1].Length > 0;
-            foreach (string line in block.Groups[2].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            bool hasClients = !isFirstPage || block.Language != "sh";
+            foreach (string line in block.Lines)
             {
                 string? prints = Outputs.FirstOrDefault(output => line.StartsWith(output.Command, StringComparison.Ordinal)).Prints;
                 Assert.True(prints is not null, $"add what `{line}` prints to {nameof(Outputs)}");
@@ -124,9 +126,6 @@ public sealed partial class DocumentTests(SmallCluster small) : IClassFixture<Sm
     }
 
     private static string WithoutClients(string line) => $"kubectl() {{ exit 127; }}; etcdctl() {{ exit 127; }}\n{line}";
-
-    [GeneratedRegex(@"^```sh( [a-z ]+)?\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
-    private static partial Regex Commands();
 }
 
 /// <summary>Links in the documentation must lead to existing files.</summary>
