@@ -33,5 +33,26 @@ public sealed class DockerImagePushTests
 
         Assert.Equal("drone-1 already has the image\ndrone-2 already has the image\n",
             (await HiveAsync("image", "push", "local/box:1")).Must().Output);
+
+        await ArchivesNeedNoEngineAsync(cluster, own, second);
+    }
+
+    private static async Task ArchivesNeedNoEngineAsync(TestCluster cluster, ContainerEngine maker, ContainerEngine ofNode)
+    {
+        string saved = Path.Combine(cluster.Folder, "box.tar"), layout = Path.Combine(cluster.Folder, "oci.tar");
+        await maker.RunAsync("tag", "local/box:1", "saved:2");
+        await maker.RunAsync("save", "-o", saved, "saved:2");
+        (await Tool.RunAsync("skopeo", ["--insecure-policy", "copy", $"docker-archive:{saved}", $"oci-archive:{layout}:3"])).Must();
+        (await Tool.RunAsync("gzip", [saved])).Must();
+
+        (await cluster.HiveAsync("image", "push", saved + ".gz")).Must();
+        (await cluster.HiveAsync("image", "push", layout)).MustFail("--name");
+        (await cluster.HiveAsync("image", "push", layout, "--name", "layout:3")).Must();
+        (await cluster.HiveAsync("image", "push", cluster.Kubeconfig)).MustFail("cannot push");
+
+        foreach (string image in new[] { "saved:2", "layout:3" })
+        {
+            Assert.Equal("runs", (await ofNode.RunAsync("run", "--rm", "--network=none", image, "/busybox", "echo", "runs")).Trim());
+        }
     }
 }

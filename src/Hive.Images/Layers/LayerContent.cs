@@ -30,6 +30,8 @@ internal sealed class LayerContent : Stream
         };
     }
 
+    public bool IsCompressed => _plain is GZipStream or DecompressionStream;
+
     public override bool CanRead => true;
     public override bool CanSeek => false;
     public override bool CanWrite => false;

@@ -7,7 +7,7 @@ namespace Hive.Images.Store;
 /// <summary>Takes in archives as <c>docker save</c> writes them: a tar with blobs, and <c>manifest.json</c> that names them.</summary>
 public static class ImageImport
 {
-    private const string Listing = "manifest.json";
+    private const string Listing = ArchivedImage.Listing;
 
     /// <param name="complete">Gives the complete form of a name in the archive.</param>
     /// <exception cref="IOException">The archive is not valid, or cannot be stored.</exception>
@@ -19,12 +19,9 @@ public static class ImageImport
         string path = intake.Keep(received, await ReceiveAsync(archive, received, store.Room, cancellation));
         var files = new ArchivedFiles(path);
         if (!files.Contains(Listing)) throw new ImageException($"this is no archive of images: it has no {Listing}");
-        var images = JsonParts.Read(files.Read(Listing), $"the archive's {Listing}", root => root.EnumerateArray().Select(image =>
-            (Config: image.Member("Config").Text(), Names: image.Member("RepoTags").Texts(), Layers: image.Member("Layers").Texts()))
-                .ToArray());
-        foreach ((string configFile, string[] names, string[] layers) in images)
+        foreach ((string configFile, IReadOnlyList<string> names, IReadOnlyList<string> layers) in ArchivedImage.Listed(files))
         {
-            var config = ImageConfig.Parse(files.Read(configFile), layers.Length);
+            var config = ImageConfig.Parse(files.Read(configFile), layers.Count);
             foreach (int layer in intake.Begin(config))
             {
                 await intake.UnpackAsync(config, layer, () => files.Open(layers[layer]), cancellation);

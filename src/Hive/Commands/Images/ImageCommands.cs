@@ -6,13 +6,14 @@ using Hive.Context;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
+using Hive.Images.Store;
 using Hive.Terminal;
 
 namespace Hive.Commands.Images;
 
 /// <summary>
-/// <c>hive image push NAME</c>: copies an image from this machine's engine to the nodes, without a
-/// registry.
+/// <c>hive image push NAME</c>: copies an image from this machine's engine or from an archive to
+/// the nodes, without a registry.
 /// </summary>
 internal static class ImageCommands
 {
@@ -23,30 +24,64 @@ internal static class ImageCommands
 
     private static Command Push()
     {
-        var name = new Argument<string>("name") { Description = "The image as `docker images` shows it, for instance shop:3" };
+        var name = new Argument<string>("name") { Description = "An image such as shop:3, or an archive such as ./shop.tar" };
+        var rename = new Option<string?>("--name") { Description = "Name for the image of an archive" };
         var only = new Option<string[]>("--node")
         {
             Description = "Only these nodes (default: all that are Ready)",
             AllowMultipleArgumentsPerToken = true,
         };
         var command = new Command("push",
-            "Copy an image from the container engine of this machine to the nodes. This machine sends it to one node, and the other nodes fetch it from there") { name, only };
+            "Copy an image from this machine's engine, or from an archive, to one node. The other nodes fetch it from there")
+            { name, only, rename };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
-            if (!ImageReference.TryParse(parsed.GetValue(name) ?? "", out ImageReference reference))
+            string given = parsed.GetRequiredValue(name);
+            Task<JsonObject[]> ChosenAsync() => NodesAsync(context, parsed.GetValue(only) ?? [], cancellation);
+            if (ArchiveSource.IsMeant(given) || parsed.GetValue(rename) is not null)
             {
-                throw new UsageException($"\"{parsed.GetValue(name)}\" is not a valid name of an image");
+                using ImageArchive archive = ArchiveSource.Open(given, cancellation);
+                ILookup<string, ArchivedImage> named = ArchiveSource.ByName(archive, parsed.GetValue(rename));
+                return await PushArchiveAsync(context, archive, named, await ChosenAsync(), cancellation);
             }
-            string image = reference.Name;
+            string image = Checked(given);
             IImageSource images = await EngineAsync(cancellation);
             await using var engine = (IAsyncDisposable)images;
             RuntimeImage local = await images.FindImageAsync(image, cancellation)
                 ?? throw new UsageException(
                     $"the engine of this machine has no image {image}; `docker images` or `ctr -n k8s.io images ls` lists its images");
-            return await PushAsync(context, images, local, image, await NodesAsync(context, parsed.GetValue(only) ?? [], cancellation),
-                cancellation);
+            return await PushAsync(context, images, local, image, [.. (await ChosenAsync()).Select(NameOf)], cancellation);
         }));
         return command;
+    }
+
+    private static string Checked(string name) => ImageReference.TryParse(name, out ImageReference reference)
+        ? reference.Name
+        : throw new UsageException($"\"{name}\" is not a valid name of an image");
+
+    /// <summary>Each node gets the images for its own architecture.</summary>
+    private static async Task<int> PushArchiveAsync(CommandContext context, ImageArchive archive, ILookup<string, ArchivedImage> named,
+        JsonObject[] nodes, CancellationToken cancellation)
+    {
+        int code = 0;
+        foreach (IGrouping<string, ArchivedImage> variants in named)
+        {
+            string name = Checked(variants.Key);
+            Console.WriteLine($"pushing {name}");
+            foreach (IGrouping<string, string> alike in nodes.GroupBy(node => $"{node["status"]?["nodeInfo"]?["architecture"]}", NameOf))
+            {
+                if (variants.FirstOrDefault(one => archive.ArchitectureOf(one) is var own && (own == "" || own == alike.Key)) is { } image)
+                {
+                    var source = new ArchiveSource(archive, image);
+                    code |= await PushAsync(context, source, source.Image, name, [.. alike], cancellation);
+                    continue;
+                }
+                await Console.Error.WriteLineAsync(
+                    $"{string.Join(", ", alike)}: the archive lacks {name} for {alike.Key}; build that, or choose nodes with --node");
+                code = CommandContext.Failed;
+            }
+        }
+        return code;
     }
 
     /// <summary>Docker if it answers, else containerd.</summary>
@@ -56,7 +91,8 @@ internal static class ImageCommands
         if (await DockerRuntime.TryConnectAsync(docker, "", "", cancellation) is { } engine) return engine;
         return await LocalImages.TryConnectAsync(containerd, cancellation)
             ?? throw new UsageException(
-                $"no container engine answers at {docker} or {containerd}; DOCKER_HOST=unix://PATH or CONTAINERD_ADDRESS=PATH names another one");
+                $"no container engine answers at {docker} or {containerd}; DOCKER_HOST=unix://PATH or CONTAINERD_ADDRESS=PATH names another one. "
+                + "An archive, such as ./shop.tar, needs no engine");
     }
 
     private static async Task<int> PushAsync(CommandContext context, IImageSource engine, RuntimeImage local, string image,
@@ -102,7 +138,7 @@ internal static class ImageCommands
     }
 
     /// <summary>The selected nodes, or all ready ones.</summary>
-    private static async Task<IReadOnlyList<string>> NodesAsync(CommandContext context, string[] named, CancellationToken cancellation)
+    private static async Task<JsonObject[]> NodesAsync(CommandContext context, string[] named, CancellationToken cancellation)
     {
         ApiAnswer answer = await context.Client.GetAsync("/api/v1/nodes", cancellation);
         if (!answer.Ok) throw new UsageException($"the nodes cannot be listed: {answer.Message}");
@@ -111,8 +147,8 @@ internal static class ImageCommands
         {
             throw new UsageException($"there is no node \"{unknown}\"; `hive get nodes` lists them");
         }
-        if (named.Length > 0) return named;
-        string[] fitting = [.. all.Where(IsReady).Select(NameOf)];
+        if (named.Length > 0) return [.. named.Select(name => all.First(node => NameOf(node) == name))];
+        JsonObject[] fitting = [.. all.Where(IsReady)];
         return fitting.Length > 0
             ? fitting
             : throw new UsageException("no node is Ready; `hive get nodes` shows their states");
