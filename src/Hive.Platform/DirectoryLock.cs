@@ -44,7 +44,8 @@ public sealed class DirectoryLock : IDisposable
         while (IsHeld(directory)) await Task.Delay(Poll, TimeProvider.System, cancellation);
     }
 
-    private static bool IsHeld(string directory)
+    /// <summary>True while a process holds the lock.</summary>
+    public static bool IsHeld(string directory)
     {
         try
         {

@@ -58,6 +58,7 @@ internal static class RebuildText
         if (!progress.Silent.IsEmpty)
         {
             string silent = string.Join(", ", progress.Silent.Select(id => NameOf(id, progress)));
+            if (progress.SeemsNew && !hasLeader) return $"this queen has no data yet, and waits for {silent} to start";
             return $"rebuilding: {done}, and waits for {silent}. If a majority is gone for good, {Recover}"
                 + (progress.IsOnlyRemembered ? $". To begin an empty cluster instead, delete {Rosters(options.MarkPath)}" : "");
         }

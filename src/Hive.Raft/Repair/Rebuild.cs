@@ -17,6 +17,9 @@ public sealed record RebuildProgress(
     /// <summary>True if nothing but <see cref="RaftOptions.Remembered"/> shows that the cluster exists.</summary>
     public bool IsOnlyRemembered { get; init; }
 
+    /// <summary>True if nothing shows that the cluster has ever had data.</summary>
+    public bool SeemsNew { get; init; }
+
     /// <summary>True if it has lost data, and the last membership that it knows of has no other member.</summary>
     public bool WasAlone { get; init; }
 }
@@ -66,6 +69,7 @@ internal sealed class Rebuild(RaftCore core)
         _recall.Newest is var newest && (newest.Members.IsEmpty || newest.Find(core.Self) is not null))
     {
         Known = Known,
+        SeemsNew = core.Options.Memory == MemberMemory.Blank && _recall.IsPristine && _recall.Remembered.IsEmpty,
         IsOnlyRemembered = _recall.IsPristine && !_recall.Remembered.IsEmpty,
         WasAlone = core.Options.Memory == MemberMemory.Lost && _recall.Remembered is [var only] && only.Id == core.Self,
     };

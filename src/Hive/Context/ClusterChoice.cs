@@ -22,11 +22,6 @@ internal static class ClusterChoice
 
     public static readonly Option<string?> Context = new("--context") { Description = "Context of the kubeconfig", Recursive = true };
 
-    private static string Home => Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
-
-    private static string[] Places => [".hive/cluster/client.json", ".hive/dev/client.json", ".hive/demo/client.json",
-        Path.Combine(Home, ".hive/client.json"), InstalledPaths.StateFolder + "/client.json"];
-
     /// <summary>True if an option names the cluster.</summary>
     public static bool IsGiven(ParseResult parsed) =>
         (parsed.GetValue(Profile) ?? parsed.GetValue(Kubeconfig) ?? parsed.GetValue(Context)) is not null;
@@ -40,18 +35,23 @@ internal static class ClusterChoice
         if (given is not null && wantsKubeconfig) throw new UsageException("--profile cannot be combined with --kubeconfig or --context");
         given ??= Variable("HIVE_PROFILE");
         if (given is not null && !wantsKubeconfig) return Load(given);
-        string? usual = given ?? Array.Find(Places, File.Exists), listed = Variable("KUBECONFIG");
+        string? usual = given ?? UsualProfiles.Find(), listed = Variable("KUBECONFIG");
         if (kubeconfig is not null && !File.Exists(kubeconfig)) throw new UsageException($"the kubeconfig {kubeconfig} does not exist");
         string[] files = kubeconfig is not null ? [kubeconfig]
-            : [.. (listed ?? Path.Combine(Home, ".kube/config")).Split(':').Where(File.Exists)];
+            : [.. (listed ?? Path.Combine(UsualProfiles.Home, ".kube/config")).Split(':').Where(File.Exists)];
         if (usual is not null && !wantsKubeconfig)
         {
             return listed is null || files.Length == 0 ? Load(usual) : PreferSameCluster(files, usual);
         }
         if (files.Length > 0) return Complete(new KubeconfigReader(files).Open(context), usual);
+        if (!wantsKubeconfig && UsualProfiles.NeedsRoot())
+        {
+            throw new UsageException($"{InstalledPaths.StateFolder} needs root. Run this command with sudo, "
+                + "or get access of your own with `sudo hive kubeconfig`");
+        }
         throw new UsageException(wantsKubeconfig
             ? "there is no kubeconfig in $KUBECONFIG or ~/.kube/config; name one with --kubeconfig FILE"
-            : $"no client profile found (searched in $HIVE_PROFILE, {string.Join(", ", Places)}), and no kubeconfig; "
+            : $"no client profile found (searched in $HIVE_PROFILE, {string.Join(", ", UsualProfiles.Places)}), and no kubeconfig; "
                 + "start a cluster with `hive up` or `hive dev`, or choose one with --profile FILE or --kubeconfig FILE");
     }
 

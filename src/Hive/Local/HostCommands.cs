@@ -144,7 +144,8 @@ internal static class HostCommands
     private static Task<int> HostAsync(
         ParseResult parsed, Func<ClusterFile, Lifetime, ILoggerFactory, Task<int>> serve, CancellationToken cancellation)
     {
-        ClusterFile cluster = LocalEntry.Load(parsed);
+        bool isPlainLarve = parsed.CommandResult.Command.Name == "larve" && (parsed.GetValue(Name) ?? parsed.GetValue(Data)) is null;
+        ClusterFile cluster = isPlainLarve ? LocalEntry.LoadForLarve(parsed) : LocalEntry.Load(parsed);
         return Lifetime.RunAsync(async lifetime =>
         {
             using ILoggerFactory loggers = Logs.Create(parsed.GetValue(Level), parsed.GetValue(LogOption.Form) ?? Logs.Text);

@@ -20,7 +20,26 @@ internal static class LocalEntry
     /// </summary>
     public static ClusterFile Load(ParseResult parsed) => ClusterOption.HasFile(parsed)
         ? ClusterOption.Load(parsed.GetValue(ClusterOption.File) ?? "cluster.json")
-        : ClusterFile.Single("hive", ".hive/cluster", apiPort: 6443, etcdPort: 2379, plainPort: 0, dronePort: 10250, "auto");
+        : Single(".hive/cluster");
+
+    /// <summary>
+    /// Like <see cref="Load"/>, but passes over the unchanged cluster file of a clone, because one
+    /// queen cannot found its cluster. Once that cluster has data, the file counts.
+    /// </summary>
+    public static ClusterFile LoadForLarve(ParseResult parsed)
+    {
+        const string Own = ".hive/larve";
+        bool isOfClone = parsed.GetResult(ClusterOption.File) is not { Implicit: false } && File.Exists("Hive.sln")
+            && File.Exists("cluster.json") && SystemFile.ReadText("cluster.json") == BuiltInFiles.ClusterText;
+        if (!isOfClone) return Load(parsed);
+        if (Directory.Exists(Own) || !Directory.Exists(BuiltInFiles.Cluster.DataFolder)) return Single(Own);
+        Console.Error.WriteLine("hive: continuing the cluster of cluster.json, which needs two of its three queens. "
+            + "For a cluster of one queen, run `mkdir .hive/larve` first");
+        return Load(parsed);
+    }
+
+    private static ClusterFile Single(string folder) =>
+        ClusterFile.Single("hive", folder, apiPort: 6443, etcdPort: 2379, plainPort: 0, dronePort: 10250, "auto");
 
     /// <summary>The first entry whose addresses belong to this machine and are free.</summary>
     /// <exception cref="UsageException">There is none.</exception>

@@ -43,12 +43,19 @@ public sealed class OutsideCheckoutTests(InstalledProgram program) : IClassFixtu
         Assert.Contains("/ui/", terminal.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Tasks_example_prints_what_its_page_shows()
+    [Theory]
+    [InlineData("")]
+    [InlineData("Hive.sln cluster.json")]
+    public async Task Tasks_example_prints_what_its_page_shows(string filesOfClone)
     {
         Needs.Installed("curl");
+        string folder = program.NewFolder();
+        foreach (string name in filesOfClone.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            File.Copy(Path.Combine(Tool.Repository, name), Path.Combine(folder, name));
+        }
 
-        await Page.RunAsync("examples/tasks/README.md", program.NewFolder(), new Dictionary<string, string>
+        await Page.RunAsync("examples/tasks/README.md", folder, new Dictionary<string, string>
         {
             ["PATH"] = $"{program.Commands}:{Environment.GetEnvironmentVariable("PATH")}",
             ["DOCKER_HOST"] = program.NoEngine,

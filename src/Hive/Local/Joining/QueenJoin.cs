@@ -113,7 +113,9 @@ internal static class QueenJoin
             KubernetesClient.Json, cancellation);
         return answer is { Ok: true, Body: { } grant }
             ? grant
-            : throw new UsageException($"this machine cannot become a queen: {answer.Message}");
+            : throw new UsageException($"this machine cannot become a queen: {answer.Message}" + (answer.Code == 401
+                ? ". A queen's token works once, and expires. Get a new one with `hive token create --queen` on a queen"
+                : ""));
     }
 
     private static async Task AddMemberAsync(CommandContext context, QueenEntry self, string clusterFile, CancellationToken cancellation)
