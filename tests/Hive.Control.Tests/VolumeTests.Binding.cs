@@ -158,7 +158,7 @@ public sealed partial class VolumeTests
     }
 
     [Theory]
-    [InlineData("local-path", "", "ProvisioningFailed")]
+    [InlineData("longhorn", "", "ProvisioningFailed")]
     [InlineData("", "", "FailedBinding")]
     [InlineData("manual", "tiny", "VolumeMismatch")]
     public void Claim_that_cannot_be_bound_says_why_once(string kind, string volume, string reason)
@@ -273,4 +273,26 @@ public sealed partial class VolumeTests
 
     private string[] Reasons(string about) =>
         [.. _cluster.All<Event>().Where(news => news.InvolvedObject.Name == about).Select(news => news.Reason)];
+
+    [Theory]
+    [InlineData("nothing", "Bound")]
+    [InlineData("class", "Pending")]
+    [InlineData("volume", "Pending")]
+    [InlineData("quota", "Pending")]
+    public void Local_path_is_served_unless_the_cluster_has_its_own_or_limits_local(string present, string phase)
+    {
+        PersistentVolume tiny = Volume("tiny", "1Mi");
+        var none = KeyValuePair.Create("local.storageclass.storage.k8s.io/requests.storage", Quantity.Parse("0"));
+        var limit = new ResourceQuotaSpec { Hard = OrdinalMap.FromPairs([none]) };
+        if (present == "class") _cluster.Put(new StorageClass { Metadata = new() { Name = "local-path" }, Provisioner = "rancher.io/x" });
+        if (present == "volume") _cluster.Put(tiny with { Spec = tiny.Spec with { StorageClassName = "local-path" } });
+        if (present == "quota") _cluster.Put(new ResourceQuota { Metadata = new() { Namespace = "default", Name = "q" }, Spec = limit });
+        _cluster.Put(Claim("data", kind: "local-path"));
+        _cluster.Put(Using("p", "data"));
+        _cluster.Settle();
+
+        Assert.Equal(phase, ClaimOf("data").Status.Phase);
+        Assert.Equal(phase == "Bound", _cluster.All<PersistentVolume>().Any(LocalStorage.Owns));
+        Assert.Equal(present == "class", _cluster.Find<StorageClass>("", "local-path") is not null);
+    }
 }

@@ -71,7 +71,7 @@ internal sealed class VolumePlacement(
     /// <summary>Null if the claim gets its volume whatever node this pod gets.</summary>
     private OpenClaim? Open(Pod pod, Stored<PersistentVolumeClaim> claim)
     {
-        var kind = view.Find<StorageClass>("", StorageClasses.Of(claim.Value) ?? "")?.Value;
+        StorageClass? kind = ClassOfClaim.Find(view, claim.Value);
         if (kind?.VolumeBindingMode != VolumeBindingMode.WaitForFirstConsumer || claim.Value.Spec.VolumeName.Length > 0
             || HasOtherUser(pod, claim))
         {

@@ -21,6 +21,10 @@ internal static class VolumeWatches
             var (was, now) = (change.Was<PersistentVolume>()?.Spec.ClaimRef, change.Is<PersistentVolume>()?.Spec.ClaimRef);
             WakeUsers(view, now is not null && (change.Before is null || was?.Uid == now.Uid) ? now.Namespace : null, wake);
         }),
+        new(Resources.Of<ResourceQuota>(), static (in change, view, wake) =>
+        {
+            if (ClassOfClaim.AreLimitsChanged(change)) WakeUsers(view, change.Key.Namespace, wake);
+        }),
         .. new[] { Resources.StorageClasses, Resources.CsiDrivers, Resources.CsiNodes, Resources.CsiStorageCapacities }
             .Select(resource => new Watch(resource, static (in _, view, wake) => WakeUsers(view, null, wake))),
     ];

@@ -30,9 +30,11 @@ internal static class ClaimRule
         if (claim.Status.Phase == "Lost") return Of("claim-lost", $"has lost its volume {claim.Spec.VolumeName}", "Restore the volume.");
         Event? last = space.EventsOf(claim) is [var newest, ..] ? newest : null;
         string kind = claim.Spec.StorageClassName ?? "";
-        bool isTold = !cluster.MayRead(KindOf<StorageClass>.Definition, "", kind)
-            && last?.Message == $"storageclass.storage.k8s.io \"{kind}\" not found";
-        if (kind.Length > 0 && claim.Spec.VolumeName.Length == 0 && (cluster.Lacks<StorageClass>("", kind) || isTold))
+        bool isTold = last?.Message == $"storageclass.storage.k8s.io \"{kind}\" not found";
+        bool isMissing = cluster.MayRead(KindOf<StorageClass>.Definition, "", kind)
+            ? cluster.Lacks<StorageClass>("", kind) && (isTold || kind != StorageClasses.LocalPath)
+            : isTold;
+        if (kind.Length > 0 && claim.Spec.VolumeName.Length == 0 && isMissing)
         {
             IReadOnlyList<StorageClass> classes = cluster.All<StorageClass>();
             string others = classes.Count == 0 ? "" : $"; there is {Words.List(classes.Select(one => one.Name))}";

@@ -82,7 +82,9 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
             string className = StorageClasses.Of(claim) ?? LocalStorage.ClassName;
             ApiAnswer kind =
                 await client.GetAsync($"/apis/storage.k8s.io/v1/storageclasses/{Uri.EscapeDataString(className)}", cancellation);
-            if ((string?)VolumeObjects.Demand(kind)["provisioner"] != LocalStorage.Provisioner) throw VolumeObjects.Foreign(claim);
+            bool isLocal = (kind.Code == 404 && className == StorageClasses.LocalPath)
+                || (string?)VolumeObjects.Demand(kind)["provisioner"] == LocalStorage.Provisioner;
+            if (!isLocal) throw VolumeObjects.Foreign(claim);
             node = node is null ? await ChooseNodeAsync(claim) : (await _objects.GetAsync<Node>("", node)).Name;
             await HoldPodsAsync(claim);
             await _objects.AnnotateAsync(claim, (VolumeAnnotations.SelectedNode, node));

@@ -20,6 +20,10 @@ public sealed class ClaimController : IController
         UsedClaims.Watch,
         new(Resources.PersistentVolumes, WakeUnbound),
         new(Resources.StorageClasses, WakeUnbound),
+        new(Resources.Of<ResourceQuota>(), static (in change, view, wake) =>
+        {
+            if (ClassOfClaim.AreLimitsChanged(change)) WakeUnbound(change, view, wake);
+        }),
         new(Resources.Nodes, static (in change, view, wake) =>
         {
             if (change.Is<Node>()?.Metadata.Labels.Equals(change.Was<Node>()?.Metadata.Labels) != true) WakeUnbound(change, view, wake);
@@ -121,7 +125,7 @@ public sealed class ClaimController : IController
             plan.Replace(claim, claim.Value with { Spec = claim.Value.Spec with { StorageClassName = standard } });
             return;
         }
-        var kind = view.Find<StorageClass>("", className ?? "")?.Value;
+        StorageClass? kind = ClassOfClaim.Find(view, claim.Value);
         bool waits = kind?.VolumeBindingMode == VolumeBindingMode.WaitForFirstConsumer;
         string? node = waits ? NodeOf(view, claim) : null;
         var volume = VolumeMatching.Reserved(view, claim)

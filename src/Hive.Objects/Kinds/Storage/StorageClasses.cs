@@ -3,6 +3,9 @@ namespace Hive.Objects;
 /// <summary>The storage class of claims and volumes. Older manifests name it in an annotation.</summary>
 public static class StorageClasses
 {
+    /// <summary>The name of k3s's class. Unless a class has this name, the class <c>local</c> serves it.</summary>
+    public const string LocalPath = "local-path";
+
     internal const string Annotation = "volume.beta.kubernetes.io/storage-class";
 
     /// <summary>Null if the claim leaves the choice to the cluster.</summary>
