@@ -7,6 +7,7 @@ using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Configuration;
 using Hive.Control;
+using Hive.Control.Controllers;
 using Hive.Control.Shell;
 using Hive.Objects;
 using Hive.Platform;
@@ -135,7 +136,15 @@ internal sealed class KubernetesHost(
             .Select(other => $"https://{other.Api}")];
 
     private ControllerCatalog Controllers() =>
-        StandardControllers.Create(ControlLimits.Default, cluster.ServiceRanges, cluster.LoadBalancers, cluster.PodRanges, _storage);
+        StandardControllers.Create(ControlLimits.Default, cluster.ServiceRanges, cluster.LoadBalancers, cluster.PodRanges, _storage,
+            MachineUseOf(cluster));
+
+    private static MachineUse MachineUseOf(ClusterFile cluster)
+    {
+        IEnumerable<string> listens = cluster.Queens.SelectMany(queen => queen.Listens).Concat(cluster.Drones.Select(one => one.Listen));
+        return new MachineUse([.. listens.Select(address => IPEndPoint.TryParse(address, out IPEndPoint? at) ? at.Port : 0)],
+            IPEndPoint.TryParse(cluster.ApiAddress ?? "", out IPEndPoint? shared) ? [$"{shared.Address}"] : []);
+    }
 
     private ApiServerOptions OptionsOf(CurrentCluster current, IPEndPoint listen, DescriptorBudget descriptors)
     {

@@ -94,6 +94,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private readonly PolicyEnforcer? _policies;
     private readonly AddressAnnouncer? _announcer;
     private readonly HealthCheckServer _healthChecks;
+    private readonly MachinePorts _machinePorts;
     private readonly IngressNode _ingress;
     private readonly IReadOnlyList<IServiceProxy> _proxies;
     private readonly NodeNetworkOptions _options;
@@ -128,6 +129,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             _announcer = new AddressAnnouncer(names, options.Address, options.Repairs);
             Pods = new ProtectedPodNetwork(pods, _policies);
         }
+        _machinePorts = new MachinePorts(options.Node, proxies.OfType<UserspaceServiceProxy>().FirstOrDefault(one => one.HasNodeAddress));
         _healthChecks = new HealthCheckServer(options.AnyAddress);
         _ingress = new IngressNode(client, options, _events);
         var ports = new PortWatch(options.Node, options.Address, address => pods?.NamespaceOf(address), options.Clock);
@@ -212,9 +214,10 @@ public sealed class NodeNetwork : IAsyncDisposable
                 await NftServiceProxy.TryCreateAsync(names, cancellation, range.BaseAddress.AddressFamily, options.Repairs);
             if (kernel is not null)
             {
-                proxies.AddRange([kernel, new UserspaceServiceProxy(isIPv4 ? IPAddress.Loopback : IPAddress.IPv6Loopback)]);
+                IPAddress loopback = isIPv4 ? IPAddress.Loopback : IPAddress.IPv6Loopback;
+                proxies.AddRange([kernel, new UserspaceServiceProxy(loopback) { HasNodeAddress = loopback.Equals(options.Address) }]);
             }
-            else if (isIPv4) proxies.Add(new UserspaceServiceProxy(IPAddress.Any));
+            else if (isIPv4) proxies.Add(new UserspaceServiceProxy(IPAddress.Any) { HasNodeAddress = true });
             if (kernel is null) options.Log.ServicesByUserspace(refusal);
         }
         return new NodeNetwork(client, names, pods, proxies, options) { _lack = isPermitted ? problem : "" };
@@ -304,7 +307,14 @@ public sealed class NodeNetwork : IAsyncDisposable
     {
         PodPorts[] pods = await ports.LookAsync(_slices.All(), cancellation);
         var tunnelled = (_pods?.Paths ?? []).DistinctBy(path => path.To.Node).Where(path => path.Way == NodePath.Tunnelled);
-        Sight = _ingress.Look() with { Pods = pods, Tunnels = [.. tunnelled.Select(path => path.To.Node)] };
+        bool havePortsChanged = await _machinePorts.LookAsync(_services.All(), _nodes.All());
+        if (havePortsChanged) Wake();
+        Sight = _ingress.Look() with
+        {
+            Pods = pods,
+            TakenPorts = _machinePorts.Taken,
+            Tunnels = [.. tunnelled.Select(path => path.To.Node)],
+        };
     }
 
     /// <summary>Restores what other programs have removed from the kernel, and reports it. Needs no queen.</summary>
@@ -354,6 +364,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         if (!_nodes.IsComplete || !_services.IsComplete || !_slices.IsComplete) return all;
         if (_slices.IsHeard) _options.QueensSeen(QueenEndpoints.Of(_slices.All()));
         all &= await KeepDnsAsync();
+        await _machinePorts.LookAsync(_services.All(), _nodes.All());
         ImmutableArray<Backend> ownDns = _dnsAddress is { } dns ? [new Backend(dns.Address, dns.Port, true)] : [];
         foreach (IServiceProxy proxy in _proxies)
         {
@@ -384,7 +395,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     }
 
     private ServiceTable TableWith(ImmutableArray<Backend> dns, AddressFamily family) => ServiceTable.Build(
-        _services.All(), _slices.All(), new EndpointReach(_options.Node, _nodes.All()),
+        _services.All(), _slices.All(), new EndpointReach(_options.Node, _nodes.All()) { FreePorts = _machinePorts.Free },
         new SortedDictionary<string, ImmutableArray<Backend>>(StringComparer.Ordinal) { [DnsService] = dns }, family);
 
     /// <summary>

@@ -60,14 +60,14 @@ public sealed class LoadBalancerTests
     }
 
     [Fact]
-    public void Load_balancer_without_an_address_range_stays_pending_with_an_event()
+    public void Load_balancer_without_a_range_and_without_nodes_stays_pending_with_an_event()
     {
         var cluster = WithRange(null);
         cluster.Put(Balanced("a"));
         cluster.Settle();
 
         Assert.Equal("", AddressOf(cluster, "a"));
-        Assert.Contains("loadBalancerRange", Assert.Single(cluster.All<Event>(), said => said.InvolvedObject.Name == "a").Message,
+        Assert.Contains("loadBalancers", Assert.Single(cluster.All<Event>(), said => said.InvolvedObject.Name == "a").Message,
             StringComparison.Ordinal);
     }
 

@@ -17,7 +17,7 @@ public static class StandardControllers
     /// <param name="storage">How objects are stored. Null: without encryption.</param>
     public static ControllerCatalog Create(
         ControlLimits limits, AddressRanges? services = null, AddressSpan? loadBalancers = null, AddressRanges? pods = null,
-        StorageCodec? storage = null)
+        StorageCodec? storage = null, MachineUse? machines = null)
     {
         services ??= ServiceNetwork.Default.Ranges;
         return new(
@@ -39,7 +39,7 @@ public static class StandardControllers
             new EndpointSliceController(),
             new EndpointReadinessController(),
             new EndpointSliceMirroringController(),
-            new LoadBalancerController(loadBalancers),
+            new LoadBalancerController(loadBalancers, machines),
             new IngressClassController(),
             new IngressStatusController(),
             new DeploymentController(),

@@ -1,12 +1,17 @@
 namespace Hive.Diagnoses;
 
-/// <summary>A Service of the type LoadBalancer gets no address.</summary>
+/// <summary>A Service of the type LoadBalancer gets no address, or not all of its ports.</summary>
 internal static class LoadBalancerRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         foreach (Service service in space.Each<Service>())
         {
+            if (FindLackingPort(space, service) is { } lack)
+            {
+                yield return new Trouble(space.Cluster.NameOf(service), "lacks a port of the nodes", new Finding("load-balancer", lack,
+                    "Give the Service another port, or set a range of addresses with the setting loadBalancers."));
+            }
             if (service is not { Spec.Type: "LoadBalancer", Status.LoadBalancer.Ingress.Count: 0 }) continue;
             if (service.Metadata.DeletionTimestamp is not null) continue;
             if (!space.Cluster.HasLasted(service.Metadata.CreationTimestamp, DiagnosisLimits.Grace)) continue;
@@ -23,5 +28,16 @@ internal static class LoadBalancerRule
                     Would = "get no external address",
                 });
         }
+    }
+
+    private static string? FindLackingPort(NamespaceView space, Service service)
+    {
+        if (service.Status.LoadBalancer.Ingress.Count == 0 || !NodeBalancing.IsOn(service)) return null;
+        Condition? pending = service.Status.Conditions.FirstOrDefault(one => one.Type == NodeBalancing.Pending);
+        if (pending is not null) return Words.Quote(pending.Message);
+        ILookup<string, string> taken = space.Cluster.Sights.TakenPorts;
+        return service.Spec.Ports.Select(NodeBalancing.KeyOf).FirstOrDefault(taken.Contains) is { } port
+            ? $"on {Words.List(taken[port])}, another program has the port {port}, or the drone cannot open it"
+            : null;
     }
 }

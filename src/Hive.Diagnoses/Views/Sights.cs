@@ -23,6 +23,10 @@ public sealed class Sights(IEnumerable<ReceivedSight> reports)
     /// <summary>Sorted, so that all queens give the same answer.</summary>
     private IEnumerable<ReceivedSight> All => _byNode.Values.OrderBy(one => one.Node, StringComparer.Ordinal);
 
+    /// <summary>The nodes that cannot give a port to its load balancer.</summary>
+    internal ILookup<string, string> TakenPorts => field ??=
+        All.SelectMany(one => one.Sight.TakenPorts, (one, port) => (one.Node, port)).ToLookup(one => one.port, one => one.Node);
+
     internal NodeSight? Of(Node node) => _byNode.GetValueOrDefault(node.Name)?.Sight;
 
     /// <summary>Only the pod's own node is believed.</summary>

@@ -23,7 +23,8 @@ public static class AnnouncementRule
     public static ImmutableArray<IPAddress> Of(
         string self, IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes)
     {
-        Service[] balanced = [.. services.Where(s => s.Spec.Type == ServiceType.LoadBalancer && s.Status.LoadBalancer.Ingress.Count > 0)];
+        Service[] balanced = [.. services.Where(s => s.Spec.Type == ServiceType.LoadBalancer && s.Status.LoadBalancer.Ingress.Count > 0
+            && !NodeBalancing.IsOn(s))];
         if (balanced.Length == 0) return [];
         string[] ready = [.. Candidates(nodes)];
         HashSet<IPAddress> ofNodes = [.. nodes.SelectMany(Routes.NodeRange.AddressesOf)];

@@ -5,12 +5,13 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Network.Ports;
 
-/// <summary>Reads the listening TCP sockets of a network namespace. Programs do not notice that, as they would a connection.</summary>
+/// <summary>Reads the listening sockets of a network namespace. Programs do not notice that, as they would a connection.</summary>
 internal static class Listeners
 {
-    private const string Listening = "0A";
+    private const string Listening = "0A", Unconnected = "07";
     private const int MostLines = 1024;
     private static readonly string[] Tables = ["/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"];
+    private static readonly string[] UdpTables = ["/proc/thread-self/net/udp", "/proc/thread-self/net/udp6"];
 
     /// <summary>Reads on a thread that ends afterwards. Returns null if the namespace cannot be read.</summary>
     /// <param name="space">Null for the machine's own network.</param>
@@ -33,10 +34,23 @@ internal static class Listeners
         foreach (string line in lines.Skip(1).Take(MostLines))
         {
             if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is not [_, var local, _, Listening, ..]) yield break;
-            string[] parts = local.Split(':');
-            byte[] bytes = Convert.FromHexString(parts[0]);
-            for (int word = 0; word < bytes.Length; word += sizeof(int)) Array.Reverse(bytes, word, sizeof(int));
-            yield return new IPEndPoint(new IPAddress(bytes), Convert.ToInt32(parts[1], 16));
+            yield return AddressOf(local);
         }
+    }
+
+    /// <summary>The UDP sockets of this thread's network that take packets from any sender.</summary>
+    public static IEnumerable<IPEndPoint> OfUdp() =>
+        from table in UdpTables.Where(File.Exists)
+        from line in SystemFile.EachLine(table).Skip(1)
+        let fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        where fields is [_, _, _, Unconnected, ..]
+        select AddressOf(fields[1]);
+
+    private static IPEndPoint AddressOf(string field)
+    {
+        string[] parts = field.Split(':');
+        byte[] bytes = Convert.FromHexString(parts[0]);
+        for (int word = 0; word < bytes.Length; word += sizeof(int)) Array.Reverse(bytes, word, sizeof(int));
+        return new IPEndPoint(new IPAddress(bytes), Convert.ToInt32(parts[1], 16));
     }
 }

@@ -27,6 +27,11 @@ public sealed class EndpointReach
             StringComparer.Ordinal);
     }
 
+    /// <summary>The ports of <see cref="OwnAddresses"/> that load balancers may have, such as <c>53/UDP</c>.</summary>
+    public IReadOnlySet<string> FreePorts { get; init; } = ImmutableHashSet<string>.Empty;
+
+    public ImmutableArray<string> OwnAddresses => _nodes.GetValueOrDefault(_self)?.Addresses ?? [];
+
     /// <summary>True if the endpoint runs on this node.</summary>
     public bool IsLocal(Objects.Endpoint endpoint) => endpoint.NodeName == _self;
 

@@ -38,6 +38,9 @@ public sealed record ServicePortRule
     /// <summary>The port on every node that leads to the Service. Zero: none.</summary>
     public int NodePort { get; init; }
 
+    /// <summary>True if <see cref="BalancerAddresses"/> are this node's own.</summary>
+    public bool IsOnNode { get; init; }
+
     /// <summary>How long a client stays with the same backend. Zero: no affinity.</summary>
     public TimeSpan Affinity { get; init; }
 

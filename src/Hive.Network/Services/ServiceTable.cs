@@ -50,7 +50,14 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                     backends = [.. here.Where(b => b.Address.AddressFamily == family)];
                 }
                 string name = $"{key}/{(port.Name.Length > 0 ? port.Name : port.Port)}";
-                rules.Add(WithOwnCalls(RuleOf(service, port, transport, name, backends, family), reach));
+                ServicePortRule rule = RuleOf(service, port, transport, name, backends, family);
+                if (NodeBalancing.Holds(service, port) && reach.FreePorts.Contains(NodeBalancing.KeyOf(port)))
+                {
+                    // The kernel cannot forward from loopback. The proxy in this process serves that address.
+                    ImmutableArray<IPAddress> addresses = Addresses(reach.OwnAddresses, family).RemoveAll(IPAddress.IsLoopback);
+                    rule = rule with { BalancerAddresses = addresses, IsOnNode = true };
+                }
+                rules.Add(WithOwnCalls(rule, reach));
             }
         }
         return new ServiceTable([.. rules.OrderBy(r => r.Name, StringComparer.Ordinal).ThenBy(r => r.Transport)])

@@ -18,6 +18,12 @@ public sealed class UserspaceServiceProxy(IPAddress listenOn) : IServiceProxy
 
     public AddressFamily Family => listenOn.AddressFamily;
 
+    /// <summary>True if the node's own address is served here and not by the kernel, for load balancers on the nodes.</summary>
+    public bool HasNodeAddress { get; init; }
+
+    /// <summary>The ports of load balancers that the last table had and that are not served.</summary>
+    public IReadOnlyList<string> Unserved { get; private set; } = [];
+
     public async ValueTask<string?> ApplyAsync(ServiceTable table, CancellationToken cancellation)
     {
         var wanted = new SortedDictionary<int, ServicePortRule>();
@@ -25,6 +31,9 @@ public sealed class UserspaceServiceProxy(IPAddress listenOn) : IServiceProxy
         {
             if (rule is { Transport: Transport.Tcp, NodePort: > 0, Backends.IsEmpty: false }) wanted.TryAdd(rule.NodePort, rule);
         }
+        ServicePortRule[] balanced = [.. table.Rules.Where(rule => HasNodeAddress && rule is { IsOnNode: true, Backends.IsEmpty: false })];
+        static bool CanServe(ServicePortRule rule) => rule is { Transport: Transport.Tcp, RestrictsSources: false };
+        foreach (ServicePortRule rule in balanced.Where(CanServe)) wanted.TryAdd(rule.Port, rule);
         foreach (int port in _forwarders.Keys.Except(wanted.Keys).ToArray())
         {
             await _forwarders[port].DisposeAsync();
@@ -42,6 +51,8 @@ public sealed class UserspaceServiceProxy(IPAddress listenOn) : IServiceProxy
             if (started is not null) _forwarders[port] = started;
             else problems.Add($"{rule.Name}: {problem}");
         }
+        Unserved = [.. balanced.Where(rule => !CanServe(rule) || !_forwarders.ContainsKey(rule.Port))
+            .Select(rule => $"{rule.Port}/{rule.Transport}".ToUpperInvariant())];
         return problems.Count == 0 ? null : string.Join("; ", problems);
     }
 

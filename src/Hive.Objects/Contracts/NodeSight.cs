@@ -18,6 +18,9 @@ public sealed record NodeSight(
 
     public static NodeSight Empty { get; } = new([], [], [], []);
 
+    /// <summary>Ports of load balancers, such as <c>53/UDP</c>, that this node cannot give to their Services.</summary>
+    public IReadOnlyList<string> TakenPorts { get; init; } = [];
+
     /// <summary>The nodes that this one reaches through a tunnel. A full list stands for all nodes.</summary>
     public IReadOnlyList<string> Tunnels { get; init; } = [];
 
@@ -39,6 +42,7 @@ public sealed record NodeSight(
             new PodPorts(Cut(one.Namespace), Cut(one.Uid), Cut(one.Open), Cut(one.Loopback), Cut(one.Closed)))],
         [.. Share(Manifests, _ => "", MostItems).Select(one => new ManifestProblem(Cut(one.Name), one.Runs, Cut(one.Text)))])
     {
+        TakenPorts = [.. (TakenPorts ?? []).Take(MostPods).Select(Cut)],
         Tunnels = [.. (Tunnels ?? []).Take(MostTunnels).Select(Cut)],
     };
 

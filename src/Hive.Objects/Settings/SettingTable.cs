@@ -36,6 +36,11 @@ public static class SettingTable
         "two ports from 1 to 65535, such as 20000-32767",
         "The ports from which Services get their node ports. A Service keeps the ports that it has.", TryPorts);
 
+    public static readonly Setting<string> LoadBalancers = new("loadBalancers", "auto",
+        "auto, nodes, none, or a range such as 192.168.1.240-192.168.1.250",
+        "The addresses of Services of type LoadBalancer. auto takes the cluster file's loadBalancerRange, "
+        + "or else the nodes' addresses, unless the cluster has a load balancer of its own.", TryBalancers);
+
     public static readonly Setting<int> MaxPods = new("maxPods", "110", "a number from 1 to 250",
         "How many pods each node accepts. Running pods stay.",
         (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= 250)
@@ -136,7 +141,7 @@ public static class SettingTable
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies,
-        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts,
+        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, LoadBalancers,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
         KeepTimeline, TimelineSize,
@@ -182,6 +187,9 @@ public static class SettingTable
 
     private static bool TryQueens(string text, [MaybeNullWhen(false)] out string queens) =>
         (queens = text) is "installed" or "all" or "none";
+
+    private static bool TryBalancers(string text, [MaybeNullWhen(false)] out string choice) =>
+        (choice = text) is "auto" or "nodes" or "none" || AddressSpan.TryParse(text, out _);
 
     private static bool TryFolder(string text, [MaybeNullWhen(false)] out string folder) =>
         (folder = text) is "" or ['/', ..] && !text.Any(char.IsControl);

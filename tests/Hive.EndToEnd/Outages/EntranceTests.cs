@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
@@ -45,6 +46,7 @@ public sealed class EntranceTests : IAsyncLifetime
         await File.WriteAllTextAsync(Path.Combine(manifests, "lost.yaml"), "{apiVersion: v1, kind: Pod, metadata: {name: lost, "
             + "namespace: nowhere}, spec: {terminationGracePeriodSeconds: 1, containers: [{name: c, image: 'hive.io/sample-web:1'}]}}");
         await _cluster.UntilAsync(IsServed, "the Ingress answers without a policy");
+        await NodesBalanceOnlyTheirFreePortsAsync();
 
         await AdmitAsync(Traefik);
         await OnlyTheIngressGetsInAsync();
@@ -63,6 +65,26 @@ public sealed class EntranceTests : IAsyncLifetime
         await OnlyTheIngressGetsInAsync();
 
         await DeletedRouteIsKnownToBothQueensAsync();
+    }
+
+    private async Task NodesBalanceOnlyTheirFreePortsAsync()
+    {
+        bool Serves(int machine) => Inside.Get(_site.Place(Site.Client), Site.Address(machine), 5432) == "web";
+        TcpListener program = null!;
+        Inside.Run(_site.Place(1), () =>
+        {
+            (program = TcpListener.Create(5432)).Start();
+            return "";
+        });
+        using (program)
+        {
+            await _cluster.ApplyAsync(Service("plain", "type: LoadBalancer, ports: [{port: 5432, targetPort: 8080}]"));
+            await _cluster.UntilAsync(() => Serves(2), "the node with the free port serves the load balancer");
+            await UntilSaysAsync(_cluster.Client, "on drone-1, another program has the port 5432/TCP");
+            await _cluster.UntilAsync(() => Connects(2, Site.Address(1), 5432) && program.Pending(), "the program keeps its callers");
+        }
+        await _cluster.UntilAsync(() => Serves(1), "the other node serves once its port is free");
+        await _cluster.KubectlAsync("delete", "service", "plain");
     }
 
     private async Task OnlyTheIngressGetsInAsync()

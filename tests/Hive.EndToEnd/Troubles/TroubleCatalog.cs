@@ -224,8 +224,9 @@ internal static class TroubleCatalog
                 [[Ingress("secure", "wiki", more: "tls: [{secretName: certificate}],")]],
                 "Secret certificate does not exist") { Undoes = "ingress/secure" },
             new("shop/service/public", [],
-                [[Service("public", "api").Replace("spec: {", "spec: {type: LoadBalancer, ", StringComparison.Ordinal)]],
-                "loadBalancerRange"),
+                [[Service("public", "api").Replace("spec: {", "spec: {type: LoadBalancer, loadBalancerIP: 192.0.2.7, ",
+                    StringComparison.Ordinal)]],
+                "loadBalancers"),
         ];
     }
 

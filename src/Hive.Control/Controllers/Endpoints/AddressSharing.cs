@@ -1,4 +1,5 @@
 using Hive.Objects;
+using static Hive.Objects.NodeBalancing;
 
 namespace Hive.Control.Controllers;
 
@@ -38,8 +39,6 @@ internal static class AddressSharing
     }
 
     private static bool IsLocal(Service service) => service.Spec.ExternalTrafficPolicy == ServiceExternalTrafficPolicy.Local;
-
-    private static string KeyOf(ServicePort port) => $"{port.Port}/{(string.IsNullOrEmpty(port.Protocol) ? "TCP" : port.Protocol)}";
 
     private static string Annotation(Service service, string name) =>
         Prefixes.Select(prefix => service.Metadata.Annotations.Get(prefix + name)).FirstOrDefault(value => value is not null) ?? "";

@@ -3,19 +3,21 @@ using Hive.Objects;
 namespace Hive.Control.Controllers;
 
 /// <summary>
-/// Assigns addresses from the cluster's range to Services of type LoadBalancer. A Service keeps its
-/// address as long as it is in the range. All Services share one key, so that two Services have
-/// the same address only if <see cref="AddressSharing"/> allows it. Services of other classes, and all Services if
-/// there is no range, are left to other programs. The address of a node or queen is never assigned.
+/// Gives Services of type LoadBalancer an address of the cluster's range, or else ports of the
+/// nodes' addresses. All Services share one key, so that nothing is given twice. Services of other
+/// classes are left to other programs.
 /// </summary>
-public sealed class LoadBalancerController(AddressSpan? range) : IController
+/// <param name="range">The range of the cluster file. The setting <c>loadBalancers</c> comes first.</param>
+public sealed class LoadBalancerController(AddressSpan? range, MachineUse? machines = null) : IController
 {
     /// <summary>The class that this controller handles. Services without a class are also handled.</summary>
     public const string Class = "hive.io/address";
 
     /// <summary>Condition that explains why a Service has no address.</summary>
-    public const string Pending = "LoadBalancerPending";
+    public const string Pending = NodeBalancing.Pending;
+    private const string ServiceLabel = "kubernetes.io/service-name";
     private static readonly ObjectKey Together = new(Resources.Services, "", "");
+    private readonly MachineUse _machines = machines ?? MachineUse.None;
 
     public string Name => "load-balancer-controller";
 
@@ -31,120 +33,107 @@ public sealed class LoadBalancerController(AddressSpan? range) : IController
         }),
         new(Resources.Nodes, static (in change, _, wake) =>
         {
-            if (!AddressesOf(change.Was<Node>()).SequenceEqual(AddressesOf(change.Is<Node>()))) wake.Add(Together);
+            if (Outline(change.Was<Node>()) != Outline(change.Is<Node>())) wake.Add(Together);
         }),
+        new(Resources.EndpointSlices, static (in change, view, wake) =>
+        {
+            string name = (change.Is<EndpointSlice>() ?? change.Was<EndpointSlice>())?.Metadata.Labels.Get(ServiceLabel) ?? "";
+            ServiceSpec? spec = view.Find<Service>(change.Key.Namespace, name)?.Value.Spec;
+            if (spec is { Type: ServiceType.LoadBalancer, ExternalTrafficPolicy: ServiceExternalTrafficPolicy.Local }) wake.Add(Together);
+        }),
+        new(Resources.DaemonSets, WakeForSystem),
+        new(Resources.Deployments, WakeForSystem),
+        Watch.Fixed(Resources.Of<CustomResourceDefinition>(), Together),
         Watch.Fixed(Resources.Queens, Together),
+        Watch.Fixed(Resources.Settings, Together),
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
     {
         if (key != Together) return Plan.Nothing;
         var plan = new PlanBuilder(view, now, Name);
-        var machines = new SortedSet<string>(
-            view.All<Node>().SelectMany(node => AddressesOf(node.Value)).Concat(view.All<QueenRecord>().Select(one => one.Value.Address)),
-            StringComparer.Ordinal);
-        var taken = new SortedSet<string>(machines, StringComparer.Ordinal);
-        var holders = new SortedDictionary<string, List<Service>>(StringComparer.Ordinal);
-        var waiting = new List<Stored<Service>>();
         // If Services may no longer share their address, the oldest keeps it.
-        foreach (var service in view.All<Service>().Where(one => IsConcerned(one.Value))
-            .OrderBy(one => one.Value.Metadata.CreationTimestamp?.UnixSeconds ?? 0))
-        {
-            taken.UnionWith(service.Value.Spec.ExternalIPs);
-            if (IsOurs(service.Value) && !Keeps(service.Value, machines, holders)) waiting.Add(service);
-            else if (IsOurs(service.Value)) Hold(holders, PresentAddress(service.Value), service.Value);
-            else if (service.Value.Spec.Type == ServiceType.LoadBalancer)
-            {
-                taken.UnionWith(service.Value.Status.LoadBalancer.Ingress.Select(entry => entry.Ip));
-            }
-            else plan.Replace(service, WithStatus(service.Value, "", null));
-        }
-        // Services that ask for an address come first, so that it is not given to another one.
-        foreach (var service in waiting.OrderBy(one => AddressSharing.AskedBy(one.Value).Length == 0))
-        {
-            if (plan.IsFull) break;
-            (string address, string reason, string problem) = Choose(service.Value, taken, holders);
-            if (address.Length > 0) Hold(holders, address, service.Value);
-            Condition? pending = address.Length > 0 ? null : PendingBecause(service.Value, reason, problem, plan.Time);
-            if (!plan.Replace(service, WithStatus(service.Value, address, pending))) continue;
-            if (address.Length > 0) plan.Tell(service, EventWriting.Normal, "AddressAssigned", $"The Service is available at {address}");
-            else plan.Tell(service, EventWriting.Warning, reason, problem);
-        }
+        Stored<Service>[] services = [.. view.All<Service>().Where(one => IsConcerned(one.Value))
+            .OrderBy(one => one.Value.Metadata.CreationTimestamp?.UnixSeconds ?? 0)];
+        foreach (var former in services.Where(one => one.Value.Spec.Type != ServiceType.LoadBalancer)) Write(plan, former, new([]));
+        string choice = view.Settings.Get(SettingTable.LoadBalancers);
+        AddressSpan? span = choice == "auto" ? range : AddressSpan.TryParse(choice, out AddressSpan? set) ? set : null;
+        if (span is not null) GiveAddresses(view, plan, span, services);
+        else GivePorts(view, plan, choice, [.. services.Where(one => IsOurs(one.Value))]);
         if (plan.IsFull) plan.LookAgainNow();
         return plan.Build();
     }
 
+    private void GiveAddresses(IView view, PlanBuilder plan, AddressSpan span, Stored<Service>[] services)
+    {
+        IEnumerable<string> ofMachines = view.All<Node>().SelectMany(node => BalancerPorts.AddressesOf(node.Value))
+            .Concat(view.All<QueenRecord>().Select(one => one.Value.Address)).Concat(_machines.Addresses);
+        IEnumerable<string> foreign = services.Select(one => one.Value)
+            .Where(one => one.Spec.Type == ServiceType.LoadBalancer && !IsOurs(one))
+            .SelectMany(one => one.Status.LoadBalancer.Ingress.Select(entry => entry.Ip))
+            .Concat(services.SelectMany(one => one.Value.Spec.ExternalIPs));
+        var addresses = new BalancerAddresses(span, new SortedSet<string>(ofMachines, StringComparer.Ordinal), foreign);
+        var waiting = new List<Stored<Service>>();
+        foreach (var service in services.Where(one => IsOurs(one.Value)))
+        {
+            if (!addresses.TryKeep(service.Value)) waiting.Add(service);
+        }
+        // Services that ask for an address come first, so that it is not given to another one.
+        foreach (var service in waiting.OrderBy(one => AddressSharing.AskedBy(one.Value).Length == 0).TakeWhile(_ => !plan.IsFull))
+        {
+            Write(plan, service, addresses.Grant(service.Value));
+        }
+    }
+
+    private void GivePorts(IView view, PlanBuilder plan, string choice, Stored<Service>[] services)
+    {
+        if (services.Length == 0) return;
+        string? foreign = choice == "auto" ? ForeignBalancers.Find(view) : null;
+        var ports = new BalancerPorts(view, _machines, services.Select(one => one.Value));
+        foreach (var stored in services.TakeWhile(_ => !plan.IsFull))
+        {
+            Service service = stored.Value;
+            bool isOnNodes = NodeBalancing.IsOn(service);
+            // Another program may have given these addresses.
+            if (!isOnNodes && service.Status.LoadBalancer.Ingress.Count > 0) continue;
+            // A Service that the nodes serve stays there until the other program gives it an address.
+            string? obstacle = choice == "none" ? "the setting loadBalancers is none"
+                : isOnNodes || service.Spec.LoadBalancerClass == Class ? null : foreign;
+            Write(plan, stored, obstacle is null ? ports.Grant(service) : BalancerGrant.Refused("NoAddressRange",
+                $"Hive gives it no address, because {obstacle}. To change that, set loadBalancers to nodes or to a range"));
+        }
+    }
+
+    private static void Write(PlanBuilder plan, Stored<Service> stored, BalancerGrant grant)
+    {
+        Service service = stored.Value;
+        List<Condition> conditions = [.. service.Status.Conditions.Where(one => one.Type is not (Pending or NodeBalancing.Condition))];
+        void Add(string type, string reason, string message) => conditions.Add(
+            service.Status.Conditions.FirstOrDefault(one => (one.Type, one.Reason, one.Message) == (type, reason, message))
+            ?? new() { Type = type, Status = ConditionStatus.True, Reason = reason, Message = message, LastTransitionTime = plan.Time });
+
+        if (grant.Problem.Length > 0) Add(Pending, grant.Reason, grant.Problem);
+        if (grant.Entries.Any(entry => entry.Ports.Count > 0)) Add(NodeBalancing.Condition, "NoAddressRange", "");
+        ServiceStatus status = service.Status with { LoadBalancer = new() { Ingress = [.. grant.Entries] }, Conditions = [.. conditions] };
+        if (!plan.Replace(stored, service with { Status = status })) return;
+        string addresses = string.Join(", ", grant.Entries.Select(entry => entry.Ip));
+        if (grant.Problem.Length > 0) plan.Tell(stored, EventWriting.Warning, grant.Reason, grant.Problem);
+        else if (addresses != "") plan.Tell(stored, EventWriting.Normal, "AddressAssigned", $"The Service is available at {addresses}");
+    }
+
+    private static void WakeForSystem(in Change change, IView view, IWakeList wake)
+    {
+        if (change.Key.Namespace == ForeignBalancers.SystemNamespace) wake.Add(Together);
+    }
+
+    private static (string, bool, string) Outline(Node? node) =>
+        (string.Join(',', BalancerPorts.AddressesOf(node)), BalancerPorts.IsCandidate(node), BalancerPorts.IngressPortsOf(node));
+
     private static bool IsConcerned(Service? service) =>
         service is not null && (service.Spec.Type == ServiceType.LoadBalancer || service.Spec.ExternalIPs.Count > 0
-            || service.Status.LoadBalancer.Ingress.Count > 0 || service.Status.Conditions.Any(c => c.Type == Pending));
+            || service.Status.LoadBalancer.Ingress.Count > 0
+            || service.Status.Conditions.Any(c => c.Type is Pending or NodeBalancing.Condition));
 
     private static bool IsOurs(Service service) =>
         service.Spec.Type == ServiceType.LoadBalancer && service.Spec.LoadBalancerClass is null or "" or Class;
-
-    private static IEnumerable<string> AddressesOf(Node? node) =>
-        node?.Status.Addresses.Where(own => own.Type == NodeAddressType.InternalIP).Select(own => own.Address) ?? [];
-
-    private static string PresentAddress(Service service) => service.Status.LoadBalancer.Ingress.FirstOrDefault()?.Ip ?? "";
-
-    private static void Hold(SortedDictionary<string, List<Service>> holders, string address, Service service)
-    {
-        if (!holders.TryAdd(address, [service])) holders[address].Add(service);
-    }
-
-    private static string? Obstacle(Service service, string address, SortedDictionary<string, List<Service>> holders) =>
-        holders.GetValueOrDefault(address)?.Select(holder => AddressSharing.Obstacle(service, holder))
-            .FirstOrDefault(why => why is not null);
-
-    private bool Keeps(Service service, SortedSet<string> machines, SortedDictionary<string, List<Service>> holders)
-    {
-        string present = PresentAddress(service);
-        // If there is no range, another program may have assigned the address.
-        if (range is null) return present.Length > 0;
-        if (machines.Contains(present) || Obstacle(service, present, holders) is not null) return false;
-        return range.Contains(present) && AddressSharing.AskedBy(service) is var asked && (asked.Length == 0 || asked == present);
-    }
-
-    private (string Address, string Reason, string Problem) Choose(
-        Service service, SortedSet<string> taken, SortedDictionary<string, List<Service>> holders)
-    {
-        string asked = AddressSharing.AskedBy(service);
-        if (range is null)
-        {
-            return ("", "NoAddressRange",
-                "No address can be assigned, because the cluster has no address range for load balancers. Set \"loadBalancerRange\" in the cluster file of each queen, such as "
-                    + "\"192.168.1.240-192.168.1.250\" with free addresses of the nodes' network, and restart the queens one by one. Until then only the node ports work");
-        }
-        if (asked.Length > 0)
-        {
-            if (!range.Contains(asked))
-            {
-                return ("", "AddressNotInRange", $"The requested address {asked} is not in the cluster's range {range}");
-            }
-            string? owner = taken.Contains(asked) ? "another Service or to a machine" : Obstacle(service, asked, holders);
-            return owner is null ? (asked, "", "") : ("", "AddressTaken", $"The requested address {asked} belongs to {owner}");
-        }
-        string? free = holders.Keys.FirstOrDefault(address => holders[address].All(holder => AddressSharing.HaveSameKey(service, holder))
-                && Obstacle(service, address, holders) is null)
-            ?? range.All().FirstOrDefault(address => !taken.Contains(address) && !holders.ContainsKey(address));
-        return free is null
-            ? ("", "NoFreeAddress", $"All addresses of the cluster's range {range} belong to other Services or to machines")
-            : (free, "", "");
-    }
-
-    private static Condition PendingBecause(Service service, string reason, string problem, Time now) =>
-        service.Status.Conditions.FirstOrDefault(c => c.Type == Pending && c.Reason == reason && c.Message == problem)
-        ?? new Condition { Type = Pending, Status = ConditionStatus.True, Reason = reason, Message = problem, LastTransitionTime = now };
-
-    private static Service WithStatus(Service service, string address, Condition? pending) => service with
-    {
-        Status = service.Status with
-        {
-            LoadBalancer = new LoadBalancerStatus
-            {
-                Ingress = address.Length == 0 ? [] : [new LoadBalancerIngress { Ip = address, IpMode = LoadBalancerIPMode.VIP }],
-            },
-            Conditions = [.. service.Status.Conditions.Where(c => c.Type != Pending),
-                .. pending is null ? Array.Empty<Condition>() : [pending]],
-        },
-    };
 }

@@ -1,0 +1,27 @@
+namespace Hive.Objects;
+
+/// <summary>
+/// How the status of a Service says that the nodes are its load balancer. The addresses have the
+/// mode Proxy, so a node takes only the calls that arrive at its own address.
+/// </summary>
+public static class NodeBalancing
+{
+    public const string Condition = "LoadBalancerOnNodes";
+
+    /// <summary>The condition that explains why a Service, or one of its ports, has no address.</summary>
+    public const string Pending = "LoadBalancerPending";
+
+    /// <summary>False once another controller has replaced the addresses.</summary>
+    public static bool IsOn(Service service) => service.Status.Conditions.Any(one => one.Type == Condition)
+        && service.Status.LoadBalancer.Ingress.All(entry => entry is { IpMode: LoadBalancerIPMode.Proxy, Ports.Count: > 0 });
+
+    /// <summary>True if the queens have given the Service this port of the nodes.</summary>
+    public static bool Holds(Service service, ServicePort port) => service.Spec.Type == ServiceType.LoadBalancer && IsOn(service)
+        && service.Status.LoadBalancer.Ingress.Take(1).SelectMany(entry => entry.Ports)
+            .Any(given => given.Port == port.Port && given.Protocol == ProtocolOf(port));
+
+    public static string ProtocolOf(ServicePort port) => string.IsNullOrEmpty(port.Protocol) ? "TCP" : port.Protocol;
+
+    /// <summary>Such as <c>53/UDP</c>.</summary>
+    public static string KeyOf(ServicePort port) => $"{port.Port}/{ProtocolOf(port)}";
+}
