@@ -166,6 +166,8 @@ internal sealed class ApiComposition : IAsyncDisposable
             new AlertEndpoint(store, alertRecords, courier, limits, time),
             new QueenJoinEndpoint(queen, storage, store, bootstrap, options.GrantQueen),
             new ImageEndpoint(storage, store, _dialer),
+            new TunnelEndpoint(storage, store),
+            _dialer.Callbacks,
             new VolumeEndpoint(storage, store, _dialer),
             new EncryptionEndpoint(queen, options.Storage, options.KeyFile, new SecretRewriter(store, options.Storage), options.Timeline),
             new SettingsEndpoint(store, limits, ServiceRange.Dns(options.ServiceRanges.Primary)),

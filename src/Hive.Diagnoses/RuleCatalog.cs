@@ -64,6 +64,7 @@ internal static class RuleCatalog
         VitalsRule.Examine,
         DisputedNodeRule.Examine,
         NodeRule.Examine,
+        UnencryptedNodeRule.Examine,
         FlappingNodeRule.Examine,
         WebhookRule.Examine,
         FinalizerRule.Examine,

@@ -28,7 +28,7 @@ internal sealed class DroneHost : IAsyncDisposable
 
     private DroneHost(
         ILogger log, DroneDaemon drone, NodeNetwork network, KubernetesClient client, CertificateRenewal renewal, KnownSettings settings,
-        SightSender sights, bool removeAtExit)
+        SightSender sights, QueenCallbacks callbacks, bool removeAtExit)
     {
         _log = log;
         _drone = drone;
@@ -37,6 +37,7 @@ internal sealed class DroneHost : IAsyncDisposable
         _client = client;
         Failure = ObserveAsync(drone);
         _renewing = Task.WhenAll(renewal.RunAsync(_stop.Token), settings.FollowAsync(client, network.SettingsChanged, _stop.Token),
+            callbacks.RunAsync(_stop.Token),
             client.Pool.KeepSpareAsync(_stop.Token), IdleCollector.RunAsync(_stop.Token), sights.RunAsync(_stop.Token));
     }
 
@@ -73,6 +74,8 @@ internal sealed class DroneHost : IAsyncDisposable
             network = await NodeNetwork.StartAsync(client, NetworkOf(cluster, options, loggers.CreateLogger("network")) with
             {
                 QueensSeen = queens.Learn,
+                AreSettingsHeard = () => settings.IsHeard,
+                AskForSettings = settings.AskNow,
                 Standing = NameStanding.Asking,
             }, cancellation);
             DroneDaemon drone = await DroneDaemon.StartAsync(options with
@@ -89,7 +92,8 @@ internal sealed class DroneHost : IAsyncDisposable
                 new DroneCertificate(ClusterCertificates.FolderOf(cluster), self.Name, client), TimeProvider.System,
                 options.Log.CertificateNotRenewed);
             var sights = new SightSender(client.Pool, self.Name, () => drone.Complete(network.Sight), options.Clock);
-            return new DroneHost(options.Log, drone, network, client, renewal, settings, sights, removePodsAtExit);
+            var callbacks = new QueenCallbacks(options, network.IsBehindNat);
+            return new DroneHost(options.Log, drone, network, client, renewal, settings, sights, callbacks, removePodsAtExit);
         }
         catch (Exception refused)
         {
@@ -116,6 +120,10 @@ internal sealed class DroneHost : IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="NodeNetwork.EndTunnel"/>
+    public static void EndTunnel(ClusterFile cluster, DroneEntry self, string dataFolder) =>
+        NodeNetwork.EndTunnel(NetworkOf(cluster, OptionsOf(cluster, self, dataFolder, NullLogger.Instance), NullLogger.Instance));
+
     /// <summary>Stops the network last, because pods may need it while they stop.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -136,6 +144,10 @@ internal sealed class DroneHost : IAsyncDisposable
         Address = MachineAddress.Of(options),
         ServiceRanges = cluster.ServiceRanges,
         DataDirectory = options.DataDirectory,
+        PodRanges = [.. cluster.PodRanges.All],
+        Queens = () => options.Queens.Known,
+        DronePort = options.Listen.Port,
+        MemberPorts = [options.Listen.Port, .. cluster.Queens.SelectMany(queen => queen.Listens).Select(at => IPEndPoint.Parse(at).Port)],
         Ingress = cluster.Ingress,
         Settings = options.Settings,
         Log = log,

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Threading.Channels;
 using Hive.Api.Settings;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
@@ -15,6 +16,8 @@ internal sealed class KnownSettings
     private readonly string _file;
     private readonly ILogger _log;
     private volatile ClusterSettings _current = ClusterSettings.Defaults;
+    private readonly Channel<bool> _asked = Channel.CreateBounded<bool>(1);
+    private volatile bool _isHeard;
     private bool _isUnwritten;
 
     public KnownSettings(string dataFolder, ILogger log)
@@ -33,8 +36,14 @@ internal sealed class KnownSettings
     /// <summary>The same instance as long as no setting changes.</summary>
     public ClusterSettings Current => _current;
 
+    /// <summary>True once a queen has answered.</summary>
+    public bool IsHeard => _isHeard;
+
+    /// <summary>Ends the pause before the next request.</summary>
+    public void AskNow() => _asked.Writer.TryWrite(true);
+
     /// <summary>Runs until cancelled. While no queen answers, the settings stay as they are.</summary>
-    /// <param name="changed">Is called after <see cref="Current"/> has changed.</param>
+    /// <param name="changed">Is called after <see cref="Current"/> or <see cref="IsHeard"/> has changed.</param>
     public async Task FollowAsync(KubernetesClient client, Action changed, CancellationToken cancellation)
     {
         try
@@ -44,13 +53,25 @@ internal sealed class KnownSettings
                 ApiAnswer answer = await client.GetAsync(SettingsEndpoint.Path, cancellation);
                 if (answer.Ok && answer.Body?["chosen"] is { } chosen) Keep(Encoding.UTF8.GetBytes(chosen.ToJsonString()), changed);
                 // A queen of an earlier release refuses the request.
-                await Task.Delay(answer.Ok || answer.Code == 403 ? AskEvery : RetryAfter, TimeProvider.System, cancellation);
+                bool isAnswered = answer.Ok || answer.Code is 403 or 404;
+                if (isAnswered && !_isHeard)
+                {
+                    _isHeard = true;
+                    changed();
+                }
+                await PauseAsync(isAnswered ? AskEvery : RetryAfter, cancellation);
             }
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             // The drone is stopping.
         }
+    }
+
+    private async Task PauseAsync(TimeSpan pause, CancellationToken cancellation)
+    {
+        await using ITimer timer = TimeProvider.System.CreateTimer(_ => AskNow(), null, pause, Timeout.InfiniteTimeSpan);
+        await _asked.Reader.ReadAsync(cancellation);
     }
 
     private void Keep(byte[] json, Action changed)

@@ -12,6 +12,6 @@ internal static class IngressMark
     private const int SocketLevel = 1, MarkOption = 36;
 
     /// <exception cref="SocketException">The process may not configure networks.</exception>
-    public static void Set(Socket socket) =>
-        socket.SetRawSocketOption(SocketLevel, MarkOption, BitConverter.GetBytes(Convert.ToInt32(Text, 16)));
+    public static void Set(Socket socket, string mark = Text) =>
+        socket.SetRawSocketOption(SocketLevel, MarkOption, BitConverter.GetBytes(Convert.ToInt32(mark, 16)));
 }

@@ -102,4 +102,7 @@ internal static partial class LogMessages
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Network: {Problem}")]
     public static partial void FlowTableCrowded(this ILogger log, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Encrypted network: {Problem}")]
+    public static partial void EncryptionFails(this ILogger log, string problem);
 }

@@ -14,13 +14,19 @@ namespace Hive.Network;
 /// <param name="cluster">Identifies the cluster: the fingerprint of its authority.</param>
 public sealed class NodeNames(string cluster, string node)
 {
+    /// <summary>Prefixes of the interfaces of all drones.</summary>
+    public const string AnyPodLink = "hv", AnyWireGuard = "hwg";
+
     // An interface name has at most 15 characters: "hv", the hash, and an address in hexadecimal.
     private const int HashLength = 5;
     private readonly string _id = Hash($"{cluster}\0{node}");
     private readonly string _cluster = Hash(cluster);
 
     /// <summary>Prefix of the interfaces to this drone's pods.</summary>
-    public string PodLinks => "hv" + _id;
+    public string PodLinks => AnyPodLink + _id;
+
+    /// <summary>This drone's device of the encrypted network.</summary>
+    public string WireGuard => AnyWireGuard + _id;
 
     /// <summary>
     /// The interface to the pod with this address. The last four bytes tell a node's pods apart in

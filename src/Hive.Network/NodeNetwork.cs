@@ -7,6 +7,7 @@ using Hive.Drone;
 using Hive.Drone.Shell;
 using Hive.Drone.Runtimes;
 using Hive.Network.Dns;
+using Hive.Network.Encryption;
 using Hive.Network.Feed;
 using Hive.Network.Ingresses;
 using Hive.Network.Kernel;
@@ -54,6 +55,25 @@ public sealed record NodeNetworkOptions
     /// <summary>The cluster's settings as last known. Call <see cref="NodeNetwork.SettingsChanged"/> after a change.</summary>
     public Func<ClusterSettings> Settings { get; init; } = () => ClusterSettings.Defaults;
 
+    /// <summary>Returns true once a queen has answered this process's request for the settings.</summary>
+    public Func<bool> AreSettingsHeard { get; init; } = () => true;
+
+    /// <summary>Is called when other nodes show that the settings have changed.</summary>
+    public Action AskForSettings { get; init; } = () => { };
+
+    /// <summary>The ranges from which all nodes get those of their pods.</summary>
+    public IReadOnlyList<IPNetwork> PodRanges { get; init; } = [];
+
+    /// <summary>Returns the addresses of the queens' API.</summary>
+    public Func<IReadOnlyList<Uri>> Queens { get; init; } = () => [];
+
+    public int DronePort { get; init; }
+
+    /// <summary>All ports of queens and drones.</summary>
+    public IReadOnlyList<int> MemberPorts { get; init; } = [];
+
+    internal EncryptionState Encryption { get; } = new();
+
     /// <summary>Holds until <see cref="NodeNetwork.StandingChanged"/> is called.</summary>
     public NameStanding Standing { get; init; }
 
@@ -87,10 +107,14 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// <summary>The Service that every node answers itself.</summary>
     private const string DnsService = "kube-system/kube-dns";
 
+    /// <summary>The UDP port of the encrypted network.</summary>
+    public const int WireGuardPort = TunnelDevice.FirstPort;
+
     /// <summary>Port of each node's DNS server, at the node's address in the pods' range.</summary>
     internal const int DnsPort = 10_053;
 
     private readonly PodNetwork? _pods;
+    private readonly EncryptedNetwork _encrypted;
     private readonly PolicyEnforcer? _policies;
     private readonly AddressAnnouncer? _announcer;
     private readonly HealthCheckServer _healthChecks;
@@ -109,20 +133,25 @@ public sealed class NodeNetwork : IAsyncDisposable
     private DnsServer? _dns;
     private IPEndPoint? _dnsAddress;
     private bool _isRemoved;
+    private int _publishedKeys;
     private volatile NameStanding _standing;
 
     /// <summary>Why there is no pod network although this process may make one. Empty otherwise.</summary>
     private string _lack = "";
 
     private NodeNetwork(
-        KubernetesClient client, NodeNames names, PodNetwork? pods, IReadOnlyList<IServiceProxy> proxies, NodeNetworkOptions options)
+        KubernetesClient client, NodeNames names, PodNetwork? pods, IReadOnlyList<IServiceProxy> proxies, NodeNetworkOptions options,
+        EncryptedNetwork encrypted)
     {
-        (_pods, _proxies, _options) = (pods, proxies, options);
+        (_pods, _proxies, _options, _encrypted) = (pods, proxies, options, encrypted);
         _standing = options.Standing;
         _events = new NetworkEvents(client, options);
         _nodes = new("/api/v1/nodes", options.StateFile("nodes")) { Accept = NodeOutline.Accept, AreSame = NodeOutline.AreSame };
         _services = new("/api/v1/services", options.StateFile("services"));
         _slices = new("/apis/discovery.k8s.io/v1/endpointslices", options.StateFile("endpointslices"));
+        encrypted.Nodes = () => _nodes.IsHeard ? _nodes.All() : null;
+        encrypted.Services = () => _services.IsComplete ? _services.All() : null;
+        var keys = new KeyPublisher(client, encrypted, options);
         if (pods is not null)
         {
             _policies = new PolicyEnforcer(client, pods, names, options, _events);
@@ -142,6 +171,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             _policies?.RunAsync(_stop.Token) ?? Task.CompletedTask,
             _events.RunAsync(_stop.Token),
             RepeatAsync(RepairEvery, RepairAsync),
+            RepeatAsync(KeyPublisher.RoundEvery, cancellation => PublishAsync(keys, cancellation)),
             pods is null
                 ? Task.CompletedTask
                 : RepeatAsync(PathWatch.RoundEvery, new PathWatch(pods, _nodes.All, options.Clock).ProbeAsync),
@@ -177,7 +207,17 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// </summary>
     public string Obstacle() => _lack.Length > 0 && _nodes.All().Any(IsOtherMachine)
         ? $"the pod network cannot start ({_lack}); install nftables, and restart the drone"
+        : _pods is null && _options.Encryption.Ways is not null && _nodes.All().Any(IsOtherMachine)
+        ? "encryptPodNetwork needs Hive's own pod network; run the drone as root"
         : "";
+
+    /// <summary>True if the queens cannot call this drone, and it has the node's name.</summary>
+    public bool IsBehindNat() => _standing != NameStanding.Refused && OwnNode is { } own && TunnelIdentity.Of(own)?.IsBehindNat == true;
+
+    private Node? OwnNode => _nodes.All().FirstOrDefault(node => node.Name == _options.Node);
+
+    /// <summary>Services and Ingresses use no endpoints of other nodes if nothing keeps their calls encrypted.</summary>
+    private IEnumerable<Node> ReachableNodes => _nodes.All().Where(node => !_options.Encryption.IsUnguarded || !IsOtherMachine(node));
 
     private bool IsOtherMachine(Node node) => node.Name != _options.Node
         && NodeRange.AddressesOf(node) is [var address, ..] && !IPAddress.IsLoopback(address) && !address.Equals(_options.Address);
@@ -199,6 +239,9 @@ public sealed class NodeNetwork : IAsyncDisposable
     public static async Task<NodeNetwork> StartAsync(KubernetesClient client, NodeNetworkOptions options, CancellationToken cancellation)
     {
         var names = new NodeNames(options.Cluster, options.Node);
+        // After a reboot, the guards must stand before the first pod is connected.
+        var encrypted = new EncryptedNetwork(names, options);
+        await encrypted.KeepAsync(cancellation);
         (PodNetwork? pods, string problem, bool isPermitted) = await PodNetwork.TryOpenAsync(names, options, cancellation);
         if (pods is null) options.Log.NoPodNetwork(problem);
         if (pods is null && options.ServiceRanges.Families[0] == IPFamily.IPv6)
@@ -220,7 +263,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             else if (isIPv4) proxies.Add(new UserspaceServiceProxy(IPAddress.Any) { HasNodeAddress = true });
             if (kernel is null) options.Log.ServicesByUserspace(refusal);
         }
-        return new NodeNetwork(client, names, pods, proxies, options) { _lack = isPermitted ? problem : "" };
+        return new NodeNetwork(client, names, pods, proxies, options, encrypted) { _lack = isPermitted ? problem : "" };
     }
 
     /// <summary>Removes what a stopped drone has left in the kernel.</summary>
@@ -229,6 +272,13 @@ public sealed class NodeNetwork : IAsyncDisposable
         var names = new NodeNames(options.Cluster, options.Node);
         using PodNetwork? pods = (await PodNetwork.TryOpenAsync(names, options, cancellation)).Network;
         if (pods is not null) await pods.RemoveAsync();
+    }
+
+    /// <summary>Ends the WireGuard of a stopped drone. The guards stay, so pods that still run send nothing in the clear.</summary>
+    public static void EndTunnel(NodeNetworkOptions options)
+    {
+        using var kernel = Platform.Netlink.NetlinkSocket.Open();
+        new TunnelDevice(new NodeNames(options.Cluster, options.Node).WireGuard, options.Repairs).Remove(kernel);
     }
 
     /// <summary>
@@ -255,6 +305,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         _announcer?.Dispose();
         _policies?.Dispose();
         _pods?.Dispose();
+        _encrypted.Dispose();
         _stop.Dispose();
     }
 
@@ -306,7 +357,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private async Task LookAsync(PortWatch ports, CancellationToken cancellation)
     {
         PodPorts[] pods = await ports.LookAsync(_slices.All(), cancellation);
-        var tunnelled = (_pods?.Paths ?? []).DistinctBy(path => path.To.Node).Where(path => path.Way == NodePath.Tunnelled);
+        var tunnelled = (_pods?.Paths ?? []).DistinctBy(path => path.To.Node).Where(path => path.IsTunnelled);
         bool havePortsChanged = await _machinePorts.LookAsync(_services.All(), _nodes.All());
         if (havePortsChanged) Wake();
         Sight = _ingress.Look() with
@@ -317,11 +368,23 @@ public sealed class NodeNetwork : IAsyncDisposable
         };
     }
 
+    private Task PublishAsync(KeyPublisher keys, CancellationToken cancellation) =>
+        _options.AreSettingsHeard() && HasSession() && OwnNode is { } own ? keys.KeepAsync(own, cancellation) : Task.CompletedTask;
+
+    /// <summary>Pods are cut off until all nodes have switched. So the first node that switches makes the others ask.</summary>
+    private void NoticeSwitch()
+    {
+        int published = _nodes.All().Count(node => node.Metadata.Annotations.ContainsKey(TunnelIdentity.Annotation));
+        if (_encrypted.IsWanted ? published < _publishedKeys : published > _publishedKeys) _options.AskForSettings();
+        _publishedKeys = published;
+    }
+
     /// <summary>Restores what other programs have removed from the kernel, and reports it. Needs no queen.</summary>
     private async Task RepairAsync(CancellationToken cancellation)
     {
         // Policies come first, so that no pod is reachable again before it is protected.
         if (_policies is not null && await _policies.RepairAsync(cancellation) is { } open) _options.Log.PoliciesRefused(open);
+        await _encrypted.KeepAsync(cancellation);
         if (_pods is not null) await _pods.RepairAsync(cancellation);
         foreach (NftServiceProxy proxy in _proxies.OfType<NftServiceProxy>())
         {
@@ -355,13 +418,21 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// <summary>False if something must be tried again.</summary>
     private async Task<bool> ApplyAsync()
     {
+        // The guards are written for these nodes or for newer ones.
+        bool hasNodes = _nodes.IsComplete;
+        ImmutableArray<NodeRange> ranges = NodeRange.Of(_nodes.All());
+        // A node that joins must not send anything before it knows whether to encrypt.
+        bool isJoining = _nodes.IsHeard && _pods?.Nodes.IsEmpty != false;
+        if (isJoining && !_options.AreSettingsHeard()) return false;
+        NoticeSwitch();
+        await _encrypted.KeepAsync(_stop.Token);
         bool all = true;
-        if (_pods is not null && _nodes.IsComplete)
+        if (_pods is not null && hasNodes)
         {
-            await _pods.ApplyAsync(NodeRange.Of(_nodes.All()), _stop.Token);
+            await _pods.ApplyAsync(ranges, _stop.Token);
             all &= _pods.Problem.Length == 0 && await _policies!.RefreshAsync(_stop.Token) is null;
         }
-        if (!_nodes.IsComplete || !_services.IsComplete || !_slices.IsComplete) return all;
+        if (!hasNodes || !_services.IsComplete || !_slices.IsComplete) return all;
         if (_slices.IsHeard) _options.QueensSeen(QueenEndpoints.Of(_slices.All()));
         all &= await KeepDnsAsync();
         await _machinePorts.LookAsync(_services.All(), _nodes.All());
@@ -373,7 +444,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             _options.Log.ProxyRefused(proxy.Name, problem);
         }
         all &= await BalanceAsync();
-        return await _ingress.ApplyAsync(_services.All(), _slices.All(), _nodes.All(), _stop.Token) && all;
+        return await _ingress.ApplyAsync(_services.All(), _slices.All(), ReachableNodes, _stop.Token) && all;
     }
 
     /// <summary>
@@ -395,7 +466,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     }
 
     private ServiceTable TableWith(ImmutableArray<Backend> dns, AddressFamily family) => ServiceTable.Build(
-        _services.All(), _slices.All(), new EndpointReach(_options.Node, _nodes.All()) { FreePorts = _machinePorts.Free },
+        _services.All(), _slices.All(), new EndpointReach(_options.Node, ReachableNodes) { FreePorts = _machinePorts.Free },
         new SortedDictionary<string, ImmutableArray<Backend>>(StringComparer.Ordinal) { [DnsService] = dns }, family);
 
     /// <summary>

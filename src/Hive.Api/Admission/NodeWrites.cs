@@ -91,6 +91,11 @@ public sealed class NodeWrites : IAdmissionRule
         {
             return $"node \"{node}\" is not allowed to choose the addresses of its pods";
         }
+        foreach (string name in (string[])[TunnelIdentity.Annotation, TunnelIdentity.EndpointAnnotation])
+        {
+            bool isChanged = made.Metadata.Annotations.Get(name) != old?.Metadata.Annotations.Get(name);
+            if (isChanged) return $"node \"{node}\" is not allowed to modify the annotation {name}";
+        }
         IReadOnlyList<string> labels = NodeLabels.ForbiddenChanges(old?.Metadata.Labels ?? StringMap.Empty, made.Metadata.Labels);
         if (labels.Count == 0) return null;
         string list = string.Join(", ", labels);

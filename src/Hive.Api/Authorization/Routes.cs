@@ -20,6 +20,8 @@ public static class Routes
         new("GET", "/hive/v1/drones/*/policies", OwnDrone, Plain, Reports, "the node's network policies"),
         new("POST", "/hive/v1/drones/*/certificate", OwnDrone, Plain, Reports, "the drone's certificate"),
         new("GET", "/hive/v1/drones/*/image-sources", OwnDrone, Plain, Reports, "the nodes that have an image"),
+        new("POST", "/hive/v1/drones/*/tunnel", OwnDrone, Plain, Reports, "the node's public key of WireGuard"),
+        new("GET", "/hive/v1/drones/*/callback", OwnDrone, Plain, Reports, "a connection to a drone behind NAT"),
         new("POST", "/hive/v1/drones/*/peer", OwnDrone, Plain, Reports, "whether another drone is a member"),
         new("GET POST", "/hive/v1/drones/*/remove", OwnDroneReads, Plain, Reports, "the node's removal"),
         new("GET PATCH", "/hive/v1/settings", DronesRead, Plain, Writes, "the cluster's settings"),

@@ -45,6 +45,7 @@ internal sealed class ClusterSurvey(
         {
             Queens = [.. members.Select(member => FactsOf(member, advances ? state : null))],
             NoMajority = verdict.Level == QuorumVerdict.Down && !advances ? verdict.Text : null,
+            EncryptsPods = Storage.StoredSettings.Read(state).Get(SettingTable.EncryptPodNetwork),
             Store = queen.Status.Space,
             Backups = options.Backups(),
             Snapshots = [.. readings.Select(SnapshotsOf).OfType<SnapshotFacts>()],

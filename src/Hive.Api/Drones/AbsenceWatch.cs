@@ -92,7 +92,7 @@ internal sealed class AbsenceWatch(
 
     private static bool IsAbsent(Node node) =>
         NodeAbsence.HonouredUntil(node) is not null
-        && DroneAddress.Of(node) is not null
+        && DroneAddress.Of(node) is { IsBehindNat: false }
         && node.Status.Conditions.Find(NodeConditionType.Ready) is { Status: ConditionStatus.Unknown }
         && !node.Spec.Taints.Any(taint => taint is { Key: NodeFailureTolerations.Unreachable, Effect: TaintEffect.NoExecute });
 }

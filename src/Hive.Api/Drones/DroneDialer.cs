@@ -11,6 +11,12 @@ namespace Hive.Api.Drones;
 /// <summary>The address of a drone's own port.</summary>
 public sealed record DroneAddress(string Node, string Host, int Port)
 {
+    /// <summary>True if queens reach the drone only by <see cref="DroneCallbacks"/>.</summary>
+    public bool IsBehindNat { get; private init; }
+
+    /// <summary>The host for other drones. They reach a drone behind NAT through the pod network.</summary>
+    public string HostForDrones { get; private init; } = Host;
+
     /// <summary>
     /// Takes the address from the Node object: the internal one, or any other. Null if there is
     /// none yet.
@@ -20,7 +26,12 @@ public sealed record DroneAddress(string Node, string Host, int Port)
         int port = node.Status.DaemonEndpoints.KubeletEndpoint.Port;
         NodeAddress? address = node.Status.Addresses.FirstOrDefault(candidate => candidate.Type == "InternalIP")
             ?? node.Status.Addresses.FirstOrDefault();
-        return port > 0 && address is not null ? new DroneAddress(node.Metadata.Name, address.Address, port) : null;
+        if (port <= 0 || address is null) return null;
+        var drone = new DroneAddress(node.Metadata.Name, address.Address, port);
+        if (TunnelIdentity.Of(node) is not { IsBehindNat: true }) return drone;
+        IPAddress? gateway = node.Spec.PodCIDRs.Select(text => AddressText.Range(text)).OfType<IPNetwork>().Select(NodeTunnels.SourceIn)
+            .FirstOrDefault(one => one.AddressFamily == AddressText.Address(drone.Host)?.AddressFamily);
+        return drone with { IsBehindNat = true, HostForDrones = gateway?.ToString() ?? drone.Host };
     }
 }
 
@@ -36,9 +47,13 @@ public sealed class DroneDialer : IDisposable
     private readonly HttpClient _client;
     private readonly TlsIdentity _tls;
 
+    /// <summary>Ends before the time-out of the connection, whose error would not name the cause.</summary>
+    private readonly TimeSpan _callbackPatience;
+
     public DroneDialer(TlsIdentity tls, ApiLimits limits)
     {
         _tls = tls;
+        _callbackPatience = limits.DroneTimeout * 0.9;
         var handler = new SocketsHttpHandler
         {
             ConnectCallback = ConnectAsync,
@@ -51,6 +66,8 @@ public sealed class DroneDialer : IDisposable
         };
         _client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
+
+    internal DroneCallbacks Callbacks { get; } = new();
 
     /// <summary>
     /// Sends a request. Returns before the response body is read. Throws
@@ -108,7 +125,9 @@ public sealed class DroneDialer : IDisposable
     {
         bool known = context.InitialRequestMessage.Options.TryGetValue(AddressKey, out DroneAddress? drone);
         Invariant.Check(known && drone is not null);
-        Stream connection = await Dialing.ConnectAsync(new DnsEndPoint(drone.Host, drone.Port), cancellation);
+        Stream connection = drone.IsBehindNat
+            ? await Callbacks.TakeAsync(drone.Node, _callbackPatience, cancellation)
+            : await Dialing.ConnectAsync(new DnsEndPoint(drone.Host, drone.Port), cancellation);
         return await SecureStreams.CallAsync(connection, drone.Host, _tls.Own, _tls.Trust, CertificatePurpose.DroneAsServer(drone.Node),
             cancellation);
     }

@@ -47,7 +47,7 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Dr
         ];
         Random.Shared.Shuffle(having);
         return [.. having.Take(Sources)
-            .Select(source => (JsonNode)new JsonObject { ["node"] = source.Node, ["host"] = source.Host, ["port"] = source.Port })];
+            .Select(one => (JsonNode)new JsonObject { ["node"] = one.Node, ["host"] = one.HostForDrones, ["port"] = one.Port })];
     }
 
     private async ValueTask<StatusError?> RelayAsync(ApiRequest request, string node)
@@ -58,7 +58,7 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Dr
         if (request.Query.Text("from") is { Length: > 0 } from)
         {
             if (!Find(at, from).TryGet(out DroneAddress? source, out error)) return error;
-            query += $"&node={Uri.EscapeDataString(source.Node)}&host={Uri.EscapeDataString(source.Host)}&port={source.Port}";
+            query += $"&node={Uri.EscapeDataString(source.Node)}&host={Uri.EscapeDataString(source.HostForDrones)}&port={source.Port}";
         }
         // Transferring an image takes minutes, so it counts as a stream.
         if (!request.IsMethod("GET") && !request.TryBecomeStream()) return StatusErrors.Overloaded;

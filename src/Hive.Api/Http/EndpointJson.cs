@@ -38,6 +38,7 @@ namespace Hive.Api.Http;
 [JsonSerializable(typeof(StatusAnswer))]
 [JsonSerializable(typeof(SubmitRequest))]
 [JsonSerializable(typeof(TaskRecord))]
+[JsonSerializable(typeof(TunnelRequest))]
 [JsonSourceGenerationOptions(MaxDepth = DeepJson.Depth)]
 internal sealed partial class EndpointTypes : JsonSerializerContext;
 

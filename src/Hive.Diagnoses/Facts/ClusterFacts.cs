@@ -13,6 +13,9 @@ public sealed record ClusterFacts
     /// <summary>The verdict on the queens if they have no majority. Otherwise null.</summary>
     public string? NoMajority { get; init; }
 
+    /// <summary>The value of <see cref="SettingTable.EncryptPodNetwork"/>.</summary>
+    public bool EncryptsPods { get; init; }
+
     public StoreSpace Store { get; init; }
 
     /// <summary>Null without a repository.</summary>

@@ -49,6 +49,7 @@ internal sealed class PodDialer(TimeProvider clock)
         try
         {
             if (isMarked) IngressMark.Set(socket);
+            else Encryption.TunnelMark.TrySet(socket);
             if (addresses is [var only]) await socket.ConnectAsync(only, port, cancellation);
             else await socket.ConnectAsync(addresses, port, cancellation);
             return socket;

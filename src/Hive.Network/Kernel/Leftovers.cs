@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Hive.Network.Encryption;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
 using Hive.Platform.Netlink;
@@ -10,7 +11,7 @@ namespace Hive.Network.Kernel;
 internal static class Leftovers
 {
     private static readonly AddressFamily[] Families = [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6];
-    private static readonly string[] Tables = ["pods", "services", "policies"];
+    private static readonly string[] Tables = ["pods", "services", "policies", TunnelRuleset.Purpose];
 
     /// <exception cref="NetlinkException">The kernel refuses a deletion.</exception>
     public static async Task RemoveAsync(NodeNames names)
@@ -47,6 +48,8 @@ internal static class Leftovers
                 }
             }
         }
+        new TunnelDevice(names.WireGuard, new Repairs()).Remove(kernel);
+        new TunnelRoutes(names, new Repairs()).Remove(kernel);
         // All drones of a cluster on this machine share the tunnel.
         if (LinkRequests.IndexOf(kernel, names.Tunnel) is { } tunnel
             && !Families.Any(family => RouteRequests.List(kernel, null, family).Any(route => route.Link == tunnel)))

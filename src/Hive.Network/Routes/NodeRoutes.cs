@@ -20,6 +20,18 @@ internal sealed class NodeRoutes(NodeNames names, ILogger log)
     /// <summary>The paths to all nodes on other machines.</summary>
     public ImmutableArray<NodePath> Paths { get; private set; } = [];
 
+    /// <summary>The ways of the encrypted network, which has routes of its own. Null while it is off.</summary>
+    public IReadOnlyDictionary<string, string>? EncryptedWays
+    {
+        get;
+        set
+        {
+            // The failures of one kind of path say nothing about the other.
+            if (field is null != value is null) _choices.Clear();
+            field = value;
+        }
+    }
+
     public PathChoice ChoiceOf(NodePath path) => _choices.GetValueOrDefault(path.To);
 
     /// <summary>Takes the result of a probe. True if the routes must change.</summary>
@@ -43,7 +55,7 @@ internal sealed class NodeRoutes(NodeNames names, ILogger log)
         foreach (NodeRange gone in _choices.Keys.Except(others).ToArray()) _choices.Remove(gone);
         foreach (NodeRange other in others) _choices.TryAdd(other, Recall(other, present));
         (NodeRange Node, Reach? Reach)[] remote = [.. others.Where(other => !other.Address.Equals(tunnel.Address))
-            .Where(other => !IPAddress.IsLoopback(other.Address))
+            .Where(other => EncryptedWays is null && !IPAddress.IsLoopback(other.Address))
             .Select(other => (Node: other, Reach: other.Router is { } router ? RouteRequests.Find(pass.Kernel, router) : null))
             .Where(other => other.Reach is not { IsLocal: true })];
         bool IsNear(NodeRange other, Reach? reach) => reach is { IsOnSegment: true } && !own.NeedsTunnel && !other.NeedsTunnel;
@@ -58,6 +70,10 @@ internal sealed class NodeRoutes(NodeNames names, ILogger log)
             var path = new NodePath(other.Node, gateway, Tries(other.Node, other.Reach) ? trial : null, "");
             return path with { Way = Connect(pass, tunnel, path, IsNear(other.Node, other.Reach), wanted) };
         })];
+        if (EncryptedWays is { } ways)
+        {
+            Paths = [.. others.Where(to => ways.ContainsKey(to.Node)).Select(to => new NodePath(to, gateway, null, ways[to.Node]))];
+        }
         foreach (KernelRoute old in present.Where(route => !wanted.Contains(route.To)))
         {
             KernelPass.Delete(pass.Kernel, RouteRequests.Remove(old));

@@ -51,13 +51,15 @@ internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, 
             watched.Count < NodeIsolation.FewestWitnesses ? [] : silent));
     }
 
-    private static string Describe(NodePath[] broken, NodePath[] narrow, string[] silent)
+    private string Describe(NodePath[] broken, NodePath[] narrow, string[] silent)
     {
         var problems = new List<string>();
+        if (pods.Encryption.Problem is { Length: > 0 } own) problems.Add(own);
+        int port = pods.Encryption.Ways is null ? NodeTunnel.Port : Encryption.TunnelDevice.FirstPort;
         if (broken.Length > 0)
         {
             problems.Add($"the pods' network of these nodes does not answer: {Name(broken)}. "
-                + $"Allow UDP port {NodeTunnel.Port} and the pods' addresses between the nodes; `hive doctor` names a firewall on a node");
+                + $"Allow UDP port {port} and the pods' addresses between the nodes; `hive doctor` names a firewall on a node");
         }
         if (narrow.Length > 0)
         {

@@ -75,3 +75,7 @@ public sealed record StatusRequest(string? Lease, ReportedPod[]? Pods);
 public sealed record PodOutcome(string Uid, string Outcome, string ResourceVersion, string? Reason = null);
 
 public sealed record StatusAnswer(PodOutcome[] Outcomes);
+
+/// <summary>Publishes a drone's <see cref="TunnelIdentity"/>. An empty key withdraws it.</summary>
+/// <param name="Addresses">All addresses of the machine. A call from another address has passed NAT.</param>
+public sealed record TunnelRequest(string? Key, int Port, IReadOnlyList<string>? Addresses);

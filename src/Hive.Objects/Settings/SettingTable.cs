@@ -41,6 +41,11 @@ public static class SettingTable
         "The addresses of Services of type LoadBalancer. auto takes the cluster file's loadBalancerRange, "
         + "or else the nodes' addresses, unless the cluster has a load balancer of its own.", TryBalancers);
 
+    public static readonly Setting<bool> EncryptPodNetwork = new("encryptPodNetwork", "false", "true or false",
+        "Whether the packets of pods cross between nodes only through WireGuard. Each node needs the kernel's module or wireguard-go.",
+        TryFlag)
+    { IsForDrones = true };
+
     public static readonly Setting<int> MaxPods = new("maxPods", "110", "a number from 1 to 250",
         "How many pods each node accepts. Running pods stay.",
         (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= 250)
@@ -140,7 +145,7 @@ public static class SettingTable
     public static ImmutableArray<Setting> All { get; } =
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
-        CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies,
+        CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies, EncryptPodNetwork,
         KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, LoadBalancers,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,

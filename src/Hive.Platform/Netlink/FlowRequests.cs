@@ -27,7 +27,8 @@ internal static class FlowRequests
     /// Removes tracked UDP flows, and TCP connections that were never answered. The next packet of
     /// each is then translated again.
     /// </summary>
-    public static void Forget(NetlinkSocket socket, AddressFamily addresses, Func<Flow, bool> isStale)
+    /// <param name="includesAnswered">Also removes established connections, which then break.</param>
+    public static void Forget(NetlinkSocket socket, AddressFamily addresses, Func<Flow, bool> isStale, bool includesAnswered = false)
     {
         var found = new List<(byte[] Original, bool IsTcp)>();
         byte family = RouteRequests.NumberOf(addresses);
@@ -37,7 +38,7 @@ internal static class FlowRequests
             ReadOnlySpan<byte> original = NetlinkAttributes.Find(body.Span[4..], Original),
                 reply = NetlinkAttributes.Find(body.Span[4..], Reply);
             if (NetlinkAttributes.Find(NetlinkAttributes.Find(original, Ports), Protocol) is not [(Tcp or Udp) and var protocol]) return;
-            if (protocol == Tcp && IsAnswered(body.Span)) return;
+            if (protocol == Tcp && !includesAnswered && IsAnswered(body.Span)) return;
             var flow = new Flow(End(original, 0), End(original, 1), End(reply, 0), End(reply, 1), protocol == Tcp);
             if (isStale(flow)) found.Add((original.ToArray(), flow.IsTcp));
         });
@@ -49,7 +50,7 @@ internal static class FlowRequests
             {
                 // A long listing leaves time for an answer, and the connection would then break.
                 bool isAnswered = false;
-                if (isTcp) socket.Ask(About(List), (_, body) => isAnswered = IsAnswered(body.Span));
+                if (isTcp && !includesAnswered) socket.Ask(About(List), (_, body) => isAnswered = IsAnswered(body.Span));
                 if (!isAnswered) socket.Send(About(Delete));
             }
             catch (NetlinkException gone) when (gone.Error == NetlinkException.NoEntry)

@@ -50,6 +50,9 @@ internal static class LinkRequests
                 .Add(VxlanId, network).Add(local.AddressFamily == AddressFamily.InterNetwork ? VxlanLocal : VxlanLocalIPv6, local)
                 .Add(VxlanLearning, [0]).AddPort(VxlanPort, port)));
 
+    public static NetlinkMessage CreateWireGuard(string name) =>
+        new NetlinkMessage(NewLink, NewFlags.CreateOnly, Header(0, 0)).Add(Name, name).Nest(Info, info => info.Add(InfoKind, "wireguard"));
+
     /// <summary>Sets IPv4 options of the interface, by their numbers in linux/ip.h.</summary>
     public static NetlinkMessage Configure(string name, params ReadOnlySpan<(ushort Switch, int Value)> switches)
     {

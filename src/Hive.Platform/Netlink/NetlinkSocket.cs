@@ -6,7 +6,7 @@ namespace Hive.Platform.Netlink;
 /// <summary>The kernel refused a request about links, addresses or routes.</summary>
 internal sealed class NetlinkException(int error, string message) : IOException(message)
 {
-    public const int NoDevice = 19, NoEntry = 2, NoProcess = 3, Exists = 17, NotPermitted = 1, NoAddress = 99;
+    public const int NoDevice = 19, NoEntry = 2, NoProcess = 3, Exists = 17, NotPermitted = 1, NoAddress = 99, NotSupported = 95;
 
     /// <summary>The errno.</summary>
     public int Error => error;
@@ -22,7 +22,7 @@ internal sealed partial class NetlinkSocket : IDisposable
     /// The subject of a connection: links, addresses and routes; or the packet filter and its
     /// connections.
     /// </summary>
-    public const int Route = 0, Netfilter = 12;
+    public const int Route = 0, Netfilter = 12, Generic = 16;
     private const int Netlink = 16, Raw = 3 | 0x80000, NetlinkLevel = 270, ExtendedAcknowledgement = 11, CapAcknowledgement = 10;
     private const int NewNetworkNamespace = 0x40000000;
     private const ushort ErrorMessage = 2, DoneMessage = 3, HasAttributes = 0x200;

@@ -7,14 +7,20 @@ using System.Text;
 
 namespace Hive.Platform.Netlink;
 
-/// <summary>One route of the main table.</summary>
+/// <summary>One route.</summary>
 /// <param name="Link">Number of the interface. Zero: the kernel chooses.</param>
 /// <param name="Unreachable">Refuses packets instead of sending them.</param>
 /// <param name="Source">Source address of this machine's own packets.</param>
 /// <param name="OnLink">The gateway is on the segment, even if no other route leads to it.</param>
 internal sealed record KernelRoute(
     IPNetwork To, int Link = 0, IPAddress? Gateway = null, IPAddress? Source = null, int Metric = 0,
-    bool Unreachable = false, bool OnLink = false);
+    bool Unreachable = false, bool OnLink = false)
+{
+    public int Table { get; init; } = RouteRequests.MainTable;
+
+    /// <summary>Ends the search in this table, so that the next rule applies.</summary>
+    public bool Throws { get; init; }
+}
 
 /// <summary>How this machine reaches an address.</summary>
 /// <param name="IsLocal">The address belongs to this machine.</param>
@@ -30,11 +36,13 @@ internal static class RouteRequests
     /// </summary>
     public const byte Protocol = 72;
 
+    public const byte MainTable = 254;
+
     private const ushort NewAddress = 20, DeleteAddress = 21, GetAddress = 22, NewRoute = 24, DeleteRoute = 25, GetRoute = 26, Dump = 0x300;
     private const ushort Address = 1, LocalAddress = 2, Label = 3, Lifetimes = 6;
     private const ushort Destination = 1, OutLink = 4, Via = 5, Priority = 6, PreferredSource = 7;
-    private const ushort AddressPriority = 9;
-    private const byte MainTable = 254, Universe = 0, ScopeLink = 253, Unicast = 1, Local = 2, RefuseType = 7;
+    private const ushort AddressPriority = 9, TableNumber = 15;
+    private const byte ThrowType = 9, Universe = 0, ScopeLink = 253, Unicast = 1, Local = 2, RefuseType = 7;
 
     /// <summary>Use an IPv6 address at once, without asking the segment whether it is in use.</summary>
     private const byte NoDuplicateCheck = 2;
@@ -84,14 +92,16 @@ internal static class RouteRequests
     }
 
     /// <summary>Hive's routes of one family, of one metric or of all.</summary>
-    public static IReadOnlyList<KernelRoute> List(NetlinkSocket socket, int? metric, AddressFamily family = AddressFamily.InterNetwork)
+    public static IReadOnlyList<KernelRoute> List(
+        NetlinkSocket socket, int? metric, AddressFamily family = AddressFamily.InterNetwork, int table = MainTable)
     {
         var found = new List<KernelRoute>();
         socket.Ask(new NetlinkMessage(GetRoute, Dump, [NumberOf(family), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]), (_, body) =>
         {
             ReadOnlySpan<byte> header = body.Span, attributes = body.Span[12..];
             ReadOnlySpan<byte> to = NetlinkAttributes.Find(attributes, Destination);
-            if (header[5] != Protocol || header[4] != MainTable || to.Length != BytesOf(family)) return;
+            if (header[5] != Protocol || to.Length != BytesOf(family)) return;
+            if (Number(NetlinkAttributes.Find(attributes, TableNumber)) != table) return;
             int priority = Number(NetlinkAttributes.Find(attributes, Priority));
             if (metric is { } wanted && priority != wanted) return;
             ReadOnlySpan<byte> gateway = NetlinkAttributes.Find(attributes, Via),
@@ -99,7 +109,8 @@ internal static class RouteRequests
             found.Add(new KernelRoute(new IPNetwork(new IPAddress(to), header[1]), Number(NetlinkAttributes.Find(attributes, OutLink)),
                 gateway.Length == to.Length ? new IPAddress(gateway) : null, source.Length == to.Length ? new IPAddress(source) : null,
                 priority, header[7] == RefuseType,
-                (MemoryMarshal.Read<int>(header[8..]) & OnLinkFlag) != 0));
+                (MemoryMarshal.Read<int>(header[8..]) & OnLinkFlag) != 0)
+            { Table = table, Throws = header[7] == ThrowType });
         });
         return found;
     }
@@ -155,7 +166,7 @@ internal static class RouteRequests
     private static int PriorityOf(string label) =>
         BinaryPrimitives.ReadInt32LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(label))) & int.MaxValue;
 
-    private static int Number(ReadOnlySpan<byte> value) => value.Length == 4 ? MemoryMarshal.Read<int>(value) : 0;
+    public static int Number(ReadOnlySpan<byte> value) => value.Length == 4 ? MemoryMarshal.Read<int>(value) : 0;
 
     private static NetlinkMessage AddressMessage(ushort type, ushort flags, int link, IPAddress address)
     {
@@ -167,11 +178,12 @@ internal static class RouteRequests
 
     private static NetlinkMessage RouteMessage(ushort type, ushort flags, KernelRoute route)
     {
-        byte scope = route.Unreachable || route.Gateway is not null ? Universe : ScopeLink;
+        byte scope = route.Unreachable || route.Throws || route.Gateway is not null ? Universe : ScopeLink;
         byte[] header = [NumberOf(route.To.BaseAddress.AddressFamily), (byte)route.To.PrefixLength, 0, 0, MainTable, Protocol, scope,
-            route.Unreachable ? RefuseType : Unicast, 0, 0, 0, 0];
+            route.Unreachable ? RefuseType : route.Throws ? ThrowType : Unicast, 0, 0, 0, 0];
         if (route.OnLink) header[8] = OnLinkFlag;
         NetlinkMessage message = new NetlinkMessage(type, flags, header).Add(Destination, route.To.BaseAddress);
+        if (route.Table != MainTable) message.Add(TableNumber, route.Table);
         if (route.Link != 0) message.Add(OutLink, route.Link);
         if (route.Gateway is { } gateway) message.Add(Via, gateway);
         if (route.Source is { } source) message.Add(PreferredSource, source);

@@ -15,7 +15,7 @@ namespace Hive.Doctor;
 internal static class DoctorCommand
 {
     private static readonly ICheck[] Checks = [new DiskCheck(), new MachineCheck(), new ClockCheck(), new PortCheck(),
-        new CertificateCheck(), new VersionCheck(), new EngineCheck(), new NetworkCheck(), new ClusterCheck()];
+        new CertificateCheck(), new VersionCheck(), new EngineCheck(), new NetworkCheck(), new WireGuardCheck(), new ClusterCheck()];
 
     public static Command Create()
     {

@@ -8,6 +8,7 @@ namespace Hive.Doctor;
 internal sealed class NetworkCheck : ICheck
 {
     private const string Firewall = "firewall";
+    private static readonly string Tunnel = $"; with encryptPodNetwork, also open UDP port {Network.NodeNetwork.WireGuardPort}";
 
     public async Task<IReadOnlyList<Finding>> LookAsync(Patient patient, CancellationToken cancellation)
     {
@@ -34,14 +35,14 @@ internal sealed class NetworkCheck : ICheck
                select new Finding(Firewall, Verdict.Warning,
                    $"the chain {chain["name"]} of the nftables table {family} {chain["table"]} drops what it does not allow",
                    "make sure that it accepts the pods' range (\"podRange\") as a source"
-                       + (hook == "forward" ? ", and `ct status dnat`" : ", and the nodes' addresses")),
+                       + (hook == "forward" ? ", and `ct status dnat`" : ", and the nodes' addresses" + Tunnel)),
         ];
         if (!trustsPods && chains.Any(chain => (string?)chain["table"] == "firewalld"))
         {
             findings.Add(new Finding(Firewall, Verdict.Warning, "firewalld rejects the packets of pods unless it trusts them",
                 "run `firewall-cmd --permanent --zone=trusted --add-source=RANGE` for the pods' range (\"podRange\") and for the "
                     + "nodes' network, and `firewall-cmd --permanent --add-port=80/tcp --add-port=443/tcp` for the Ingress, "
-                    + "then `firewall-cmd --reload`"));
+                    + "then `firewall-cmd --reload`" + Tunnel));
         }
         return findings.Count > 0 ? findings : [new Finding(Firewall, Verdict.Ok, "none that a drone cannot open for its pods")];
     }

@@ -70,6 +70,7 @@ internal static class UninstallCommand
                 await Systemctl.RunAsync("disable", "--now", unit);
                 Console.WriteLine($"stopped {unit}");
                 if (purge && template == SystemdUnits.Drone) await RemovePodsAsync(unit, cancellation);
+                else if (template == SystemdUnits.Drone) EndTunnel(NameOf(unit));
             }
         }
     }
@@ -77,10 +78,27 @@ internal static class UninstallCommand
     /// <summary>Removes the drone's pods. Otherwise they would continue to run without it.</summary>
     private static async Task RemovePodsAsync(string unit, CancellationToken cancellation)
     {
-        string name = unit[(unit.IndexOf('@', StringComparison.Ordinal) + 1)..^".service".Length];
+        string name = NameOf(unit);
         ClusterFile cluster = ClusterOption.Load(InstalledPaths.ClusterFile);
         if (cluster.Drones.FirstOrDefault(d => d.Name == name) is not { } drone) return;
         await DroneHost.RemovePodsAsync(cluster, drone, Path.Combine(cluster.DataFolder, name), cancellation);
         Console.WriteLine($"removed the pods of {name}");
     }
+
+    /// <summary>The drone's wireguard-go outlives its service. A broken installation must still be removable.</summary>
+    private static void EndTunnel(string name)
+    {
+        try
+        {
+            ClusterFile cluster = ClusterOption.Load(InstalledPaths.ClusterFile);
+            if (cluster.Drones.FirstOrDefault(d => d.Name == name) is not { } drone) return;
+            DroneHost.EndTunnel(cluster, drone, Path.Combine(cluster.DataFolder, name));
+        }
+        catch (Exception failure) when (failure is UsageException or IOException)
+        {
+            Console.WriteLine($"if {name} has a device of WireGuard, it stays until the next reboot: {failure.Message}");
+        }
+    }
+
+    private static string NameOf(string unit) => unit[(unit.IndexOf('@', StringComparison.Ordinal) + 1)..^".service".Length];
 }

@@ -64,6 +64,8 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("api POST /hive/v1/drones/nobody/renew", $"own {Top}"),
         ("api POST /hive/v1/drones/nobody/sight", $"own {Top}"),
         ("api POST /hive/v1/drones/nobody/status", $"own {Top}"),
+        ("api POST /hive/v1/drones/nobody/tunnel", $"own {Top}"),
+        ("api GET /hive/v1/drones/nobody/callback", $"own {Top}"),
         ("api POST /hive/v1/drones/nobody/peer", $"own {Top}"),
         ("api GET /hive/v1/drones/nobody/policies", $"own {Top}"),
         ("api GET /hive/v1/drones/nobody/image-sources", $"own {Top}"),

@@ -38,6 +38,9 @@
 #include <linux/rtnetlink.h>
 #include <linux/tcp.h>
 #include <linux/veth.h>
+#include <linux/fib_rules.h>
+#include <linux/genetlink.h>
+#include <linux/wireguard.h>
 
 #define SIZE(type, bytes) _Static_assert(sizeof(type) == bytes, #type);
 #define AT(type, member, offset) _Static_assert(offsetof(type, member) == offset, #type "." #member);

@@ -1,0 +1,83 @@
+using System.Net;
+using System.Net.Sockets;
+using Hive.Client.Connections;
+using Hive.Drone;
+using Hive.Drone.Shell;
+using Hive.Platform;
+
+namespace Hive.Hosting;
+
+/// <summary>
+/// Keeps connections from a drone behind NAT ready at every queen. When a queen uses one, it is joined to the
+/// drone's own port, and a new one is opened. So logs and exec need neither the tunnel nor a drone beside the queen.
+/// </summary>
+internal sealed class QueenCallbacks(DroneOptions options, Func<bool> isNeeded)
+{
+    private const int ReadyPerQueen = 2;
+    private static readonly TimeSpan Round = TimeSpan.FromSeconds(1), OpenTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        var offers = new Dictionary<Uri, Task>();
+        while (!cancellation.IsCancellationRequested)
+        {
+            foreach (Uri queen in isNeeded() ? options.Queens.Known : [])
+            {
+                if (offers.GetValueOrDefault(queen) is { IsCompleted: false }) continue;
+                offers[queen] = Task.WhenAll(Enumerable.Range(0, ReadyPerQueen).Select(_ => OfferAsync(queen, cancellation)));
+            }
+            await PauseAsync(cancellation);
+        }
+        await Task.WhenAll(offers.Values);
+    }
+
+    private async Task OfferAsync(Uri queen, CancellationToken cancellation)
+    {
+        using var client = new HttpMessageInvoker(ClientHandlers.Create(new ClientCredentials(options.Authority, options.Certificate)));
+        var calls = new List<Task>();
+        bool IsWanted() => isNeeded() && options.Queens.Known.Contains(queen);
+        while (!cancellation.IsCancellationRequested && (IsWanted() || calls.Count > 0))
+        {
+            var taken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            calls.Add(IsWanted() ? ServeAsync(client, queen, taken, cancellation) : Task.CompletedTask);
+            if (await Task.WhenAny(taken.Task, calls[^1]) != taken.Task) await PauseAsync(cancellation);
+            calls.RemoveAll(call => call.IsCompleted);
+        }
+        await Task.WhenAll(calls);
+    }
+
+    private async Task ServeAsync(HttpMessageInvoker client, Uri queen, TaskCompletionSource taken, CancellationToken cancellation)
+    {
+        try
+        {
+            using HttpResponseMessage answer = await OpenAsync(client, queen, cancellation);
+            if (answer.StatusCode != HttpStatusCode.SwitchingProtocols) return;
+            await using Stream far = await answer.Content.ReadAsStreamAsync(cancellation);
+            byte[] signal = new byte[1];
+            await far.ReadExactlyAsync(signal, cancellation);
+            taken.SetResult();
+            var own = new IPEndPoint(MachineAddress.Of(options), options.Listen.Port);
+            await using Stream near = await Dialing.ConnectAsync(own, cancellation);
+            await far.WriteAsync(signal, cancellation);
+            await StreamPair.CarryAsync(near, far, cancellation);
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException or SocketException or OperationCanceledException)
+        {
+            // The queen is away, or the drone is stopping. A queen without a connection tells its caller so.
+        }
+    }
+
+    private async Task<HttpResponseMessage> OpenAsync(HttpMessageInvoker client, Uri queen, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(OpenTimeout);
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(queen, $"/hive/v1/drones/{options.NodeName}/callback"));
+        request.Headers.Connection.Add("Upgrade");
+        request.Headers.Upgrade.ParseAdd("tcp");
+        return await client.SendAsync(request, limit.Token);
+    }
+
+    private async Task PauseAsync(CancellationToken cancellation) =>
+        await Task.Delay(Round, options.Clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

@@ -1,0 +1,183 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Net.Sockets;
+using Hive.Network.Feed;
+using Hive.Network.Kernel;
+using Hive.Network.Pods;
+using Hive.Objects;
+using Hive.Platform;
+using Hive.Platform.Netlink;
+
+namespace Hive.Network.Encryption;
+
+/// <summary>
+/// Carries out <see cref="SettingTable.EncryptPodNetwork"/>. The two guards come before the device and do not
+/// need it, so every failure stops packets. A folder with the key and the nodes exists while encryption is
+/// on, for a start without queens.
+/// </summary>
+internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions options) : IDisposable
+{
+    private const int UsualMtu = 1500;
+    private static readonly AddressFamily[] Families = [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6];
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly TunnelRoutes _routes = new(names, options.Repairs);
+    private readonly TunnelFilter _filter = new(names, options);
+    private readonly TunnelDevice _device = new(names.WireGuard, options.Repairs);
+    private StoredCollection<Node>? _stored;
+    private ImmutableSortedDictionary<string, Node>? _nodes;
+    private IEnumerable<Service>? _services;
+    private TunnelKey? _key;
+    private volatile string? _refusedKey;
+    private bool _isRemoved;
+
+    /// <summary>Returns null until a queen has sent the nodes. The stored ones count until then.</summary>
+    public Func<IEnumerable<Node>?> Nodes { get; set; } = () => null;
+
+    /// <summary>Returns null until the Services are known.</summary>
+    public Func<IEnumerable<Service>?> Services { get; set; } = () => null;
+
+    /// <summary>Only a queen's answer turns encryption off, never a lost file of settings.</summary>
+    public bool IsWanted =>
+        (!options.AreSettingsHeard() && Directory.Exists(Folder)) || options.Settings().Get(SettingTable.EncryptPodNetwork);
+
+    private EncryptionState State => options.Encryption;
+
+    private string Folder => Path.Combine(options.DataDirectory, "network", "wireguard");
+
+    /// <summary>Compares the kernel with the setting and the nodes, and writes what differs.</summary>
+    public async Task KeepAsync(CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation);
+        try
+        {
+            bool isWanted = IsWanted;
+            if (!isWanted && _isRemoved) return;
+            using NetlinkSocket kernel = NetlinkSocket.Open();
+            string? failure = isWanted ? await EncryptAsync(kernel, cancellation) : await TryAsync(() => RemoveAsync(kernel));
+            string problem = failure is null ? "" : $"encryptPodNetwork cannot be applied: {failure}";
+            if (failure is not null && problem != State.Problem) options.Log.EncryptionFails(problem);
+            State.Problem = problem;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>The next pass makes a new key pair.</summary>
+    public void Replace(string key) => _refusedKey = key;
+
+    public void Dispose() => _turn.Dispose();
+
+    /// <summary>Returns the first failure. The other steps run all the same.</summary>
+    private async Task<string?> EncryptAsync(NetlinkSocket kernel, CancellationToken cancellation)
+    {
+        _isRemoved = false;
+        TunnelPlan plan = Plan(kernel);
+        IPAddress[] gateways = [.. Families.SelectMany(family => RouteRequests.ListAddresses(kernel, names.GatewayLabel, family))
+            .Where(one => one.IsOurs).Select(one => one.Address)];
+        _services = Services() ?? _services ?? new StoredCollection<Service>(options.StateFile("services")).Read(options.Log) ?? [];
+        string? routes = Try(() => _routes.Keep(kernel, plan, gateways));
+        string? filter = await TryAsync(() => _filter.KeepAsync(plan, gateways, _services, cancellation));
+        State.IsUnguarded = routes is not null && filter is not null;
+        if (State.Ways?.SequenceEqual(plan.Ways) != true) State.Ways = plan.Ways;
+        string? flows = Try(() => _filter.EndOlderFlows(plan));
+        string? device = await TryAsync(() => _device.KeepAsync(kernel, LoadKey(), plan, MtuOf(kernel), cancellation));
+        // A new device has no routes yet.
+        string? failure = Try(() => _routes.Keep(kernel, plan, gateways)) ?? filter ?? device;
+        (State.Port, State.Applied) = (_device.Port, failure is null ? Tuple.Create(_key!.Public, _device.Port) : null);
+        return failure ?? flows;
+    }
+
+    private async Task RemoveAsync(NetlinkSocket kernel)
+    {
+        bool wasOn = State.Ways is not null || Directory.Exists(Folder) || _routes.IsPresent(kernel);
+        (_key, _stored, _nodes) = (null, null, null);
+        if (wasOn)
+        {
+            await _filter.RemoveAsync();
+            if (LinkRequests.IndexOf(kernel, names.WireGuard) is not null) _device.Remove(kernel);
+            _routes.Remove(kernel);
+            if (Directory.Exists(Folder)) RemoveFolder();
+        }
+        (State.Ways, State.Applied, State.Port, State.IsUnguarded) = (null, null, 0, false);
+        _isRemoved = true;
+    }
+
+    private void RemoveFolder()
+    {
+        foreach (string file in Directory.GetFiles(Folder)) File.Delete(file);
+        Directory.Delete(Folder);
+    }
+
+    private TunnelPlan Plan(NetlinkSocket kernel)
+    {
+        // Each drone of this machine has a route to its own range, with its own metric.
+        HashSet<(int, IPNetwork)> here =
+            [.. Families.SelectMany(family => RouteRequests.List(kernel, null, family)).Select(route => (route.Metric, route.To))];
+        IEnumerable<TunnelNode> nodes =
+            from node in KnownNodes().Select(TunnelNode.Of)
+            let its = new NodeNames(options.Cluster, node.Name)
+            let isHere = node.Name == options.Node || node.Ranges.Any(range => here.Contains((its.RouteMetric, range)))
+            select node with { IsHere = isHere, Rank = TunnelRoutes.RankOf(its) };
+        IPAddress[] queens = [.. options.Queens().Select(queen => AddressText.Address(queen.IdnHost)).OfType<IPAddress>()];
+        // If the machines themselves lie in the pods' range, only the nodes' parts of it can be guarded.
+        IEnumerable<IPNetwork> ranges = options.PodRanges.Where(range => !queens.Append(options.Address).Any(range.Contains));
+        return new TunnelPlan(options.Node, nodes, ranges, [.. queens.Select(AddressRange.Only), .. options.ServiceRanges.All]);
+    }
+
+    private IEnumerable<Node> KnownNodes()
+    {
+        _stored ??= new StoredCollection<Node>(Path.Combine(Folder, "nodes"));
+        IEnumerable<Node> nodes = Nodes() ?? _nodes?.Values ?? _stored.Read(options.Log)
+            ?? new StoredCollection<Node>(options.StateFile("nodes")).Read(options.Log) ?? [];
+        if (_nodes is null || !_nodes.Values.SequenceEqual(nodes))
+        {
+            _nodes = nodes.ToImmutableSortedDictionary(node => node.Name, node => node, StringComparer.Ordinal);
+        }
+        _stored.Write(_nodes, options.Log);
+        return _nodes.Values;
+    }
+
+    private TunnelKey LoadKey()
+    {
+        if (_key is not null && _key.Public != _refusedKey) return _key;
+        string file = Path.Combine(Folder, "key");
+        PrivateFiles.CreateFolder(Folder);
+        if (_key is not null) File.Delete(file);
+        return _key = TunnelKey.Load(file, $"{options.Node} {options.Address}");
+    }
+
+    private int MtuOf(NetlinkSocket kernel)
+    {
+        int index = RouteRequests.ListAddresses(kernel, "", options.Address.AddressFamily)
+            .FirstOrDefault(own => own.Address.Equals(options.Address)).Link;
+        return LinkRequests.List(kernel).FirstOrDefault(link => link.Index == index && index != KernelPass.Loopback)?.Mtu ?? UsualMtu;
+    }
+
+    private static string? Try(Action step)
+    {
+        try
+        {
+            step();
+            return null;
+        }
+        catch (NetlinkException failure)
+        {
+            return $"the kernel refuses a change: {failure.Message}";
+        }
+    }
+
+    private static async Task<string?> TryAsync(Func<Task> step)
+    {
+        try
+        {
+            await step();
+            return null;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return failure.Message;
+        }
+    }
+}

@@ -1,0 +1,39 @@
+using System.Net;
+using Hive.Network.Routes;
+using Hive.Objects;
+
+namespace Hive.Network.Encryption;
+
+/// <summary>What the encrypted network needs to know about a node.</summary>
+internal sealed record TunnelNode(string Name, IPAddress[] Addresses, IPNetwork[] Ranges, TunnelIdentity? Identity)
+{
+    public bool IsReady { get; init; }
+
+    /// <summary>True for the drones of this machine. Addresses cannot tell that, because they repeat behind NAT.</summary>
+    public bool IsHere { get; init; }
+
+    /// <summary>Of several drones on a machine, the one with the lowest rank carries the machine's own packets.</summary>
+    public int Rank { get; init; }
+
+    public IPEndPoint? ChosenEndpoint { get; init; }
+
+    /// <summary>True if other nodes cannot begin a handshake with this one.</summary>
+    public bool IsHidden => Identity?.IsBehindNat == true && ChosenEndpoint is null;
+
+    public IPEndPoint? Endpoint =>
+        ChosenEndpoint ?? (Identity is not null && Addresses is [var first, ..] ? new IPEndPoint(first, Identity.Port) : null);
+
+    public static TunnelNode Of(Node node) => new(
+        node.Name, [.. NodeRange.AddressesOf(node).Where(IsUnicast).DistinctBy(address => address.AddressFamily)],
+        [.. node.Spec.PodCIDRs.Select(text => AddressText.Range(text)).OfType<IPNetwork>()], TunnelIdentity.Of(node))
+    {
+        IsReady = node.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" }),
+        ChosenEndpoint = TunnelIdentity.ChosenEndpoint(node),
+    };
+
+    private static bool IsUnicast(IPAddress address) => address.GetAddressBytes() switch
+    {
+        [var first, _, _, _] => first is not (0 or 127 or >= 224),
+        var bytes => bytes[0] is not (0 or 0xff) && address is { IsIPv6LinkLocal: false, ScopeId: 0 },
+    };
+}
