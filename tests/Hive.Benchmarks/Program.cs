@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Hive.Benchmarks.Churn;
 using Hive.Benchmarks.Consensus;
 using Hive.Benchmarks.Cost;
+using Hive.Benchmarks.Edge;
 using Hive.Benchmarks.Etcd;
 using Hive.Benchmarks.Failover;
 using Hive.Benchmarks.History;
@@ -37,6 +38,8 @@ try
         ["pods", .. var rest] => await PodStarts.RunAsync(rest, stop.Token),
         ["nodes", .. var rest] => await NodeComparison.RunAsync(rest, stop.Token),
         ["cost", .. var rest] => await CostComparison.RunAsync(rest, stop.Token),
+        ["edge", .. var rest] => await EdgeComparison.RunAsync(rest, stop.Token),
+        ["flood", .. var rest] => await FloodRun.RunAsync(rest, stop.Token),
         ["churn", .. var rest] => await ChurnRun.RunAsync(rest, stop.Token),
         ["scale", .. var rest] => await ScaleRun.RunAsync(rest, stop.Token),
         [DroneProcess.Name, var pki, var count, .. var queens] => await DroneProcess.ServeAsync(pki, count, queens, stop.Token),
@@ -77,6 +80,8 @@ static int Usage()
         {PodStarts.Usage}
         {NodeComparison.Usage}
         {CostComparison.Usage}
+        {EdgeComparison.Usage}
+        {FloodRun.Usage}
         {ChurnRun.Usage}
         {ScaleRun.Usage}
         {PastReads.Usage}
