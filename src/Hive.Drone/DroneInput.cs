@@ -55,6 +55,9 @@ public abstract record DroneInput
     /// <summary>Whether this machine may act in the node's name. Without this input it may.</summary>
     public sealed record Named(NameStanding Standing) : DroneInput;
 
+    /// <summary>An object that volumes show may have changed.</summary>
+    public sealed record SourceChanged(Volumes.SourceName Source) : DroneInput;
+
     /// <summary>Time passed.</summary>
     public sealed record Tick : DroneInput;
 }

@@ -123,7 +123,7 @@ public static class DroneLimits
     /// <inheritdoc cref="FirstRetry"/>
     public static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often the contents of ConfigMap, Secret and downward API volumes are updated.</summary>
+    /// <summary>How often ConfigMap, Secret and downward API volumes are updated if no watch reports a change.</summary>
     public static readonly TimeSpan VolumeRefresh = TimeSpan.FromSeconds(60);
 
     /// <summary>When a volume that could not be updated at the pod's start is tried again. Its token may have expired.</summary>

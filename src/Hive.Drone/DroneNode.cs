@@ -113,6 +113,7 @@ public sealed class DroneNode
             case DroneInput.Manifests manifests: _static.Take(manifests.Pods); break;
             case DroneInput.Evicted evicted: TakeEvicted(evicted); break;
             case DroneInput.Conditions conditions: TakeConditions(conditions); break;
+            case DroneInput.SourceChanged changed: TakeSource(changed); break;
             case DroneInput.Seen seen: TakeSeen(seen); break;
             case DroneInput.Done done: TakeDone(done); break;
             case DroneInput.SessionOpened opened: TakeSession(opened); break;
@@ -332,6 +333,15 @@ public sealed class DroneNode
     {
         _node = _node with { Conditions = conditions.Types };
         foreach (PodState state in _pods.Values) state.Dirty = true;
+    }
+
+    private void TakeSource(DroneInput.SourceChanged changed)
+    {
+        foreach (PodState state in _pods.Values.Where(one => one.Desired?.Namespace == changed.Source.Namespace))
+        {
+            state.Memory = OutcomeRules.SourceChanged(state.Desired!.Pod, state.Memory, changed.Source);
+            state.Dirty = true;
+        }
     }
 
     private void TakeEvicted(DroneInput.Evicted evicted)

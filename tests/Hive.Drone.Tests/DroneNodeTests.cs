@@ -27,6 +27,30 @@ public sealed class DroneNodeTests
     }
 
     [Fact]
+    public void Change_of_a_ConfigMap_while_its_volume_is_written_causes_one_more_write()
+    {
+        DroneNode node = New();
+        DesiredPod pod = Pod("a");
+        PodSpec spec = pod.Pod.Spec with { Volumes = [new() { Name = "v", ConfigMap = new() { Name = "m" } }] };
+        pod = pod with { Pod = pod.Pod with { Spec = spec } };
+        long moment = 1;
+        Order[] WritesAfter(DroneInput input)
+        {
+            node.Step(input, Now);
+            node.Step(new DroneInput.Seen(++moment, []), Now);
+            return [.. node.TakeReady().Orders.OfType<Order.PrepareVolume>()];
+        }
+        Order[] WritesAfterChange(string name) => WritesAfter(new DroneInput.SourceChanged(new("configmaps", pod.Namespace, name)));
+
+        Order first = Assert.Single(WritesAfter(new DroneInput.Wanted(new DesiredMessage.Complete(new Revision(5), [pod]))));
+        Assert.Empty(WritesAfterChange("m"));
+        Order second = Assert.Single(WritesAfter(new DroneInput.Done(first, OrderOutcome.Done, ++moment)));
+        Assert.Empty(WritesAfter(new DroneInput.Done(second, OrderOutcome.Done, ++moment)));
+        Assert.Empty(WritesAfterChange("other"));
+        Assert.Single(WritesAfterChange("m"));
+    }
+
+    [Fact]
     public void New_pod_starts_without_another_observation()
     {
         DroneNode node = New();

@@ -133,6 +133,7 @@ internal sealed class DroneLoop
         await using var alarm = new Timer(_ => _inputs.Writer.TryWrite(new DroneInput.Tick()));
         Task looking = OwnAsync(LookAsync(cancellation), cancellation);
         Task following = OwnAsync(FollowAsync(cancellation), cancellation);
+        Task sources = OwnAsync(FollowSourcesAsync(cancellation), cancellation);
         Task manifests = OwnAsync(FollowManifestsAsync(cancellation), cancellation);
         try
         {
@@ -156,7 +157,7 @@ internal sealed class DroneLoop
             // The drone is stopping. Its containers continue to run.
             HasSession = false;
         }
-        await Task.WhenAll([looking, following, manifests, _session ?? Task.CompletedTask, .. _running])
+        await Task.WhenAll([looking, following, sources, manifests, _session ?? Task.CompletedTask, .. _running])
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -339,6 +340,22 @@ internal sealed class DroneLoop
             if (news.Message is { } message) await _inputs.Writer.WriteAsync(new DroneInput.Wanted(message), cancellation);
             else if (news.Problem != last) _options.Log.CannotFollow(news.Problem);
             last = news.Problem;
+        }
+    }
+
+    /// <summary>An object that changes all the time rewrites its volumes only once in a round.</summary>
+    private async Task FollowSourcesAsync(CancellationToken cancellation)
+    {
+        await using var watches = new SourceWatches(_link);
+        while (!cancellation.IsCancellationRequested)
+        {
+            await watches.FollowAsync(View.Where(pod => pod is { Desired.IsStatic: false, Memory.Record.Terminal: null })
+                .Select(pod => pod.Desired!.Pod));
+            await Task.Delay(DroneLimits.LookEvery, cancellation);
+            foreach (var source in watches.TakeChanged())
+            {
+                await _inputs.Writer.WriteAsync(new DroneInput.SourceChanged(source), cancellation);
+            }
         }
     }
 

@@ -207,6 +207,16 @@ public sealed partial class QueensInMemory : IQueenLink
         return Task.FromResult(LinkAnswer<ImmutableArray<ReportOutcome>>.Of(outcomes.ToImmutable()));
     }
 
+    /// <summary>The open watches by the name of their object. A test calls one to report a change.</summary>
+    public System.Collections.Concurrent.ConcurrentDictionary<string, Action> Watches { get; } = new();
+
+    public async Task WatchAsync(Drone.Volumes.SourceName source, Action changed, CancellationToken cancellation)
+    {
+        Watches[source.Name] = changed;
+        await new TaskCompletionSource().Task.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Watches.TryRemove(source.Name, out _);
+    }
+
     public async Task<LinkAnswer<ConfigMap>> GetConfigMapAsync(string @namespace, string name, CancellationToken cancellation)
     {
         if (Hold is { } hold)

@@ -158,6 +158,17 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
     public Task<LinkAnswer<Node>> GetNodeAsync(string name, CancellationToken cancellation) =>
         GetAsync<Node>($"/api/v1/nodes/{Uri.EscapeDataString(name)}", cancellation);
 
+    public async Task WatchAsync(Volumes.SourceName source, Action changed, CancellationToken cancellation)
+    {
+        string selector = Uri.EscapeDataString($"metadata.name={source.Name}");
+        string collection = $"/api/v1/namespaces/{source.Namespace}/{source.Resource}?fieldSelector={selector}";
+        await foreach (WatchEvent news in Reflector.FollowAsync(client, collection, clock, cancellation))
+        {
+            if (news is WatchEvent.Interrupted) await Task.Delay(DroneLimits.StaleVolumeRefresh, clock, cancellation);
+            else changed();
+        }
+    }
+
     public Task<LinkAnswer<ConfigMap>> GetConfigMapAsync(string space, string name, CancellationToken cancellation) =>
         GetAsync<ConfigMap>($"/api/v1/namespaces/{space}/configmaps/{Uri.EscapeDataString(name)}", cancellation);
 

@@ -35,6 +35,9 @@ public interface IQueenLink : IStorageLink, IAsyncDisposable
     /// <summary>Sends pod statuses with the session.</summary>
     Task<LinkAnswer<ImmutableArray<ReportOutcome>>> ReportAsync(string node, StatusBatch batch, CancellationToken cancellation);
 
+    /// <summary>Watches an object until cancelled. Also reports a change when the watch begins, because it may have missed one.</summary>
+    Task WatchAsync(Volumes.SourceName source, Action changed, CancellationToken cancellation);
+
     Task<LinkAnswer<Node>> GetNodeAsync(string name, CancellationToken cancellation);
     Task<LinkAnswer<ConfigMap>> GetConfigMapAsync(string space, string name, CancellationToken cancellation);
     Task<LinkAnswer<Secret>> GetSecretAsync(string space, string name, CancellationToken cancellation);
