@@ -19,6 +19,17 @@ public static partial class DirectSocket
     private const int NoSignal = 0x4000;
     private const int Interrupted = 4;
     private const int TryAgain = 11;
+    private const int InProgress = 115;
+
+    /// <summary>Starts to connect. The socket becomes writable when that has ended.</summary>
+    /// <exception cref="SocketException">It has failed at once.</exception>
+    public static void BeginConnect(Socket socket, System.Net.IPEndPoint to)
+    {
+        socket.Blocking = false;
+        System.Net.SocketAddress address = to.Serialize();
+        if (Connect(socket.SafeHandle, address.Buffer.Span, address.Size) == 0) return;
+        if (Marshal.GetLastPInvokeError() is not (InProgress or Interrupted)) throw new SocketException();
+    }
 
     /// <summary>
     /// Returns the number of bytes received, 0 if the other side has closed, or
@@ -58,4 +69,7 @@ public static partial class DirectSocket
 
     [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
     private static unsafe partial nint Send(SafeHandle socket, byte* buffer, nint length, int flags);
+
+    [LibraryImport("libc", EntryPoint = "connect", SetLastError = true)]
+    private static partial int Connect(SafeHandle socket, ReadOnlySpan<byte> address, int size);
 }

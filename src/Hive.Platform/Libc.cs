@@ -19,7 +19,7 @@ internal static partial class Libc
     private const int OpenCloseOnExec = 0x80000;
 
     [StructLayout(LayoutKind.Sequential)]
-    private unsafe struct Vector
+    internal unsafe struct Vector
     {
         public byte* Base;
         public nuint Length;

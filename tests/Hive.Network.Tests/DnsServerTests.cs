@@ -210,6 +210,34 @@ public sealed class DnsServerTests : IAsyncLifetime, IAsyncDisposable
         await _second.DisposeAsync();
     }
 
+    [Fact]
+    public async Task Kept_answer_ends_when_the_names_change()
+    {
+        foreach (string address in new[] { "192.0.2.8", "192.0.2.9" })
+        {
+            Use(SettingTable.DnsRecords, $"nas.lan={address}");
+            byte[] first = await AskAsync("nas.lan");
+            Assert.Equal(address, Addresses(first));
+            Assert.Equal(first, await AskAsync("nas.lan"));
+        }
+    }
+
+    [Fact]
+    public void Kept_answer_has_the_id_of_each_query_and_allocates_nothing()
+    {
+        var encoded = new EncodedAnswers();
+        byte[] buffer = new byte[512];
+        for (ushort id = 1; id <= 3; id++)
+        {
+            byte[] request = DnsMessage.WriteQuestion(id, new DnsQuestion("10-42-0-7.default.pod.cluster.local", DnsType.A));
+            request.CopyTo(buffer, 0);
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            int length = encoded.TryAnswer(_server.Names, buffer, request.Length);
+            bool hasAllocated = GC.GetAllocatedBytesForCurrentThread() > before;
+            Assert.Equal((id, "10.42.0.7", id == 1), (buffer[1], Addresses(buffer[..length]), hasAllocated));
+        }
+    }
+
     private static Service Headless(string name) =>
         new() { Metadata = new ObjectMeta { Name = name, Namespace = "default" }, Spec = new ServiceSpec { ClusterIP = "None" } };
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Hive.Objects;
+using Hive.Platform;
 
 namespace Hive.Network.Dns;
 
@@ -12,8 +13,8 @@ namespace Hive.Network.Dns;
 internal sealed class DnsServer : IAsyncDisposable
 {
     /// <summary>
-    /// Maximum number of queries in progress. Further datagrams wait in the socket's buffer and are
-    /// dropped when it is full.
+    /// Maximum number of queries that wait for other servers. Further ones are dropped, so that the
+    /// names of the cluster are still answered.
     /// </summary>
     private const int QuestionsAtOnce = 512;
     private const int ConnectionsAtOnce = 128;
@@ -30,7 +31,8 @@ internal sealed class DnsServer : IAsyncDisposable
     private DnsServer(Socket datagrams, TcpListener streams, Upstream upstream)
     {
         (_datagrams, _streams, _upstream) = (datagrams, streams, upstream);
-        _work = Task.WhenAll(ServeDatagramsAsync(), ServeStreamsAsync());
+        _work = Task.WhenAll(ServeStreamsAsync(),
+            Task.Factory.StartNew(ServeDatagrams, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
     }
 
     /// <summary>
@@ -63,6 +65,7 @@ internal sealed class DnsServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
+        DatagramBatch.Interrupt(_datagrams);
         await _work;
         for (int i = 0; i < QuestionsAtOnce; i++) await _questions.WaitAsync();
         for (int i = 0; i < ConnectionsAtOnce; i++) await _connections.WaitAsync();
@@ -73,39 +76,43 @@ internal sealed class DnsServer : IAsyncDisposable
         _connections.Dispose();
     }
 
-    private async Task ServeDatagramsAsync()
+    /// <summary>Has a thread of its own, so that a flood takes none from the drone.</summary>
+    private void ServeDatagrams()
     {
-        byte[] buffer = new byte[4096];
-        var any = new IPEndPoint(_datagrams.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0);
+        using var batch = new DatagramBatch(_datagrams);
+        var encoded = new EncodedAnswers();
         while (!_stop.IsCancellationRequested)
         {
-            try
+            for (int slot = 0, count = batch.Receive(); slot < count; slot++)
             {
-                await _questions.WaitAsync(_stop.Token);
+                int length = batch.LengthOf(slot), answer = TryEncoded(encoded, batch.BytesOf(slot), length);
+                if (answer > 0) batch.Answer(slot, answer);
+                else if (length > 0) _ = AnswerDatagramAsync(batch.BytesOf(slot)[..length].ToArray(), batch.SenderOf(slot));
             }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-            try
-            {
-                SocketReceiveFromResult received = await _datagrams.ReceiveFromAsync(buffer, any, _stop.Token);
-                // DisposeAsync waits until every query has released its slot.
-                _ = AnswerDatagramAsync(buffer[..received.ReceivedBytes], received.RemoteEndPoint);
-            }
-            catch (Exception failure) when (failure is OperationCanceledException or SocketException)
-            {
-                // The server is stopping. Or the kernel reported that an earlier client no longer exists, which does not matter here.
-                _questions.Release();
-            }
+            batch.Flush();
         }
     }
 
-    private async Task AnswerDatagramAsync(byte[] request, EndPoint client)
+    private int TryEncoded(EncodedAnswers encoded, Span<byte> buffer, int length)
     {
         try
         {
-            if (await AnswerAsync(request, tcp: false) is { } response) await _datagrams.SendToAsync(response, client, _stop.Token);
+            return encoded.TryAnswer(Names, buffer, length);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // One query must not end the thread. It goes the other way, and fails there alone.
+            return 0;
+        }
+    }
+
+    private async Task AnswerDatagramAsync(byte[] request, SocketAddress client)
+    {
+        // DisposeAsync waits until every query has released its slot. A query without one ends before this method returns.
+        bool hasSlot = await _questions.WaitAsync(0, CancellationToken.None);
+        try
+        {
+            if (await AnswerAsync(request, tcp: false, mayWait: hasSlot) is { } response) DatagramBatch.Send(_datagrams, response, client);
         }
         catch (Exception failure) when (failure is OperationCanceledException or SocketException or IOException)
         {
@@ -113,7 +120,7 @@ internal sealed class DnsServer : IAsyncDisposable
         }
         finally
         {
-            _questions.Release();
+            if (hasSlot) _questions.Release();
         }
     }
 
@@ -163,8 +170,8 @@ internal sealed class DnsServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Null if the message is not a valid query.</summary>
-    private async Task<byte[]?> AnswerAsync(byte[] request, bool tcp)
+    /// <summary>Null if the message is not a valid query, or if it would wait and may not.</summary>
+    private async Task<byte[]?> AnswerAsync(byte[] request, bool tcp, bool mayWait = true)
     {
         if (DnsMessage.TryRead(request) is not { } query) return null;
         int limit = tcp ? ushort.MaxValue : query.Limit;
@@ -177,9 +184,11 @@ internal sealed class DnsServer : IAsyncDisposable
         if (answer is { Records.Count: > 1 }) answer = answer with { Records = [.. answer.Records.Shuffle()] };
         if (answer is { Records: [DnsRecord.Pointer { Type: DnsType.Cname } alias] } && query.Question.Type is DnsType.A or DnsType.Aaaa)
         {
+            if (!mayWait) return null;
             answer = await FollowAsync(names, alias, query.Question.Type);
         }
         if (answer is not null) return DnsMessage.Write(request, query, answer, zone, limit);
+        if (!mayWait) return null;
         byte[]? response = await _upstream.AskAsync(request, query, tcp, _stop.Token);
         DnsAnswer? node = response is null || DnsMessage.CodeOf(response) != DnsCode.Ok ? names.FindNode(query.Question) : null;
         if (node is null && response is not null) return response;
