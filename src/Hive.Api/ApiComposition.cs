@@ -26,6 +26,7 @@ using Hive.Api.Storage;
 using Hive.Api.Subresources;
 using Hive.Api.Subresources.Proxy;
 using Hive.Api.Tasks;
+using Hive.Api.Upgrades;
 using Hive.Api.Usage;
 using Hive.Api.Verbs;
 using Hive.Api.Watch;
@@ -93,7 +94,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         bool isCopy = options.WebhooksOfCluster is not null;
         AskWebhook ask = options.WebhooksOfCluster ?? _webhooks.AskAsync;
         // The server of a branch or a past state has no copies of its own, and other revisions than the cluster.
-        ApiServerOptions ofCopies = options with { Rehearsals = null, Objects = null, WebhooksOfCluster = ask };
+        ApiServerOptions ofCopies = options with { Rehearsals = null, Objects = null, UpgradeFolder = null, WebhooksOfCluster = ask };
         _branches = new BranchTable(queen, ofCopies);
         var objects = new VersionedObjects(storage, ask, store.Identifiers, limits);
         var pods = new PodsByNode(queen);
@@ -114,7 +115,9 @@ internal sealed class ApiComposition : IAsyncDisposable
             Versions = new EarlierVersions(options.Timeline, options.Storage),
         };
         var machines = new MachineFigures(queen, storage, _queens, _dialer, options);
-        var survey = new ClusterSurvey(queen, _queens, machines, _served, authorizer, options);
+        var upgrades = new UpgradeRecords(queen, store, storage, _queens, options);
+        var programs = new ProgramShelf(queen, store, upgrades, options);
+        var survey = new ClusterSurvey(queen, _queens, machines, _served, authorizer, upgrades, options);
         var alertRecords = new AlertRecords(store, options.Storage);
         var courier = new Courier(options.ClusterName, time);
         var alerts = new AlertKeeper(queen, alertRecords, troubles, survey, courier, time, _log);
@@ -130,6 +133,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             ("watch of absent drones", new AbsenceWatch(queen, storage, store, AbsenceWatch.AnswersAsync, time).RunAsync),
             ("keeper of alerts", stop => options.AlertFile is { } path ? alerts.RunAsync(path, stop) : Task.CompletedTask),
             ("expiry of branches", _branches.RunAsync),
+            ("keeper of an upgrade's programs", programs.RunAsync),
             ("recorder of usage", usage.RunAsync),
             ("index of pods by node", pods.RunAsync),
             ("changes of node outlines", outlines.RunAsync),
@@ -165,6 +169,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new FactsEndpoint(survey),
             new AlertEndpoint(store, alertRecords, courier, limits, time),
             new QueenJoinEndpoint(queen, storage, store, bootstrap, options.GrantQueen),
+            new UpgradeEndpoint(queen, upgrades, programs, options),
             new ImageEndpoint(storage, store, _dialer),
             new TunnelEndpoint(storage, store),
             _dialer.Callbacks,

@@ -107,6 +107,12 @@ public sealed record ApiServerOptions
     /// <summary>Where this queen keeps the receivers of alerts. Null: it sends none.</summary>
     public string? AlertFile { get; init; }
 
+    /// <summary>Where this queen keeps the programs of an upgrade. Null: it takes none.</summary>
+    public string? UpgradeFolder { get; init; }
+
+    /// <summary>Called every second while an upgrade needs the machines.</summary>
+    public Action UpgradeWanted { get; init; } = static () => { };
+
     /// <summary>The audit log. Null for none. Its owner closes it.</summary>
     public AuditFile? Audit { get; init; }
 

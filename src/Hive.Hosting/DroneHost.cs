@@ -25,6 +25,7 @@ internal sealed class DroneHost : IAsyncDisposable
     private readonly KubernetesClient _client;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _renewing;
+    private Task _upgrades = Task.CompletedTask;
 
     private DroneHost(
         ILogger log, DroneDaemon drone, NodeNetwork network, KubernetesClient client, CertificateRenewal renewal, KnownSettings settings,
@@ -93,7 +94,9 @@ internal sealed class DroneHost : IAsyncDisposable
                 options.Log.CertificateNotRenewed);
             var sights = new SightSender(client.Pool, self.Name, () => drone.Complete(network.Sight), options.Clock);
             var callbacks = new QueenCallbacks(options, network.IsBehindNat);
-            return new DroneHost(options.Log, drone, network, client, renewal, settings, sights, callbacks, removePodsAtExit);
+            var host = new DroneHost(options.Log, drone, network, client, renewal, settings, sights, callbacks, removePodsAtExit);
+            if (IsInstalled(dataFolder)) host._upgrades = UpgradeCall.ListenAsync(client, self.Name, options.Log, host._stop.Token);
+            return host;
         }
         catch (Exception refused)
         {
@@ -129,6 +132,7 @@ internal sealed class DroneHost : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _renewing;
+        await _upgrades;
         await _drone.DisposeAsync();
         if (_removeAtExit) await _network.RemoveAsync();
         await _network.DisposeAsync();

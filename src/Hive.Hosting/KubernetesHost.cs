@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Hive.Api;
 using Hive.Api.Auditing;
 using Hive.Api.History;
+using Hive.Api.Upgrades;
 using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Configuration;
@@ -13,6 +14,7 @@ using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Queen;
+using Hive.Store;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Hosting;
@@ -33,6 +35,9 @@ internal sealed class KubernetesHost(
     private readonly StorageCodec _storage = LoadKeys(certificates);
     private readonly AuditPolicy _policy = cluster.AuditPolicyFile is { } file ? LoadPolicy(file) : AuditPolicy.Default;
     private readonly string _alertFile = Path.Combine(dataFolder, "alerts.json");
+    private readonly string _upgradeFolder = Path.Combine(dataFolder, "upgrade");
+    private readonly bool _isInstalled = InstalledPaths.Contains(dataFolder);
+    private readonly UpgradeSeal _upgradeSeal = new(LoadAccountsKey(certificates), cluster.Id);
     private ControlLoop? _control;
     private HttpClient? _ownApi;
 
@@ -49,6 +54,13 @@ internal sealed class KubernetesHost(
 
     /// <summary>Null before the start.</summary>
     public ApiServer? Server { get; private set; }
+
+    /// <summary>The level is also held while this machine may still go back, as after an upgrade was abandoned during its trial.</summary>
+    public FormatLevel? HeldLevel(StoreSnapshot at)
+    {
+        if (_upgradeSeal.Read(at) is { } upgrade && upgrade.IsUnfinished()) return (FormatLevel)upgrade.Level;
+        return _isInstalled && File.Exists(InstalledPaths.UpgradeState) ? FormatLevel.First : null;
+    }
 
     /// <summary>Starts the API server and the control plane.</summary>
     /// <param name="shared">The address that the leader holds. Null for none.</param>
@@ -119,6 +131,13 @@ internal sealed class KubernetesHost(
         }
     }
 
+    private static ECDsa LoadAccountsKey(CertificateFolder certificates)
+    {
+        ECDsa accounts = ECDsa.Create();
+        accounts.ImportFromPem(SystemFile.ReadText(certificates.KeyFile(ClusterCertificates.ServiceAccounts)));
+        return accounts;
+    }
+
     private static StorageCodec LoadKeys(CertificateFolder certificates)
     {
         try
@@ -149,8 +168,6 @@ internal sealed class KubernetesHost(
     private ApiServerOptions OptionsOf(CurrentCluster current, IPEndPoint listen, DescriptorBudget descriptors)
     {
         ApiLimits limits = MemoryBudget.OfProcess().Fit(new ApiLimits());
-        ECDsa accounts = ECDsa.Create();
-        accounts.ImportFromPem(SystemFile.ReadText(certificates.KeyFile(ClusterCertificates.ServiceAccounts)));
         var signer = new ClusterSigner(cluster, certificates, TimeProvider.System);
         return new ApiServerOptions
         {
@@ -159,7 +176,7 @@ internal sealed class KubernetesHost(
             Tls = tls,
             Signer = signer,
             GrantQueen = () => signer.GrantQueen(current.Read().Cluster),
-            ServiceAccountKey = accounts,
+            ServiceAccountKey = LoadAccountsKey(certificates),
             QueenUrls = () => [.. current.Read().Cluster.Queens.Select(queen => "https://" + queen.Api)],
             ClusterFile = () => (current.Read().Cluster with { Data = ".", Drones = [], AuditPolicy = null }).ToJson(),
             ServiceRanges = cluster.ServiceRanges,
@@ -168,6 +185,11 @@ internal sealed class KubernetesHost(
             Storage = _storage,
             AuditPolicy = _policy,
             KeyFile = ClusterCertificates.KeyFileOf(certificates),
+            UpgradeFolder = _upgradeFolder,
+            UpgradeWanted = () =>
+            {
+                if (_isInstalled) UpgradeCall.Ring(loggers.CreateLogger("queen"));
+            },
             ClusterName = cluster.Name,
             AlertFile = _alertFile,
             Log = loggers,

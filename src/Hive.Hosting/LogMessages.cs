@@ -82,4 +82,7 @@ internal static partial class LogMessages
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "{Member} cannot continue and stops: {Reason}")]
     public static partial void CannotGoOn(this ILogger log, Exception failure, string member, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "this machine cannot take part in the upgrade: {Reason}")]
+    public static partial void UpgradeNotCalled(this ILogger log, string reason);
 }

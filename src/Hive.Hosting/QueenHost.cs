@@ -140,6 +140,7 @@ internal sealed class QueenHost : IAsyncDisposable
         PeerListen = self.HasPeerPort ? IPEndPoint.Parse(self.Peer) : null,
         Tls = tls,
         Tap = _kubernetes?.Timeline.Tap,
+        HeldLevel = at => _kubernetes?.HeldLevel(at),
         ReadsByLease = cluster.ReadsByLease,
     };
 }

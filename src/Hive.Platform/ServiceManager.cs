@@ -11,14 +11,17 @@ public static class ServiceManager
     /// <summary>Whether systemd waits for <see cref="SayReady"/>.</summary>
     public static bool Waits => Environment.GetEnvironmentVariable(Address) is { Length: > 0 };
 
+    /// <summary>Where systemd listens, until <see cref="SayReady"/>. With @ begins a name outside of the file system.</summary>
+    internal static UnixDomainSocketEndPoint? EndPoint =>
+        Environment.GetEnvironmentVariable(Address) is { Length: > 0 } name ? new(name[0] == '@' ? '\0' + name[1..] : name) : null;
+
     /// <summary>Reports to systemd that the service is ready. Commands that wait for it, such as <c>systemctl restart</c>, then return.</summary>
     public static void SayReady()
     {
-        if (Environment.GetEnvironmentVariable(Address) is not { Length: > 0 } address) return;
+        if (EndPoint is not { } address) return;
         // Child processes must not report to systemd.
         Environment.SetEnvironmentVariable(Address, null);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-        // With @ begins a name outside of the file system.
-        socket.SendTo(Encoding.UTF8.GetBytes("READY=1"), new UnixDomainSocketEndPoint(address[0] == '@' ? '\0' + address[1..] : address));
+        socket.SendTo(Encoding.UTF8.GetBytes("READY=1"), address);
     }
 }

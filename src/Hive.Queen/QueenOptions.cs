@@ -90,6 +90,9 @@ public sealed record QueenOptions
     /// <summary>Learns of all that the store applies, also of the entries that are applied again at the start.</summary>
     public IChangeTap? Tap { get; init; }
 
+    /// <summary>Finds the format level at which an unfinished upgrade holds this member. It returns null without one.</summary>
+    public Func<StoreSnapshot, FormatLevel?> HeldLevel { get; init; } = static _ => null;
+
     public QueenLimits Limits { get; init; } = new();
     public JournalLimits JournalLimits { get; init; } = new();
     public RaftLimits RaftLimits { get; init; } = new();

@@ -15,11 +15,13 @@ using Hive.Commands.Moving;
 using Hive.Commands.Nodes;
 using Hive.Commands.Streams;
 using Hive.Commands.TimeTravel;
+using Hive.Commands.Upgrading;
 using Hive.Commands.Volumes;
 using Hive.Context;
 using Hive.Doctor;
 using Hive.Hosting;
 using Hive.Installation;
+using Hive.Installation.Upgrading;
 using Hive.Local;
 using Hive.Local.Joining;
 
@@ -79,6 +81,8 @@ internal static class HiveCommandLine
             StatusCommand.CreateTask(),
             StatusCommand.Create(),
             InstallCommand.Create(),
+            UpgradeCommand.Create(),
+            MachineUpgradeCommand.Create(),
             UninstallCommand.Create(),
             ShellCompletion.Create(),
             ShellCompletion.CreateAnswer(),

@@ -5,6 +5,7 @@ using Hive.Api.Authentication;
 using Hive.Api.Authorization;
 using Hive.Api.Queens;
 using Hive.Api.Storage;
+using Hive.Api.Upgrades;
 using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Platform.Certificates;
@@ -16,7 +17,8 @@ namespace Hive.Api.Diagnoses;
 
 /// <summary>Collects the <see cref="ClusterFacts"/>. It needs no majority, and writes nothing.</summary>
 internal sealed class ClusterSurvey(
-    IQueen queen, QueenProbe probe, MachineFigures machines, ServedResources served, Authorizer authorizer, ApiServerOptions options)
+    IQueen queen, QueenProbe probe, MachineFigures machines, ServedResources served, Authorizer authorizer, UpgradeRecords upgrades,
+    ApiServerOptions options)
 {
     /// <summary>How long an answer waits for newer facts than it has. A dead machine must not make every question slow.</summary>
     public static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(150);
@@ -48,6 +50,10 @@ internal sealed class ClusterSurvey(
             EncryptsPods = Storage.StoredSettings.Read(state).Get(SettingTable.EncryptPodNetwork),
             Store = queen.Status.Space,
             Backups = options.Backups(),
+            Upgrade = upgrades.Read(state) is { } upgrade && upgrade.IsUnfinished()
+                ? new UpgradeFacts(upgrade.Machines.Count(one => upgrade.IsUpgraded(one.Report)), upgrade.Machines.Count, upgrade.Problem,
+                    IsResting: options.Time.GetUtcNow() - upgrade.Changed > upgrade.Wish.Times.Patience())
+                : null,
             Snapshots = [.. readings.Select(SnapshotsOf).OfType<SnapshotFacts>()],
             Disks = [.. readings.Select(DiskOf).OfType<DiskFacts>()],
             Certificates = [Authority, .. readings.Select(CertificateOf).OfType<CertificateFacts>()],

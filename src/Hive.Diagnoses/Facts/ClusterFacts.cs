@@ -21,6 +21,9 @@ public sealed record ClusterFacts
     /// <summary>Null without a repository.</summary>
     public BackupHealth? Backups { get; init; }
 
+    /// <summary>Null unless an upgrade is unfinished.</summary>
+    public UpgradeFacts? Upgrade { get; init; }
+
     /// <summary>Of the queens that keep snapshots.</summary>
     public IReadOnlyList<SnapshotFacts> Snapshots { get; init; } = [];
 
@@ -49,6 +52,10 @@ public sealed record QueenFacts(string Name, string Address, string State, IRead
     /// <summary>It is still joining, or its answer is only late while it renews its lease.</summary>
     public bool IsExcused { get; init; }
 }
+
+/// <param name="Problem">Why the upgrade has stopped. Null if it has not.</param>
+/// <param name="IsResting">No machine has made a step for longer than one may take.</param>
+public sealed record UpgradeFacts(int Upgraded, int Machines, string? Problem, bool IsResting);
 
 /// <summary>How the backups to the repository have gone. Times are in seconds.</summary>
 /// <param name="Age">Of the last good backup.</param>

@@ -40,6 +40,16 @@ public static class Vitals
         };
     }
 
+    public static Vital OfUpgrade(UpgradeFacts upgrade)
+    {
+        const string Advice = "`hive upgrade FILE` continues it, and `hive upgrade --abandon` ends it";
+        string count = $"{upgrade.Upgraded} of {upgrade.Machines} machines";
+        return upgrade.Problem is { } problem
+            ? new("upgrade-stopped", Severity.Failure, "has stopped", $"the upgrade has stopped after {count}: {problem}", Advice)
+            : new("upgrade-unfinished", upgrade.IsResting ? Severity.Failure : Severity.Warning, "is unfinished",
+                $"the upgrade has reached {count}", $"if its command has ended, {Advice}");
+    }
+
     public static Vital OfStore(StoreSpace space)
     {
         var store = new Vital("store-full", null, "", $"the store uses {space}",

@@ -33,6 +33,7 @@ internal static class VitalsRule
         {
             yield return (ClusterFacts.Queen(queen.Name), Vitals.OfQueen(queen));
         }
+        if (facts.Upgrade is { } upgrade) yield return (ClusterFacts.Part("upgrade"), Vitals.OfUpgrade(upgrade));
         yield return (ClusterFacts.Part("store"), Vitals.OfStore(facts.Store));
         yield return (ClusterFacts.Part("backups"), Vitals.OfSnapshots(facts.Snapshots));
         foreach (Vital one in Vitals.OfBackups(facts.Backups, facts.Snapshots.Count > 0)) yield return (ClusterFacts.Part("backups"), one);

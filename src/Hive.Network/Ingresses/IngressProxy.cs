@@ -4,12 +4,15 @@ using System.Net.Security;
 using System.Text;
 using Hive.Network.Feed;
 using Hive.Network.Ingresses.Guards;
+using Hive.Platform;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -68,14 +71,19 @@ internal sealed class IngressProxy : IAsyncDisposable
                 problems.Add($"port {port}: {taken.GetBaseException().Message}");
             }
         }
+        KeptListeners.CloseUnused();
         return problems.Count == 0 ? null : string.Join("; ", problems);
     }
 
     public async ValueTask DisposeAsync()
     {
+        await Task.WhenAll(_open.Values.Select(server => ListenerOf(server).HandOverAsync()));
         await CloseAsync();
         _routes.Dispose();
     }
+
+    private static IngressListener ListenerOf(WebApplication server) =>
+        (IngressListener)server.Services.GetRequiredService<IConnectionListenerFactory>();
 
     private async Task CloseAsync()
     {
@@ -115,7 +123,9 @@ internal sealed class IngressProxy : IAsyncDisposable
                 }
             });
         });
+        builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory, IngressListener>();
         WebApplication server = builder.Build();
+        server.Use(ListenerOf(server).EndKeepAlive);
         var forwarder = server.Services.GetRequiredService<IHttpForwarder>();
         server.Run(context => HttpProtocol.IsHttp2(context.Request.Protocol) ? ServeStreamAsync(context) : ServeAsync(context));
         return server;

@@ -37,10 +37,15 @@ internal static class Publication
         // Catch up first. Otherwise an old view would undo a change of this member's peer address that was made while it was away.
         if ((await queen.ReadAsync(stopping)).Code != QueenCode.Ok || Own(queen.Status, options) is not { } known) return false;
         MemberAttributes wanted = Wanted(known, options);
-        if (IsSaid(known, wanted)) return true;
+        if (options.HeldLevel(queen.Store.Snapshot()) is { } held)
+        {
+            wanted = wanted with { Entries = Math.Min(wanted.Entries, Math.Max(known.Entries, (byte)held)) };
+        }
+        bool isFinal = wanted.Entries == MemberAttributes.NewestEntries;
+        if (IsSaid(known, wanted)) return isFinal;
         var (code, outcome) = await queen.ChangeMembershipAsync(
             MembershipChange.Of(new SetAttributes(options.Self, wanted.Encode())), stopping);
-        return code == QueenCode.Ok && outcome == MembershipOutcome.Ok;
+        return isFinal && code == QueenCode.Ok && outcome == MembershipOutcome.Ok;
     }
 
     /// <summary>Null while the member cannot publish.</summary>

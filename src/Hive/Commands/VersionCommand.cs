@@ -21,6 +21,7 @@ internal static class VersionCommand
                 ["commit"] = HiveVersion.Commit,
                 ["kubernetes"] = HiveVersion.Kubernetes,
                 ["etcd"] = HiveVersion.Etcd,
+                ["formatLevel"] = (int)FormatTable.Newest,
             };
             if (!Output.TryWrite(Output.ParseForm(parsed.GetValue(form) ?? "table"), told))
                 Console.WriteLine($"hive {HiveRelease.Current}, serves Kubernetes {HiveVersion.Kubernetes} and etcd {HiveVersion.Etcd}");

@@ -98,6 +98,8 @@ internal static class InstallCommand
             ClusterCertificates.FolderOf(source), ClusterCertificates.FolderOf(cluster), TimeProvider.System.GetUtcNow());
         cancellation.ThrowIfCancellationRequested();
         // Nothing is written before this line, so that a refused attempt cannot block the next.
+        await Systemctl.StopUpgradeAsync();
+        files.ForgetUpgrade();
         Write(files);
         if (!isInPlace) TakeOver(keys, cluster, isNew: file is null);
         files.AllowApiAddress(cluster.ApiAddress is not null);

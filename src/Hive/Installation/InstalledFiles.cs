@@ -26,6 +26,17 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
     /// <summary>The path that users and services call.</summary>
     public string Command => prefix + InBin;
 
+    public string Prefix => prefix;
+
+    /// <summary>The file behind <see cref="Command"/>.</summary>
+    public string InstalledProgram => prefix + (RuntimeFeature.IsDynamicCodeSupported ? InLibrary : InBin);
+
+    /// <summary>The spare programs of an upgrade lie beside the installed one, so that a rename installs them.</summary>
+    public string NextProgram => Path.GetDirectoryName(InstalledProgram) + "/.hive-next";
+
+    /// <inheritdoc cref="NextProgram"/>
+    public string PreviousProgram => Path.GetDirectoryName(InstalledProgram) + "/.hive-previous";
+
     private string Library => prefix + "/lib/hive";
 
     private string UnitFolder => prefix == OfPackage ? "/usr/lib/systemd/system" : "/etc/systemd/system";
@@ -88,6 +99,19 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         }
     }
 
+    /// <summary>Writes only the units of queens and drones, for a program that may yet have to go back.</summary>
+    public void WriteMemberUnits()
+    {
+        foreach ((string path, string text) in MemberUnits()) WholeFiles.Write(Real(path), text, WholeFiles.Public);
+    }
+
+    /// <summary>Deletes what an upgrade has left. The state goes last, so that the rest is deleted after a crash.</summary>
+    public void ForgetUpgrade()
+    {
+        string[] paths = [NextProgram, PreviousProgram + WholeFiles.Unfinished, PreviousProgram, InstalledPaths.UpgradeFolder];
+        foreach (string path in paths) FileTree.Delete(Real(path));
+    }
+
     /// <summary>Makes the links of <c>systemctl enable</c> durable.</summary>
     public void SyncEnabledUnits() => WholeFiles.Sync(Real("/etc/systemd/system/multi-user.target.wants"));
 
@@ -141,10 +165,17 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         FileTree.Delete(Real(Library));
     }
 
-    private (string Path, string Text)[] Texts() =>
+    private (string Path, string Text)[] MemberUnits() =>
     [
         ($"{UnitFolder}/{SystemdUnits.Queen}", SystemdUnits.QueenText(Command)),
         ($"{UnitFolder}/{SystemdUnits.Drone}", SystemdUnits.DroneText(Command)),
+    ];
+
+    private (string Path, string Text)[] Texts() =>
+    [
+        .. MemberUnits(),
+        ($"{UnitFolder}/{SystemdUnits.UpgradeTrigger}", SystemdUnits.UpgradeTriggerText),
+        ($"{UnitFolder}/{SystemdUnits.Upgrade}", SystemdUnits.UpgradeText(Command, PreviousProgram, prefix)),
         (prefix + "/share/bash-completion/completions/hive", ShellCompletion.Script("bash")),
         (prefix + "/share/zsh/site-functions/_hive", ShellCompletion.Script("zsh")),
         (prefix + "/share/fish/vendor_completions.d/hive.fish", ShellCompletion.Script("fish")),

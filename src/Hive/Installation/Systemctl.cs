@@ -17,6 +17,9 @@ internal static class Systemctl
         throw new UsageException($"{ShellCommand.Cite($"systemctl {ShellCommand.OfArguments(words)}")} failed: {error.Trim()}");
     }
 
+    /// <summary>Ends this machine's part in an upgrade. The pattern matches nothing where the units are missing.</summary>
+    public static Task StopUpgradeAsync() => RunAsync("stop", "hive-upgrade.*");
+
     /// <summary>
     /// Instances of a template that are running or enabled, such as
     /// <c>hive-queen@queen-1.service</c>.

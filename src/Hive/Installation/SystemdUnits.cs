@@ -9,6 +9,7 @@ namespace Hive.Installation;
 internal static class SystemdUnits
 {
     public const string Queen = "hive-queen@.service", Drone = "hive-drone@.service";
+    public const string Upgrade = "hive-upgrade.service", UpgradeTrigger = "hive-upgrade.path";
 
     /// <summary>
     /// Keeps a queen running while a drone of its machine stops, so that the drone can report that.
@@ -28,6 +29,7 @@ internal static class SystemdUnits
         [Unit]
         Description=Hive queen %i: state, APIs and scheduler of the cluster
         Wants=network-online.target
+        Wants={UpgradeTrigger}
         After=network-online.target
         StartLimitIntervalSec=0
 
@@ -86,6 +88,7 @@ internal static class SystemdUnits
         [Unit]
         Description=Hive drone %i: runs pods on this machine
         Wants=network-online.target
+        Wants={UpgradeTrigger}
         After=network-online.target docker.service containerd.service nftables.service
         StartLimitIntervalSec=0
 
@@ -97,6 +100,7 @@ internal static class SystemdUnits
         TimeoutStartSec=infinity
         TimeoutStopSec=60
         KillMode=process
+        FileDescriptorStoreMax=8
         Delegate=yes
         LimitNOFILE=1048576
         TasksMax=infinity
@@ -104,6 +108,32 @@ internal static class SystemdUnits
 
         [Install]
         WantedBy=multi-user.target
+
+        """;
+
+    /// <summary>Starts the service of upgrades when a member calls it, and at a boot during an upgrade.</summary>
+    public const string UpgradeTriggerText = $"""
+        [Unit]
+        Description=Hive: waits for an upgrade
+
+        [Path]
+        PathChanged={InstalledPaths.UpgradeBell}
+        PathExists={InstalledPaths.UpgradeState}
+
+        """;
+
+    /// <summary>The service of upgrades. It runs the previous program while there is one, because the new one may be broken.</summary>
+    public static string UpgradeText(string command, string previous, string prefix) => $"""
+        [Unit]
+        Description=Hive: this machine's part in an upgrade
+        StartLimitIntervalSec=0
+
+        [Service]
+        ExecStart=/bin/sh -c 'p={previous}; test -x $$p || p={command}; exec $$p upgrade-machine --prefix {prefix}'
+        SyslogIdentifier=hive-upgrade
+        Restart=on-failure
+        RestartSec=2
+        OOMScoreAdjust=-900
 
         """;
 }

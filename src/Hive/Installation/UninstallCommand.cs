@@ -4,6 +4,7 @@ using Hive.Context;
 using Hive.Drone.Shell;
 using Hive.Hosting;
 using Hive.Local;
+using Hive.Platform;
 
 namespace Hive.Installation;
 
@@ -48,6 +49,8 @@ internal static class UninstallCommand
             DataFolders.Delete(state);
             DataFolders.Delete(files.Real(InstalledPaths.ClusterFolder));
         }
+        files.ForgetUpgrade();
+        FileTree.Delete(files.Real(InstalledPaths.UpgradeBell));
         files.AllowApiAddress(false);
         files.DelegateSubgroup(false);
         // The program goes last, so that the command can be repeated if a mount stopped the purge.
@@ -62,6 +65,7 @@ internal static class UninstallCommand
 
     private static async Task StopAsync(bool purge, CancellationToken cancellation)
     {
+        await Systemctl.StopUpgradeAsync();
         // Remove drones first, so that they can still report the end of their pods to the queens.
         foreach (string template in new[] { SystemdUnits.Drone, SystemdUnits.Queen })
         {

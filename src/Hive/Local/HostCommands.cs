@@ -144,6 +144,7 @@ internal static class HostCommands
     private static Task<int> HostAsync(
         ParseResult parsed, Func<ClusterFile, Lifetime, ILoggerFactory, Task<int>> serve, CancellationToken cancellation)
     {
+        KeptListeners.Inherit();
         bool isPlainLarve = parsed.CommandResult.Command.Name == "larve" && (parsed.GetValue(Name) ?? parsed.GetValue(Data)) is null;
         ClusterFile cluster = isPlainLarve ? LocalEntry.LoadForLarve(parsed) : LocalEntry.Load(parsed);
         return Lifetime.RunAsync(async lifetime =>

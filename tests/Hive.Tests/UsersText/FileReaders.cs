@@ -93,6 +93,7 @@ internal static class FileReaders
     {
         ["ArchiveCommands"] = "an archive is no text",
         ["SnapshotFile"] = "a snapshot is no text",
+        ["GivenPrograms"] = "an executable is no text",
         ["KvCommands"] = "a value is stored byte for byte",
         ["BackupRun"] = "it copies the policy that KubernetesHost reads",
         ["YamlText"] = "it decodes requests, which kubectl has written",

@@ -1,0 +1,28 @@
+using System.CommandLine;
+using Hive.Context;
+
+namespace Hive.Installation.Upgrading;
+
+/// <summary>The hidden command of <c>hive-upgrade.service</c>. Earlier releases call it with <c>--write</c>.</summary>
+internal static class MachineUpgradeCommand
+{
+    public const string Name = "upgrade-machine", Units = "units", All = "all";
+
+    public static Command Create()
+    {
+        var prefix = new Option<string>("--prefix") { Description = "Where the program is installed", Required = true };
+        var write = new Option<string>("--write") { Description = "Only write the members' units, or all texts" };
+        var command = new Command(Name, "Do this machine's part in an upgrade") { prefix, write.AcceptOnlyFromAmong(Units, All) };
+        command.Hidden = true;
+        command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(async () =>
+        {
+            InstallCommand.CheckMachine();
+            var files = new InstalledFiles("/", parsed.GetRequiredValue(prefix), parsed.RootCommandResult.Command);
+            if (parsed.GetValue(write) == Units) files.WriteMemberUnits();
+            else if (parsed.GetValue(write) == All) files.WriteTexts();
+            else await MachineUpgrade.RunAsync(files, cancellation);
+            return 0;
+        }, cancellation));
+        return command;
+    }
+}
