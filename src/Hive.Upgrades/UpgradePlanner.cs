@@ -62,6 +62,7 @@ public static class UpgradePlanner
 
         if (left.FirstOrDefault(one => one.Report.Stage > SwitchStage.Prepared) is { Report: var busy })
         {
+            if (busy.Stage == SwitchStage.Failed) return new(Stop(record, $"{busy}: {busy.Problem}"), members);
             return Wait(busy.Stage == SwitchStage.Done ? $"{busy}: a service no longer runs the new program" : $"{busy}: is on trial");
         }
         if (Obstacles(record, members).FirstOrDefault() is { } obstacle) return Wait(obstacle);
