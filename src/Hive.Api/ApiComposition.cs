@@ -1,4 +1,5 @@
 using Hive.Admission;
+using Hive.Api.Acme;
 using Hive.Api.Admission;
 using Hive.Api.Aggregation;
 using Hive.Api.Alerts;
@@ -84,7 +85,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         AdmissionChain admission = AdmissionChain.Standard(new ServiceNetwork(options.ServiceRanges))
             .Behind(new TokenSecrets(tokens, options.Signer.AuthorityPem))
             .Behind(new NodeWrites(), new RoleEscalation(authorizer, _policy), new SigningRequests(authorizer),
-                new BackupHookRights(authorizer), new ReceiverRights(authorizer))
+                new BackupHookRights(authorizer), new ReceiverRights(authorizer), new AcmeRights(authorizer))
             .Behind(new FeatureLevels(queen))
             .BehindCheck(new NodeRequests());
         _resourceMetrics = new ResourceMetrics(storage, _dialer, negotiation, limits, time);
@@ -132,6 +133,8 @@ internal sealed class ApiComposition : IAsyncDisposable
                 stop => options.Timeline is { } keeper ? new CrashLines(keeper, storage, _dialer).RunAsync(stop) : Task.CompletedTask),
             ("watch of absent drones", new AbsenceWatch(queen, storage, store, AbsenceWatch.AnswersAsync, time).RunAsync),
             ("keeper of alerts", stop => options.AlertFile is { } path ? alerts.RunAsync(path, stop) : Task.CompletedTask),
+            ("keeper of certificates", new AcmeKeeper(queen, storage, store, new TlsSecrets(storage, _served, writer),
+                new SelfCheck(storage, options.IngressHttpPort), limits, time, _log).RunAsync),
             ("expiry of branches", _branches.RunAsync),
             ("keeper of an upgrade's programs", programs.RunAsync),
             ("recorder of usage", usage.RunAsync),

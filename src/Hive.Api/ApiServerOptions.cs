@@ -101,6 +101,9 @@ public sealed record ApiServerOptions
     /// <summary>Says how the backups have gone. It returns null without a repository.</summary>
     public Func<BackupHealth?> Backups { get; init; } = static () => null;
 
+    /// <summary>The port at which the nodes answer ACME challenges.</summary>
+    public int IngressHttpPort { get; init; } = 80;
+
     /// <summary>The name by which alerts call the cluster.</summary>
     public string ClusterName { get; init; } = "hive";
 

@@ -50,6 +50,7 @@ internal static class RuleCatalog
         CutOffRule.Examine,
         NamedCalls.Examine,
         LoadBalancerRule.Examine,
+        CertificateOrderRule.Examine,
         IngressRule.Examine,
         IngressFlawRule.Examine,
         FailingRouteRule.Examine,

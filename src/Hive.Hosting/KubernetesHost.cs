@@ -192,6 +192,7 @@ internal sealed class KubernetesHost(
             },
             ClusterName = cluster.Name,
             AlertFile = _alertFile,
+            IngressHttpPort = cluster.Ingress.Http,
             Log = loggers,
         };
     }

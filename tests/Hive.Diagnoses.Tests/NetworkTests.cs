@@ -78,6 +78,21 @@ public sealed class NetworkTests
         Assert.Null(Expect("ingress-certificate", "expired on", isBlamed: false).Since);
     }
 
+    [Theory]
+    [InlineData(OrderPhase.Failing, false, "certificate-order", Severity.Failure)]
+    [InlineData(OrderPhase.Failing, true, "certificate-order", Severity.Warning)]
+    [InlineData(OrderPhase.Waiting, false, "certificate-waits", Severity.Failure)]
+    public void Order_explains_a_missing_or_old_certificate(OrderPhase phase, bool isServed, string rule, Severity severity)
+    {
+        byte[] status = Encoding.UTF8.GetBytes(new OrderStatus(phase, "the authority says: no", "Wait.", isServed, _world.Now).ToText());
+        _world.Put($"{{kind: Secret, metadata: {{namespace: kube-system, name: {AcmeSecrets.Challenges}}}}}");
+        _world.Put($"{{kind: Secret, metadata: {{namespace: kube-system, name: {AcmeSecrets.RecordOf("shop", "tls")}}}, "
+            + $"data: {{status: {Convert.ToBase64String(status)}}}}}");
+        if (isServed) Certificate(5, "shop.test");
+        Route(Tls);
+        Expect(rule, "the authority says: no", severity, isBlamed: false);
+    }
+
     [Fact]
     public void Deleted_passwords_are_named()
     {

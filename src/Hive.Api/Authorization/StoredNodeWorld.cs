@@ -15,6 +15,7 @@ public sealed class StoredNodeWorld(ObjectStorage storage) : INodeWorld
             "pods" => storage.Find<Pod>(at, @namespace, name)?.Value.Spec.NodeName == node,
             "volumeattachments" => storage.Find<VolumeAttachment>(at, "", name)?.Value.Spec.NodeName == node,
             "persistentvolumes" => storage.Find<PersistentVolume>(at, "", name) is { } volume && IsClaimed(at, node, volume.Value),
+            PodReferences.Secrets when AcmeSecrets.IsReserved(@namespace, name) => name is AcmeSecrets.Hosts or AcmeSecrets.Challenges,
             // Every node serves all Ingresses.
             PodReferences.Secrets => storage.Scan<Ingress>(at, @namespace).Any(ingress => HiveIngress.Needs(ingress, name))
                 || IsReferredTo(at, node, resource, @namespace, name)

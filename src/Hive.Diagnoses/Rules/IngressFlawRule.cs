@@ -23,7 +23,8 @@ internal static class IngressFlawRule
             IEnumerable<IngressFlaw> judged = sights.IsEmpty || isCut
                 ? space.Once("flaws", "", () => Judge(space).ToLookup(flaw => flaw.Ingress))[ingress.Name]
                 : [];
-            IEnumerable<IngressFlaw> flaws = sights.Of(ingress).Where(flaw => !IsMended(space, ingress, flaw)).Concat(judged);
+            IEnumerable<IngressFlaw> flaws = sights.Of(ingress).Where(flaw => !IsMended(space, ingress, flaw)).Concat(judged)
+                .Where(flaw => !CertificateOrderRule.Explains(space, ingress, flaw));
             foreach (Trouble trouble in space.Budget.Each(flaws).Select(flaw => Explain(space, flaw)).DistinctBy(one => one.Id))
             {
                 yield return trouble;

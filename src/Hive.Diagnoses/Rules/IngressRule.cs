@@ -82,6 +82,7 @@ internal static class IngressRule
         }
         foreach (IngressTLS tls in ingress.Spec.Tls.Where(one => one.SecretName.Length > 0 && space.Lacks<Secret>(one.SecretName)))
         {
+            if (CertificateOrderRule.Explains(space, ingress, tls)) continue;
             yield return Missing("ingress-certificate", ClusterView.NameOf<Secret>(space.Name, tls.SecretName), "has no certificate",
                 "secretName");
         }

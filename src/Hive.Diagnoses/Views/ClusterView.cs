@@ -82,6 +82,15 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
 
     private static bool IsReady(Node node) => node.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" });
 
+    /// <summary>Needs no right, because it tells only whether ACME is on.</summary>
+    internal bool OrdersCertificates => source.Find(KindOf<Secret>.Definition, AcmeSecrets.Namespace, AcmeSecrets.Challenges) is not null;
+
+    /// <summary>Needs no right, so a rule must ask only for the Secrets of an Ingress that the caller may read.</summary>
+    internal OrderStatus? OrderOf(string space, string secret) =>
+        source.Find(KindOf<Secret>.Definition, AcmeSecrets.Namespace, AcmeSecrets.RecordOf(space, secret)) is Secret record
+            ? OrderStatus.Read(record)
+            : null;
+
     internal bool MayReadNamespace(string name) => MayRead(KindOf<Namespace>.Definition, "", name);
 
     /// <summary>Needs no right, so it must only be used to hide something.</summary>

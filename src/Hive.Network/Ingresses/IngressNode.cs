@@ -22,6 +22,7 @@ internal sealed class IngressNode : IAsyncDisposable
     private readonly IngressCertificates _certificates;
     private readonly FollowedSecrets<PasswordSecret> _passwords;
     private readonly IngressWarnings _warnings;
+    private readonly AcmeFeed _acme;
     private readonly IngressProxy _proxy;
     private IngressTable? _table;
     private HashSet<IngressFlaw> _flaws = [];
@@ -34,21 +35,27 @@ internal sealed class IngressNode : IAsyncDisposable
         _certificates = new IngressCertificates(client, options);
         System.Net.IPAddress listenOn = System.Net.IPAddress.IsLoopback(options.Address) ? options.Address : options.AnyAddress;
         _passwords = new(client, options, "passwords", (secret, _) => new PasswordSecret(secret));
+        _acme = new AcmeFeed(client, options);
         _warnings = new IngressWarnings(client, options, _passwords.Find);
-        _proxy = new IngressProxy(listenOn, options.Ingress, CertificateOf, _passwords.Find);
+        _proxy = new IngressProxy(listenOn, options.Ingress, CertificateOf, _passwords.Find) { Challenges = _acme.AnswerTo };
     }
 
     /// <summary>Watches the Ingresses until cancelled.</summary>
-    public Task RunAsync(Action changed, CancellationToken cancellation) => Task.WhenAll(
-        _ingresses.RunAsync(_client, changed, _options.Log, _options.Clock, cancellation), _warnings.RunAsync(cancellation));
+    public Task RunAsync(Action changed, CancellationToken cancellation)
+    {
+        _acme.Changed = changed;
+        return Task.WhenAll(
+            _ingresses.RunAsync(_client, changed, _options.Log, _options.Clock, cancellation), _warnings.RunAsync(cancellation));
+    }
 
     /// <summary>Applies the current objects. False if something must be tried again.</summary>
     public async Task<bool> ApplyAsync(
         IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes, CancellationToken cancellation)
     {
         if (!_ingresses.IsComplete) return true;
+        HostHolds holds = await _acme.ApplyAsync(_options.Settings());
         IngressTable table = _table = IngressTable.Build(
-            _ingresses.All(), services, slices, new EndpointReach(_options.Node, nodes), _options.Settings(), _table);
+            _ingresses.All(), services, slices, new EndpointReach(_options.Node, nodes), _options.Settings(), _table, holds);
         await _certificates.ApplyAsync(table.Secrets);
         await _passwords.FollowAsync(table.PasswordSecrets);
         string? problem = await _proxy.ApplyAsync(table, cancellation);
@@ -81,6 +88,7 @@ internal sealed class IngressNode : IAsyncDisposable
         await _proxy.DisposeAsync();
         await _certificates.DisposeAsync();
         await _passwords.DisposeAsync();
+        await _acme.DisposeAsync();
     }
 
     private IEnumerable<IngressFlaw> FlawsOf(IngressTable table)

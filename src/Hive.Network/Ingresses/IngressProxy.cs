@@ -39,6 +39,9 @@ internal sealed class IngressProxy : IAsyncDisposable
         _routes = new RouteHandler(passwords, Answers, isLocal: IPAddress.IsLoopback(address));
     }
 
+    /// <inheritdoc cref="RouteHandler.Challenges"/>
+    public Func<string, string?> Challenges { get => _routes.Challenges; init => _routes.Challenges = value; }
+
     public RouteAnswers Answers { get; } = new(TimeProvider.System);
 
     public ClientSockets Sockets { get; init; } = ClientSockets.OfProcess;

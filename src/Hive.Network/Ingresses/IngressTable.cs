@@ -37,13 +37,16 @@ public sealed class IngressTable
     internal IEnumerable<SecretName> PasswordSecrets => Ingresses.Where(one => one.Options.Passwords is not null)
         .Select(one => new SecretName(one.Ingress.Metadata.Namespace, one.Options.Passwords!.Secret));
 
+    private HostHolds Holds { get; init; } = HostHolds.None;
+
     private ImmutableArray<ParsedIngress> Parsed { get; init; } = [];
 
     /// <summary>An Ingress that is refused keeps its routes, so that no other route gets their requests.</summary>
     public static IngressTable Build(
         IEnumerable<Ingress> ingresses, IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, EndpointReach reach,
-        ClusterSettings? settings = null, IngressTable? previous = null)
+        ClusterSettings? settings = null, IngressTable? previous = null, HostHolds? holds = null)
     {
+        holds ??= HostHolds.None;
         var known = new Dictionary<Ingress, ParsedIngress>(ReferenceEqualityComparer.Instance);
         foreach (ParsedIngress one in (previous ?? Empty).Parsed.Where(one => !one.IsClosed)) known[one.Ingress] = one;
         ImmutableArray<ParsedIngress> served = [.. ingresses.Where(HiveIngress.Serves).Order(IngressFlaws.OldestFirst)
@@ -60,8 +63,10 @@ public sealed class IngressTable
             .ToImmutableSortedDictionary(host => host.Key, InOrder, StringComparer.Ordinal))
         {
             Parsed = served,
+            Holds = holds,
             Ingresses = [.. served.Select(one => (one.Ingress, one.Options))],
-            Secrets = [.. served.SelectMany(one => SecretsOf(one.Ingress)).DistinctBy(secret => secret.Host)
+            Secrets = [.. served.SelectMany(one => SecretsOf(one.Ingress))
+                .OrderByDescending(secret => holds.Allows(secret.Host, secret.Namespace)).DistinctBy(secret => secret.Host)
                 .OrderBy(secret => secret.Host, StringComparer.Ordinal)],
             TrustedProxies = [.. settings.Get(SettingTable.TrustedProxies).Select(IPNetwork.Parse)],
         };
@@ -69,15 +74,16 @@ public sealed class IngressTable
 
     /// <summary>
     /// Null if no Ingress matches. A host with its own rules does not use the rules for all hosts,
-    /// except default backends.
+    /// except default backends. Only the holders of a host get its ACME challenges.
     /// </summary>
     /// <param name="path">One of the readings of a <see cref="RequestTarget"/>.</param>
     public IngressRoute? Find(string host, string path, PatternBudget? budget = null)
     {
-        bool hasRules = false;
+        bool hasRules = false, isChallenge = path.StartsWith(AcmeSecrets.ChallengePath, StringComparison.Ordinal);
         foreach (string name in IngressHosts.Of(host))
         {
             if (!_hosts.TryGetValue(name, out ImmutableArray<IngressRoute> routes)) continue;
+            if (isChallenge) routes = OfHolders(routes, host);
             foreach (IngressRoute route in routes)
             {
                 if ((route.IsDefault || !hasRules) && (budget?.Matches(route, path) ?? route.Matches(path))) return route;
@@ -86,6 +92,9 @@ public sealed class IngressTable
         }
         return null;
     }
+
+    private ImmutableArray<IngressRoute> OfHolders(ImmutableArray<IngressRoute> routes, string host) =>
+        routes.RemoveAll(route => !Holds.Allows(host, route.Namespace));
 
     /// <summary>The sorting is stable, so of two equal paths the older one comes first.</summary>
     private static ImmutableArray<IngressRoute> InOrder(IEnumerable<IngressRoute> routes) =>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Hive.Network.Feed;
 using Hive.Network.Ingresses.Guards;
+using Hive.Objects;
 using Hive.Objects.Contracts;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -21,9 +22,20 @@ internal sealed class RouteHandler : IDisposable
     public RouteHandler(Func<SecretName, PasswordSecret?> passwords, RouteAnswers answers, bool isLocal) =>
         (_guard, _answers) = (new RouteGuard(passwords, _pods, isLocal), answers);
 
+    /// <summary>Returns the answer to an ACME token, or null if the routes decide.</summary>
+    public Func<string, string?> Challenges { get; set; } = _ => null;
+
     /// <param name="httpsPort">Null if this node has none open.</param>
     public async Task ServeAsync(HttpContext context, IngressTable table, IHttpForwarder forwarder, int? httpsPort)
     {
+        string path = context.Request.Path.Value ?? "";
+        bool isChallenge = path.StartsWith(AcmeSecrets.ChallengePath, StringComparison.Ordinal);
+        if (isChallenge && Challenges(path[AcmeSecrets.ChallengePath.Length..]) is { } proof)
+        {
+            context.Response.ContentType = "application/octet-stream";
+            await context.Response.WriteAsync(proof);
+            return;
+        }
         if (await TryForwardAsync(context, table, forwarder, httpsPort) is not { } answer) return;
         HttpResponse response = context.Response;
         response.StatusCode = answer.Code;

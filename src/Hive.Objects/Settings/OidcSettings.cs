@@ -49,10 +49,10 @@ public static class OidcSettings
     /// <summary>The entries of a list. Unlike those of a <see cref="ListSetting{T}"/>, they keep their case.</summary>
     public static string[] Entries(string text) => text.Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
-    private static Setting<string> Word(string name, string usual, string expected, string description) =>
+    internal static Setting<string> Word(string name, string usual, string expected, string description) =>
         Text(name, usual, expected + ", without spaces", description, IsWord);
 
-    private static Setting<string> Text(string name, string usual, string expected, string description, Func<string, bool> isAllowed)
+    internal static Setting<string> Text(string name, string usual, string expected, string description, Func<string, bool> isAllowed)
     {
         return new(name, usual, expected, description, TryRead);
 
@@ -62,10 +62,10 @@ public static class OidcSettings
     private static bool IsOfFlow(string parameter) => parameter is "response_type" or "response_mode" or "client_id" or "scope"
         or "redirect_uri" or "state" or "code_challenge" or "code_challenge_method";
 
-    private static bool IsWord(string text) => !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c));
+    internal static bool IsWord(string text) => !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c));
 
     /// <summary>A key is refused, because every drone reads the settings.</summary>
-    private static bool AreCertificates(string text)
+    internal static bool AreCertificates(string text)
     {
         if (text.Length == 0) return true;
         var found = new X509Certificate2Collection();

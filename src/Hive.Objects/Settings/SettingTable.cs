@@ -151,6 +151,7 @@ public static class SettingTable
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
         KeepTimeline, TimelineSize,
         .. OidcSettings.All,
+        .. AcmeSettings.All,
     ];
 
     /// <summary>Null if there is no such setting.</summary>

@@ -34,6 +34,9 @@ public sealed class OutsideHandler : DelegatingHandler
     /// <summary>The authorization for another server to which a redirect leads. The request's own never goes there.</summary>
     public Func<Uri, AuthenticationHeaderValue?> AuthorizationAt { get; init; } = _ => null;
 
+    /// <summary>Gets the address that redirects and its <c>Location</c>. If it returns false, the redirect is the answer.</summary>
+    public Func<Uri, Uri, bool> Follows { get; init; } = (_, _) => true;
+
     /// <summary>Scheme, host and port.</summary>
     public static string ServerOf(Uri address) => address.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped);
 
@@ -63,6 +66,7 @@ public sealed class OutsideHandler : DelegatingHandler
             HttpResponseMessage answer = await InsistAsync(request, cancellationToken);
             int status = (int)answer.StatusCode;
             if (status is not (301 or 302 or 303 or 307 or 308) || answer.Headers.Location is not { } location) return answer;
+            if (!Follows(next, location)) return answer;
             answer.Dispose();
             Redirect(request, location, keepsBody: status >= 307);
         }

@@ -55,6 +55,9 @@ public sealed class ApiFixture : IAsyncLifetime
     /// <summary>The timeline. Its owner starts it before the server.</summary>
     public TimelineKeeper? Timeline { get; set; }
 
+    /// <summary>Where the nodes answer ACME challenges. Set it before the server starts.</summary>
+    public int IngressHttpPort { get; set; }
+
     public Uri Address => new($"https://127.0.0.1:{_server.Endpoint.Port}");
 
     public HttpClient Admin { get; private set; } = null!;
@@ -82,6 +85,7 @@ public sealed class ApiFixture : IAsyncLifetime
             GrantQueen = () => new Queens.QueenGrant("{}", Authority.AuthorityPem, "key", "", "", ""),
             Limits = Limits,
             Time = Time,
+            IngressHttpPort = IngressHttpPort,
             Audit = Audit,
             AuditPolicy = AuditPolicy,
             Storage = Storage,

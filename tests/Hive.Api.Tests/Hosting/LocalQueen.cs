@@ -14,7 +14,7 @@ public sealed class LocalQueen : IQueen
 {
     private readonly Lock _gate = new();
     private readonly Stopwatch _running = Stopwatch.StartNew();
-    private readonly CancellationTokenSource _leading = new();
+    private CancellationTokenSource _leading = new();
     private TimeSpan _moved;
     private ulong _index;
 
@@ -117,6 +117,9 @@ public sealed class LocalQueen : IQueen
 
     public ValueTask<ProposalResult> ProposeControlAsync(ControlBatchCommand batch, CancellationToken cancellation) =>
         ProposeAsync(batch, cancellation);
+
+    /// <summary>Ends the work of the leader. This queen leads again at once.</summary>
+    public void EndTerm() => Interlocked.Exchange(ref _leading, new()).Cancel();
 
     public ValueTask<LeadershipScope> WaitForLeadershipAsync(CancellationToken cancellation) =>
         new(new LeadershipScope(Term, Revision.Empty, _leading.Token));

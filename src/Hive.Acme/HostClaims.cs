@@ -1,0 +1,57 @@
+using Hive.Objects;
+
+namespace Hive.Acme;
+
+/// <summary>Gives each host to the namespaces that name it first, and lets unused holds lapse.</summary>
+public static class HostClaims
+{
+    /// <summary>The separators and the time in the stored line of a hold.</summary>
+    private const int LineBytes = 13;
+
+    public static HostHolds Next(HostHolds stored, IEnumerable<Ingress> ingresses, ClusterSettings settings, DateTimeOffset now)
+    {
+        HashSet<HostHold> named = [.. ingresses.Where(HiveIngress.Serves).SelectMany(ClaimsOf)];
+        HostHold[] given = [.. settings.Get(AcmeSettings.Hosts).Select(grant => new HostHold(grant.Name, grant.Namespace))];
+        HashSet<string> decided = [.. given.Select(hold => hold.Host)];
+        IEnumerable<HostHold> lasting = stored.All.Where(hold => !decided.Contains(hold.Host))
+            .Select(hold => Aged(hold, named.Contains(hold with { UnusedSince = 0 }), now.ToUnixTimeSeconds())).OfType<HostHold>();
+        var kept = new HostHolds([.. given, .. lasting]);
+        decided.UnionWith(kept.All.Select(hold => hold.Host));
+        IEnumerable<HostHold> added = named.Where(claim =>
+            !decided.Contains(claim.Host) && kept.Allows(claim.Host, claim.Namespace) && !kept.CoversOthers(claim.Host, claim.Namespace));
+        return new([.. kept.All.Concat(Fitting(added, kept))
+            .OrderBy(hold => hold.Host, StringComparer.Ordinal).ThenBy(hold => hold.Namespace, StringComparer.Ordinal)]);
+    }
+
+    internal static string Normal(string host) => host.TrimEnd('.').ToLowerInvariant();
+
+    /// <summary>A wildcard over a public ending would hold the domains of everybody.</summary>
+    internal static bool IsHoldable(string host) => host.StartsWith("*.", StringComparison.Ordinal)
+        ? DnsNames.Read(host[2..]) is not null && OrderBudget.DomainOf(host) != host
+        : DnsNames.Read(host) is not null;
+
+    private static IEnumerable<HostHold> ClaimsOf(Ingress ingress) =>
+        ingress.Spec.Tls.SelectMany(tls => tls.Hosts).Concat(ingress.Spec.Rules.Select(rule => rule.Host))
+            .Select(Normal).Where(IsHoldable).Select(host => new HostHold(host, ingress.Namespace));
+
+    private static HostHold? Aged(HostHold hold, bool isNamed, long now)
+    {
+        if (isNamed) return hold with { UnusedSince = 0 };
+        if (hold.UnusedSince == 0) return hold with { UnusedSince = now };
+        return now - hold.UnusedSince < Bounds.Week.TotalSeconds ? hold : null;
+    }
+
+    private static IEnumerable<HostHold> Fitting(IEnumerable<HostHold> added, HostHolds kept)
+    {
+        static int SizeOf(HostHold hold) => hold.Host.Length + hold.Namespace.Length + LineBytes;
+        var used = kept.All.GroupBy(hold => hold.Namespace).ToDictionary(space => space.Key, space => space.Sum(SizeOf));
+        int total = used.Values.Sum();
+        foreach (HostHold hold in added)
+        {
+            int own = used.GetValueOrDefault(hold.Namespace) + SizeOf(hold);
+            if (own > Bounds.NamespaceHoldBytes || total + SizeOf(hold) > Bounds.HoldBytes) continue;
+            (used[hold.Namespace], total) = (own, total + SizeOf(hold));
+            yield return hold;
+        }
+    }
+}

@@ -1,0 +1,39 @@
+namespace Hive.Objects;
+
+/// <summary>The claim of a namespace to a host or a wildcard.</summary>
+/// <param name="UnusedSince">In Unix seconds. Zero while an Ingress of the namespace names the host.</param>
+public sealed record HostHold(string Host, string Namespace, long UnusedSince = 0);
+
+/// <summary>Which namespaces hold which hosts. The age of an Ingress cannot tell this, because an old one can get new hosts.</summary>
+public sealed class HostHolds(IReadOnlyList<HostHold> all)
+{
+    public const string Key = "hosts";
+
+    private readonly ILookup<string, string> _byHost = all.ToLookup(hold => hold.Host, hold => hold.Namespace);
+
+    public static HostHolds None { get; } = new([]);
+
+    public IReadOnlyList<HostHold> All => all;
+
+    private ILookup<string, string> ByWildcard => field ??= all.ToLookup(hold => WildcardOver(hold.Host), hold => hold.Namespace);
+
+    public static HostHolds Read(Secret secret) => new([.. IngressCertificate.TextOf(secret, Key).Split('\n')
+        .Select(line => line.Split(' ') is [var host, var space, var time] && long.TryParse(time, out long since)
+            ? new HostHold(host, space, since)
+            : null)
+        .OfType<HostHold>()]);
+
+    public static string WildcardOver(string host) => host.Split('.', 2) is [_, var parent] ? $"*.{parent}" : "";
+
+    /// <summary>The holders of a host, or else those of the wildcard over it.</summary>
+    public IEnumerable<string> Of(string host) => _byHost[_byHost.Contains(host) ? host : WildcardOver(host)];
+
+    /// <summary>False if only other namespaces hold the host.</summary>
+    public bool Allows(string host, string space) => !Of(host).Any() || Of(host).Contains(space);
+
+    /// <summary>True for a wildcard that matches a host of another namespace.</summary>
+    public bool CoversOthers(string wildcard, string space) => ByWildcard[wildcard].Any(holder => holder != space);
+
+    public string ToText() =>
+        string.Join('\n', all.Select(hold => FormattableString.Invariant($"{hold.Host} {hold.Namespace} {hold.UnusedSince}")));
+}

@@ -1,0 +1,192 @@
+using Hive.Acme;
+using Hive.Objects;
+using Xunit;
+
+namespace Hive.Api.Tests.Acme;
+
+/// <summary>The namespace <c>a</c> has a certificate for one host.</summary>
+public sealed class OrderRuleTests
+{
+    private const string Web = "a/web", Other = "b/web", Host = "www.a.test";
+    private readonly OrderWorld _world = new();
+
+    public OrderRuleTests() => Ask(Web, Host);
+
+    [Theory]
+    [InlineData("b.test")]
+    [InlineData("B.Test.")]
+    public void Older_Ingress_does_not_get_the_host_of_another_namespace(string spelling)
+    {
+        Ask(Other, "b.test");
+        Ask(Web, Host, spelling);
+        Waits(Web, "another namespace holds b.test");
+        Assert.Equal(2, _world.Orders.Count);
+    }
+
+    [Fact]
+    public void Hold_lapses_a_week_after_its_last_use()
+    {
+        _world.Ingresses.Remove(Web);
+        Ask(Other, Host);
+        _world.Run(days: 6);
+        Waits(Other, "another namespace");
+        _world.Run(days: 1);
+        Assert.True(_world.Serves(Other, Host));
+    }
+
+    [Fact]
+    public void Host_that_two_name_at_once_waits_for_an_administrator()
+    {
+        _world.Ask("c/web", "b.test");
+        Ask(Other, "b.test");
+        Waits(Other, "several namespaces");
+        Assert.True(_world.Holds.Allows("b.test", "c"));
+        _world.Set(AcmeSettings.Hosts, "B.test.=b");
+        _world.Run();
+        Assert.Equal([Web, Other], _world.Orders.Select(order => order.Secret));
+        Assert.False(_world.Holds.Allows("b.test", "c"));
+    }
+
+    [Fact]
+    public void Wildcard_needs_the_longest_zone_and_no_host_of_another()
+    {
+        _world.Set(AcmeSettings.DnsProvider, "rfc2136");
+        _world.Set(AcmeSettings.DnsZones, "a.test=b,inner.a.test=c");
+        Ask(Other, "*.a.test");
+        Waits(Other, "covers a host of another");
+        Ask(Other, "*.inner.a.test");
+        Waits(Other, "not granted");
+        Ask(Other, "*.b.a.test", "x.b.a.test", "b.a.test");
+        Assert.Equal("*.b.a.test b.a.test", string.Join(' ', _world.Orders.Single(order => order.Asked.ByDns).Asked.Hosts));
+        Ask("c/web", "new.b.a.test");
+        Waits("c/web", "another namespace holds");
+    }
+
+    [Theory]
+    [InlineData("*.test", "b.test")]
+    [InlineData("*.co.uk", "b.co.uk")]
+    public void Wildcard_over_a_public_ending_holds_nothing(string wildcard, string host)
+    {
+        Ask("c/web", wildcard);
+        Ask(Other, host);
+        Assert.True(_world.Serves(Other, host));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Added_host_that_fails_does_not_delay_the_renewal(bool isRejected)
+    {
+        (isRejected ? _world.Rejected : _world.Unreachable).Add("new.a.test");
+        Ask(Web, Host, "new.a.test");
+        for (int day = 0; day < 200; day++)
+        {
+            _world.Run(20, days: 1);
+            Assert.True(_world.Secrets[Web].Certificate!.End > _world.Now.AddDays(28), $"day {day}");
+        }
+        Waits(Web, isRejected ? "CAA" : "unreachable");
+    }
+
+    [Fact]
+    public void Host_that_no_longer_answers_is_dropped_late_and_its_checks_write_nothing()
+    {
+        Ask(Web, Host, "old.a.test");
+        _world.Unreachable.Add("old.a.test");
+        _world.Run(days: 61);
+        int writes = _world.Writes;
+        _world.Run(days: 10);
+        Assert.Equal((writes, true), (_world.Writes, _world.Records[Web].Status!.IsServed));
+        _world.Run(days: 5);
+        Assert.Equal([Host], _world.Secrets[Web].Certificate!.Hosts);
+    }
+
+    [Fact]
+    public void Failing_host_takes_five_orders_in_an_hour_though_its_Ingress_is_made_again()
+    {
+        _world.Rejected.Add("b.test");
+        for (DateTimeOffset end = _world.Now.AddHours(1); _world.Now < end; _world.Run(1))
+        {
+            Ask(Other, "b.test");
+            _world.Ingresses.Remove(Other);
+        }
+        Assert.Equal(5, _world.Orders.Count(order => order.Secret == Other));
+    }
+
+    [Theory]
+    [InlineData("b.a.test", 25)]
+    [InlineData("b.test", 32)]
+    public void Loop_of_new_Secrets_leaves_orders_for_others_and_for_renewals(string host, int share)
+    {
+        _world.Set(AcmeSettings.OrderLimit, "40");
+        Ask(Other, "kept.test");
+        _world.Run(days: 59.95);
+        for (int i = 0; i < 50; i++)
+        {
+            Ask($"b/s{i}", host);
+            _world.Ingresses.Remove($"b/s{i}");
+        }
+        Assert.Equal(2 + share, _world.Orders.Count);
+        Ask("a/new", "new.a.test");
+        _world.Run(days: 0.05);
+        Assert.Equal(["a/new", Web, Other], _world.Orders.Skip(2 + share).Select(order => order.Secret));
+    }
+
+    [Fact]
+    public void Other_authority_orders_again_with_a_new_budget()
+    {
+        _world.Set(AcmeSettings.OrderLimit, "1");
+        _world.Set(AcmeSettings.Directory, "https://other.test/");
+        _world.Run(30);
+        Assert.Equal((2, "order 1"), (_world.Orders.Count, _world.Secrets[Web].Certificate!.Chain));
+    }
+
+    [Fact]
+    public void Secret_restored_without_its_record_is_renewed_when_due()
+    {
+        _world.Records.Clear();
+        _world.Run(days: 59);
+        Assert.Single(_world.Orders);
+        _world.Run(days: 2);
+        Assert.Equal(2, _world.Orders.Count);
+    }
+
+    [Fact]
+    public void New_namespace_of_the_same_name_gets_a_new_key()
+    {
+        _world.Secrets.Clear();
+        _world.NamespaceUid = "second";
+        _world.Run();
+        Assert.Equal("key 2", _world.Secrets[Web].Certificate!.Key);
+    }
+
+    [Theory]
+    [InlineData("cert-manager.io/cluster-issuer", "x", false, 0)]
+    [InlineData("hive.io/acme", "false", false, 0)]
+    [InlineData("kubernetes.io/tls-acme", "true", true, 0)]
+    [InlineData("kubernetes.io/tls-acme", "true", false, 1)]
+    public void Annotation_of_one_Ingress_decides_for_its_Secret(string name, string value, bool hasCertManager, int wishes)
+    {
+        Ingress plain = _world.Ingresses[Web];
+        Ingress noted = plain with { Metadata = plain.Metadata with { Annotations = StringMap.Of((name, value)) } };
+        Assert.Equal(wishes, Wish.AllOf([plain, noted], _ => "uid", hasCertManager).Count());
+    }
+
+    [Fact]
+    public void Mark_fits_no_copy_no_other_content_and_no_Secret_of_cert_manager()
+    {
+        Secret own = AcmeMark.Fill(new Secret { Metadata = new() { Namespace = "a", Name = "web" } }, "chain", "key", "");
+        StringMap taken = own.Metadata.Annotations.With("cert-manager.io/certificate-name", "web");
+        Assert.True(AcmeMark.Fits(own));
+        Assert.False(AcmeMark.Fits(own with { Metadata = own.Metadata with { Namespace = "b" } }));
+        Assert.False(AcmeMark.Fits(own with { Data = own.Data.With("tls.crt", Bytes.FromText("mine")) }));
+        Assert.False(AcmeMark.Fits(own with { Metadata = own.Metadata with { Annotations = taken } }));
+    }
+
+    private void Ask(string name, params string[] hosts)
+    {
+        _world.Ask(name, hosts);
+        _world.Run();
+    }
+
+    private void Waits(string name, string cause) => Assert.Contains(cause, _world.Records[name].Status?.Cause, StringComparison.Ordinal);
+}
