@@ -20,7 +20,7 @@ internal sealed class BalancerPorts
 
     private const string UseRange = "or set a range of addresses with the setting loadBalancers";
     private static readonly string[] Usual =
-        ["22/TCP", "2379/TCP", "2380/TCP", "6443/TCP", "10250/TCP", "4789/UDP", "10053/TCP", "10053/UDP"];
+        ["22/TCP", "2379/TCP", "2380/TCP", "6443/TCP", "10250/TCP", "4789/UDP", "10053/TCP", "10053/UDP", "51872/UDP"];
 
     private readonly IView _view;
     private readonly Node[] _nodes;
