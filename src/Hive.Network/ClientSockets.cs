@@ -8,10 +8,14 @@ namespace Hive.Network;
 /// </summary>
 internal sealed class ClientSockets(int most)
 {
+    /// <summary>The memory of the machine for each socket. A busy one holds up to half of that.</summary>
+    private const int MachineBytes = 128 << 10;
+
     private int _taken;
 
-    /// <summary>Has about half of the descriptors of this process.</summary>
-    public static ClientSockets OfProcess { get; } = new(DescriptorBudget.Claim().Api);
+    /// <summary>Has about half of the descriptors of this process, and fewer on a machine with little memory.</summary>
+    public static ClientSockets OfProcess { get; } =
+        new((int)Math.Min(DescriptorBudget.Claim().Api, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MachineBytes));
 
     /// <summary>Runs work that holds sockets. Returns false, without running it, if they would pass the limit.</summary>
     public async Task<bool> TryRunAsync(int sockets, Func<Task> work)

@@ -1,4 +1,6 @@
+using System.Collections.Frozen;
 using System.Globalization;
+using System.Net.Http.Headers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Yarp.ReverseProxy.Forwarder;
@@ -14,6 +16,10 @@ internal sealed class ForwardedHeaders(IngressRequest request, IngressRoute rout
 {
     private static readonly UriCreationOptions Unchanged = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
+    /// <summary>All that <see cref="Describe"/> sets, and two more. CGI programs would take Proxy for their variable HTTP_PROXY.</summary>
+    private static readonly FrozenSet<string> OfCaller = FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Forwarded", "Proxy",
+        "X-Forwarded-For", "X-Real-IP", "X-Forwarded-Host", "X-Forwarded-Port", "X-Forwarded-Proto", "X-Forwarded-Scheme", "X-Scheme");
+
     /// <summary>YARP drops these, although they are meant for the other end.</summary>
     private static readonly string[] DroppedAnswers = ["Strict-Transport-Security", "Alt-Svc"];
     private const string DroppedRequest = "Upgrade-Insecure-Requests";
@@ -28,16 +34,20 @@ internal sealed class ForwardedHeaders(IngressRequest request, IngressRoute rout
     public static void Describe(IngressRequest request, HttpRequestMessage message)
     {
         string caller = request.Caller.ToString();
-        Set(message, "Forwarded", default);
-        // CGI programs would take this header for their variable HTTP_PROXY.
-        Set(message, "Proxy", default);
-        Set(message, "X-Forwarded-For", caller);
-        Set(message, "X-Real-IP", caller);
-        Set(message, "X-Forwarded-Host", request.HostAndPort);
-        Set(message, "X-Forwarded-Port", request.Port.ToString(CultureInfo.InvariantCulture));
-        Set(message, "X-Forwarded-Proto", request.Scheme);
-        Set(message, "X-Forwarded-Scheme", request.Scheme);
-        Set(message, "X-Scheme", request.Scheme);
+        HttpRequestHeaders headers = message.Headers;
+        List<string>? forged = null;
+        foreach (var header in headers.NonValidated)
+        {
+            if (OfCaller.Contains(header.Key.Replace('_', '-'))) (forged ??= []).Add(header.Key);
+        }
+        forged?.ForEach(name => headers.Remove(name));
+        headers.TryAddWithoutValidation("X-Forwarded-For", caller);
+        headers.TryAddWithoutValidation("X-Real-IP", caller);
+        headers.TryAddWithoutValidation("X-Forwarded-Host", request.HostAndPort);
+        headers.TryAddWithoutValidation("X-Forwarded-Port", request.Port.ToString(CultureInfo.InvariantCulture));
+        headers.TryAddWithoutValidation("X-Forwarded-Proto", request.Scheme);
+        headers.TryAddWithoutValidation("X-Forwarded-Scheme", request.Scheme);
+        headers.TryAddWithoutValidation("X-Scheme", request.Scheme);
     }
 
     /// <summary>Also removes spellings with underscores, which many frameworks take for the same header.</summary>
@@ -64,7 +74,8 @@ internal sealed class ForwardedHeaders(IngressRequest request, IngressRoute rout
         proxyRequest.Options.Set(PodClient.ConnectTimeout, route.Options.ConnectTimeout);
         if (httpContext.Request.Headers.TryGetValue(DroppedRequest, out StringValues dropped)) Set(proxyRequest, DroppedRequest, dropped);
         string host = route.Options.BackendHost is { } other ? request.Expand(other, route.Pattern) : request.HostAndPort;
-        Set(proxyRequest, "Host", host.Length > 0 ? host : default(StringValues));
+        proxyRequest.Headers.Remove("Host");
+        if (host.Length > 0) proxyRequest.Headers.TryAddWithoutValidation("Host", host);
         Describe(request, proxyRequest);
         if (route.Rewrite is not null && route.Options.ForwardedPrefix is { } prefix)
         {

@@ -1,47 +1,55 @@
 using System.Net;
 using System.Net.Sockets;
+using Hive.Network.Sockets;
 using Hive.Platform;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
 
 namespace Hive.Network.Ingresses;
 
 /// <summary>The listening socket of one port. It can come from the drone's last process, and go to the next.</summary>
-internal sealed class IngressListener(IOptions<SocketTransportOptions> options) : IConnectionListenerFactory, IConnectionListener
+internal sealed class IngressListener : IConnectionListenerFactory, IConnectionListener
 {
     private const int WaitingConnections = 4096;
 
     /// <summary>A server that stops closes the connections without a request. So accepted clients get this time to send theirs.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan AfterFailure = TimeSpan.FromMilliseconds(10);
+
     private readonly CancellationTokenSource _leaving = new();
-    private IConnectionListener _inner = null!;
     private Socket _socket = null!;
 
-    public EndPoint EndPoint => _inner.EndPoint;
+    public EndPoint EndPoint { get; private set; } = null!;
 
-    public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        options.Value.Backlog = WaitingConnections;
-        options.Value.CreateBoundListenSocket = address =>
-            _socket = KeptListeners.Take(address) ?? SocketTransportOptions.CreateDefaultBoundListenSocket(address);
-        _inner = await new SocketTransportFactory(options, NullLoggerFactory.Instance).BindAsync(endpoint, cancellationToken);
-        return this;
+        _socket = KeptListeners.Take(endpoint) ?? SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+        _socket.Listen(WaitingConnections);
+        EndPoint = _socket.LocalEndPoint!;
+        return ValueTask.FromResult<IConnectionListener>(this);
     }
 
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
-        try
+        while (!_leaving.IsCancellationRequested)
         {
-            return await _inner.AcceptAsync(_leaving.Token);
+            Socket? client = null;
+            try
+            {
+                client = await _socket.AcceptAsync(_leaving.Token);
+                return new LoopConnection(client);
+            }
+            catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
+            {
+                // The client has left, the process has no free descriptor, or the server stops.
+                if (client is not null) client.Dispose();
+                else await Task.Delay(AfterFailure, CancellationToken.None);
+            }
         }
-        catch (OperationCanceledException)
-        {
-            return null;
-        }
+        _socket.Dispose();
+        return null;
     }
 
     /// <summary>Leaves new connections to the drone's next process, if it is a service.</summary>
@@ -62,11 +70,12 @@ internal sealed class IngressListener(IOptions<SocketTransportOptions> options) 
         return next(context);
     };
 
-    public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => _inner.UnbindAsync(cancellationToken);
+    public async ValueTask UnbindAsync(CancellationToken cancellationToken = default) => await _leaving.CancelAsync();
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _inner, null!) is { } bound) await bound.DisposeAsync();
+        _socket?.Dispose();
         _leaving.Dispose();
+        return ValueTask.CompletedTask;
     }
 }

@@ -29,7 +29,13 @@ public enum BackendProtocol
 /// <summary>The target of requests.</summary>
 /// <param name="Service"><c>namespace/name:port</c>, for messages.</param>
 /// <param name="Problem">Why no backend can answer. Empty if <paramref name="Backends"/> has one.</param>
-public sealed record IngressTarget(string Service, BackendProtocol Protocol, ImmutableArray<Backend> Backends, string Problem);
+public sealed record IngressTarget(string Service, BackendProtocol Protocol, ImmutableArray<Backend> Backends, string Problem)
+{
+    /// <summary>Scheme, address and port of each backend.</summary>
+    internal string[] Origins => field ??= [.. Backends.Select(pod => $"{Scheme}://{new System.Net.IPEndPoint(pod.Address, pod.Port)}")];
+
+    private string Scheme => Protocol is BackendProtocol.Https or BackendProtocol.Https2 ? "https" : "http";
+}
 
 /// <summary>One path of a host.</summary>
 /// <param name="Path">In the form of <see cref="PathPattern.BytesOf"/>. A prefix has no slash at the end.</param>

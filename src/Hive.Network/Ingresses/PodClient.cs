@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Hive.Network.Services;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Yarp.ReverseProxy.Forwarder;
@@ -36,9 +35,9 @@ internal sealed class PodClient : IDisposable
 
     /// <summary>A handler that changes nothing in requests and answers.</summary>
     public static SocketsHttpHandler Handler(Func<string, CancellationToken, Task<IPAddress[]>> resolve) =>
-        HandlerOf(async (to, limit) => await PodDialer.OpenAsync(await resolve(to.Host, limit), to.Port, isMarked: false, limit));
+        HandlerOf(async (to, limit) => await PodDialer.OpenAsync(await resolve(to.Host, limit), to.Port, limit));
 
-    private static SocketsHttpHandler HandlerOf(Func<DnsEndPoint, CancellationToken, Task<Socket>> open) => new()
+    private static SocketsHttpHandler HandlerOf(Func<DnsEndPoint, CancellationToken, Task<Stream>> open) => new()
     {
         UseProxy = false,
         AllowAutoRedirect = false,
@@ -61,13 +60,8 @@ internal sealed class PodClient : IDisposable
     public string[] OriginsOf(IngressTarget target)
     {
         uint first = Interlocked.Increment(ref _turn);
-        string scheme = target.Protocol is BackendProtocol.Https or BackendProtocol.Https2 ? "https" : "http";
-        string[] origins = new string[Math.Min(Tries, target.Backends.Length)];
-        for (uint i = 0; i < origins.Length; i++)
-        {
-            Backend pod = target.Backends[(int)((first + i) % (uint)target.Backends.Length)];
-            origins[i] = $"{scheme}://{new IPEndPoint(pod.Address, pod.Port)}";
-        }
+        string[] all = target.Origins, origins = new string[Math.Min(Tries, all.Length)];
+        for (uint i = 0; i < origins.Length; i++) origins[i] = all[(first + i) % (uint)all.Length];
         return origins;
     }
 
@@ -115,13 +109,13 @@ internal sealed class PodClient : IDisposable
     }
 
     private static async ValueTask<Stream> ConnectAsync(
-        SocketsHttpConnectionContext context, Func<DnsEndPoint, CancellationToken, Task<Socket>> open, CancellationToken cancellation)
+        SocketsHttpConnectionContext context, Func<DnsEndPoint, CancellationToken, Task<Stream>> open, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         if (context.InitialRequestMessage.Options.TryGetValue(ConnectTimeout, out TimeSpan timeout)) limit.CancelAfter(timeout);
         try
         {
-            return new NetworkStream(await open(context.DnsEndPoint, limit.Token), ownsSocket: true);
+            return await open(context.DnsEndPoint, limit.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

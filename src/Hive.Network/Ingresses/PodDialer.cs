@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Hive.Network.Sockets;
 
 namespace Hive.Network.Ingresses;
 
@@ -17,20 +18,20 @@ internal sealed class PodDialer(TimeProvider clock)
     /// <summary>When a pod was found to answer only the Ingress's own address.</summary>
     private readonly ConcurrentDictionary<IPEndPoint, long> _needsMark = new();
 
-    public async Task<Socket> ConnectAsync(IPEndPoint pod, CancellationToken cancellation)
+    public async Task<Stream> ConnectAsync(IPEndPoint pod, CancellationToken cancellation)
     {
         bool isMarked = _needsMark.TryGetValue(pod, out long since) && clock.GetElapsedTime(since) < RememberFor;
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task<Socket> first = OpenAsync([pod.Address], pod.Port, isMarked, race.Token);
+        Task<Stream> first = OpenAsync(pod, isMarked, race.Token);
         await ((Task)first).WaitAsync(HeadStart, clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (first.IsCompleted || IPAddress.IsLoopback(pod.Address)) return await first;
 
-        Task<Socket> second = OpenAsync([pod.Address], pod.Port, !isMarked, race.Token);
+        Task<Stream> second = OpenAsync(pod, !isMarked, race.Token);
         await Task.WhenAny(first, second);
         bool isRefused = second.Exception?.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
         bool secondWins = !first.IsCompletedSuccessfully && (second.IsCompletedSuccessfully || isRefused);
         if (secondWins) Remember(pod, !isMarked);
-        (Task<Socket> winner, Task<Socket> loser) = secondWins ? (second, first) : (first, second);
+        (Task<Stream> winner, Task<Stream> loser) = secondWins ? (second, first) : (first, second);
         try
         {
             return await winner;
@@ -39,20 +40,36 @@ internal sealed class PodDialer(TimeProvider clock)
         {
             await race.CancelAsync();
             await ((Task)loser).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (loser.IsCompletedSuccessfully) (await loser).Dispose();
+            if (loser.IsCompletedSuccessfully) await (await loser).DisposeAsync();
         }
     }
 
-    public static async Task<Socket> OpenAsync(IPAddress[] addresses, int port, bool isMarked, CancellationToken cancellation)
+    /// <summary>Connects to the first address that accepts.</summary>
+    public static async Task<Stream> OpenAsync(IPAddress[] addresses, int port, CancellationToken cancellation)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var failure = new SocketException((int)SocketError.HostNotFound);
+        foreach (IPAddress address in addresses)
+        {
+            try
+            {
+                return await OpenAsync(new IPEndPoint(address, port), isMarked: false, cancellation);
+            }
+            catch (SocketException refused)
+            {
+                failure = refused;
+            }
+        }
+        throw failure;
+    }
+
+    private static async Task<Stream> OpenAsync(IPEndPoint to, bool isMarked, CancellationToken cancellation)
+    {
+        var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             if (isMarked) IngressMark.Set(socket);
             else Encryption.TunnelMark.TrySet(socket);
-            if (addresses is [var only]) await socket.ConnectAsync(only, port, cancellation);
-            else await socket.ConnectAsync(addresses, port, cancellation);
-            return socket;
+            return await LoopStream.ConnectAsync(socket, to, cancellation);
         }
         catch
         {

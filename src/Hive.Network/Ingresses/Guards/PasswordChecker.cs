@@ -38,7 +38,10 @@ internal sealed class PasswordChecker : IDisposable
         using RateLimitLease turn = await _hashing.AcquireAsync(1, cancellation);
         if (!turn.IsAcquired) return null;
         // A browser sends several requests at once.
-        if (!IsKnown() && !PasswordHashes.Matches(password, hash)) return false;
+        if (IsKnown()) return true;
+        // The caller's thread serves all connections.
+        bool matches = await Task.Run(() => PasswordHashes.Matches(password, hash), CancellationToken.None);
+        if (!matches) return false;
         file.Verified[user] = digest;
         return true;
     }
