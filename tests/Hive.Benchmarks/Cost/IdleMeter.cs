@@ -15,7 +15,7 @@ internal sealed class IdleMeter(IReadOnlyList<int> processes, int machines)
         TimeSpan passed = Stopwatch.GetElapsedTime(_began);
         return
         [
-            ("MiB", ProcessTable.Mebibytes(processes) / machines),
+            ("resident MiB", ProcessTable.ResidentMebibytes(processes) / machines),
             ("% of a core", 100 * ((ProcessTable.ProcessorTime(processes) - _processor) / passed) / machines),
             ("GB written a day", (ProcessTable.WrittenBytes(processes) - _written) / 1e9 / passed.TotalDays / machines),
         ];

@@ -14,10 +14,16 @@ internal static partial class GoClientComparison
         """;
 
     private const string Key = "key";
+    private const int MostConnections = 100;
     private static readonly string[] Put = ["put", "--key-size=8", "--val-size=256", "--key-space-size=100000"], Get = ["range", Key];
 
-    private static readonly (string[] Words, int Clients, int Requests)[] Loads =
-        [(Put, 1, 1_000), (Put, 64, 8_000), (Get, 1, 2_000), (Get, 64, 12_000)];
+    private static readonly Load[] Loads =
+    [
+        new("puts, 1 client", Put, 1, 900), new("puts, 64 clients", Put, 64, 6_000), new("puts, 1,000 clients", Put, 1_000, 10_000),
+        new("linearizable gets, 1 client", Get, 1, 1_800), new("linearizable gets, 1,000 clients", Get, 1_000, 15_000),
+    ];
+
+    private sealed record Load(string Name, string[] Words, int Clients, int Requests);
 
     [GeneratedRegex(@"Requests/sec:\s+([0-9.]+)")]
     private static partial Regex Rate { get; }
@@ -38,24 +44,42 @@ internal static partial class GoClientComparison
             await target.WaitUntilServingAsync(cancellation);
             (await Tool.RunAsync("etcdctl", [$"--endpoints={target.Endpoints[0]}", "put", Key, new string('v', 256)])).Must();
         }
-        Console.WriteLine("requests a second, median (least to most) | hive | etcd | ratio");
-        foreach ((string[] words, int clients, int requests) in Loads)
+        var table = new FigureTable("Hive", "etcd");
+        foreach (Load load in Loads)
         {
-            List<double>[] rates = [[], []];
+            Console.WriteLine($"measuring {load.Name}");
+            // A shorter run warms the members up.
+            foreach (Target target in targets) await MeasureAsync(program, target, load with { Requests = load.Requests / 3 });
             for (int turn = 0; turn < targets.Length * options.Number("--rounds", 5); turn++)
             {
                 cancellation.ThrowIfCancellationRequested();
-                string endpoints = string.Join(',', targets[turn % 2].Endpoints);
-                rates[turn % 2].Add(await MeasureAsync(program,
-                    [$"--endpoints={endpoints}", $"--conns={clients}", $"--clients={clients}", .. words, $"--total={requests}"]));
+                int side = turn % targets.Length;
+                TimeSpan before = targets[side].ProcessorTime.GetValueOrDefault();
+                table.Add($"{load.Name}, a second", side, await MeasureAsync(program, targets[side], load));
+                TimeSpan used = targets[side].ProcessorTime.GetValueOrDefault() - before;
+                table.Add($"{load.Name}, processor µs", side, used.TotalMicroseconds / load.Requests);
             }
-            double ratio = Distribution.Median(rates[0]) / Distribution.Median(rates[1]);
-            Console.WriteLine($"{words[0]}, {clients} clients | {string.Join(" | ", rates.Select(Distribution.Spread))} | {ratio:n2}");
         }
+        table.Print();
         return 0;
     }
 
-    private static async Task<double> MeasureAsync(string program, string[] words)
+    /// <summary>Returns the requests a second. A single client uses each member in turn, because the leader answers sooner.</summary>
+    private static async Task<double> MeasureAsync(string program, Target target, Load load)
+    {
+        string all = string.Join(',', target.Endpoints);
+        string[] parts = load.Clients == 1 ? all.Split(',') : [all];
+        int requests = load.Requests / parts.Length, connections = Math.Min(load.Clients, MostConnections);
+        double seconds = 0;
+        foreach (string endpoints in parts)
+        {
+            seconds += requests / await RateOfAsync(program,
+                [$"--endpoints={endpoints}", $"--conns={connections}", $"--clients={load.Clients}", .. load.Words, $"--total={requests}"]);
+        }
+        return requests * parts.Length / seconds;
+    }
+
+    private static async Task<double> RateOfAsync(string program, string[] words)
     {
         ToolResult run = (await Tool.RunAsync(program, words)).Must();
         if (run.Output.Contains("Error distribution", StringComparison.Ordinal)) throw new InvalidOperationException(run.All);

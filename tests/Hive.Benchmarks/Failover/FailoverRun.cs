@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
@@ -50,15 +49,18 @@ internal static class FailoverRun
         }
         await using TestCluster cluster = await TestCluster.StartAsync();
         await PrepareClientAsync(cluster, cancellation);
+        var table = new FigureTable("Hive");
         if (options.TryGetValue("--kills", out double kills))
         {
-            await GapsAsync(cluster, "leader killed (SIGKILL)", (int)kills, name => cluster.KillAsync(name), cancellation);
+            await GapsAsync(cluster, table, "leader killed", (int)kills, name => cluster.KillAsync(name), cancellation);
         }
         if (options.TryGetValue("--graceful", out double stops))
         {
-            await GapsAsync(cluster, "leader stopped (SIGTERM)", (int)stops, cluster.StopAsync, cancellation);
+            await GapsAsync(cluster, table, "leader stopped in order", (int)stops, cluster.StopAsync, cancellation);
         }
-        if (options.TryGetValue("--restarts", out double restarts)) await RestartsAsync(cluster, (int)restarts, cancellation);
+        if (options.TryGetValue("--restarts", out double restarts)) await RestartsAsync(cluster, table, (int)restarts, cancellation);
+        cancellation.ThrowIfCancellationRequested();
+        table.Print();
         if (options.TryGetValue("--steady", out double minutes))
         {
             await SteadyAsync(cluster, TimeSpan.FromMinutes(minutes), (int)options.GetValueOrDefault("--writers", 64), cancellation);
@@ -82,21 +84,18 @@ internal static class FailoverRun
         }
     }
 
-    private static async Task GapsAsync(TestCluster cluster, string what, int times, Func<string, Task> end, CancellationToken cancellation)
+    private static async Task GapsAsync(
+        TestCluster cluster, FigureTable table, string what, int times, Func<string, Task> end, CancellationToken cancellation)
     {
         await using SteadyWriter writer = SteadyWriter.Start(cluster, $"{what}/");
-        var gaps = new List<double>();
-        var usual = new List<double>();
         for (int i = 0; i < times && !cancellation.IsCancellationRequested; i++)
         {
             (double calm, double gap) = await GapAsync(cluster, writer, end);
-            usual.Add(calm);
-            gaps.Add(gap);
+            table.Add($"no fault: longest of {Before} writes, ms", 0, calm);
+            table.Add($"{what}: gap in writes, ms", 0, gap);
         }
-        Print(what, gaps);
-        Print($"  the same without: worst of {Before} writes", usual);
         await writer.MustAllBeThereAsync(cluster);
-        Console.WriteLine($"  all {writer.Count} acknowledged writes are there on every queen");
+        Console.WriteLine($"{what}: all {writer.Count} acknowledged writes are there on every queen");
     }
 
     /// <summary>Ends the leader once and starts it again. Returns the longest gaps before and after its end.</summary>
@@ -118,36 +117,35 @@ internal static class FailoverRun
     {
         await using TestCluster own = await TestCluster.CreateAsync(programs[0], [], queens: 3, drones: 0);
         await using TestCluster other = await TestCluster.CreateAsync(programs[1], [], queens: 3, drones: 0);
-        (TestCluster Cluster, List<double> Gaps)[] sides = [(own, []), (other, [])];
-        foreach ((TestCluster cluster, _) in sides)
+        TestCluster[] sides = [own, other];
+        var table = new FigureTable(programs);
+        foreach (TestCluster cluster in sides)
         {
             await cluster.StartAllAsync();
             await PrepareClientAsync(cluster, cancellation);
         }
         for (int i = 0; i < times && !cancellation.IsCancellationRequested; i++)
         {
-            foreach ((TestCluster cluster, List<double> gaps) in sides)
+            foreach ((int side, TestCluster cluster) in sides.Index())
             {
                 await using SteadyWriter writer = SteadyWriter.Start(cluster, $"turn/{i}/");
-                gaps.Add((await GapAsync(cluster, writer, name => cluster.KillAsync(name))).Gap);
+                table.Add("leader killed: gap in writes, ms", side, (await GapAsync(cluster, writer, name => cluster.KillAsync(name))).Gap);
             }
         }
-        foreach ((TestCluster cluster, List<double> gaps) in sides) Print($"leader killed (SIGKILL), {cluster.Program}", gaps);
+        table.Print();
     }
 
-    private static async Task RestartsAsync(TestCluster cluster, int times, CancellationToken cancellation)
+    private static async Task RestartsAsync(TestCluster cluster, FigureTable table, int times, CancellationToken cancellation)
     {
-        var until = new List<double>();
         for (int i = 0; i < times && !cancellation.IsCancellationRequested; i++)
         {
             await cluster.KillAsync([.. cluster.Queens]);
             long start = System.Diagnostics.Stopwatch.GetTimestamp();
             foreach (string queen in cluster.Queens) cluster.Start(queen);
             await using (SteadyWriter writer = SteadyWriter.Start(cluster, $"restart/{i}/")) await writer.MoreAsync(1, "after the restart");
-            until.Add(System.Diagnostics.Stopwatch.GetElapsedTime(start).TotalMilliseconds);
+            table.Add("all killed: from start to a write, ms", 0, System.Diagnostics.Stopwatch.GetElapsedTime(start).TotalMilliseconds);
             foreach (string queen in cluster.Queens) await cluster.UntilServingAsync(queen);
         }
-        Print("all queens killed: from their start to the first acknowledged write", until);
     }
 
     private static async Task SteadyAsync(TestCluster cluster, TimeSpan time, int writers, CancellationToken cancellation)
@@ -194,15 +192,6 @@ internal static class FailoverRun
     {
         using EtcdClient client = cluster.Etcd(queen);
         return await client.MetricsAsync(CancellationToken.None);
-    }
-
-    private static void Print(string what, List<double> milliseconds)
-    {
-        if (milliseconds.Count == 0) return;
-        ImmutableArray<double> sorted = [.. milliseconds.Order()];
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{what}: median {sorted[sorted.Length / 2]:0} ms, worst {sorted[^1]:0} ms of {sorted.Length}"));
-        Console.WriteLine($"  {string.Join(' ', milliseconds.Select(m => m.ToString("0", CultureInfo.InvariantCulture)))}");
     }
 
     private static bool TryParse(string[] args, out SortedDictionary<string, double> options)

@@ -1,108 +1,95 @@
-using System.Globalization;
 using Hive.EndToEnd.World;
 
 namespace Hive.Benchmarks.Kubernetes;
 
-/// <summary>Three queens beside Kubernetes' API server with one etcd: both run at the same time, and take the same work by turns.</summary>
+/// <summary>Three queens beside three API servers of Kubernetes on three members of etcd. Both take the same work by turns.</summary>
 internal static class ApiComparison
 {
     public const string Usage =
         """
-        usage: Hive.Benchmarks kubernetes [--apiserver PATH | --against PROGRAM] [--rounds 3] [--seconds 4] [--pods 5000]
-                 creates, lists and watches pods through the Kubernetes API of three queens, and of kube-apiserver with the installed etcd when its path is given
-                 --against compares with another build of Hive instead
+        usage: Hive.Benchmarks kubernetes [--apiserver PATH] [--against PROGRAM] [--rounds 3] [--seconds 4] [--pods 5000] [--only TEXT]
+                 creates, lists and watches pods on three queens, beside three of this kube-apiserver on the installed etcd,
+                 or beside another build of Hive. --only selects rows by a part of their names
         """;
 
     private const string Protobuf = "application/vnd.kubernetes.protobuf";
-    private const int Watchers = 100;
-    private const int WatchedWrites = 50;
+    private const int Watchers = 100, WatchedWrites = 50;
 
-    private sealed record Figure(string Name, string Unit, string Goal, Func<ApiLoad, CancellationToken, Task<double>> Run);
+    private sealed record Figure(string Name, Func<ApiLoad, Task<double>> Run, bool IsRate = false);
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        var options = args.Chunk(2).ToDictionary(pair => pair[0], pair => pair[^1]);
-        bool hasTwoPeers = options.ContainsKey("--apiserver") && options.ContainsKey("--against");
-        bool hasUnknown = options.Keys.Except(["--apiserver", "--against", "--rounds", "--seconds", "--pods"]).Any();
-        if (args.Length % 2 != 0 || hasTwoPeers || hasUnknown)
+        if (BenchmarkOptions.Read(args, "--apiserver", "--against", "--rounds", "--seconds", "--pods", "--only") is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
         }
-        var rounds = Number("--rounds", 3);
-        var pods = Number("--pods", 5000);
-        var duration = TimeSpan.FromSeconds(Number("--seconds", 4));
-        Figure[] creations = [.. new[] { 1, 16, 64 }.Select(
-            clients => new Figure($"creating pods, {clients} clients", "/s", "at least 2 x",
-                (load, stop) => load.CreateAsync(clients, duration, stop)))];
-        Figure[] readings =
-        [
-            new($"listing {pods} pods, JSON", "ms", "at most 0.33 x", (load, stop) => load.ListAsync("application/json", stop)),
-            new($"listing {pods} pods, protobuf", "ms", "at most 0.33 x", (load, stop) => load.ListAsync(Protobuf, stop)),
-            // Shows how much of the next figure is the write itself.
-            new("watch latency, 1 watcher", "ms", "", (load, stop) => load.WatchAsync(1, WatchedWrites, stop)),
-            new($"watch latency, {Watchers} watchers", "ms", "at most 0.17 x",
-                (load, stop) => load.WatchAsync(Watchers, WatchedWrites, stop)),
-        ];
-
         var targets = new List<ApiTarget>();
         try
         {
-            targets.Add(await ApiTarget.StartHiveAsync("hive", Tool.Hive));
-            if (options.TryGetValue("--against", out var other)) targets.Add(await ApiTarget.StartHiveAsync(other, other));
-            if (options.TryGetValue("--apiserver", out var program)) targets.Add(await KubeApiServer.StartAsync(program, cancellation));
-            ApiLoad[] loads = [.. targets.Select(target => new ApiLoad(target))];
-            foreach (var load in loads) await load.PrepareAsync(cancellation);
-            Console.WriteLine(
-                $"medians of {rounds} runs by turns | {string.Join(" | ", targets.Select(target => target.Name))} | ratio | goal");
-            foreach (var figure in creations) await MeasureAsync(figure, targets, loads, rounds, cancellation);
-            foreach (var load in loads)
-            {
-                await load.ClearAsync(cancellation);
-                await load.FillAsync(pods, cancellation);
-            }
-            foreach (var figure in readings) await MeasureAsync(figure, targets, loads, rounds, cancellation);
-            Print("memory of all processes", "MiB", "", [.. targets.Select(target => target.Usage().Mebibytes)]);
+            targets.Add(await ApiTarget.StartHiveAsync("Hive", Tool.Hive));
+            if (options.Text("--against") is { } other) targets.Add(await ApiTarget.StartHiveAsync(other, other));
+            if (options.Text("--apiserver") is { } program) targets.Add(await KubeApiServer.StartAsync(program, cancellation));
+            await CompareAsync(targets, options, cancellation);
             return 0;
         }
         finally
         {
-            foreach (var target in targets) await target.DisposeAsync();
+            foreach (ApiTarget target in targets) await target.DisposeAsync();
         }
-
-        int Number(string name, int usual) => options.TryGetValue(name, out var text)
-            ? int.Parse(text, CultureInfo.InvariantCulture)
-            : usual;
     }
 
-    private static async Task MeasureAsync(
-        Figure figure, List<ApiTarget> targets, ApiLoad[] loads, int rounds, CancellationToken cancellation)
+    private static async Task CompareAsync(List<ApiTarget> targets, BenchmarkOptions options, CancellationToken cancellation)
     {
-        var results = loads.Select(_ => new List<double>()).ToArray();
-        var processor = new TimeSpan[loads.Length];
-        // The first run warms up and does not count.
-        for (var round = -1; round < rounds; round++)
+        int rounds = options.Number("--rounds", 3), pods = options.Number("--pods", 5000);
+        var duration = TimeSpan.FromSeconds(options.Number("--seconds", 4));
+        Figure[] creations =
+        [
+            new("pods created, 1 client", load => load.CreateAsync(1, duration, cancellation), IsRate: true),
+            new("pods created, 16 clients", load => load.CreateAsync(16, duration, cancellation), IsRate: true),
+            new("pods created, 64 clients", load => load.CreateAsync(64, duration, cancellation), IsRate: true),
+        ];
+        Figure[] readings =
+        [
+            new($"listing {pods} pods, JSON", load => load.ListAsync("application/json", cancellation)),
+            new($"listing {pods} pods, protobuf", load => load.ListAsync(Protobuf, cancellation)),
+            // Shows how much of the next figure is the write itself.
+            new("watch latency, 1 watcher", load => load.WatchAsync(1, WatchedWrites, cancellation)),
+            new($"watch latency, {Watchers} watchers", load => load.WatchAsync(Watchers, WatchedWrites, cancellation)),
+        ];
+        bool IsChosen(Figure figure) => figure.Name.Contains(options.Text("--only") ?? "", StringComparison.Ordinal);
+
+        var table = new FigureTable([.. targets.Select(target => target.Name)]);
+        ApiLoad[] loads = [.. targets.Select(target => new ApiLoad(target))];
+        foreach (ApiLoad load in loads) await load.PrepareAsync(cancellation);
+        foreach (Figure figure in creations.Where(IsChosen)) await MeasureAsync(figure, loads, rounds, table);
+        if (readings.Any(IsChosen))
         {
-            for (var turn = 0; turn < loads.Length; turn++)
+            foreach (ApiLoad load in loads)
             {
-                var which = (Math.Abs(round) + turn) % loads.Length;
-                var before = targets[which].Usage().Processor;
-                var result = await figure.Run(loads[which], cancellation);
-                if (round < 0) continue;
-                results[which].Add(result);
-                processor[which] += targets[which].Usage().Processor - before;
+                await load.ClearAsync(cancellation);
+                await load.FillAsync(pods, cancellation);
+            }
+            foreach (Figure figure in readings.Where(IsChosen)) await MeasureAsync(figure, loads, rounds, table);
+            foreach ((int side, ApiTarget target) in targets.Index()) table.Add("all processes, MiB", side, target.Usage().Mebibytes);
+        }
+        table.Print();
+    }
+
+    /// <summary>Round 0 warms the servers up.</summary>
+    private static async Task MeasureAsync(Figure figure, ApiLoad[] loads, int rounds, FigureTable table)
+    {
+        Console.WriteLine($"measuring {figure.Name}");
+        for (int round = 0; round <= rounds; round++)
+        {
+            for (int turn = 0; turn < loads.Length; turn++)
+            {
+                int side = (round + turn) % loads.Length;
+                double result = await figure.Run(loads[side]);
+                if (round == 0) continue;
+                table.Add($"{figure.Name}, {(figure.IsRate ? "a second" : "ms")}", side, result);
+                if (figure.IsRate) table.Add($"{figure.Name}, processor µs", side, loads[side].ProcessorPerPod.TotalMicroseconds);
             }
         }
-        Print(figure.Name, figure.Unit, figure.Goal, [.. results.Select(Distribution.Median)], processor.Select(time => time / rounds));
-    }
-
-    private static void Print(string name, string unit, string goal, double[] values, IEnumerable<TimeSpan>? processor = null)
-    {
-        var ratio = values.Length > 1 ? (values[0] / values[1]).ToString("0.00", CultureInfo.InvariantCulture) + " x" : "-";
-        var time = processor is null
-            ? ""
-            : $" | processor time of a run: {string.Join(", ", processor.Select(each => each.TotalSeconds.ToString("0.00 s", CultureInfo.InvariantCulture)))}";
-        Console.WriteLine(
-            $"{name} | {string.Join(" | ", values.Select(value => value.ToString("#,0.#", CultureInfo.InvariantCulture) + " " + unit))} | {ratio} | {goal}{time}");
     }
 }

@@ -21,6 +21,9 @@ internal sealed class ApiLoad(ApiTarget target)
 
     private int _next;
 
+    /// <summary>The servers' processor time for each pod of the last <see cref="CreateAsync"/>, without the handshakes.</summary>
+    public TimeSpan ProcessorPerPod { get; private set; }
+
     /// <summary>Makes the namespace. Pods need a service account, which no controller of Kubernetes makes here.</summary>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
@@ -40,6 +43,7 @@ internal sealed class ApiLoad(ApiTarget target)
     {
         var connections = Enumerable.Range(0, clients).Select(number => target.Connect(number)).ToArray();
         foreach (var client in connections) (await client.GetAsync(new Uri("/version", UriKind.Relative), cancellation)).Dispose();
+        TimeSpan before = target.Usage().Processor;
         var began = Stopwatch.GetTimestamp();
         var counts = await Task.WhenAll(connections.Select(async client =>
         {
@@ -48,6 +52,7 @@ internal sealed class ApiLoad(ApiTarget target)
             return count;
         }));
         var rate = counts.Sum() / Stopwatch.GetElapsedTime(began).TotalSeconds;
+        ProcessorPerPod = (target.Usage().Processor - before) / Math.Max(1, counts.Sum());
         foreach (var client in connections) client.Dispose();
         return rate;
     }

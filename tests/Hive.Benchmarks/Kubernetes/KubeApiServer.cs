@@ -21,11 +21,11 @@ internal sealed class KubeApiServer : IAsyncDisposable
     {
     }
 
-    /// <summary>No controllers and no scheduler run.</summary>
+    /// <summary>Three servers, each on its own member of one etcd. No controllers and no scheduler run.</summary>
     /// <param name="program">The executable kube-apiserver.</param>
     /// <param name="cancellation">Ends the wait for it.</param>
     public static Task<ApiTarget> StartAsync(string program, CancellationToken cancellation) =>
-        StartAsync(new KubeApiServer(), program, [], 1, cancellation);
+        StartAsync(new KubeApiServer(), program, [], members: 3, cancellation);
 
     /// <summary>Also starts the controllers and the scheduler.</summary>
     /// <param name="programs">The folder with the programs of Kubernetes.</param>
@@ -59,7 +59,7 @@ internal sealed class KubeApiServer : IAsyncDisposable
                     $"--service-account-signing-key-file={server.In("server.key")}",
                     "--service-cluster-ip-range=10.96.0.0/16", "--authorization-mode=RBAC", $"--cert-dir={server._folder.FullName}");
             }
-            ApiTarget Target() => new("kubernetes", addresses, administrator, [.. server._processes.Select(process => process.Id)], server);
+            ApiTarget Target() => new("Kubernetes", addresses, administrator, [.. server._processes.Select(process => process.Id)], server);
             for (var member = 0; member < members; member++)
             {
                 await server.UntilReadyAsync(Target(), member, cancellation).WaitAsync(Patience, cancellation);
@@ -67,8 +67,9 @@ internal sealed class KubeApiServer : IAsyncDisposable
             server.WriteKubeconfig(addresses[0], administrator);
             foreach (var (address, client) in addresses.SelectMany(address => clients.Select(client => (address, client))))
             {
+                // Hive's controllers have no rate limit. The API server exempts system:masters from its own.
                 server.Start(client, $"--kubeconfig={server.In(Kubeconfig)}", $"--master={address}", $"--leader-elect={members > 1}",
-                    "--secure-port=0");
+                    "--secure-port=0", "--kube-api-qps=10000", "--kube-api-burst=10000");
             }
             return Target();
         }

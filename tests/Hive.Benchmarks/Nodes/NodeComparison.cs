@@ -6,14 +6,12 @@ internal static class NodeComparison
     public const string Usage =
         """
         usage: Hive.Benchmarks nodes --kubernetes FOLDER [--hive PROGRAM] [--cni /usr/lib/cni] [--rounds 5] [--singles 5] [--pods 100]
-                 the start and the memory of pods on the built-in runtime, beside Kubernetes' programs in FOLDER with containerd
+                 the start and the memory of pods on the built-in runtime, beside Kubernetes' programs in FOLDER with containerd.
+                 With --pods 0, only single pods start
         """;
 
     /// <summary>Lets the work that follows a start or a removal end, so that it does not slow the next start.</summary>
     private static readonly TimeSpan ShortRest = TimeSpan.FromSeconds(1), LongRest = TimeSpan.FromSeconds(12);
-
-    /// <summary>The result of one cluster in one round. Times are in milliseconds, memory is in MiB for each pod.</summary>
-    private sealed record Turn(double[] Singles, double All, double NodeMemory, double ControlPlaneMemory);
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
@@ -47,49 +45,30 @@ internal static class NodeComparison
     {
         // Every round is compared with the memory before the first one, because a heap that has grown does not shrink at once.
         (double Node, double ControlPlane)[] empty = [.. loads.Select(load => load.Memory)];
-        List<Turn>[] turns = [[], []];
+        var table = new FigureTable("Hive", "Kubernetes");
         for (int step = 0; step < 2 * rounds; step++)
         {
-            int which = (step / 2 + step) % 2;
-            string load = (await File.ReadAllTextAsync("/proc/loadavg", cancellation)).Split(' ')[0];
-            Turn turn = await RunTurnAsync(loads[which], singles, pods, empty[which], cancellation);
-            turns[which].Add(turn);
-            Console.WriteLine($"round {step / 2 + 1}, {(which == 0 ? "hive" : "kubernetes")}, load {load} before: one pod "
-                + $"{Distribution.Median(turn.Singles):n0} ms, {pods} pods {turn.All:n0} ms, {turn.NodeMemory:n2} MiB a pod");
-        }
-        Console.WriteLine("median (least to most) | hive | kubernetes | ratio | goal");
-        Row("one pod, ms", "at most 0.25 x", turn => turn.Singles);
-        Row($"{pods} pods, ms", "at most 0.33 x", turn => [turn.All]);
-        Row("node, MiB a pod", "at most 2 MiB", turn => [turn.NodeMemory]);
-        Row("control plane, MiB a pod", "", turn => [turn.ControlPlaneMemory]);
-        Console.WriteLine($"without pods, MiB | node {empty[0].Node:n0}, control plane {empty[0].ControlPlane:n0} "
-            + $"| node {empty[1].Node:n0}, control plane {empty[1].ControlPlane:n0}");
+            int side = (step / 2 + step) % 2;
+            NodeLoad load = loads[side];
+            if (step % 2 == 0) Console.WriteLine($"round {step / 2 + 1}");
+            for (int i = 0; i < singles; i++)
+            {
+                // The kubelet looks at its containers once a second. A fixed rest would always meet the same moment of that.
+                await Task.Delay(ShortRest * (1 + Random.Shared.NextDouble()), cancellation);
+                table.Add("until it is ready, ms", side, await load.StartAsync(1, cancellation));
+            }
+            await load.ClearAsync(cancellation);
+            if (pods == 0) continue;
 
-        void Row(string name, string goal, Func<Turn, double[]> values)
-        {
-            double[] ours = [.. turns[0].SelectMany(values)], theirs = [.. turns[1].SelectMany(values)];
-            double ratio = Distribution.Median(ours) / Distribution.Median(theirs);
-            Console.WriteLine($"{name} | {Distribution.Spread(ours)} | {Distribution.Spread(theirs)} | {ratio:n2} x | {goal}");
+            await Task.Delay(ShortRest, cancellation);
+            table.Add($"{pods} pods at once, ms", side, await load.StartAsync(pods, cancellation));
+            await Task.Delay(LongRest, cancellation);
+            (double node, double controlPlane) = load.Memory;
+            table.Add("node, MiB a pod", side, (node - empty[side].Node) / pods);
+            table.Add("control plane, MiB a pod", side, (controlPlane - empty[side].ControlPlane) / pods);
+            await load.ClearAsync(cancellation);
+            await Task.Delay(LongRest, cancellation);
         }
-    }
-
-    private static async Task<Turn> RunTurnAsync(
-        NodeLoad load, int singles, int pods, (double Node, double ControlPlane) empty, CancellationToken cancellation)
-    {
-        double[] times = new double[singles];
-        for (int i = 0; i < singles; i++)
-        {
-            // The kubelet looks at its containers once a second. A fixed rest would always meet the same moment of that.
-            await Task.Delay(ShortRest * (1 + Random.Shared.NextDouble()), cancellation);
-            times[i] = await load.StartAsync(1, cancellation);
-        }
-        await load.ClearAsync(cancellation);
-        await Task.Delay(ShortRest, cancellation);
-        double all = await load.StartAsync(pods, cancellation);
-        await Task.Delay(LongRest, cancellation);
-        (double node, double controlPlane) = load.Memory;
-        await load.ClearAsync(cancellation);
-        await Task.Delay(LongRest, cancellation);
-        return new Turn(times, all, (node - empty.Node) / pods, (controlPlane - empty.ControlPlane) / pods);
+        table.Print();
     }
 }

@@ -17,6 +17,9 @@ internal sealed class NodeLoad(NodeTarget target) : IDisposable
     private readonly HttpClient _client = target.Api.Connect(0);
     private int _next;
 
+    /// <summary>The image of the next pods. It must have busybox.</summary>
+    public string Image { get; set; } = NodeTarget.Image;
+
     /// <summary>The memory of the node's processes without the programs of its pods, and that of the control plane, in MiB.</summary>
     public (double Node, double ControlPlane) Memory => (
         ProcessTable.Mebibytes(target.FindProcesses().Where(process => !IsProgram(process))), ProcessTable.Mebibytes(target.Api.Processes));
@@ -32,7 +35,7 @@ internal sealed class NodeLoad(NodeTarget target) : IDisposable
         await ClearAsync(cancellation);
     }
 
-    /// <summary>Creates pods at once. The result is the milliseconds until a watch has shown all of them as Running.</summary>
+    /// <summary>Creates pods at once. The result is the milliseconds until a watch has shown all of them as ready.</summary>
     public async Task<double> StartAsync(int count, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -41,7 +44,7 @@ internal sealed class NodeLoad(NodeTarget target) : IDisposable
         int before = Programs;
         string version = $"{(await ListAsync(Pods, limit.Token))["metadata"]!["resourceVersion"]}";
         long began = Stopwatch.GetTimestamp();
-        Task running = UntilRunningAsync([.. names], version, limit.Token);
+        Task running = UntilReadyAsync([.. names], version, limit.Token);
         await Task.WhenAll(names.Select(name => CreateAsync(name, limit.Token)));
         await running;
         double took = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
@@ -72,7 +75,7 @@ internal sealed class NodeLoad(NodeTarget target) : IDisposable
         JsonNode.Parse(await _client.GetStringAsync(At(path), cancellation))!;
 
     /// <summary>kube-apiserver ends a watch that falls behind. The next one goes on from its last version.</summary>
-    private async Task UntilRunningAsync(HashSet<string> waiting, string version, CancellationToken cancellation)
+    private async Task UntilReadyAsync(HashSet<string> waiting, string version, CancellationToken cancellation)
     {
         while (waiting.Count > 0)
         {
@@ -82,7 +85,7 @@ internal sealed class NodeLoad(NodeTarget target) : IDisposable
                 JsonNode pod = JsonNode.Parse(line)!["object"]!;
                 string? phase = (string?)(pod["status"] as JsonObject)?["phase"];
                 if (phase is null or "Failed") throw new InvalidOperationException($"the watch of {target.Api.Name} shows {line}");
-                if (phase == "Running") waiting.Remove($"{pod["metadata"]!["name"]}");
+                if (pod.IsReady()) waiting.Remove($"{pod["metadata"]!["name"]}");
                 version = $"{pod["metadata"]!["resourceVersion"]}";
             }
         }
@@ -96,7 +99,7 @@ internal sealed class NodeLoad(NodeTarget target) : IDisposable
         using var pod = new StringContent($$"""
             {"apiVersion":"v1","kind":"Pod","metadata":{"name":"{{name}}"},
              "spec":{"terminationGracePeriodSeconds":1,"containers":[
-              {"name":"main","image":"{{NodeTarget.Image}}","command":{{JsonSerializer.Serialize(Program.Split(' '))}} }]} }
+              {"name":"main","image":"{{Image}}","command":{{JsonSerializer.Serialize(Program.Split(' '))}} }]} }
             """, Encoding.UTF8, "application/json");
         using HttpResponseMessage answer = await _client.PostAsync(At(Pods), pod, cancellation);
         if (!answer.IsSuccessStatusCode) throw new InvalidOperationException(await answer.Content.ReadAsStringAsync(cancellation));

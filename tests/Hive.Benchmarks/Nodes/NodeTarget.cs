@@ -40,7 +40,7 @@ internal sealed record NodeTarget(ApiTarget Api, Func<IEnumerable<int>> FindProc
     }
 
     /// <summary>Queens, and a drone with the built-in runtime.</summary>
-    /// <param name="archive">Of the image. Null if no pod will run.</param>
+    /// <param name="archive">Of the image. Null if no pod needs it.</param>
     public static async Task<NodeTarget> StartHiveAsync(string program, string? archive, CancellationToken cancellation, int queens = 1)
     {
         TestCluster cluster = await TestCluster.CreateAsync(program, [], queens, drones: 1);

@@ -21,6 +21,10 @@ internal static class ProcessTable
     /// <summary>The sum of the proportional set sizes, in which a shared page counts once.</summary>
     public static double Mebibytes(IEnumerable<int> processes) => processes.Sum(process => Field(process, "smaps_rollup", "Pss:")) / 1024.0;
 
+    /// <summary>The sum of the resident sets. Members on machines of their own would not share the pages of their program.</summary>
+    public static double ResidentMebibytes(IEnumerable<int> processes) =>
+        processes.Sum(process => Field(process, "status", "VmRSS:")) / 1024.0;
+
     /// <summary>The bytes that the processes have caused to be written to a disk.</summary>
     public static long WrittenBytes(IEnumerable<int> processes) => processes.Sum(process => Field(process, "io", "write_bytes:"));
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Hive.Benchmarks.Nodes;
 using Hive.Benchmarks.Scheduling;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
@@ -19,9 +20,10 @@ internal static class ScaleRun
 {
     public const string Usage =
         """
-        usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 20] [--seconds 30] [--timeout 4s]
+        usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 20] [--seconds 30] [--rounds 1]
+                 [--timeout 4s]
                  three queens with simulated drones that follow pods, nodes and Services of 100 pods: times of API calls, memory,
-                 processor time, and what happens when the leader is killed. The last option is the setting nodeTimeout
+                 processor time, and what happens when the leader is killed, once a round. The last option is the setting nodeTimeout
         """;
 
     private const int PodsOfOneOwner = 100, Together = 64, Loaders = 8;
@@ -33,7 +35,8 @@ internal static class ScaleRun
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds", "--timeout") is not { } options)
+        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds", "--rounds", "--timeout")
+            is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
@@ -55,21 +58,29 @@ internal static class ScaleRun
         Tell($"{pods} pods are written", await drones.CountAsync(cancellation));
         await AddServicesAsync(cluster, options.Number("--services", 20), cancellation);
         Tell("the drones follow nodes and Services", await drones.StartNetworksAsync(cancellation));
-        await MeasureAsync(cluster, drones, "steady", TimeSpan.FromSeconds(seconds), nodes, pods, cancellation);
-
-        await using SteadyWriter writer = SteadyWriter.Start(cluster, "scale/", pause: BetweenWrites);
-        int before = await writer.MoreAsync(200, "before");
-        string leader = await cluster.LeaderAsync();
-        long lost = (await drones.CountAsync(cancellation)).Lost;
-        await cluster.KillAsync(leader);
-        Task calls = MeasureAsync(cluster, drones, $"after {leader} was killed", TimeSpan.FromSeconds(seconds), nodes, pods, cancellation);
-        Task controllers = PrintControllersAsync(cluster, Stopwatch.GetTimestamp(), cancellation);
-        await writer.MoreAsync(50, "after the leader was killed");
-        await controllers;
-        await calls;
-        lost = (await drones.CountAsync(cancellation)).Lost - lost;
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"leader killed: the longest pause of writes was {writer.WorstGapSince(before):0} ms, and {lost} sessions were lost"));
+        var table = new FigureTable("Hive");
+        Task ObserveAsync(string when) => MeasureAsync(
+            cluster, drones, (row, value) => table.Add($"{when}: {row}", 0, value), TimeSpan.FromSeconds(seconds), pods, cancellation);
+        await ObserveAsync("steady");
+        for (int round = 1; round <= options.Number("--rounds", 1); round++)
+        {
+            await using SteadyWriter writer = SteadyWriter.Start(cluster, $"scale/{round}/", pause: BetweenWrites);
+            await writer.MoreAsync(200, "before");
+            string leader = await cluster.LeaderAsync();
+            long lost = (await drones.CountAsync(cancellation)).Lost, killed = Stopwatch.GetTimestamp();
+            int before = writer.Count;
+            await cluster.KillAsync(leader);
+            Task<TimeSpan> placed = PlacePodAsync(cluster, $"after-kill-{round}", killed, cancellation);
+            await Task.WhenAll(placed, ObserveAsync("leader killed"), writer.MoreAsync(50, "after the leader was killed"));
+            table.Add("leader killed: gap in writes, ms", 0, writer.WorstGapSince(before));
+            table.Add("leader killed: a new pod is placed, s", 0, (await placed).TotalSeconds);
+            cluster.Start(leader);
+            await cluster.UntilServingAsync(leader);
+            DroneCounts after = await drones.CountAsync(cancellation);
+            table.Add("leader killed: sessions lost", 0, after.Lost - lost);
+            Tell($"round {round}: {leader} was killed, and serves again", after);
+        }
+        table.Print();
         return 0;
     }
 
@@ -85,35 +96,34 @@ internal static class ScaleRun
         }
     }
 
-    /// <summary>Prints how long it takes until the controllers and the scheduler of the new leader have made and placed a pod.</summary>
-    private static async Task PrintControllersAsync(TestCluster cluster, long killed, CancellationToken cancellation)
+    /// <summary>Returns the time until the controllers and the scheduler of the new leader have made and placed a pod.</summary>
+    private static async Task<TimeSpan> PlacePodAsync(TestCluster cluster, string name, long killed, CancellationToken cancellation)
     {
         using KubernetesClient client = cluster.Kubernetes();
-        const string Labels = """{"app":"after-the-kill"}""";
+        string labels = $$"""{"app":"{{name}}"}""";
         ApiAnswer made = await client.CreateAsync("/apis/apps/v1/namespaces/default/replicasets", JsonNode.Parse(
             $$$"""
             {
-              "metadata": { "name": "after-the-kill" },
+              "metadata": { "name": "{{{name}}}" },
               "spec": {
                 "replicas": 1,
-                "selector": { "matchLabels": {{{Labels}}} },
-                "template": { "metadata": { "labels": {{{Labels}}} }, "spec": { "containers": [ { "name": "c", "image": "i" } ] } }
+                "selector": { "matchLabels": {{{labels}}} },
+                "template": { "metadata": { "labels": {{{labels}}} }, "spec": { "containers": [ { "name": "c", "image": "i" } ] } }
               }
             }
             """)!.AsObject(), cancellation);
         if (!made.Ok) throw new InvalidOperationException($"a ReplicaSet cannot be created after the kill: {made.Message}");
         while (true)
         {
-            ApiAnswer pods = await client.GetAsync("/api/v1/namespaces/default/pods?labelSelector=app%3Dafter-the-kill", cancellation);
+            ApiAnswer pods = await client.GetAsync($"/api/v1/namespaces/default/pods?labelSelector=app%3D{name}", cancellation);
             if (pods.Body?["items"] is JsonArray { Count: > 0 } items && items[0]?["spec"]?["nodeName"] is not null) break;
             await Task.Delay(BetweenCalls, cancellation);
         }
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"leader killed: the next one has made and placed a pod after {Stopwatch.GetElapsedTime(killed).TotalMilliseconds:0} ms"));
+        return Stopwatch.GetElapsedTime(killed);
     }
 
     private static async Task MeasureAsync(
-        TestCluster cluster, DroneProcess drones, string when, TimeSpan time, int nodes, int pods, CancellationToken cancellation)
+        TestCluster cluster, DroneProcess drones, Action<string, double> add, TimeSpan time, int pods, CancellationToken cancellation)
     {
         (string Name, Func<KubernetesClient, int, Task<ApiAnswer>> Call)[] kinds =
         [
@@ -128,9 +138,8 @@ internal static class ScaleRun
         using KubernetesClient client = cluster.Kubernetes();
         long begun = Stopwatch.GetTimestamp(), failed = 0;
         DroneCounts first = await drones.CountAsync(cancellation);
-        string[] queens = [.. cluster.Queens.Where(cluster.IsRunning)];
-        TimeSpan[] used = [.. queens.Select(queen => ProcessorTimeOf(cluster.ProcessId(queen)))];
-        TimeSpan own = ProcessorTimeOf(drones.Id);
+        int[] queens = [.. cluster.Queens.Where(cluster.IsRunning).Select(cluster.ProcessId)];
+        TimeSpan used = ProcessTable.ProcessorTime(queens), own = ProcessTable.ProcessorTime([drones.Id]);
         for (int i = 0; Stopwatch.GetElapsedTime(begun) < time; i++)
         {
             long start = Stopwatch.GetTimestamp();
@@ -142,42 +151,21 @@ internal static class ScaleRun
         DroneCounts seen = (await drones.CountAsync(cancellation)).Since(first);
         var all = new Distribution();
         foreach (Distribution some in times) all.Add(some);
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{when}: {all.Count} calls, {failed} failed; median {all.Percentile(0.5).TotalMilliseconds:0} ms, "
-            + $"p99 {all.Percentile(0.99).TotalMilliseconds:0} ms"));
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"  {seen.Renewals / Stopwatch.GetElapsedTime(begun).TotalSeconds:0} renewals a second, "
-            + $"{seen.Late} late, {seen.Lost} sessions lost"));
+        TimeSpan elapsed = Stopwatch.GetElapsedTime(begun);
+        add("API calls, p99 ms", all.Percentile(0.99).TotalMilliseconds);
+        add("failed calls", failed);
+        add("late renewals", seen.Late);
+        add("cores of all queens", (ProcessTable.ProcessorTime(queens) - used) / elapsed);
+        add("cores of the drones", (ProcessTable.ProcessorTime([drones.Id]) - own) / elapsed);
+        add("largest queen, MiB", queens.Max(queen => ProcessTable.ResidentMebibytes([queen])));
+        Console.WriteLine($"  {seen}");
         for (int i = 0; i < kinds.Length; i++)
         {
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"  {kinds[i].Name,-32} median {times[i].Percentile(0.5).TotalMilliseconds,5:0} ms, p99 {times[i].Percentile(0.99).TotalMilliseconds,5:0} ms"));
+            Console.WriteLine($"  {kinds[i].Name}: median {times[i].Percentile(0.5).TotalMilliseconds:0} ms");
         }
-        Console.WriteLine($"  the drones' networks got {seen.Changes} changes and {seen.Lists} lists");
-        double elapsed = Stopwatch.GetElapsedTime(begun).TotalSeconds;
-        foreach ((string queen, TimeSpan before) in queens.Zip(used).Where(one => cluster.IsRunning(one.First)))
-        {
-            int process = cluster.ProcessId(queen);
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"  {queen}: {(ProcessorTimeOf(process) - before).TotalSeconds / elapsed:0.00} processors, {MemoryOf(process)}"));
-        }
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"  drones: {(ProcessorTimeOf(drones.Id) - own).TotalSeconds / elapsed:0.00} processors"));
-    }
-
-    private static TimeSpan ProcessorTimeOf(int process)
-    {
-        using Process one = Process.GetProcessById(process);
-        return one.TotalProcessorTime;
     }
 
     private static string PathOf(int pod) => $"/api/v1/namespaces/default/pods/app-{pod / PodsOfOneOwner}-{pod}";
-
-    /// <summary>What the process has in memory, as the kernel counts it.</summary>
-    private static string MemoryOf(int process) =>
-        string.Join(", ", File.ReadLines($"/proc/{process}/status")
-            .Where(line => line.StartsWith("VmRSS", StringComparison.Ordinal) || line.StartsWith("VmHWM", StringComparison.Ordinal))
-            .Select(line => string.Join(' ', line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))));
 
     /// <summary>A ReplicaSet that has as many pods as it wants, and these pods.</summary>
     private static IEnumerable<HiveObject> Application(int[] pods, int nodes) =>
