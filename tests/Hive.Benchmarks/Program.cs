@@ -9,6 +9,7 @@ using Hive.Benchmarks.History;
 using Hive.Benchmarks.Kubernetes;
 using Hive.Benchmarks.Member;
 using Hive.Benchmarks.Nodes;
+using Hive.Benchmarks.Page;
 using Hive.Benchmarks.Patience;
 using Hive.Benchmarks.Pods;
 using Hive.Benchmarks.Scale;
@@ -47,6 +48,8 @@ try
         ["timeline", .. var rest] => await TimelineCost.RunAsync(rest, stop.Token),
         ["why", .. var rest] => await WhyRun.RunAsync(rest, stop.Token),
         ["patience", .. var rest] => await PatienceRun.RunAsync(rest, stop.Token),
+        ["pull", .. var rest] => await PullComparison.RunAsync(rest, stop.Token),
+        ["page", var results] => PageCommand.Run(results),
         _ => Usage(),
     };
 }
@@ -88,6 +91,8 @@ static int Usage()
         {TimelineCost.Usage}
         {WhyRun.Usage}
         {PatienceRun.Usage}
+        {PullComparison.Usage}
+        {PageCommand.Usage}
         """);
     return 2;
 }
