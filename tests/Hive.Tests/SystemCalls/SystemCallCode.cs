@@ -31,6 +31,8 @@ internal static partial class SystemCallCode
         .Where(method => method.IsDefined(typeof(LibraryImportAttribute)) || method.Attributes.HasFlag(MethodAttributes.PinvokeImpl))
         .SelectMany(method => method.GetParameters()).Select(parameter => parameter.ParameterType)
         .Select(type => type.GetElementType() ?? type.GenericTypeArguments.FirstOrDefault() ?? type)
+        // The argument of sendmsg points to further structs.
+        .Concat(typeof(Platform.KeptListeners).GetNestedTypes(BindingFlags.NonPublic))
         .Where(type => type is { IsValueType: true, IsEnum: false } && All.Contains(type)).Distinct()];
 
     public static IEnumerable<FieldInfo> Constants(Type type) => type.GetFields(Declared | BindingFlags.Static)
