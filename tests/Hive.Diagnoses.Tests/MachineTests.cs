@@ -158,6 +158,18 @@ public sealed class MachineTests
         Assert.Contains("unhealthyPodEvictionPolicy", Why(ClusterFacts.None)[1].Remedy, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Node_without_a_key_is_a_trouble_while_the_network_is_encrypted()
+    {
+        var encrypted = new ClusterFacts { EncryptsPods = true };
+        Node(Ready);
+        Assert.Empty(Why(ClusterFacts.None));
+        Expect("node-unencrypted", Failure, encrypted);
+
+        Node(Ready, $"hive.io/wireguard: '{Convert.ToBase64String([1, .. new byte[31]])} 51872 192.0.2.1 direct'");
+        Assert.Empty(Why(encrypted));
+    }
+
     private HiveObject Node(string conditions, string notes = "", string spec = "") => _world.Put(
         $"{{kind: Node, metadata: {{name: n1, annotations: {{{notes}}}}}, spec: {{{spec}}}, status: {{conditions: [{conditions}]}}}}");
 

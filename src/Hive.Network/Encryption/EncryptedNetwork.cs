@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Network.Feed;
 using Hive.Network.Kernel;
+using Hive.Network.LoadBalancers;
 using Hive.Network.Pods;
 using Hive.Objects;
 using Hive.Platform;
@@ -73,10 +74,10 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
     private async Task<string?> EncryptAsync(NetlinkSocket kernel, CancellationToken cancellation)
     {
         _isRemoved = false;
-        TunnelPlan plan = Plan(kernel);
+        _services = Services() ?? _services ?? new StoredCollection<Service>(options.StateFile("services")).Read(options.Log) ?? [];
+        TunnelPlan plan = Plan(kernel, _services);
         IPAddress[] gateways = [.. Families.SelectMany(family => RouteRequests.ListAddresses(kernel, names.GatewayLabel, family))
             .Where(one => one.IsOurs).Select(one => one.Address)];
-        _services = Services() ?? _services ?? new StoredCollection<Service>(options.StateFile("services")).Read(options.Log) ?? [];
         string? routes = Try(() => _routes.Keep(kernel, plan, gateways));
         string? filter = await TryAsync(() => _filter.KeepAsync(plan, gateways, _services, cancellation));
         State.IsUnguarded = routes is not null && filter is not null;
@@ -110,7 +111,7 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
         Directory.Delete(Folder);
     }
 
-    private TunnelPlan Plan(NetlinkSocket kernel)
+    private TunnelPlan Plan(NetlinkSocket kernel, IEnumerable<Service> services)
     {
         // Each drone of this machine has a route to its own range, with its own metric.
         HashSet<(int, IPNetwork)> here =
@@ -123,7 +124,10 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
         IPAddress[] queens = [.. options.Queens().Select(queen => AddressText.Address(queen.IdnHost)).OfType<IPAddress>()];
         // If the machines themselves lie in the pods' range, only the nodes' parts of it can be guarded.
         IEnumerable<IPNetwork> ranges = options.PodRanges.Where(range => !queens.Append(options.Address).Any(range.Contains));
-        return new TunnelPlan(options.Node, nodes, ranges, [.. queens.Select(AddressRange.Only), .. options.ServiceRanges.All]);
+        return new TunnelPlan(options.Node, nodes, ranges, [.. queens.Select(AddressRange.Only), .. options.ServiceRanges.All])
+        {
+            Balancers = [.. AnnouncementRule.All(services).Select(AddressRange.Only)],
+        };
     }
 
     private IEnumerable<Node> KnownNodes()

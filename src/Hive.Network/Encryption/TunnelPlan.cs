@@ -36,6 +36,13 @@ internal sealed class TunnelPlan
     /// <summary>The addresses of the other machines.</summary>
     public List<IPNetwork> Machines { get; } = [];
 
+    /// <summary>The addresses of load balancers. Without the Services' rules, calls to them would leave for another node.</summary>
+    public IPNetwork[] Balancers
+    {
+        get;
+        init => field = [.. value.Except(Machines).Where(one => !Pods.Any(range => range.Contains(one.BaseAddress)))];
+    } = [];
+
     public List<TunnelPeer> Peers { get; } = [];
 
     /// <summary>How each node on another machine is reached, in words.</summary>

@@ -68,11 +68,12 @@ internal sealed class TunnelRoutes(NodeNames names, Repairs repairs)
         {
             yield return new(range, Metric: LastResort, Unreachable: true) { Table = Table };
         }
-        if (device is null) yield break;
-        foreach (IPNetwork range in plan.Peers.SelectMany(peer => peer.Allowed))
+        IEnumerable<(IPNetwork, int)> targets = plan.Balancers.Select(range => (range, KernelPass.Loopback))
+            .Concat(device is null ? [] : plan.Peers.SelectMany(peer => peer.Allowed).Select(range => (range, device.Index)));
+        foreach ((IPNetwork range, int link) in targets)
         {
             IPAddress? source = gateways.FirstOrDefault(gateway => gateway.AddressFamily == FamilyOf(range));
-            if (source is not null) yield return new(range, device.Index, Source: source, Metric: Preferred) { Table = Table };
+            if (source is not null) yield return new(range, link, Source: source, Metric: Preferred) { Table = Table };
         }
     }
 

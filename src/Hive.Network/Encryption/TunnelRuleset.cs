@@ -10,7 +10,7 @@ namespace Hive.Network.Encryption;
 internal static class TunnelRuleset
 {
     public const string Purpose = "encryption";
-    private const string Machines = "machines", NodePorts = "node-ports";
+    private const string Machines = "machines", Balancers = "balancers", NodePorts = "node-ports";
 
     public static string Skeleton(NodeNames names, NftFamily family)
     {
@@ -20,6 +20,7 @@ internal static class TunnelRuleset
         return family.Delete(table) + $$"""
             table {{ip}} {{table}} {
               set {{Machines}} { type {{family.Type}}; }
+              set {{Balancers}} { type {{family.Type}}; }
               set {{NodePorts}} { type inet_proto . inet_service; }
               chain clear {
               }
@@ -75,12 +76,14 @@ internal static class TunnelRuleset
         string ip = family.Table, pods = $"{{ {string.Join(", ", OfFamily(plan.Pods))} }}";
         var contents = new NftContents { Family = family };
         foreach (IPNetwork machine in OfFamily(plan.Machines)) contents.Claim(Machines, $"{machine.BaseAddress}");
+        foreach (IPNetwork balancer in OfFamily(plan.Balancers)) contents.Claim(Balancers, $"{balancer.BaseAddress}");
         foreach (string port in nodePorts) contents.Claim(NodePorts, port);
         contents.Chains["clear"] = [$"{ip} saddr {pods} drop", $"{ip} daddr {pods} drop"];
         contents.Chains["leaving"] =
         [
             $"{ip} daddr {pods} drop",
             $"{ip} daddr @{Machines} {ip} saddr {pods} drop",
+            $"{ip} daddr @{Balancers} {ip} saddr {pods} drop",
             $"{ip} daddr @{Machines} meta mark {{ {TunnelMark.Text}, {IngressMark.Text} }} drop",
         ];
         contents.Chains["older"] = [$"{ip} saddr != {pods} meta l4proto tcp reject with tcp reset"];

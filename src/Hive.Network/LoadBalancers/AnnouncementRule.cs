@@ -23,8 +23,7 @@ public static class AnnouncementRule
     public static ImmutableArray<IPAddress> Of(
         string self, IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes)
     {
-        Service[] balanced = [.. services.Where(s => s.Spec.Type == ServiceType.LoadBalancer && s.Status.LoadBalancer.Ingress.Count > 0
-            && !NodeBalancing.IsOn(s))];
+        Service[] balanced = [.. services.Where(IsAnnounced)];
         if (balanced.Length == 0) return [];
         string[] ready = [.. Candidates(nodes)];
         HashSet<IPAddress> ofNodes = [.. nodes.SelectMany(Routes.NodeRange.AddressesOf)];
@@ -53,7 +52,15 @@ public static class AnnouncementRule
         return own.ToImmutable();
     }
 
+    /// <summary>The addresses for which any node may answer.</summary>
+    public static IEnumerable<IPAddress> All(IEnumerable<Service> services) => services.Where(IsAnnounced)
+        .SelectMany(service => service.Status.LoadBalancer.Ingress).Select(entry => AddressText.Address(entry.Ip)).OfType<IPAddress>()
+        .Where(address => address.AddressFamily == AddressFamily.InterNetwork);
+
     public static IEnumerable<string> Candidates(IEnumerable<Node> nodes) => nodes.Where(IsCandidate).Select(node => node.Metadata.Name);
+
+    private static bool IsAnnounced(Service service) =>
+        service.Spec.Type == ServiceType.LoadBalancer && service.Status.LoadBalancer.Ingress.Count > 0 && !NodeBalancing.IsOn(service);
 
     private static bool IsCandidate(Node node) =>
         node.Status.Conditions.Any(c => c is { Type: "Ready", Status: "True" }) && !node.Metadata.Labels.ContainsKey(Excluded);

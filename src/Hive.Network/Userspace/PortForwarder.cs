@@ -119,6 +119,7 @@ internal sealed class PortForwarder : IAsyncDisposable
         {
             IPEndPoint backend = backends[(int)((first + i) % (uint)backends.Length)];
             var socket = new Socket(backend.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            Encryption.TunnelMark.TrySet(socket);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
             limit.CancelAfter(ConnectTimeout);
             try
