@@ -134,7 +134,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             ("watch of absent drones", new AbsenceWatch(queen, storage, store, AbsenceWatch.AnswersAsync, time).RunAsync),
             ("keeper of alerts", stop => options.AlertFile is { } path ? alerts.RunAsync(path, stop) : Task.CompletedTask),
             ("keeper of certificates", new AcmeKeeper(queen, storage, store, new TlsSecrets(storage, _served, writer),
-                new SelfCheck(storage, options.IngressHttpPort), limits, time, _log).RunAsync),
+                new SelfCheck(storage, options.IngressHttpPort), options.CertificateRound, time, _log).RunAsync),
             ("expiry of branches", _branches.RunAsync),
             ("keeper of an upgrade's programs", programs.RunAsync),
             ("recorder of usage", usage.RunAsync),

@@ -331,7 +331,4 @@ public sealed record ApiLimits
 
     /// <summary>Maximum duration of a watch of a past state, because it keeps old memory of the store alive.</summary>
     public TimeSpan PastWatch { get; init; } = TimeSpan.FromMinutes(1);
-
-    /// <summary>The time between two looks of the leader at the certificates of Ingresses.</summary>
-    public TimeSpan CertificateRound { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -101,6 +101,9 @@ public sealed record ApiServerOptions
     /// <summary>Says how the backups have gone. It returns null without a repository.</summary>
     public Func<BackupHealth?> Backups { get; init; } = static () => null;
 
+    /// <summary>The time between two looks of the leader at the certificates of Ingresses.</summary>
+    public TimeSpan CertificateRound { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>The port at which the nodes answer ACME challenges.</summary>
     public int IngressHttpPort { get; init; } = 80;
 

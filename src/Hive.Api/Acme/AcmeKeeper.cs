@@ -9,7 +9,7 @@ namespace Hive.Api.Acme;
 
 /// <summary>Runs an <see cref="OrderDesk"/> while this queen leads and ACME is on. A lost term or a new setup ends its calls.</summary>
 internal sealed class AcmeKeeper(
-    IQueen queen, ObjectStorage storage, StoreClient store, TlsSecrets secrets, SelfCheck check, ApiLimits limits, TimeProvider time,
+    IQueen queen, ObjectStorage storage, StoreClient store, TlsSecrets secrets, SelfCheck check, TimeSpan tick, TimeProvider time,
     ILogger log)
 {
     private const string KeyEntry = "key";
@@ -19,18 +19,16 @@ internal sealed class AcmeKeeper(
 
     private static readonly TimeSpan AfterDamage = TimeSpan.FromSeconds(30);
 
-    private TimeSpan Tick => limits.CertificateRound;
+    private TimeSpan ShortestRest => tick / 20;
 
-    private TimeSpan ShortestRest => Tick / 20;
-
-    private TimeSpan LongestRest => Tick * 5;
+    private TimeSpan LongestRest => tick * 5;
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
         {
-            await Task.Delay(Tick, cancellation);
+            await Task.Delay(tick, cancellation);
             LeadershipScope term = await queen.WaitForLeadershipAsync(cancellation);
             using var leading = CancellationTokenSource.CreateLinkedTokenSource(term.Lost, cancellation);
             try
@@ -72,7 +70,7 @@ internal sealed class AcmeKeeper(
                 if (queen.Status.Term != term || SetupOf(records)?.Digest != setup.Digest) return;
                 await desk.WorkAsync([.. storage.Scan<Ingress>(state, "")], ending);
                 long rest = desk.IsOrdering ? 0 : Rest * Stopwatch.GetElapsedTime(begun).Ticks;
-                await desk.Finished.WaitAsync(TimeSpan.FromTicks(Math.Clamp(rest, Tick.Ticks, LongestRest.Ticks)), ending);
+                await desk.Finished.WaitAsync(TimeSpan.FromTicks(Math.Clamp(rest, tick.Ticks, LongestRest.Ticks)), ending);
             }
         }
         finally

@@ -15,8 +15,7 @@ internal sealed class AcmeSite : TimeProvider, IAsyncDisposable
     private AcmeSite()
     {
         var key = new EncryptionKey("one", [.. new byte[EncryptionKey.Bytes]]);
-        var limits = new ApiLimits { WriteTimeout = Poll.Limit, CertificateRound = TimeSpan.FromMilliseconds(100) };
-        Api = new ApiFixture { Time = this, Limits = limits, Storage = new(EncryptionKeys.None.With(key).WritingWith(key.Name)) };
+        Api = new ApiFixture { Time = this, Storage = new(EncryptionKeys.None.With(key).WritingWith(key.Name)) };
         Authority = new MockAuthority(this);
         _storage = new ObjectStorage(Api.Queen, Api.Limits, Api.Storage);
     }

@@ -86,6 +86,7 @@ public sealed class ApiFixture : IAsyncLifetime
             Limits = Limits,
             Time = Time,
             IngressHttpPort = IngressHttpPort,
+            CertificateRound = TimeSpan.FromMilliseconds(100),
             Audit = Audit,
             AuditPolicy = AuditPolicy,
             Storage = Storage,
