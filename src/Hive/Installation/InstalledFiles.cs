@@ -32,10 +32,11 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
     public string InstalledProgram => prefix + (RuntimeFeature.IsDynamicCodeSupported ? InLibrary : InBin);
 
     /// <summary>The spare programs of an upgrade lie beside the installed one, so that a rename installs them.</summary>
-    public string NextProgram => Path.GetDirectoryName(InstalledProgram) + "/.hive-next";
+    /// <remarks>The native program does not start if its name has nothing before the last dot.</remarks>
+    public string NextProgram => Path.GetDirectoryName(InstalledProgram) + "/.hive.next";
 
     /// <inheritdoc cref="NextProgram"/>
-    public string PreviousProgram => Path.GetDirectoryName(InstalledProgram) + "/.hive-previous";
+    public string PreviousProgram => Path.GetDirectoryName(InstalledProgram) + "/.hive.previous";
 
     private string Library => prefix + "/lib/hive";
 

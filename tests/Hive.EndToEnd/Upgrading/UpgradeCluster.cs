@@ -85,7 +85,7 @@ public sealed class UpgradeCluster : IAsyncLifetime
 
     /// <summary>Waits until a machine has the new program installed, and no verdict.</summary>
     public Task UntilOnTrialAsync(int machine) => Poll.UntilAsync(
-        () => HasSpare(machine, ".hive-previous") && !HasSpare(machine, ".hive-next"), "the machine has switched", Tool.Timeout);
+        () => HasSpare(machine, ".hive.previous") && !HasSpare(machine, ".hive.next"), "the machine has switched", Tool.Timeout);
 
     public async Task UntilWellAsync()
     {
@@ -100,7 +100,7 @@ public sealed class UpgradeCluster : IAsyncLifetime
         }
     }
 
-    private bool HasLeftovers(int machine) => HasSpare(machine, ".hive-*")
+    private bool HasLeftovers(int machine) => HasSpare(machine, ".hive.*")
         || Directory.Exists(Machines.FileOf(machine, "/var/lib/hive-upgrade"))
         || Directory.Exists(Machines.FileOf(machine, $"/var/lib/hive/queen-{machine}/upgrade"));
 
