@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Hive.Benchmarks.Edge;
 
 /// <summary>A drone's Ingress beside nginx and Traefik, and its DNS beside CoreDNS, by turns.</summary>
@@ -32,30 +34,48 @@ internal static class EdgeComparison
         foreach ((string name, bool isTls, string file, string[] words) in Loads)
         {
             string UrlOf(EdgeServer proxy) => isTls ? $"https://localhost:{proxy.TlsPort}/{file}" : $"http://localhost:{proxy.Port}/{file}";
-            await CompareAsync(ingress, name, proxies, proxy => EdgeLoad.RequestAsync(UrlOf(proxy), seconds, Connections, words));
+            await CompareAsync(ingress, name, proxies, proxy => RequestAsync(proxy, UrlOf(proxy), seconds, words));
         }
-        await CompareAsync(dns, "a Service's name", resolvers, server => EdgeLoad.ResolveAsync(site, server, seconds));
+        await CompareAsync(dns, "a Service's name", resolvers, server => ResolveAsync(site, server, seconds));
         ingress.Print();
         dns.Print();
         return 0;
 
-        // Round 0 warms the servers up.
-        async Task CompareAsync(FigureTable table, string name, EdgeServer[] servers, Func<EdgeServer, Task<long>> load)
+        async Task CompareAsync(FigureTable table, string name, EdgeServer[] servers, Func<EdgeServer, Task<Sample>> load)
         {
             if (!name.Contains(options.Text("--only") ?? "", StringComparison.Ordinal)) return;
             Console.WriteLine($"measuring {name}");
-            for (int round = 0; round <= options.Number("--rounds", 5); round++)
+            for (int round = 0; round < options.Number("--rounds", 5); round++)
             {
                 foreach ((int side, EdgeServer server) in servers.Index())
                 {
                     cancellation.ThrowIfCancellationRequested();
-                    TimeSpan before = server.ProcessorTime;
-                    long answers = await load(server);
-                    if (round == 0) continue;
-                    table.Add($"{name}, a second", side, (double)answers / seconds);
-                    table.Add($"{name}, processor µs", side, (server.ProcessorTime - before).TotalMicroseconds / answers);
+                    (long answers, double took, TimeSpan processor) = await load(server);
+                    table.Add($"{name}, a second", side, answers / took);
+                    table.Add($"{name}, processor µs", side, processor.TotalMicroseconds / answers);
                 }
             }
         }
     }
+
+    /// <summary>The start of a run does not count, because it has the handshakes of connections that stay open.</summary>
+    private static async Task<Sample> RequestAsync(EdgeServer proxy, string url, int seconds, string[] words)
+    {
+        Task run = EdgeLoad.RequestAsync(url, seconds, Connections, words);
+        await Task.Delay(TimeSpan.FromSeconds(0.6));
+        (TimeSpan used, long served, Stopwatch time) = (proxy.ProcessorTime, await EdgeSite.CountAsync(), Stopwatch.StartNew());
+        await Task.Delay(TimeSpan.FromSeconds(seconds - 0.7));
+        used = proxy.ProcessorTime - used;
+        var sample = new Sample(await EdgeSite.CountAsync() - served, time.Elapsed.TotalSeconds, used);
+        await run;
+        return sample;
+    }
+
+    private static async Task<Sample> ResolveAsync(EdgeSite site, EdgeServer server, int seconds)
+    {
+        TimeSpan before = server.ProcessorTime;
+        return new Sample(await EdgeLoad.ResolveAsync(site, server, seconds), seconds, server.ProcessorTime - before);
+    }
+
+    private sealed record Sample(long Answers, double Seconds, TimeSpan Processor);
 }

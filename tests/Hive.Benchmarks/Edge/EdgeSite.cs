@@ -19,6 +19,7 @@ internal sealed class EdgeSite(TestCluster cluster) : IAsyncDisposable
     public const string Backend = "198.18.0.2";
 
     public const int BackendPort = 8000, Services = 100;
+    private static readonly HttpClient Client = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<Running> _programs = [];
 
     public TestCluster Cluster => cluster;
@@ -44,14 +45,20 @@ internal sealed class EdgeSite(TestCluster cluster) : IAsyncDisposable
 
     public static async Task<EdgeServer> UntilServesAsync(EdgeServer proxy)
     {
-        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         await Poll.UntilAsync(async () =>
         {
-            Task<byte[]> answer = client.GetByteArrayAsync($"http://{proxy.Address}:{proxy.Port}/small");
+            Task<byte[]> answer = Client.GetByteArrayAsync($"http://{proxy.Address}:{proxy.Port}/small");
             await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return answer.IsCompletedSuccessfully;
         }, $"{proxy.Name} serves");
         return proxy;
+    }
+
+    /// <summary>The requests that the backend has got so far.</summary>
+    public static async Task<long> CountAsync()
+    {
+        string status = await Client.GetStringAsync($"http://{Backend}:{BackendPort}/count");
+        return long.Parse(status.Split('\n')[2].Trim().Split(' ')[^1], System.Globalization.CultureInfo.InvariantCulture);
     }
 
     public string PathOf(string file) => Path.Combine(cluster.Folder, file);
@@ -89,7 +96,7 @@ internal sealed class EdgeSite(TestCluster cluster) : IAsyncDisposable
         Write("large", new string('x', 1_000_000));
         Write("queries", string.Concat(Enumerable.Range(0, Services).Select(i => $"s{i}.default.svc.cluster.local A\n")));
         StartNginx("backend", "1", $"sendfile on; tcp_nopush on; open_file_cache max=10; "
-            + $"server {{ listen {Backend}:{BackendPort} backlog=4096; root {cluster.Folder}; }}");
+            + $"server {{ listen {Backend}:{BackendPort} backlog=4096; root {cluster.Folder}; location = /count {{ stub_status; }} }}");
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using X509Certificate2 certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(90));

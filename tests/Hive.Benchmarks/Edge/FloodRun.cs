@@ -34,9 +34,9 @@ internal static class FloodRun
 
         int seconds = options.Number("--seconds", 30);
         Task<long[]> flood = Task.WhenAll(EdgeLoad.ResolveAsync(site, site.Dns, seconds),
-            EdgeLoad.RequestAsync("http://localhost/small", seconds, 500), EdgeLoad.RequestAsync("https://localhost/small", seconds, 500));
+            EdgeLoad.RequestAsync("http://localhost/small", seconds, 500), EdgeLoad.RequestAsync("https://localhost/small", seconds, 100));
         // A client that opens a new connection for each request may be refused, so its answers are not checked.
-        site.Start("wrk", "-t1", "-c200", $"-d{seconds}", "-H", "Connection: close", "https://localhost/small");
+        site.Start("wrk", "-t1", "-c32", $"-d{seconds}", "-H", "Connection: close", "https://localhost/small");
         await Task.Delay(TimeSpan.FromSeconds(3), cancellation);
         Socket[] idle = [.. Enumerable.Range(0, Idle).Select(_ => new Socket(SocketType.Stream, ProtocolType.Tcp))];
         foreach (Socket socket in idle) await socket.ConnectAsync(IPAddress.Loopback, site.Ingress.Port, cancellation);
