@@ -9,6 +9,7 @@ internal sealed class LayerContent : Stream
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly Stream _plain;
+    private readonly ReadAhead _ahead;
     private readonly long _limit;
     private readonly CancellationToken _cancellation;
     private long _read;
@@ -28,6 +29,7 @@ internal sealed class LayerContent : Stream
             [0x28, 0xB5, 0x2F, 0xFD] or [>= 0x50 and <= 0x5F, 0x2A, 0x4D, 0x18] => new DecompressionStream(stored, leaveOpen: false),
             _ => stored,
         };
+        _ahead = new ReadAhead(_plain);
     }
 
     public bool IsCompressed => _plain is GZipStream or DecompressionStream;
@@ -51,7 +53,7 @@ internal sealed class LayerContent : Stream
         int read;
         try
         {
-            read = _plain.Read(buffer);
+            read = _ahead.Read(buffer);
         }
         catch (Exception damage) when (damage is InvalidDataException or ZstdException or EndOfStreamException)
         {
@@ -71,6 +73,7 @@ internal sealed class LayerContent : Stream
     {
         if (disposing)
         {
+            _ahead.Dispose();
             _plain.Dispose();
             _hash.Dispose();
         }
