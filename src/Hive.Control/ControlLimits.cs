@@ -11,6 +11,9 @@ public sealed record ControlLimits
     /// </summary>
     public int KeysPerTurn { get; init; } = 2_000;
 
+    /// <summary>Of these, at most this many come from a look at the whole cluster.</summary>
+    public int BacklogPerTurn { get; init; } = 250;
+
     /// <summary>
     /// Maximum number of decisions in one log entry. A follower applies them in about a
     /// millisecond.

@@ -45,6 +45,7 @@ public sealed class ControlNode
         /// <summary>Errors from webhooks, for the next reconcile of the key.</summary>
         public readonly SortedDictionary<WorkItem, ImmutableDictionary<Attempt, string>> Refusals = [];
         public long Ticket;
+        public readonly Backlog Backlog = new();
     }
 
     private readonly ImmutableArray<IController> _controllers;
@@ -95,7 +96,8 @@ public sealed class ControlNode
     public Term? DecidingIn => _scope is { IsOpen: true } scope ? scope.Term : null;
 
     /// <summary>True if nothing is waiting, in progress, or due before the horizon.</summary>
-    public bool IsQuiet(LogTime horizon) => _scope is null or { IsOpen: true, InFlight.Count: 0 } && _queue.IsIdle(horizon);
+    public bool IsQuiet(LogTime horizon) =>
+        _scope is null or { IsOpen: true, InFlight.Count: 0, Backlog.IsEmpty: true } && _queue.IsIdle(horizon);
 
     public void Step(ControlInput input)
     {
@@ -119,6 +121,7 @@ public sealed class ControlNode
     {
         if (_scope is not { IsOpen: true } scope) return ControlReady.Nothing;
         _queue.Advance(_now.Log, Model.At);
+        scope.Backlog.Feed(_queue, _limits.BacklogPerTurn, _now.Log);
         var batches = ImmutableArray.CreateBuilder<ControlBatchCommand>();
         var view = ViewIn(scope.Term);
         _judged = ControllerWrites.AreJudged(new ViewReader(view, []));
@@ -136,7 +139,7 @@ public sealed class ControlNode
             scope.BarrierAt = null;
             batches.Add(Propose(scope, new BatchBuilder(_limits, _storage)));
         }
-        bool more = _queue.HasReady && scope.InFlight.Count < _limits.BatchesInFlight;
+        bool more = (_queue.HasReady || !scope.Backlog.IsEmpty) && scope.InFlight.Count < _limits.BatchesInFlight;
         ImmutableArray<PlanReview> review = [.. scope.ToReview];
         scope.ToReview.Clear();
         return new ControlReady(batches.ToImmutable(), _answers.TakeNew(),
@@ -418,7 +421,7 @@ public sealed class ControlNode
         {
             (_controllers[i] as IBatchController)?.Open(view, _hidden);
         }
-        var wake = new WakeList(_queue, _controllers, view, _now.Log);
+        var wake = new WakeList(_queue, _controllers, view, _now.Log) { Backlog = scope.Backlog };
         for (int i = 0; i < _controllers.Length; i++) _controllers[i].Begin(view, wake.For(i));
         foreach (var stored in Model.Everything()) WakeFor(new Change(stored.Key, null, stored, Model.At), view, wake);
     }
@@ -463,6 +466,9 @@ public sealed class ControlNode
     {
         private int _place;
 
+        /// <summary>Takes the keys in place of the queue, except those of lost nodes and those with a rank.</summary>
+        public Backlog? Backlog { get; init; }
+
         public WakeList For(int place)
         {
             _place = place;
@@ -473,7 +479,10 @@ public sealed class ControlNode
         {
             var controller = controllers[_place];
             var rank = (controller as IBatchController)?.RankOf(view, key) ?? 0;
-            queue.Wake(new WorkItem(controller.Priority, _place, key) { Rank = rank }, now, now);
+            var item = new WorkItem(controller.Priority, _place, key) { Rank = rank };
+            bool isUrgent = controller is IBatchController || (item.Priority == Priority.Liveness && key.Resource != Resources.Pods);
+            if (Backlog is null || isUrgent) queue.Wake(item, now, now);
+            else Backlog.Add(item);
         }
     }
 }

@@ -23,7 +23,7 @@ public readonly record struct WorkItem(Priority Priority, int Controller, Object
 
     public int CompareTo(WorkItem other)
     {
-        int order = Priority.CompareTo(other.Priority);
+        int order = (int)Priority - (int)other.Priority;
         if (order != 0) return order;
         order = Controller.CompareTo(other.Controller);
         if (order == 0) order = Rank.CompareTo(other.Rank);
