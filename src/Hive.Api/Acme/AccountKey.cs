@@ -38,6 +38,19 @@ internal sealed class AccountKey
         return key.ExportECPrivateKeyPem() + "\n";
     }
 
+    public static bool IsUsable(string pem)
+    {
+        try
+        {
+            using ECDsa key = Load(pem);
+            return key.ExportParameters(includePrivateParameters: true).Curve.Oid?.Value == ECCurve.NamedCurves.nistP256.Oid.Value;
+        }
+        catch (Exception unusable) when (unusable is CryptographicException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The signing request of an order, in DER.</summary>
     public static byte[] RequestFor(OpenOrder order)
     {

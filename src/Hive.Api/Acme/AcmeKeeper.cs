@@ -12,7 +12,7 @@ internal sealed class AcmeKeeper(
     IQueen queen, ObjectStorage storage, StoreClient store, TlsSecrets secrets, SelfCheck check, TimeSpan tick, TimeProvider time,
     ILogger log)
 {
-    private const string KeyEntry = "key";
+    private const string KeyEntry = "key", UnusablePrefix = "unusable-";
 
     /// <summary>The pause after an idle round is this multiple of its duration, so a large cluster is looked at less often.</summary>
     private const int Rest = 20;
@@ -33,7 +33,7 @@ internal sealed class AcmeKeeper(
             using var leading = CancellationTokenSource.CreateLinkedTokenSource(term.Lost, cancellation);
             try
             {
-                var records = new AcmeRecords(storage, store, time);
+                var records = new AcmeRecords(storage, store, time, log);
                 if (StoredSettings.Read(records.State).Get(AcmeSettings.AcceptTerms)) await LeadAsync(records, term.Term, leading);
                 else await records.DeleteAsync(AcmeSecrets.Challenges, leading.Token);
             }
@@ -52,9 +52,9 @@ internal sealed class AcmeKeeper(
     private async Task LeadAsync(AcmeRecords records, Term term, CancellationTokenSource leading)
     {
         CancellationToken ending = leading.Token;
-        if (SetupOf(records) is not { } setup)
+        if (SetupOf(records) is not { HasKey: true } setup)
         {
-            await records.PutAsync(AcmeSecrets.Account, [(KeyEntry, AccountKey.Generate())], ending);
+            await MakeKeyAsync(records, ending);
             return;
         }
         using var authority = new AuthorityCalls(setup, check, time, ending);
@@ -78,6 +78,18 @@ internal sealed class AcmeKeeper(
             await leading.CancelAsync();
             await desk.Calls.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    /// <summary>Keeps what the Secret held, because it may be the only copy of another client's key.</summary>
+    private Task<bool> MakeKeyAsync(AcmeRecords records, CancellationToken cancellation)
+    {
+        List<(string, string)> entries = [(KeyEntry, AccountKey.Generate())];
+        if (records.Find(AcmeSecrets.Account) is { } old)
+        {
+            log.SecretDamaged(AcmeSecrets.Namespace, AcmeSecrets.Account);
+            entries.AddRange(old.Data.Keys.Select(name => (UnusablePrefix + name, IngressCertificate.TextOf(old, name))));
+        }
+        return records.PutAsync(AcmeSecrets.Account, entries, cancellation);
     }
 
     /// <summary>Returns null while the account has no key.</summary>

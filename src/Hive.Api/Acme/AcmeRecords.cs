@@ -5,23 +5,24 @@ using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Store;
+using Microsoft.Extensions.Logging;
 
 namespace Hive.Api.Acme;
 
 /// <summary>Reads and writes the leader's own Secrets. A write holds only if the Secret is still as it was read.</summary>
-internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, TimeProvider time)
+internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, TimeProvider time, ILogger log)
 {
     private const string RecordKey = "record", OutputKey = "lego-output";
 
     private readonly Dictionary<string, Revision> _written = [];
-    private Dictionary<(string Name, Revision At), CertificateRecord> _parsed = [];
+    private Dictionary<(string Name, Revision At), CertificateRecord?> _parsed = [];
 
     public StoreSnapshot State { get; private set; } = storage.Local;
 
     /// <summary>By the name of their Secret. It includes the writes since <see cref="Load"/>.</summary>
     public Dictionary<string, CertificateRecord> All { get; private set; } = [];
 
-    /// <exception cref="InvalidDataException">A record is damaged.</exception>
+    /// <summary>A damaged record counts as missing, so the next round rebuilds it from the Secret of its Ingress.</summary>
     public void Load(StoreSnapshot state)
     {
         State = state;
@@ -29,8 +30,8 @@ internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, Time
         byte[] prefix = KeySpace.Bytes(KeyOf(AcmeSecrets.RecordPrefix));
         _parsed = state.Scan(prefix, KeySpace.End(prefix))
             .Select(pair => (Name: Encoding.UTF8.GetString(pair.Key.Span).Split('/')[^1], At: pair.ModRevision))
-            .ToDictionary(version => version, version => _parsed.GetValueOrDefault(version) ?? Parse(version.Name));
-        All = _parsed.ToDictionary(entry => entry.Key.Name, entry => entry.Value);
+            .ToDictionary(version => version, version => _parsed.TryGetValue(version, out var known) ? known : Parse(version.Name));
+        All = _parsed.Where(entry => entry.Value is not null).ToDictionary(entry => entry.Key.Name, entry => entry.Value!);
     }
 
     public Secret? Find(string name) => storage.Find<Secret>(State, AcmeSecrets.Namespace, name)?.Value;
@@ -90,16 +91,30 @@ internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, Time
         return outcome.Value is not null;
     }
 
-    private CertificateRecord Parse(string name)
+    private CertificateRecord? Parse(string name)
+    {
+        CertificateRecord? record = FromText(IngressCertificate.TextOf(Find(name)!, RecordKey));
+        if (record is not null && IsWhole(record) && AcmeSecrets.RecordOf(record.Namespace, record.Secret) == name) return record;
+        log.SecretDamaged(AcmeSecrets.Namespace, name);
+        return null;
+    }
+
+    /// <summary>The reader of JSON does not check the items of lists.</summary>
+    private static bool IsWhole(CertificateRecord record)
+    {
+        IEnumerable<object?>?[] lists = [record.Costs, record.Certificate?.Hosts, record.Order?.Hosts, record.Order?.Tokens];
+        return lists.SelectMany(list => list ?? []).All(item => item is not null);
+    }
+
+    private static CertificateRecord? FromText(string text)
     {
         try
         {
-            return JsonSerializer.Deserialize(IngressCertificate.TextOf(Find(name)!, RecordKey), AcmeJson.Default.CertificateRecord)
-                ?? throw new JsonException();
+            return JsonSerializer.Deserialize(text, AcmeJson.Default.CertificateRecord);
         }
         catch (JsonException)
         {
-            throw new InvalidDataException($"Secret {AcmeSecrets.Namespace}/{name} is damaged; delete it");
+            return null;
         }
     }
 }

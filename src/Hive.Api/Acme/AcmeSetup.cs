@@ -12,6 +12,8 @@ internal sealed class AcmeSetup(ClusterSettings settings, Secret? credentials, s
 
     public ClusterSettings Settings => settings;
 
+    public bool HasKey => AccountKey.IsUsable(key);
+
     public AccountKey Key => field ??= new AccountKey(key);
 
     public string Digest => field ??=

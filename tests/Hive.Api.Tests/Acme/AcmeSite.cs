@@ -78,7 +78,7 @@ internal sealed class AcmeSite : TimeProvider, IAsyncDisposable
         await Authority.DisposeAsync();
     }
 
-    private string TextOf(string space, string name, string key) =>
+    public string TextOf(string space, string name, string key) =>
         _storage.Find<Secret>(_storage.Local, space, name) is { } found ? IngressCertificate.TextOf(found.Value, key) : "";
 
     private Task AnswerAsNodeAsync(HttpContext context)
