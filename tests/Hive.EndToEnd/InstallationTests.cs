@@ -51,21 +51,25 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         reader.Values[Topic] = $"http://{ntfy.Address}/topic";
         await File.WriteAllTextAsync(_machines.FileOf(1, "/root/site.yaml"), Guide.Single(block => block.Language == "yaml").Text);
 
+        Assert.Contains("hive config set acmeAcceptTerms true", lines);
+        await UsePebbleAsync(reader);
+
         await reader.RunAsync(lines);
 
         foreach (int machine in Enumerable.Range(1, 3))
         {
-            // The cluster has no authority to order from, so each node shows its own certificate.
             string route = $"www.example.com:443:{_machines.Address(machine)}";
             await Rerun.ProgramUntilAsync(async () =>
             {
-                ToolResult site = await _machines.RunAsync(1, "curl", "-fsSk", "-m", "20", "--resolve", route, "https://www.example.com");
-                return site.ExitCode == 0 ? null : site.All;
+                ToolResult site = await _machines.RunAsync(
+                    1, "curl", "-fsS", "--cacert", "/root/root.crt", "-m", "20", "--resolve", route, "https://www.example.com");
+                return site.ExitCode == 0 ? null : site.All + (await _machines.RunAsync(1, "hive", "why")).All;
             });
         }
         Assert.NotEqual(0, ntfy.Accepted);
         await reader.RunAsync(["hive backup verify", "kubectl --kubeconfig ada.yaml get nodes"]);
         await reader.RunAsync(["hive alert remove ntfy", "hive config unset backupRepository", "hive delete -f site.yaml"]);
+        await reader.RunAsync(["hive config unset acmeAcceptTerms", "systemctl stop test-authority"]);
     }
 
     [Fact]
@@ -165,6 +169,32 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
             JsonNode seen = JsonNode.Parse(status.Output)!;
             return seen["queens"]!.AsArray().Count(queen => (string?)queen!["state"] is "leader" or "follower") == 3
                 && seen["drones"]!.AsArray().Count(drone => (string?)drone!["ready"] == "True") >= 3 ? null : status.All;
+        });
+    }
+
+    /// <summary>Puts pebble on the first machine in the place of Let's Encrypt, and points the guide's name at the second.</summary>
+    private async Task UsePebbleAsync(MachineSteps reader)
+    {
+        Needs.Installed("pebble");
+        string address = _machines.Address(1);
+        await File.WriteAllTextAsync(_machines.FileOf(1, "/root/pebble.json"), $$"""
+            {"pebble": {"listenAddress": "{{address}}:14000", "managementListenAddress": "{{address}}:15000",
+              "certificate": "/root/pebble.crt", "privateKey": "/root/pebble.key", "httpPort": 80, "tlsPort": 443} }
+            """);
+        await reader.RunAsync(
+        [
+            .. Enumerable.Range(1, 3).Select(one => $"echo {_machines.Address(2)} www.example.com >> /etc/hosts # on machine {one}"),
+            "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout pebble.key -out pebble.crt"
+                + $" -subj /CN=pebble -addext subjectAltName=IP:{address}",
+            "systemd-run --unit test-authority --setenv PEBBLE_VA_NOSLEEP=1 pebble -strict -config /root/pebble.json",
+            $"hive config set acmeDirectory https://{address}:14000/dir",
+            "hive config set acmeAuthority -- \"$(cat pebble.crt)\"",
+        ]);
+        await Rerun.ProgramUntilAsync(async () =>
+        {
+            ToolResult root = await _machines.RunAsync(
+                1, "curl", "-fsS", "--cacert", "/root/pebble.crt", "-o", "/root/root.crt", $"https://{address}:15000/roots/0");
+            return root.ExitCode == 0 ? null : root.All;
         });
     }
 
