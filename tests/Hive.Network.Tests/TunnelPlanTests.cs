@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using Hive.Network.Encryption;
+using Hive.Network.LoadBalancers;
 using Hive.Objects;
 using Xunit;
 
@@ -56,6 +57,25 @@ public sealed class TunnelPlanTests
         TunnelPlan plan = PlanOf(Public(1), [Public(1), Public(2), Public(3) with { Identity = Public(2).Identity }, Public(4)]);
 
         Assert.Equal(Public(4).Identity!.Key, Assert.Single(plan.Peers).Key);
+    }
+
+    [Fact]
+    public void Address_of_a_proxy_outside_the_cluster_is_neither_guarded_nor_announced()
+    {
+        LoadBalancerIngress proxy = new() { Ip = "192.0.2.50", IpMode = LoadBalancerIPMode.Proxy }, own = new() { Ip = "192.0.2.51" };
+        var service = new Service
+        {
+            Spec = new() { Type = ServiceType.LoadBalancer },
+            Status = new() { LoadBalancer = new() { Ingress = [proxy, own] } },
+        };
+        var node = new Node
+        {
+            Metadata = new() { Name = "n1" },
+            Status = new() { Conditions = [new NodeCondition { Type = "Ready", Status = "True" }] },
+        };
+
+        Assert.Equal(IPAddress.Parse(own.Ip), Assert.Single(AnnouncementRule.All([service])));
+        Assert.Equal(IPAddress.Parse(own.Ip), Assert.Single(AnnouncementRule.Of("n1", [service], [], [node])));
     }
 
     [Theory]

@@ -39,7 +39,7 @@ public static class AnnouncementRule
                     .Where(e => e.Conditions.Ready != false).Select(e => e.NodeName).ToHashSet(StringComparer.Ordinal);
                 candidates = ready.Where(withBackends.Contains);
             }
-            foreach (LoadBalancerIngress entry in service.Status.LoadBalancer.Ingress)
+            foreach (LoadBalancerIngress entry in EntriesOf(service))
             {
                 if (!IPAddress.TryParse(entry.Ip, out IPAddress? address) || address.AddressFamily != AddressFamily.InterNetwork
                     || own.Contains(address) || ofNodes.Contains(address))
@@ -54,13 +54,17 @@ public static class AnnouncementRule
 
     /// <summary>The addresses for which any node may answer.</summary>
     public static IEnumerable<IPAddress> All(IEnumerable<Service> services) => services.Where(IsAnnounced)
-        .SelectMany(service => service.Status.LoadBalancer.Ingress).Select(entry => AddressText.Address(entry.Ip)).OfType<IPAddress>()
+        .SelectMany(EntriesOf).Select(entry => AddressText.Address(entry.Ip)).OfType<IPAddress>()
         .Where(address => address.AddressFamily == AddressFamily.InterNetwork);
 
     public static IEnumerable<string> Candidates(IEnumerable<Node> nodes) => nodes.Where(IsCandidate).Select(node => node.Metadata.Name);
 
     private static bool IsAnnounced(Service service) =>
         service.Spec.Type == ServiceType.LoadBalancer && service.Status.LoadBalancer.Ingress.Count > 0 && !NodeBalancing.IsOn(service);
+
+    /// <summary>The address of a proxy belongs to that proxy. No node has rules for it, so calls must leave for it.</summary>
+    private static IEnumerable<LoadBalancerIngress> EntriesOf(Service service) =>
+        service.Status.LoadBalancer.Ingress.Where(entry => entry.IpMode != LoadBalancerIPMode.Proxy);
 
     private static bool IsCandidate(Node node) =>
         node.Status.Conditions.Any(c => c is { Type: "Ready", Status: "True" }) && !node.Metadata.Labels.ContainsKey(Excluded);
