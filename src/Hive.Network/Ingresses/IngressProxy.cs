@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Text;
 using Hive.Network.Feed;
 using Hive.Network.Ingresses.Guards;
+using Hive.Network.Sockets;
 using Hive.Platform;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -129,6 +130,7 @@ internal sealed class IngressProxy : IAsyncDisposable
         builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory, IngressListener>();
         WebApplication server = builder.Build();
         server.Use(ListenerOf(server).EndKeepAlive);
+        server.Use(LoopConnection.NoteUpgrades);
         var forwarder = server.Services.GetRequiredService<IHttpForwarder>();
         server.Run(context => HttpProtocol.IsHttp2(context.Request.Protocol) ? ServeStreamAsync(context) : ServeAsync(context));
         return server;

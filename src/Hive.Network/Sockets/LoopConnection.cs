@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Hive.Platform;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Hive.Network.Sockets;
@@ -15,18 +16,23 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
     private static readonly StreamPipeReaderOptions Reading = new(bufferSize: 16 << 10, leaveOpen: true, useZeroByteReads: true);
     private static readonly StreamPipeWriterOptions Writing = new(minimumBufferSize: 64 << 10, leaveOpen: true);
 
+    /// <summary>After a WebSocket's client has closed, its pod may pause this long in reading the rest.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(10);
+
     private readonly Socket _socket;
     private readonly LoopStream _stream;
 
-    /// <summary>It has no timer, and is not disposed, because the loop may cancel it at any time.</summary>
+    /// <summary>It is not disposed, because the loop may cancel it at any time. Cancelling ends its timer.</summary>
     private readonly CancellationTokenSource _closed = new();
+    private volatile bool _isUpgraded;
 
     public LoopConnection(Socket socket)
     {
         socket.NoDelay = true;
         (_socket, LocalEndPoint, RemoteEndPoint, ConnectionClosed) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint, _closed.Token);
-        _stream = new LoopStream(socket, TellClosed);
+        _stream = new LoopStream(socket, TakeEnd);
         (Input, Output, Transport) = (PipeReader.Create(_stream, Reading), PipeWriter.Create(_stream, Writing), this);
+        Features.Set(this);
         Features.Set<IMemoryPoolFeature>(this);
         Features.Set<IConnectionLifetimeFeature>(this);
     }
@@ -38,6 +44,13 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
     public override string ConnectionId { get; set; } = "";
     public override IFeatureCollection Features { get; } = new FeatureCollection();
     public override IDictionary<object, object?> Items { get; set; } = new ConnectionItems();
+
+    /// <summary>Tells a connection when it becomes a WebSocket.</summary>
+    public static RequestDelegate NoteUpgrades(RequestDelegate next) => context =>
+    {
+        if (context.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true }) context.Response.OnStarting(NoteUpgrade, context);
+        return next(context);
+    };
 
     /// <summary>Resets the connection, so that the client cannot take a cut answer for a whole one.</summary>
     public override void Abort(ConnectionAbortedException abortReason)
@@ -71,6 +84,21 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
         {
             // The connection was aborted meanwhile.
         }
+    }
+
+    private static Task NoteUpgrade(object state)
+    {
+        var context = (HttpContext)state;
+        bool isUpgraded = context.Response.StatusCode == StatusCodes.Status101SwitchingProtocols;
+        context.Features.GetRequiredFeature<LoopConnection>()._isUpgraded = isUpgraded;
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Kestrel aborts a closed connection at once, but a WebSocket's last messages may still wait in the kernel.</summary>
+    private void TakeEnd(bool isDrained)
+    {
+        if (_isUpgraded && !isDrained) _closed.CancelAfter(Linger);
+        else TellClosed();
     }
 
     private void TellClosed() => _ = _closed.CancelAsync();

@@ -13,15 +13,16 @@ internal sealed class LoopStream : Stream
     private const Readiness Ends = Readiness.PeerClosed | Readiness.Closed | Readiness.Failed;
 
     private readonly Socket _socket;
-    private readonly Action? _ended;
+    private readonly Action<bool>? _ended;
     private readonly long _token;
     private readonly ReadinessGate _readable = new(), _writable = new();
     private volatile bool _hasEnded;
     private int _reads;
 
     /// <param name="socket">It must have had no asynchronous call, or the framework's thread would also wake for it.</param>
-    /// <param name="ended">Called by the loop when the other side has closed, or the connection is broken.</param>
-    public LoopStream(Socket socket, Action? ended = null)
+    /// <param name="ended">Called when the other side has closed or the connection is broken, and after each later read.
+    /// It gets true when all has been read.</param>
+    public LoopStream(Socket socket, Action<bool>? ended = null)
     {
         (_socket, _ended) = (socket, ended);
         _token = SocketLoop.Add(socket, this);
@@ -57,7 +58,7 @@ internal sealed class LoopStream : Stream
         if ((what & Ends) != 0) _hasEnded = true;
         if ((what & (Readiness.Writable | Ends)) != 0) _writable.Open(isLoop: true);
         if ((what & (Readiness.Readable | Ends)) != 0) _readable.Open(isLoop: true);
-        if ((what & Ends) != 0) _ended?.Invoke();
+        if ((what & Ends) != 0) _ended?.Invoke(false);
     }
 
     /// <summary>With an empty buffer, only waits for data. An idle connection then holds no buffer.</summary>
@@ -76,8 +77,10 @@ internal sealed class LoopStream : Stream
             if (buffer.IsEmpty) return 0;
             _readable.Close();
             int count = Call(buffer, default);
+            bool isDrained = count is 0 or DirectSocket.Broken;
+            if (isDrained || _hasEnded) _ended?.Invoke(isDrained);
             // A short read has emptied the socket, so the next read can wait without asking the kernel.
-            if (count == buffer.Length || count is 0 or DirectSocket.Broken || _hasEnded) _readable.Open();
+            if (count == buffer.Length || isDrained || _hasEnded) _readable.Open();
             if (count != DirectSocket.WouldBlock) return Checked(count);
         }
     }
