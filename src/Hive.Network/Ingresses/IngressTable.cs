@@ -37,6 +37,8 @@ public sealed class IngressTable
     internal IEnumerable<SecretName> PasswordSecrets => Ingresses.Where(one => one.Options.Passwords is not null)
         .Select(one => new SecretName(one.Ingress.Metadata.Namespace, one.Options.Passwords!.Secret));
 
+    private HashSet<string> PatternHosts => field ??= [.. Routes.Where(route => route.Pattern is not null).Select(route => route.Host)];
+
     private HostHolds Holds { get; init; } = HostHolds.None;
 
     private ImmutableArray<ParsedIngress> Parsed { get; init; } = [];
@@ -92,6 +94,9 @@ public sealed class IngressTable
         }
         return null;
     }
+
+    /// <summary>True if <see cref="Find"/> may run a user's pattern for this host.</summary>
+    internal bool HasPatterns(string host) => PatternHosts.Count > 0 && PatternHosts.Overlaps(IngressHosts.Of(host));
 
     private ImmutableArray<IngressRoute> OfHolders(ImmutableArray<IngressRoute> routes, string host) =>
         routes.RemoveAll(route => !Holds.Allows(host, route.Namespace));

@@ -60,6 +60,8 @@ internal sealed class RouteHandler : IDisposable
             return new(400, "the path must not contain #");
         }
         var request = IngressRequest.Of(context, target, table.TrustedProxies);
+        // A slow pattern must not hold the thread that serves the sockets of all other hosts.
+        if (table.HasPatterns(request.Host) && !Thread.CurrentThread.IsThreadPoolThread) await Task.Yield();
         RouteChoice choice = RouteRules.Choose(table, request, httpsPort, new PatternBudget(TimeProvider.System));
         RouteCall call = CallOf(context.Request, request);
         if (choice.Route is not { } route)

@@ -178,6 +178,12 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("a.slow.test", true)]
+    [InlineData(Host, false)]
+    public void Only_hosts_with_patterns_count_as_slow(string host, bool hasPatterns) => Assert.Equal(
+        hasPatterns, Table(Route("shop", "/"), Route("admin", "/a+", "use-regex=true").On("*.slow.test")).HasPatterns(host));
+
+    [Theory]
     [InlineData(1024, false, "200")]
     [InlineData(1025, false, "413")]
     [InlineData(1000, true, "200")]
