@@ -358,7 +358,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     {
         PodPorts[] pods = await ports.LookAsync(_slices.All(), cancellation);
         var tunnelled = (_pods?.Paths ?? []).DistinctBy(path => path.To.Node).Where(path => path.IsTunnelled);
-        bool havePortsChanged = await _machinePorts.LookAsync(_services.All(), _nodes.All());
+        bool havePortsChanged = await _machinePorts.LookAsync(_services.All(), _nodes.All(), _pods?.HostPorts() ?? []);
         if (havePortsChanged) Wake();
         Sight = _ingress.Look() with
         {
@@ -435,7 +435,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         if (!hasNodes || !_services.IsComplete || !_slices.IsComplete) return all;
         if (_slices.IsHeard) _options.QueensSeen(QueenEndpoints.Of(_slices.All()));
         all &= await KeepDnsAsync();
-        await _machinePorts.LookAsync(_services.All(), _nodes.All());
+        await _machinePorts.LookAsync(_services.All(), _nodes.All(), _pods?.HostPorts() ?? []);
         ImmutableArray<Backend> ownDns = _dnsAddress is { } dns ? [new Backend(dns.Address, dns.Port, true)] : [];
         foreach (IServiceProxy proxy in _proxies)
         {

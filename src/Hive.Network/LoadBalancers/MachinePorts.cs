@@ -22,13 +22,15 @@ internal sealed class MachinePorts(string node, UserspaceServiceProxy? userspace
     public IReadOnlyList<string> Taken => userspace?.Unserved ?? _taken;
 
     /// <summary>Reads the machine's sockets if a Service wants a port. Returns true if <see cref="Free"/> has changed.</summary>
-    public async Task<bool> LookAsync(IEnumerable<Service> services, IEnumerable<Node> nodes)
+    /// <param name="hostPorts">Pods keep these too. They have no socket on the machine.</param>
+    public async Task<bool> LookAsync(IEnumerable<Service> services, IEnumerable<Node> nodes, IEnumerable<string> hostPorts)
     {
         HashSet<string> wanted = [.. services.Where(NodeBalancing.IsOn)
             .SelectMany(service => service.Spec.Ports.Where(port => NodeBalancing.Holds(service, port))).Select(NodeBalancing.KeyOf)];
         Node? self = wanted.Count == 0 ? null : nodes.FirstOrDefault(one => one.Name == node);
         if (self is null || self.Metadata.Labels.ContainsKey(NodeOutline.NoBalancingLabel)) wanted.Clear();
-        string[] taken = wanted.Count == 0 || userspace is not null ? [] : [.. wanted.Intersect(await UsedAsync(self!) ?? wanted)];
+        IEnumerable<string> used = wanted.Count == 0 || userspace is not null ? [] : hostPorts.Concat(await UsedAsync(self!) ?? wanted);
+        string[] taken = [.. wanted.Intersect(used)];
         wanted.ExceptWith(taken);
         bool hasChanged = !wanted.SetEquals(_free);
         (_free, _taken) = (wanted, taken);
