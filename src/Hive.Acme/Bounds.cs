@@ -8,6 +8,9 @@ internal static class Bounds
     /// <summary>The hosts in the open orders of one namespace. Their tokens share one Secret with those of all others.</summary>
     public const int OpenHosts = 100;
 
+    /// <summary>The hosts in all open orders. If their tokens did not fit into that Secret, no order could go on.</summary>
+    public const int AllOpenHosts = 4000;
+
     /// <summary>The holds of all namespaces must fit into one Secret.</summary>
     public const int NamespaceHoldBytes = 64 * 1024, HoldBytes = 900 * 1024;
 

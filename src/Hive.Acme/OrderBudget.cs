@@ -10,6 +10,9 @@ public sealed class OrderBudget(IEnumerable<CertificateRecord> records, HostHold
 
     private readonly string _authority = AcmeSecrets.Digest(settings.Get(AcmeSettings.Directory));
 
+    /// <summary>Costs only grow during a round. Thousands of waiting Secrets would otherwise each count all records.</summary>
+    private readonly HashSet<(string Namespace, string? Domain)> _spent = [];
+
     private ILookup<string, string> Users => field ??= holds.All.ToLookup(hold => DomainOf(hold.Host), hold => hold.Namespace);
 
     /// <summary>Estimates the registered domain. Under an unknown public ending, more namespaces share a budget than need to.</summary>
@@ -23,12 +26,13 @@ public sealed class OrderBudget(IEnumerable<CertificateRecord> records, HostHold
     /// <summary>Returns null if the namespace may begin an order that counts for these domains.</summary>
     public OrderStatus? Refusal(string space, IEnumerable<string> domains)
     {
-        if (IsSpent(space, AcmeSettings.OrderLimit, AccountShare, cost => now - cost.At < Bounds.OrderWindow))
+        if (IsSpent(space, domain: null, AcmeSettings.OrderLimit, AccountShare, cost => now - cost.At < Bounds.OrderWindow))
         {
             return Wait("the orders of three hours", AcmeSettings.OrderLimit);
         }
         string? spent = domains.Where(domain => Users[domain].Any(user => user != space)).FirstOrDefault(domain =>
-            IsSpent(space, AcmeSettings.DomainLimit, DomainShare, cost => now - cost.At < Bounds.Week && cost.Domains.Contains(domain)));
+            IsSpent(space, domain, AcmeSettings.DomainLimit, DomainShare,
+                cost => now - cost.At < Bounds.Week && cost.Domains.Contains(domain)));
         return spent is null ? null : Wait($"the week's certificates for {spent}", AcmeSettings.DomainLimit);
     }
 
@@ -38,16 +42,19 @@ public sealed class OrderBudget(IEnumerable<CertificateRecord> records, HostHold
         static string Bare(string host) => host.TrimStart('*', '.');
         string[] open = [.. records.Where(one => one.Namespace == space && one.Status is not null)
             .SelectMany(one => one.Order?.Hosts ?? []).Select(Bare)];
-        return open.Length >= Bounds.OpenHosts || open.Intersect(hosts.Select(Bare)).Any();
+        return open.Length >= Bounds.OpenHosts || open.Intersect(hosts.Select(Bare)).Any()
+            || records.Where(one => one.Status is not null).Sum(one => one.Order?.Hosts.Count ?? 0) >= Bounds.AllOpenHosts;
     }
 
     private static OrderStatus Wait(string what, Setting limit) => new(OrderPhase.Waiting, $"this namespace has used its share of {what}",
         $"Wait, or let an administrator raise the setting {limit.Name} if the authority allows more.");
 
-    private bool IsSpent(string space, Setting<int> limit, double share, Func<OrderCost, bool> counts)
+    private bool IsSpent(string space, string? domain, Setting<int> limit, double share, Func<OrderCost, bool> counts)
     {
         int Used(bool own) => records.Where(one => (one.Namespace == space) == own)
             .SelectMany(one => one.Costs).Count(cost => cost.Authority == _authority && counts(cost));
-        return Used(own: true) >= share * (settings.Get(limit) - Used(own: false));
+        bool isSpent = _spent.Contains((space, domain)) || Used(own: true) >= share * (settings.Get(limit) - Used(own: false));
+        if (isSpent) _spent.Add((space, domain));
+        return isSpent;
     }
 }
