@@ -23,9 +23,18 @@ public sealed class ClaimClasses : IAdmissionRule
     {
         // The validation refuses every change of a claim that is not bound.
         if (SizeOf(claim) <= SizeOf(old) || old.Status.Phase != PersistentVolumeClaimPhase.Bound) return null;
-        if (call.Cluster.Find<StorageClass>("", StorageClasses.Of(old) ?? "") is { AllowVolumeExpansion: true }) return null;
+        if (ClassOf(call, old) is { AllowVolumeExpansion: true }) return null;
         return AdmissionErrors.Forbidden(call,
             "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize");
+    }
+
+    private static StorageClass? ClassOf(AdmissionCall call, PersistentVolumeClaim bound)
+    {
+        string name = StorageClasses.Of(bound) ?? "";
+        if (call.Cluster.Find<StorageClass>("", name) is { } named) return named;
+        bool isLocal = name == StorageClasses.LocalPath
+            && call.Cluster.Find<PersistentVolume>("", bound.Spec.VolumeName) is { } volume && LocalStorage.Owns(volume);
+        return isLocal ? call.Cluster.Find<StorageClass>("", LocalStorage.ClassName) : null;
     }
 
     private static Quantity SizeOf(PersistentVolumeClaim claim) => claim.Spec.Resources.Requests.GetValueOrDefault(ResourceName.Storage);

@@ -197,6 +197,13 @@ public sealed class ImportRulesTests
     }
 
     [Fact]
+    public void Claim_keeps_the_name_local_path_that_no_class_has()
+    {
+        ImportPlan plan = Plan(string.Join('\n', LocalPath.Split('\n').Skip(2)), Renaming);
+        Assert.Equal("local-path", $"{plan.Objects.Single(item => item.Kind == "PersistentVolumeClaim").Spec["storageClassName"]}");
+    }
+
+    [Fact]
     public void Claim_of_local_path_keeps_its_class_and_waits_for_the_command_of_the_report()
     {
         ImportPlan plan = Plan(LocalPath, Renaming);
