@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
 using Xunit;
@@ -59,8 +58,7 @@ public sealed class UpgradeCluster : IAsyncLifetime
     public async Task<string> BuildAsync()
     {
         await ShellAsync(1, $"cp {ServiceMachines.Hive} {NewProgram}; truncate -s '>64M' {NewProgram}; echo {Guid.NewGuid()} >>{NewProgram}");
-        await using FileStream file = File.OpenRead(Machines.FileOf(1, NewProgram));
-        return Convert.ToHexStringLower(await SHA256.HashDataAsync(file));
+        return await ShellAsync(1, $"cksum <{NewProgram}");
     }
 
     /// <param name="fault">Statements in C.</param>
@@ -70,13 +68,13 @@ public sealed class UpgradeCluster : IAsyncLifetime
         Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Upgrading", "broken.c"),
     ])).Must();
 
-    /// <summary>For each machine, the distinct digests of its command and its services' processes.</summary>
+    /// <summary>For each machine, the distinct digests of its command and its services' processes. A CRC saves a minute.</summary>
     public Task<string[]> DigestsAsync() => Task.WhenAll(All.Select(DigestAsync));
 
     public Task<string> DigestAsync(int machine) => ShellAsync(machine, """
         processes=$(systemctl show --value -p MainPID 'hive-queen@*' 'hive-drone@*' | sed -n 's|..*|/proc/&/exe|p')
-        sums=$(sha256sum /usr/local/bin/hive $processes)
-        echo "$sums" | cut -c -64 | uniq
+        sums=$(cksum /usr/local/bin/hive $processes)
+        echo "$sums" | cut -d ' ' -f 1,2 | uniq
         """);
 
     public async Task<string[]> ContainersAsync() =>
