@@ -8,7 +8,9 @@ public static class UpgradePlanner
     {
         if (present is { Phase: UpgradePhase.Running })
         {
-            return present.Wish.Programs.All(wish.Programs.Contains) ? present with { Wish = wish } : null;
+            // A command that joins asks nobody, so it must not reach machines that the confirmed plan has left out.
+            UpgradeWish joined = wish with { Skipped = [.. present.Wish.Skipped.Union(wish.Skipped)] };
+            return present.Wish.Programs.All(wish.Programs.Contains) ? present with { Wish = joined } : null;
         }
         var plan = new UpgradeRecord(attempt, UpgradePhase.Planned, wish, level, []);
         if (present is null || !present.IsUnfinished()) return plan;
@@ -20,8 +22,9 @@ public static class UpgradePlanner
         : record;
 
     /// <summary>Stops an upgrade, or withdraws a plan.</summary>
-    public static UpgradeRecord Stop(UpgradeRecord record, string problem) =>
-        record with { Phase = record.IsUnfinished() ? UpgradePhase.Stopped : UpgradePhase.Ended, Problem = record.Problem ?? problem };
+    public static UpgradeRecord Stop(UpgradeRecord record, string problem) => record.Phase == UpgradePhase.Ended
+        ? record
+        : record with { Phase = record.IsUnfinished() ? UpgradePhase.Stopped : UpgradePhase.Ended, Problem = record.Problem ?? problem };
 
     public static UpgradeRecord Abandon(UpgradeRecord record) =>
         record with { Phase = UpgradePhase.Ended, Problem = "an administrator has abandoned it" };
@@ -29,7 +32,8 @@ public static class UpgradePlanner
     /// <summary>Notes a report. A failed machine stops the upgrade.</summary>
     public static UpgradeRecord Hear(UpgradeRecord record, MachineReport report)
     {
-        if (report.Attempt != record.Attempt) return record;
+        // A trial outlasts its attempt, and the next attempt must wait for it.
+        if (report.Attempt != record.Attempt && report.Stage != SwitchStage.Switching) return record;
         MachineEntry? known = record.MachineOf(report.Members[0]);
         bool displacesQueen = known is not null && known.Report.Members[0].IsQueen && !report.Members[0].IsQueen;
         if (displacesQueen) return record;
@@ -47,7 +51,8 @@ public static class UpgradePlanner
     {
         bool takesPart = record.Phase == UpgradePhase.Running && !record.Skips(report.Members[0]);
         if (!takesPart || record.MachineOf(report.Members[0]) is not { } entry) return new(record.Attempt);
-        bool mustWait = entry.Goal == SwitchStage.Done && (Obstacles(record, members).Any() || MajorityRisk(report, members) is not null);
+        bool mustWait = entry.Goal == SwitchStage.Done
+            && (Obstacles(record, members).Any() || (QueenOnTrial(record, members) ?? MajorityRisk(report, members)) is not null);
         return new(record.Attempt, entry.Report.Ticket, mustWait ? SwitchStage.Prepared : entry.Goal,
             record.Wish.ProgramFor(report.Architecture), record.Wish.Times, record.Level);
     }
@@ -65,6 +70,7 @@ public static class UpgradePlanner
             if (busy.Stage == SwitchStage.Failed) return new(Stop(record, $"{busy}: {busy.Problem}"), members);
             return Wait(busy.Stage == SwitchStage.Done ? $"{busy}: a service no longer runs the new program" : $"{busy}: is on trial");
         }
+        if (QueenOnTrial(record, members) is { } trial) return Wait(trial);
         if (Obstacles(record, members).FirstOrDefault() is { } obstacle) return Wait(obstacle);
         if (left.Length == 0) return new(record with { Phase = UpgradePhase.Ended }, members);
         if (left.Where(one => one.Report.Stage == SwitchStage.Idle).ToArray() is [var first, ..] unprepared)
@@ -101,6 +107,11 @@ public static class UpgradePlanner
         if (machine.Problem is not null) return $"{machine}: {machine.Problem}";
         return record.Wish.ProgramFor(machine.Architecture) is null ? $"{machine}: needs a file for {machine.Architecture}" : null;
     }
+
+    /// <summary>Such a queen counts as healthy, but may restart at any moment to go back. Skipping it does not end its trial.</summary>
+    private static string? QueenOnTrial(UpgradeRecord record, IReadOnlyList<MemberHealth> members) =>
+        members.Where(one => one is { Votes: true, Problem: null }).Select(one => record.MachineOf(one.Member)?.Report)
+            .Where(machine => machine?.Stage == SwitchStage.Switching).Select(machine => $"{machine}: is on trial").FirstOrDefault();
 
     private static string? MajorityRisk(MachineReport machine, IReadOnlyList<MemberHealth> members)
     {

@@ -6,7 +6,8 @@ public enum UpgradePhase { Planned, Running, Stopped, Ended }
 /// <param name="Skipped">Names of queens and drones whose machines are left as they are.</param>
 public sealed record UpgradeWish(IReadOnlyList<Executable> Programs, IReadOnlyList<string> Skipped, TrialTimes Times)
 {
-    public bool IsValid => Programs.Count > 0 && Programs.All(one => one is { IsValid: true }) && Times.IsValid;
+    public bool IsValid => Programs.Count > 0 && Programs.All(one => one is { IsValid: true }) && Times.IsValid
+        && Programs.DistinctBy(one => one.Architecture).Count() == Programs.Count;
 
     public Executable? ProgramFor(string architecture) => Programs.FirstOrDefault(one => one.Architecture == architecture);
 }
