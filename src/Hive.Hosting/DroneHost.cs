@@ -76,6 +76,7 @@ internal sealed class DroneHost : IAsyncDisposable
             {
                 QueensSeen = queens.Learn,
                 AreSettingsHeard = () => settings.IsHeard,
+                AreSettingsRefused = () => settings.IsRefused,
                 AskForSettings = settings.AskNow,
                 Standing = NameStanding.Asking,
             }, cancellation);

@@ -17,7 +17,7 @@ internal sealed class KnownSettings
     private readonly ILogger _log;
     private volatile ClusterSettings _current = ClusterSettings.Defaults;
     private readonly Channel<bool> _asked = Channel.CreateBounded<bool>(1);
-    private volatile bool _isHeard;
+    private volatile bool _isHeard, _isRefused;
     private bool _isUnwritten;
 
     public KnownSettings(string dataFolder, ILogger log)
@@ -36,14 +36,17 @@ internal sealed class KnownSettings
     /// <summary>The same instance as long as no setting changes.</summary>
     public ClusterSettings Current => _current;
 
-    /// <summary>True once a queen has answered.</summary>
+    /// <summary>True once a queen has sent the settings.</summary>
     public bool IsHeard => _isHeard;
+
+    /// <summary>True once a queen has refused the request, as those of an earlier release do.</summary>
+    public bool IsRefused => _isRefused;
 
     /// <summary>Ends the pause before the next request.</summary>
     public void AskNow() => _asked.Writer.TryWrite(true);
 
     /// <summary>Runs until cancelled. While no queen answers, the settings stay as they are.</summary>
-    /// <param name="changed">Is called after <see cref="Current"/> or <see cref="IsHeard"/> has changed.</param>
+    /// <param name="changed">Is called after a property has changed.</param>
     public async Task FollowAsync(KubernetesClient client, Action changed, CancellationToken cancellation)
     {
         try
@@ -51,14 +54,15 @@ internal sealed class KnownSettings
             while (true)
             {
                 ApiAnswer answer = await client.GetAsync(SettingsEndpoint.Path, cancellation);
-                if (answer.Ok && answer.Body?["chosen"] is { } chosen) Keep(Encoding.UTF8.GetBytes(chosen.ToJsonString()), changed);
-                // A queen of an earlier release refuses the request.
-                bool isAnswered = answer.Ok || answer.Code is 403 or 404;
-                if (isAnswered && !_isHeard)
+                (bool, bool) before = (_isHeard, _isRefused);
+                if (answer.Ok && answer.Body?["chosen"] is { } chosen)
                 {
+                    Keep(Encoding.UTF8.GetBytes(chosen.ToJsonString()), changed);
                     _isHeard = true;
-                    changed();
                 }
+                if (answer.Code is 403 or 404) _isRefused = true;
+                if (before != (_isHeard, _isRefused)) changed();
+                bool isAnswered = answer.Ok || answer.Code is 403 or 404;
                 await PauseAsync(isAnswered ? AskEvery : RetryAfter, cancellation);
             }
         }

@@ -58,6 +58,9 @@ public sealed record NodeNetworkOptions
     /// <summary>Returns true once a queen has answered this process's request for the settings.</summary>
     public Func<bool> AreSettingsHeard { get; init; } = () => true;
 
+    /// <summary>True if a queen has refused to send the settings, as those of an earlier release do.</summary>
+    public Func<bool> AreSettingsRefused { get; init; } = () => false;
+
     /// <summary>Is called when other nodes show that the settings have changed.</summary>
     public Action AskForSettings { get; init; } = () => { };
 
@@ -371,6 +374,10 @@ public sealed class NodeNetwork : IAsyncDisposable
     private Task PublishAsync(KeyPublisher keys, CancellationToken cancellation) =>
         _options.AreSettingsHeard() && HasSession() && OwnNode is { } own ? keys.KeepAsync(own, cancellation) : Task.CompletedTask;
 
+    /// <summary>Queens of an earlier release have no settings. Their refusal means "off" only while no node has a key.</summary>
+    private bool KnowsWhetherToEncrypt() => _options.AreSettingsHeard()
+        || (_options.AreSettingsRefused() && (_encrypted.IsWanted || _nodes.All().All(node => TunnelIdentity.Of(node) is null)));
+
     /// <summary>Pods are cut off until all nodes have switched. So the first node that switches makes the others ask.</summary>
     private void NoticeSwitch()
     {
@@ -423,7 +430,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         ImmutableArray<NodeRange> ranges = NodeRange.Of(_nodes.All());
         // A node that joins must not send anything before it knows whether to encrypt.
         bool isJoining = _nodes.IsHeard && _pods?.Nodes.IsEmpty != false;
-        if (isJoining && !_options.AreSettingsHeard()) return false;
+        if (isJoining && !KnowsWhetherToEncrypt()) return false;
         NoticeSwitch();
         await _encrypted.KeepAsync(_stop.Token);
         bool all = true;
