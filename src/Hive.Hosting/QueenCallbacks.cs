@@ -13,7 +13,7 @@ namespace Hive.Hosting;
 /// </summary>
 internal sealed class QueenCallbacks(DroneOptions options, Func<bool> isNeeded)
 {
-    private const int ReadyPerQueen = 2;
+    private const int ReadyPerQueen = 2, MostPerQueen = 32;
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1), OpenTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs until cancelled.</summary>
@@ -25,7 +25,7 @@ internal sealed class QueenCallbacks(DroneOptions options, Func<bool> isNeeded)
             foreach (Uri queen in isNeeded() ? options.Queens.Known : [])
             {
                 if (offers.GetValueOrDefault(queen) is { IsCompleted: false }) continue;
-                offers[queen] = Task.WhenAll(Enumerable.Range(0, ReadyPerQueen).Select(_ => OfferAsync(queen, cancellation)));
+                offers[queen] = OfferAsync(queen, cancellation);
             }
             await PauseAsync(cancellation);
         }
@@ -36,18 +36,28 @@ internal sealed class QueenCallbacks(DroneOptions options, Func<bool> isNeeded)
     {
         using var client = new HttpMessageInvoker(ClientHandlers.Create(new ClientCredentials(options.Authority, options.Certificate)));
         var calls = new List<Task>();
+        // Each ends with the number of calls that wait at the queen, or with zero if it has failed.
+        var ready = new List<Task<int>>();
+        int waiting = 0;
         bool IsWanted() => isNeeded() && options.Queens.Known.Contains(queen);
         while (!cancellation.IsCancellationRequested && (IsWanted() || calls.Count > 0))
         {
-            var taken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            calls.Add(IsWanted() ? ServeAsync(client, queen, taken, cancellation) : Task.CompletedTask);
-            if (await Task.WhenAny(taken.Task, calls[^1]) != taken.Task) await PauseAsync(cancellation);
+            while (IsWanted() && ready.Count < Math.Clamp(waiting, ReadyPerQueen, MostPerQueen))
+            {
+                var taken = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+                calls.Add(ServeAsync(client, queen, taken, cancellation));
+                ready.Add(taken.Task);
+            }
+            Task<int> ended = ready.Count > 0 ? await Task.WhenAny(ready) : Task.FromResult(0);
+            ready.Remove(ended);
+            waiting = await ended;
+            if (waiting == 0 && ready.Count < ReadyPerQueen) await PauseAsync(cancellation);
             calls.RemoveAll(call => call.IsCompleted);
         }
         await Task.WhenAll(calls);
     }
 
-    private async Task ServeAsync(HttpMessageInvoker client, Uri queen, TaskCompletionSource taken, CancellationToken cancellation)
+    private async Task ServeAsync(HttpMessageInvoker client, Uri queen, TaskCompletionSource<int> taken, CancellationToken cancellation)
     {
         try
         {
@@ -56,7 +66,7 @@ internal sealed class QueenCallbacks(DroneOptions options, Func<bool> isNeeded)
             await using Stream far = await answer.Content.ReadAsStreamAsync(cancellation);
             byte[] signal = new byte[1];
             await far.ReadExactlyAsync(signal, cancellation);
-            taken.SetResult();
+            taken.SetResult(signal[0]);
             var own = new IPEndPoint(MachineAddress.Of(options), options.Listen.Port);
             await using Stream near = await Dialing.ConnectAsync(own, cancellation);
             await far.WriteAsync(signal, cancellation);
@@ -65,6 +75,10 @@ internal sealed class QueenCallbacks(DroneOptions options, Func<bool> isNeeded)
         catch (Exception failure) when (failure is HttpRequestException or IOException or SocketException or OperationCanceledException)
         {
             // The queen is away, or the drone is stopping. A queen without a connection tells its caller so.
+        }
+        finally
+        {
+            taken.TrySetResult(0);
         }
     }
 

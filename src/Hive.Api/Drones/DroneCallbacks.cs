@@ -7,7 +7,7 @@ namespace Hive.Api.Drones;
 
 /// <summary>
 /// Connections that drones behind NAT keep ready at <c>GET /hive/v1/drones/NODE/callback</c>, because
-/// this queen cannot call them. The queen sends one byte. The drone returns it, and joins the
+/// this queen cannot call them. The queen sends one byte: the number of calls that wait. The drone returns it, and joins the
 /// connection to its own port. TLS then runs inside, as on a direct call.
 /// </summary>
 internal sealed class DroneCallbacks : IEndpoint
@@ -18,6 +18,7 @@ internal sealed class DroneCallbacks : IEndpoint
     /// <summary>A machine that lost its power has left connections that never answer.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
     private readonly ConcurrentDictionary<string, Channel<CallbackStream>> _waiting = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, int> _callers = new(StringComparer.Ordinal);
 
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
@@ -32,19 +33,24 @@ internal sealed class DroneCallbacks : IEndpoint
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(patience);
+        _callers.AddOrUpdate(node, 1, (_, count) => count + 1);
         try
         {
             while (true)
             {
                 CallbackStream offered = await WaitingOf(node).Reader.ReadAsync(limit.Token);
                 offered.IsTaken = true;
-                if (await AnswersAsync(offered, limit.Token)) return offered;
+                if (await AnswersAsync(offered, _callers[node], limit.Token)) return offered;
                 await offered.DisposeAsync();
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new IOException("the drone is behind NAT, and has no connection to this queen");
+        }
+        finally
+        {
+            _callers.AddOrUpdate(node, 0, (_, count) => count - 1);
         }
     }
 
@@ -68,11 +74,11 @@ internal sealed class DroneCallbacks : IEndpoint
     private Channel<CallbackStream> WaitingOf(string node) => _waiting.GetOrAdd(node, _ => Channel.CreateBounded<CallbackStream>(
         new BoundedChannelOptions(MostWaiting) { FullMode = BoundedChannelFullMode.DropOldest }, dropped => dropped.Dispose()));
 
-    private static async Task<bool> AnswersAsync(CallbackStream offered, CancellationToken cancellation)
+    private static async Task<bool> AnswersAsync(CallbackStream offered, int callers, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(AnswerTimeout);
-        byte[] signal = [1];
+        byte[] signal = [byte.CreateSaturating(callers)];
         try
         {
             await offered.WriteAsync(signal, limit.Token);
