@@ -90,6 +90,38 @@ public sealed class NodeBalancerTests
         Assert.Equal((addresses, false), (AddressesOf("a"), Holds("a", 25)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Node_port_of_a_former_range_and_external_address_keep_their_port(bool isNodePort)
+    {
+        ServiceSpec spec = isNodePort
+            ? new() { Type = ServiceType.NodePort, Ports = [new() { Port = 80, NodePort = 5432 }] }
+            : new() { ExternalIPs = ["10.0.0.1"], Ports = [PortOf(5432)] };
+        _cluster.Put(new Service { Metadata = new() { Namespace = "kube-system", Name = "first", Uid = "first" }, Spec = spec });
+        Put("a", 5432);
+        Assert.False(Holds("a", 5432));
+
+        _cluster.Remove<Service>("kube-system", "first");
+        _cluster.Settle();
+        Assert.True(Holds("a", 5432));
+    }
+
+    [Fact]
+    public void Addresses_that_another_load_balancer_clears_are_not_given_again()
+    {
+        Put("a", 25);
+        _cluster.Put(new DaemonSet
+        {
+            Metadata = new() { Namespace = "kube-system", Name = "speaker" },
+            Spec = new() { Template = new() { Spec = new() { Containers = [new() { Name = "c", Image = "metallb:1" }] } } },
+        });
+        _cluster.Change<Service>("default", "a", a => a with { Status = a.Status with { LoadBalancer = new() } });
+        _cluster.Settle();
+
+        Assert.Equal("", AddressesOf("a"));
+    }
+
     private static ServicePort PortOf(int port) => new() { Name = $"p{port}", Port = port };
 
     private Service Get(string name) => _cluster.Get<Service>("default", name);

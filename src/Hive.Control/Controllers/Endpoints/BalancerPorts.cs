@@ -26,6 +26,7 @@ internal sealed class BalancerPorts
     private readonly Node[] _nodes;
     private readonly SortedDictionary<string, string> _reserved = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, Service> _holders = new(StringComparer.Ordinal);
+    private readonly ILookup<string, Service> _otherUsers;
 
     public BalancerPorts(IView view, MachineUse machines, IEnumerable<Service> services)
     {
@@ -35,6 +36,9 @@ internal sealed class BalancerPorts
         foreach (string port in all.SelectMany(node => IngressPortsOf(node).Split(','))) _reserved[$"{port}/TCP"] = "Hive's Ingress";
         IEnumerable<int> ofHive = machines.Ports.Concat(view.All<QueenRecord>().Select(queen => queen.Value.Port));
         foreach (string key in Usual.Concat(ofHive.Select(port => $"{port}/TCP"))) _reserved[key] = "the machines";
+        var addresses = new SortedSet<string>(all.SelectMany(AddressesOf), StringComparer.Ordinal);
+        _otherUsers = view.All<Service>().SelectMany(one => PortsOnNodes(one.Value.Spec, addresses), (one, key) => (one.Value, Key: key))
+            .ToLookup(use => use.Key, use => use.Value, StringComparer.Ordinal);
         foreach (Service service in services)
         {
             foreach (ServicePort port in service.Spec.Ports.Where(port => NodeBalancing.Holds(service, port)))
@@ -76,6 +80,11 @@ internal sealed class BalancerPorts
         return new BalancerGrant(given.Count == 0 ? [] : [.. addresses.Select(EntryOf)], "PortTaken", problem);
     }
 
+    /// <summary>Node ports, which outlast a change of their range, and the ports of external addresses that are the nodes' own.</summary>
+    private static IEnumerable<string> PortsOnNodes(ServiceSpec spec, SortedSet<string> addresses) =>
+        spec.Ports.Where(port => port.NodePort > 0).Select(port => $"{port.NodePort}/{NodeBalancing.ProtocolOf(port)}")
+            .Concat(spec.ExternalIPs.Any(addresses.Contains) ? spec.Ports.Select(NodeBalancing.KeyOf) : []);
+
     /// <summary>Returns null if the Service may have the port.</summary>
     private string? OwnerOf(ServicePort port, Service service)
     {
@@ -83,7 +92,9 @@ internal sealed class BalancerPorts
         if (_reserved.TryGetValue(key, out string? owner)) return owner;
         (int first, int last) = _view.Settings.Get(SettingTable.NodePortRange);
         if (port.Port >= first && port.Port <= last && port.Port != port.NodePort) return "the range of node ports";
-        if (!_holders.TryGetValue(key, out Service? holder) || ReferenceEquals(holder, service)) return null;
+        bool IsOther(Service one) => one.Metadata.Uid != service.Metadata.Uid;
+        Service? holder = _holders.GetValueOrDefault(key) ?? _otherUsers[key].FirstOrDefault(IsOther);
+        if (holder is null || ReferenceEquals(holder, service)) return null;
         return holder.Metadata.Namespace == service.Metadata.Namespace ? $"the Service {holder.Name}" : "a Service of another namespace";
     }
 

@@ -29,7 +29,8 @@ public sealed class LoadBalancerController(AddressSpan? range, MachineUse? machi
     [
         new(Resources.Services, static (in change, _, wake) =>
         {
-            if (IsConcerned(change.Was<Service>()) || IsConcerned(change.Is<Service>())) wake.Add(Together);
+            bool mayFreePort = change.Was<Service>()?.Spec.Type == ServiceType.NodePort;
+            if (mayFreePort || IsConcerned(change.Was<Service>()) || IsConcerned(change.Is<Service>())) wake.Add(Together);
         }),
         new(Resources.Nodes, static (in change, _, wake) =>
         {
@@ -93,7 +94,8 @@ public sealed class LoadBalancerController(AddressSpan? range, MachineUse? machi
         foreach (var stored in services.TakeWhile(_ => !plan.IsFull))
         {
             Service service = stored.Value;
-            bool isOnNodes = NodeBalancing.IsOn(service);
+            // If another program has cleared the addresses, giving them again would begin a loop of writes.
+            bool isOnNodes = NodeBalancing.IsOn(service) && service.Status.LoadBalancer.Ingress.Count > 0;
             // Another program may have given these addresses.
             if (!isOnNodes && service.Status.LoadBalancer.Ingress.Count > 0) continue;
             // A Service that the nodes serve stays there until the other program gives it an address.
