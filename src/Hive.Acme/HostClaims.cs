@@ -14,7 +14,8 @@ public static class HostClaims
         HostHold[] given = [.. settings.Get(AcmeSettings.Hosts).Select(grant => new HostHold(grant.Name, grant.Namespace))];
         HashSet<string> decided = [.. given.Select(hold => hold.Host)];
         IEnumerable<HostHold> lasting = stored.All.Where(hold => !decided.Contains(hold.Host))
-            .Select(hold => Aged(hold, named.Contains(hold with { UnusedSince = 0 }), now.ToUnixTimeSeconds())).OfType<HostHold>();
+            .Select(hold => Aged(hold, named.Contains(hold with { UnusedSince = 0 }), settings, now.ToUnixTimeSeconds()))
+            .OfType<HostHold>();
         var kept = new HostHolds([.. given, .. lasting]);
         decided.UnionWith(kept.All.Select(hold => hold.Host));
         IEnumerable<HostHold> added = named.Where(claim =>
@@ -34,11 +35,19 @@ public static class HostClaims
         ingress.Spec.Tls.SelectMany(tls => tls.Hosts).Concat(ingress.Spec.Rules.Select(rule => rule.Host))
             .Select(Normal).Where(IsHoldable).Select(host => new HostHold(host, ingress.Namespace));
 
-    private static HostHold? Aged(HostHold hold, bool isNamed, long now)
+    private static HostHold? Aged(HostHold hold, bool isNamed, ClusterSettings settings, long now)
     {
         if (isNamed) return hold with { UnusedSince = 0 };
         if (hold.UnusedSince == 0) return hold with { UnusedSince = now };
-        return now - hold.UnusedSince < Bounds.Week.TotalSeconds ? hold : null;
+        return now - hold.UnusedSince < LapseOf(hold.Host, settings).TotalSeconds ? hold : null;
+    }
+
+    /// <summary>The next holder could inherit a validation. That is harmless only if the self-check shows that it would pass one.</summary>
+    private static TimeSpan LapseOf(string host, ClusterSettings settings)
+    {
+        bool isCheckedByName = settings.Get(AcmeSettings.SelfCheck) == "names";
+        bool mayBePrivate = settings.Get(AcmeSettings.DnsZones).Any(zone => DnsNames.IsIn(host, zone.Name));
+        return isCheckedByName && !mayBePrivate ? Bounds.Week : Bounds.LongestOrder + Bounds.ValidationLife;
     }
 
     private static IEnumerable<HostHold> Fitting(IEnumerable<HostHold> added, HostHolds kept)

@@ -56,12 +56,15 @@ public sealed class OrderPlanner
         bool hasLostHost = Valid is { } valid && valid.Chain != _secret.Certificate?.Chain
             && !valid.Hosts.All(host => _scene.Holds.Allows(host, _wish.Namespace));
         if (hasLostHost || _record.Certificate is null) _record = _record with { Certificate = _secret.Certificate };
-        if (_record.Order is { } order && !MayContinue(order)) _record = _record with { Order = null };
+        if (_record.Order is { } order && (!MayContinue(order) || HasLostPlace(order))) _record = _record with { Order = null };
         if (_record.Failure is { } failure && failure.Inputs != _scene.InputsOf(failure.Last, _wish))
         {
             _record = _record with { Failure = null };
         }
     }
+
+    /// <summary>An order does not count as open while no Ingress asks for it, so others may have filled the bounds.</summary>
+    private bool HasLostPlace(OpenOrder order) => _record.Status is null && _scene.Budget.MustQueue(_wish.Namespace, []) && !order.ByDns;
 
     private bool MayContinue(OpenOrder order) =>
         order.Authority == _scene.Authority && order.Hosts.All(host => RefusalOf(host) is null && (!order.ByDns || MayUseDns(host)));

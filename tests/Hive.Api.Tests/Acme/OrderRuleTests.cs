@@ -34,6 +34,41 @@ public sealed class OrderRuleTests
         Assert.True(_world.Serves(Other, Host));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Hold_outlasts_a_validation_that_the_self_check_cannot_repeat(bool isByDns)
+    {
+        if (isByDns) _world.Set(AcmeSettings.DnsZones, "a.test=a");
+        else _world.Set(AcmeSettings.SelfCheck, "nodes");
+        _world.Ingresses.Remove(Web);
+        Ask(Other, Host);
+        _world.Run(days: 30);
+        Waits(Other, "another namespace");
+        _world.Run(days: 1);
+        Assert.True(_world.Serves(Other, Host));
+    }
+
+    [Fact]
+    public void Orders_whose_Ingresses_come_back_keep_the_bound_of_open_hosts()
+    {
+        string[] names = ["x", "y", "z"];
+        void AskFull(string name) => _world.Ask($"b/{name}", [.. Enumerable.Range(0, 100).Select(i => $"{name}{i}.b.test")]);
+        foreach (string name in names)
+        {
+            AskFull(name);
+            _world.Run(3);
+            _world.Ingresses.Remove($"b/{name}");
+            _world.Run(1);
+        }
+        Assert.Equal(3, _world.Records.Values.Count(record => record.Order is not null));
+        Array.ForEach(names, AskFull);
+        _world.Run(1);
+        Assert.Single(_world.Records.Values, record => record.Order is not null);
+        _world.Run(40);
+        Assert.All(names, name => Assert.True(_world.Serves($"b/{name}", $"{name}0.b.test")));
+    }
+
     [Fact]
     public void Host_that_two_name_at_once_waits_for_an_administrator()
     {
