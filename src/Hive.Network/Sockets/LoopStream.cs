@@ -65,7 +65,8 @@ internal sealed class LoopStream : Stream
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (++_reads % ReadsInTurn == 0) await Task.Yield();
+        // The pool of connections to pods takes a read that waits as the sign of a live connection.
+        if (++_reads % ReadsInTurn == 0 && !_hasEnded) await Task.Yield();
         while (true)
         {
             if (!_readable.IsOpen)

@@ -4,6 +4,7 @@ using System.Text;
 using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
+using Hive.Network.Sockets;
 using Xunit;
 using static Hive.Network.Tests.Ingresses.Site;
 
@@ -99,6 +100,18 @@ public sealed class ConnectionEndTests : IAsyncLifetime, IDisposable
     {
         await SendAsync(_client, $"POST /small HTTP/1.1\r\nHost: {Host}\r\nContent-Length: {Large}\r\n\r\n{new string('a', Large)}");
         Assert.Equal("413", (await HeadAsync(_client)).Code());
+    }
+
+    [Fact]
+    public async Task Closed_connection_to_a_pod_never_looks_alive_to_the_pool()
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await using Stream stream = await LoopStream.ConnectAsync(socket, (IPEndPoint)_pods.LocalEndpoint, _limit.Token);
+        using Socket pod = await _pods.AcceptSocketAsync(_limit.Token);
+        pod.Shutdown(SocketShutdown.Send);
+        Memory<byte> buffer = new byte[1];
+        Assert.Equal(0, await stream.ReadAsync(buffer, _limit.Token));
+        for (int i = 0; i < 1000; i++) Assert.True(stream.ReadAsync(buffer, _limit.Token).AsTask().IsCompletedSuccessfully);
     }
 
     /// <summary>Returns the pod's side, after the head of the request.</summary>
