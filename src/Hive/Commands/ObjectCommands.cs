@@ -98,8 +98,9 @@ internal static class ObjectCommands
             int code = 0;
             foreach ((string label, string path) in await TargetsAsync(context, parsed, [], cancellation))
             {
-                var patch = new JsonObject { ["spec"] = new JsonObject { ["replicas"] = parsed.GetValue(replicas) } };
-                ApiAnswer answer = await context.Client.PatchAsync(path + "/scale", patch, KubernetesClient.MergePatch, cancellation);
+                ApiAnswer answer = await Scaling.SetAsync(parsed.GetValue(replicas),
+                    () => context.Client.GetAsync(path + "/scale", cancellation),
+                    patch => context.Client.PatchAsync(path + "/scale", patch, KubernetesClient.MergePatch, cancellation));
                 CommandContext.ShowWarnings(answer);
                 if (answer.Ok) Console.WriteLine($"{label} scaled");
                 else code = CommandContext.Complain(answer, label);
