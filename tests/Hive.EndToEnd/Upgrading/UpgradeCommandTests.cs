@@ -9,9 +9,9 @@ public sealed class UpgradeCommandTests(UpgradeCluster cluster, ITestOutputHelpe
 {
     public static TheoryData<string> Faults => Environment.GetEnvironmentVariable("HIVE_UPGRADE_FAULTS") switch
     {
-        null or "" => new("crash"),
-        "all" => new(UpgradeFaults.All.Keys),
-        var names => new(names.Split(',')),
+        null or "" => ["crash"],
+        "all" => [.. UpgradeFaults.All.Keys],
+        var names => [.. names.Split(',')],
     };
 
     [Fact]

@@ -16,7 +16,7 @@ internal sealed class BalancerAddresses(AddressSpan range, SortedSet<string> mac
     /// <summary>Leaves the Service its address. Returns false if it needs another one.</summary>
     public bool TryKeep(Service service)
     {
-        string present = service.Status.LoadBalancer.Ingress.FirstOrDefault()?.Ip ?? "", asked = AddressSharing.AskedBy(service);
+        string present = service.Status.LoadBalancer.Ingress is [var first, ..] ? first.Ip : "", asked = AddressSharing.AskedBy(service);
         if (machines.Contains(present) || Obstacle(service, present) is not null || NodeBalancing.IsOn(service)) return false;
         if (!range.Contains(present) || (asked.Length > 0 && asked != present)) return false;
         Hold(present, service);
