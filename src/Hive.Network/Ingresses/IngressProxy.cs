@@ -120,10 +120,12 @@ internal sealed class IngressProxy : IAsyncDisposable
                 listen.Use(next => connection => Sockets.TryRunAsync(2, () => next(connection)));
                 if (isTls)
                 {
+                    listen.Use(next => LoopConnection.NoteHandshake(next, begins: true));
                     listen.UseHttps(new TlsHandshakeCallbackOptions
                     {
                         OnConnection = connection => ValueTask.FromResult(TlsFor(connection.ClientHelloInfo.ServerName)),
                     });
+                    listen.Use(next => LoopConnection.NoteHandshake(next, begins: false));
                 }
             });
         });

@@ -45,6 +45,13 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
     public override IFeatureCollection Features { get; } = new FeatureCollection();
     public override IDictionary<object, object?> Items { get; set; } = new ConnectionItems();
 
+    /// <summary>Tells a connection that its TLS handshake begins, or has ended.</summary>
+    public static ConnectionDelegate NoteHandshake(ConnectionDelegate next, bool begins) => connection =>
+    {
+        connection.Features.GetRequiredFeature<LoopConnection>()._stream.IsInHandshake = begins;
+        return next(connection);
+    };
+
     /// <summary>Tells a connection when it becomes a WebSocket.</summary>
     public static RequestDelegate NoteUpgrades(RequestDelegate next) => context =>
     {

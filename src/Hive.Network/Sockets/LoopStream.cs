@@ -28,6 +28,9 @@ internal sealed class LoopStream : Stream
         _token = SocketLoop.Add(socket, this);
     }
 
+    /// <summary>While true, the reader goes on in a <see cref="HandshakeTurn"/>.</summary>
+    public bool IsInHandshake { get; set; }
+
     public override bool CanRead => true;
     public override bool CanSeek => false;
     public override bool CanWrite => true;
@@ -82,7 +85,9 @@ internal sealed class LoopStream : Stream
             if (isDrained || _hasEnded) _ended?.Invoke(isDrained);
             // A short read has emptied the socket, so the next read can wait without asking the kernel.
             if (count == buffer.Length || isDrained || _hasEnded) _readable.Open();
-            if (count != DirectSocket.WouldBlock) return Checked(count);
+            if (count == DirectSocket.WouldBlock) continue;
+            if (IsInHandshake) await HandshakeTurn.Next;
+            return Checked(count);
         }
     }
 
