@@ -295,4 +295,23 @@ public sealed partial class VolumeTests
         Assert.Equal(phase == "Bound", _cluster.All<PersistentVolume>().Any(LocalStorage.Owns));
         Assert.Equal(present == "class", _cluster.Find<StorageClass>("", "local-path") is not null);
     }
+
+    [Theory]
+    [InlineData("requests.storage", "persistentvolumeclaims", "Pending")]
+    [InlineData("requests.storage,persistentvolumeclaims", "requests.storage", "Pending")]
+    [InlineData("requests.storage", "requests.storage,persistentvolumeclaims", "Bound")]
+    public void Local_path_needs_a_twin_of_each_limit_of_local(string ofLocal, string ofLocalPath, string phase)
+    {
+        foreach ((string kind, string keys) in new[] { ("local", ofLocal), ("local-path", ofLocalPath) })
+        {
+            var hard = OrdinalMap.FromPairs(keys.Split(',')
+                .Select(key => KeyValuePair.Create($"{kind}.storageclass.storage.k8s.io/{key}", Quantity.Parse("100G"))));
+            _cluster.Put(new ResourceQuota { Metadata = new() { Namespace = "default", Name = kind }, Spec = new() { Hard = hard } });
+        }
+        _cluster.Put(Claim("data", kind: "local-path"));
+        _cluster.Put(Using("p", "data"));
+        _cluster.Settle();
+
+        Assert.Equal(phase, ClaimOf("data").Status.Phase);
+    }
 }
