@@ -16,15 +16,14 @@ public sealed class ConnectionEndTests : IAsyncLifetime, IDisposable
     private const int Large = 16 << 20;
     private const string Upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\n";
     private readonly int _port = FreePorts.Take(1)[0];
-    private readonly TcpListener _pods = new(IPAddress.Loopback, 0);
+    private readonly MockServer _pods = MockServer.Tcp();
     private readonly Socket _client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly CancellationTokenSource _limit = new(Poll.Limit);
     private IngressProxy _proxy = null!;
 
     public async Task InitializeAsync()
     {
-        _pods.Start();
-        var pod = (IPEndPoint)_pods.LocalEndpoint;
+        IPEndPoint pod = _pods.Address;
         _proxy = new IngressProxy(IPAddress.Loopback, new IngressPorts(_port, 0), _ => throw new InvalidOperationException(), _ => null);
         var table = IngressTable.Build([Route("shop", "/", "proxy-read-timeout=3600"), Route("small", "/small", "proxy-body-size=1k")],
             [ServiceOf("shop", pod)], [SliceOf("shop", pod)], new EndpointReach("here", []));
@@ -36,12 +35,12 @@ public sealed class ConnectionEndTests : IAsyncLifetime, IDisposable
     {
         _client.Dispose();
         await _proxy.DisposeAsync();
+        await _pods.DisposeAsync();
     }
 
     public void Dispose()
     {
         _client.Dispose();
-        _pods.Dispose();
         _limit.Dispose();
     }
 
@@ -106,8 +105,8 @@ public sealed class ConnectionEndTests : IAsyncLifetime, IDisposable
     public async Task Closed_connection_to_a_pod_never_looks_alive_to_the_pool()
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await using Stream stream = await LoopStream.ConnectAsync(socket, (IPEndPoint)_pods.LocalEndpoint, _limit.Token);
-        using Socket pod = await _pods.AcceptSocketAsync(_limit.Token);
+        await using Stream stream = await LoopStream.ConnectAsync(socket, _pods.Address, _limit.Token);
+        using Socket pod = await _pods.NextAsync();
         pod.Shutdown(SocketShutdown.Send);
         Memory<byte> buffer = new byte[1];
         Assert.Equal(0, await stream.ReadAsync(buffer, _limit.Token));
@@ -118,7 +117,7 @@ public sealed class ConnectionEndTests : IAsyncLifetime, IDisposable
     private async Task<Socket> AskAsync(string line, string headers = "")
     {
         await SendAsync(_client, $"{line}\r\nHost: {Host}\r\n{headers}\r\n");
-        Socket pod = await _pods.AcceptSocketAsync(_limit.Token);
+        Socket pod = await _pods.NextAsync();
         await HeadAsync(pod);
         return pod;
     }
