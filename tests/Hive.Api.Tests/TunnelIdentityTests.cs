@@ -28,6 +28,22 @@ public sealed class TunnelIdentityTests(ApiFixture api) : IClassFixture<ApiFixtu
         Assert.Null(await AnnotationAsync("first"));
     }
 
+    [Fact]
+    public async Task Queen_records_the_release_and_the_addresses_and_takes_no_further_words()
+    {
+        const string Tunnel = "/hive/v1/drones/third/tunnel";
+        string key = Convert.ToBase64String([3, .. new byte[31]]);
+        string Body(string release) => $$"""{"key":"{{key}}","port":1,"addresses":[],"release":"{{release}}"}""";
+        using HttpClient drone = await RegisterAsync("third");
+        await ApiFixture.SendAsync(drone, HttpMethod.Patch, "/api/v1/nodes/third/status",
+            """{"status":{"addresses":[{"type":"InternalIP","address":"fd17::3"}]}}""", HttpStatusCode.OK, "application/merge-patch+json");
+
+        await ApiFixture.SendAsync(drone, HttpMethod.Post, Tunnel, Body("v1+hive2"), HttpStatusCode.OK);
+        await ApiFixture.SendAsync(drone, HttpMethod.Post, Tunnel, Body("v1 holds=fd17::4"), HttpStatusCode.BadRequest);
+
+        Assert.Equal($"{key} 1 127.0.0.1 nat release=v1+hive2 holds=fd17::3", await AnnotationAsync("third"));
+    }
+
     [Theory]
     [InlineData("a", "", TunnelIdentity.Annotation)]
     [InlineData("b", "/status", TunnelIdentity.Annotation)]

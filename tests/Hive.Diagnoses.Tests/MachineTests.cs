@@ -170,6 +170,36 @@ public sealed class MachineTests
         Assert.Empty(Why(encrypted));
     }
 
+    [Fact]
+    public void Downgraded_drone_is_a_trouble_although_its_key_stays()
+    {
+        var encrypted = new ClusterFacts { EncryptsPods = true };
+        KeyedNode(1, "direct release=new", "nodeInfo: {kubeletVersion: new}");
+        Assert.Empty(Why(encrypted));
+
+        KeyedNode(1, "direct release=new", "nodeInfo: {kubeletVersion: old}");
+        Expect("node-unencrypted", Failure, encrypted);
+    }
+
+    [Fact]
+    public void Address_that_another_node_holds_is_a_trouble_except_behind_NAT()
+    {
+        const string Named = "addresses: [{type: InternalIP, address: 192.168.1.2}]";
+        var encrypted = new ClusterFacts { EncryptsPods = true };
+        KeyedNode(2, "direct holds=192.168.1.2", Named);
+        KeyedNode(1, "nat", Named);
+        Assert.Empty(Why(encrypted));
+
+        KeyedNode(1, "direct", Named);
+        Expect("node-unencrypted", Failure, encrypted);
+    }
+
+    private void KeyedNode(byte n, string words, string status)
+    {
+        string note = $"hive.io/wireguard: '{Convert.ToBase64String([n, .. new byte[31]])} 51872 192.0.2.{n} {words}'";
+        _world.Put($"{{kind: Node, metadata: {{name: n{n}, annotations: {{{note}}}}}, status: {{{status}, conditions: [{Ready}]}}}}");
+    }
+
     private HiveObject Node(string conditions, string notes = "", string spec = "") => _world.Put(
         $"{{kind: Node, metadata: {{name: n1, annotations: {{{notes}}}}}, spec: {{{spec}}}, status: {{conditions: [{conditions}]}}}}");
 

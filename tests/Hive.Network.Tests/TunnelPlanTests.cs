@@ -104,6 +104,75 @@ public sealed class TunnelPlanTests
         File.Delete(file);
     }
 
+    [Theory]
+    [InlineData("fd17::3")]
+    [InlineData("192.168.1.2")]
+    public void Address_stays_with_the_node_that_named_it_first(string address)
+    {
+        Node first = Publish(3, address, 3), later = Publish(2, address, 2, first);
+        Node restarted = Publish(3, address, 3, first, later);
+
+        Assert.Equal(KeyOf(3), Receiver(address, first, later));
+        Assert.Equal(KeyOf(3), Receiver(address, restarted, later));
+        Assert.Equal(KeyOf(3), Receiver(address, first, Naming(2, address)));
+    }
+
+    [Fact]
+    public void Address_that_two_nodes_named_at_once_goes_to_neither()
+    {
+        const string Address = "fd17::3";
+
+        Assert.Null(Receiver(Address, Publish(2, Address, 2), Publish(3, Address, 3)));
+        Assert.Null(Receiver(Address, Publish(2, Address, 2, Naming(3, Address)), Naming(3, Address)));
+    }
+
+    [Fact]
+    public void Holder_gets_neither_the_address_of_a_queen_nor_one_from_which_another_node_calls()
+    {
+        Assert.Null(Receiver("192.0.2.100", Publish(2, "192.0.2.100", 2), Naming(3, "192.0.2.100")));
+        Assert.Equal(KeyOf(3), Receiver("192.0.2.3", Publish(2, "192.0.2.3", 2), Publish(3, "192.0.2.3", 3)));
+    }
+
+    [Fact]
+    public void Second_address_of_a_machine_with_two_drones_goes_to_the_first()
+    {
+        Node first = Publish(2, "fd17::2", 2, Naming(3, "fd17::2"));
+
+        Assert.Equal(KeyOf(2), Receiver("fd17::2", first, Publish(3, "fd17::2", 2, first)));
+    }
+
+    [Fact]
+    public void Relay_is_the_first_drone_of_the_oldest_ready_machine()
+    {
+        static TunnelNode Hidden(int n) => Public(n) with { Identity = Public(n).Identity! with { IsBehindNat = true } };
+        static string Relay(params TunnelNode[] nodes) => PlanOf(Hidden(8), [Hidden(8), Hidden(9), .. nodes]).Ways["n9"][^2..];
+        TunnelNode old = Public(3), young = Public(1) with { Created = 5, Rank = 0 };
+        TunnelNode beside = Public(2) with { Created = 9, Identity = old.Identity! with { Key = KeyOf(2) } };
+
+        Assert.Equal("n3", Relay(young, old));
+        Assert.Equal("n2", Relay(young, old, beside));
+        Assert.Equal("n1", Relay(young, old with { IsReady = false }));
+    }
+
+    private static string KeyOf(int n) => Public(n).Identity!.Key;
+
+    private static Node Naming(int n, string address) => new()
+    {
+        Metadata = new() { Name = $"n{n}" },
+        Status = new() { Addresses = [new NodeAddress { Type = "InternalIP", Address = address }] },
+    };
+
+    private static Node Publish(int n, string address, int machine, params Node[] known)
+    {
+        Node node = known.FirstOrDefault(one => one.Name == $"n{n}") ?? Naming(n, address);
+        IPAddress seen = Public(machine).Addresses[0];
+        var identity = new TunnelIdentity(KeyOf(n), 51872, seen, false) { Held = AddressClaims.Grant(node, seen, known) };
+        return node with { Metadata = node.Metadata with { Annotations = StringMap.Of((TunnelIdentity.Annotation, $"{identity}")) } };
+    }
+
+    private static string? Receiver(string address, params Node[] nodes) => PlanOf(Public(1), [Public(1), .. nodes.Select(TunnelNode.Of)])
+        .Peers.SingleOrDefault(peer => peer.Allowed.Any(range => range.Contains(IPAddress.Parse(address))))?.Key;
+
     private static TunnelPlan PlanOf(TunnelNode self, IEnumerable<TunnelNode> nodes) =>
         new(self.Name, nodes.Select(node => node with { IsHere = node.Name == self.Name }), [IPNetwork.Parse("10.42.0.0/16")], [Queen]);
 

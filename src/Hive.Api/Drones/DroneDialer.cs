@@ -29,7 +29,7 @@ public sealed record DroneAddress(string Node, string Host, int Port)
         if (port <= 0 || address is null) return null;
         var drone = new DroneAddress(node.Metadata.Name, address.Address, port);
         if (TunnelIdentity.Of(node) is not { IsBehindNat: true }) return drone;
-        IPAddress? gateway = node.Spec.PodCIDRs.Select(text => AddressText.Range(text)).OfType<IPNetwork>().Select(NodeTunnels.SourceIn)
+        IPAddress? gateway = node.Spec.PodCIDRs.Select(AddressText.Range).OfType<IPNetwork>().Select(NodeTunnels.SourceIn)
             .FirstOrDefault(one => one.AddressFamily == AddressText.Address(drone.Host)?.AddressFamily);
         return drone with { IsBehindNat = true, HostForDrones = gateway?.ToString() ?? drone.Host };
     }

@@ -14,6 +14,8 @@ namespace Hive.Api.Drones;
 /// </summary>
 internal sealed class TunnelEndpoint(ObjectStorage storage, StoreClient store) : IEndpoint
 {
+    private const int LongestRelease = 100;
+
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
         if (!request.IsMethod("POST") || request.Path.Split('/') is not ["", "hive", "v1", "drones", var node, "tunnel"]) return false;
@@ -28,13 +30,19 @@ internal sealed class TunnelEndpoint(ObjectStorage storage, StoreClient store) :
         if (!EndpointJson.Read<TunnelRequest>(bytes).TryGet(out TunnelRequest? body, out error)) return error;
         bool isValid = body.Key is "" || (TunnelIdentity.IsKey(body.Key ?? "") && body.Port is > 0 and <= ushort.MaxValue);
         if (!isValid) return StatusErrors.BadRequest("key must be a public key of WireGuard in base64, and port its UDP port");
+        if (body.Release is { } release && (release.Length > LongestRelease || release.Any(char.IsWhiteSpace)))
+        {
+            return StatusErrors.BadRequest($"release must be one word of at most {LongestRelease} characters");
+        }
         if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? at, out error)) return error;
         if (storage.Find<Node>(at, "", name) is not { } stored) return StatusErrors.NotFound("nodes", "", name);
-        if (storage.Scan<Node>(at, "").Any(other => other.Name != name && TunnelIdentity.Of(other)?.Key == body.Key))
+        Node[] nodes = [.. storage.Scan<Node>(at, "")];
+        if (nodes.Any(other => other.Name != name && TunnelIdentity.Of(other)?.Key == body.Key))
         {
             return StatusErrors.Conflict("nodes", "", name, "another node has this key");
         }
-        return await WriteAsync(stored, body.Key is "" ? null : IdentityOf(request, body).ToString(), request.Cancellation);
+        TunnelIdentity? identity = body.Key is "" ? null : IdentityOf(request, body, stored.Value, nodes);
+        return await WriteAsync(stored, identity?.ToString(), request.Cancellation);
     }
 
     private async ValueTask<StatusError?> WriteAsync(Stored<Node> stored, string? identity, CancellationToken cancellation)
@@ -48,10 +56,14 @@ internal sealed class TunnelEndpoint(ObjectStorage storage, StoreClient store) :
         return isWritten ? null : StatusErrors.Unavailable("the node could not be written; try again");
     }
 
-    private static TunnelIdentity IdentityOf(ApiRequest request, TunnelRequest body)
+    private static TunnelIdentity IdentityOf(ApiRequest request, TunnelRequest body, Node node, Node[] nodes)
     {
         IPAddress seen = request.Http.Connection.RemoteIpAddress ?? IPAddress.Loopback;
         seen = seen.IsIPv4MappedToIPv6 ? seen.MapToIPv4() : new IPAddress(seen.GetAddressBytes());
-        return new TunnelIdentity(body.Key!, body.Port, seen, IsBehindNat: body.Addresses?.Contains(seen.ToString()) != true);
+        return new TunnelIdentity(body.Key!, body.Port, seen, IsBehindNat: body.Addresses?.Contains(seen.ToString()) != true)
+        {
+            Release = body.Release ?? "",
+            Held = AddressClaims.Grant(node, seen, nodes),
+        };
     }
 }

@@ -11,6 +11,8 @@ internal sealed class KeyPublisher(KubernetesClient client, EncryptedNetwork net
 {
     public static readonly TimeSpan RoundEvery = TimeSpan.FromSeconds(1);
 
+    private static readonly string Release = HiveRelease.Current.NodeVersion;
+
     /// <summary>Each process publishes once, because the machine may have moved behind NAT.</summary>
     private bool _hasPublished;
     private string _told = "";
@@ -24,13 +26,13 @@ internal sealed class KeyPublisher(KubernetesClient client, EncryptedNetwork net
             return;
         }
         if (options.Encryption.Applied is not var (key, port)) return;
-        bool isShown = TunnelIdentity.Of(own) is { } shown && shown.Key == key && shown.Port == port;
+        bool isShown = TunnelIdentity.Of(own) is { } shown && shown.Key == key && shown.Port == port && shown.Release == Release;
         if (!isShown || !_hasPublished) await SendAsync(key, port, cancellation);
     }
 
     private async Task SendAsync(string key, int port, CancellationToken cancellation)
     {
-        var body = new JsonObject { ["key"] = key, ["port"] = port, ["addresses"] = OwnAddresses() };
+        var body = new JsonObject { ["key"] = key, ["port"] = port, ["addresses"] = OwnAddresses(), ["release"] = Release };
         ApiAnswer answer = await client.CreateAsync($"/hive/v1/drones/{options.Node}/tunnel", body, cancellation);
         _hasPublished = answer.Ok;
         if (answer.Code == 409) network.Replace(key);

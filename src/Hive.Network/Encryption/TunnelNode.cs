@@ -15,6 +15,12 @@ internal sealed record TunnelNode(string Name, IPAddress[] Addresses, IPNetwork[
     /// <summary>Of several drones on a machine, the one with the lowest rank carries the machine's own packets.</summary>
     public int Rank { get; init; }
 
+    /// <summary>When a queen created the Node, in Unix seconds. A drone cannot change that.</summary>
+    public long Created { get; init; }
+
+    /// <summary>Equal for the drones of one machine, and for machines behind one NAT.</summary>
+    public (IPAddress? SeenAt, bool? IsBehindNat) Site => (Identity?.SeenAt, Identity?.IsBehindNat);
+
     public IPEndPoint? ChosenEndpoint { get; init; }
 
     /// <summary>True if other nodes cannot begin a handshake with this one.</summary>
@@ -25,9 +31,10 @@ internal sealed record TunnelNode(string Name, IPAddress[] Addresses, IPNetwork[
 
     public static TunnelNode Of(Node node) => new(
         node.Name, [.. NodeRange.AddressesOf(node).Where(IsUnicast).DistinctBy(address => address.AddressFamily)],
-        [.. node.Spec.PodCIDRs.Select(text => AddressText.Range(text)).OfType<IPNetwork>()], TunnelIdentity.Of(node))
+        [.. node.Spec.PodCIDRs.Select(AddressText.Range).OfType<IPNetwork>()], TunnelIdentity.Of(node))
     {
         IsReady = node.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" }),
+        Created = node.Metadata.CreationTimestamp?.UnixSeconds ?? long.MaxValue,
         ChosenEndpoint = TunnelIdentity.ChosenEndpoint(node),
     };
 

@@ -61,17 +61,31 @@ internal sealed class TunnelPlan
             // The pods' calls to a queen without a drone must not end because another node names its address.
             if (isReserved && seen is null && claimants.All(node => node.Identity is not null && node.ChosenEndpoint is null)) continue;
             Machines.Add(AddressRange.Only(address));
-            TunnelNode? owner = seen ?? (claimants.ToArray() is [var only] ? only : null);
+            TunnelNode? owner = seen ?? (claimants.ToArray() is [var only] ? only : isReserved ? null : HolderOf(address, [.. claimants]));
             if (owner is not null) owned.Add((owner.Name, AddressRange.Only(address)));
         }
         return owned.ToLookup(one => one.Node, one => one.Address);
     }
 
+    /// <summary>The first drone of the machine that has named the address first. Null if that is in doubt.</summary>
+    private static TunnelNode? HolderOf(IPAddress address, TunnelNode[] claimants) =>
+        claimants.Where(node => node.Identity?.Held.Contains(address) == true).DistinctBy(node => node.Site).ToArray() is [var holder]
+            ? claimants.First(node => node.Site.Equals(holder.Site))
+            : null;
+
+    /// <summary>
+    /// A relay reads what it forwards, so the oldest machine wins: a node chooses its name and can deny NAT, but cannot grow older.
+    /// Of that machine's drones it must be the first, whose device gets the forwarded packets.
+    /// </summary>
+    private static TunnelNode? RelayOf(TunnelNode[] nodes) => nodes
+        .Where(node => node is { Identity: not null, IsHidden: false, Endpoint: not null })
+        .GroupBy(node => (node.IsReady, node.Site))
+        .MinBy(machine => (!machine.Key.IsReady, machine.Min(node => node.Created)))?.First();
+
     private void Connect(TunnelNode? own, TunnelNode[] nodes, ILookup<string, IPNetwork> addresses)
     {
         bool isHidden = own?.IsHidden == true;
-        TunnelNode? relay = nodes.Where(node => node is { Identity: not null, IsHidden: false, Endpoint: not null })
-            .OrderBy(node => !node.IsReady).FirstOrDefault();
+        TunnelNode? relay = RelayOf(nodes);
         // Without any relay, two hidden nodes may still be in the same private network.
         TunnelNode CarrierOf(TunnelNode node) => isHidden && node.IsHidden ? relay ?? node : node;
 

@@ -78,4 +78,4 @@ public sealed record StatusAnswer(PodOutcome[] Outcomes);
 
 /// <summary>Publishes a drone's <see cref="TunnelIdentity"/>. An empty key withdraws it.</summary>
 /// <param name="Addresses">All addresses of the machine. A call from another address has passed NAT.</param>
-public sealed record TunnelRequest(string? Key, int Port, IReadOnlyList<string>? Addresses);
+public sealed record TunnelRequest(string? Key, int Port, IReadOnlyList<string>? Addresses, string? Release = null);

@@ -17,13 +17,29 @@ public sealed record TunnelIdentity(string Key, int Port, IPAddress SeenAt, bool
     public const string EndpointAnnotation = "hive.io/wireguard-endpoint";
 
     private const int KeyBytes = 32;
+    private const string ReleaseField = "release=", HeldField = "holds=";
+
+    /// <summary>The version of the drone that has published this, as in the Node's status. Empty if unknown.</summary>
+    public string Release { get; init; } = "";
+
+    /// <summary>Further addresses that this node has named before any other machine did. See <see cref="AddressClaims"/>.</summary>
+    public IReadOnlyList<IPAddress> Held { get; init; } = [];
 
     /// <summary>Returns null if the node has published nothing valid.</summary>
     public static TunnelIdentity? Of(Node node)
     {
-        if (node.Metadata.Annotations.Get(Annotation)?.Split(' ') is not [var key, var digits, var seen, var place, ..]) return null;
+        string[] words = node.Metadata.Annotations.Get(Annotation)?.Split(' ') ?? [];
+        IEnumerable<string> Values(string name) =>
+            words.Where(word => word.StartsWith(name, StringComparison.Ordinal)).Select(word => word[name.Length..]);
+
+        if (words is not [var key, var digits, var seen, var place, ..]) return null;
         bool hasPort = ushort.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) && port > 0;
-        return hasPort && IsKey(key) && AddressText.Address(seen) is { } address ? new(key, port, address, place == "nat") : null;
+        if (!hasPort || !IsKey(key) || AddressText.Address(seen) is not { } address) return null;
+        return new(key, port, address, place == "nat")
+        {
+            Release = Values(ReleaseField).FirstOrDefault(""),
+            Held = [.. from text in Values(HeldField) let held = AddressText.Address(text) where held is not null select held],
+        };
     }
 
     /// <summary>Returns null if <see cref="EndpointAnnotation"/> is missing or invalid.</summary>
@@ -39,5 +55,6 @@ public sealed record TunnelIdentity(string Key, int Port, IPAddress SeenAt, bool
     }
 
     /// <summary>The value of the annotation.</summary>
-    public override string ToString() => $"{Key} {Port} {SeenAt} {(IsBehindNat ? "nat" : "direct")}";
+    public override string ToString() => $"{Key} {Port} {SeenAt} {(IsBehindNat ? "nat" : "direct")}"
+        + (Release.Length > 0 ? $" {ReleaseField}{Release}" : "") + string.Concat(Held.Select(address => $" {HeldField}{address}"));
 }
