@@ -32,7 +32,7 @@ public sealed class ClaimClasses : IAdmissionRule
     {
         string name = StorageClasses.Of(bound) ?? "";
         if (call.Cluster.Find<StorageClass>("", name) is { } named) return named;
-        bool isLocal = name == StorageClasses.LocalPath
+        bool isLocal = name == StorageClasses.LocalPath && !StorageClasses.LimitOnlyLocal(call.Cluster.All<ResourceQuota>(bound.Namespace))
             && call.Cluster.Find<PersistentVolume>("", bound.Spec.VolumeName) is { } volume && LocalStorage.Owns(volume);
         return isLocal ? call.Cluster.Find<StorageClass>("", LocalStorage.ClassName) : null;
     }

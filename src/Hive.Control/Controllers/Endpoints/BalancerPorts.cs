@@ -83,6 +83,7 @@ internal sealed class BalancerPorts
     /// <summary>Node ports, which outlast a change of their range, and the ports of external addresses that are the nodes' own.</summary>
     private static IEnumerable<string> PortsOnNodes(ServiceSpec spec, SortedSet<string> addresses) =>
         spec.Ports.Where(port => port.NodePort > 0).Select(port => $"{port.NodePort}/{NodeBalancing.ProtocolOf(port)}")
+            .Concat(spec.HealthCheckNodePort > 0 ? [$"{spec.HealthCheckNodePort}/TCP"] : [])
             .Concat(spec.ExternalIPs.Any(addresses.Contains) ? spec.Ports.Select(NodeBalancing.KeyOf) : []);
 
     /// <summary>Returns null if the Service may have the port.</summary>

@@ -24,12 +24,6 @@ internal static class ClassOfClaim
     private static bool HasForeignVolumes(IView view) => view.All<PersistentVolume>()
         .Any(volume => StorageClasses.Of(volume.Value) == StorageClasses.LocalPath && !LocalStorage.Owns(volume.Value));
 
-    /// <summary>True if the namespace has a limit for the class <c>local</c> that its other name lacks.</summary>
-    private static bool WouldEscapeQuota(IView view, PersistentVolumeClaim claim)
-    {
-        const string OfLocal = LocalStorage.ClassName + ".storageclass.storage.k8s.io/";
-        string[] limited = [.. view.All<ResourceQuota>(claim.Metadata.Namespace).SelectMany(quota => quota.Value.Spec.Hard.Keys)];
-        return limited.Where(key => key.StartsWith(OfLocal, StringComparison.Ordinal))
-            .Any(key => !limited.Contains(StorageClasses.LocalPath + key[LocalStorage.ClassName.Length..]));
-    }
+    private static bool WouldEscapeQuota(IView view, PersistentVolumeClaim claim) =>
+        StorageClasses.LimitOnlyLocal(view.All<ResourceQuota>(claim.Metadata.Namespace).Select(quota => quota.Value));
 }

@@ -26,6 +26,15 @@ public static class StorageClasses
     /// </summary>
     public static bool Provisions(StorageClass kind) => !kind.Provisioner.StartsWith("kubernetes.io/", StringComparison.Ordinal);
 
+    /// <summary>True if the quotas of a namespace have a limit for the class <c>local</c> that its other name lacks.</summary>
+    public static bool LimitOnlyLocal(IEnumerable<ResourceQuota> quotas)
+    {
+        const string OfLocal = LocalStorage.ClassName + ".storageclass.storage.k8s.io/";
+        string[] limited = [.. quotas.SelectMany(quota => quota.Spec.Hard.Keys)];
+        return limited.Where(key => key.StartsWith(OfLocal, StringComparison.Ordinal))
+            .Any(key => !limited.Contains(LocalPath + key[LocalStorage.ClassName.Length..]));
+    }
+
     internal static IEnumerable<string> Warnings(ObjectMeta metadata) => metadata.Annotations.ContainsKey(Annotation)
         ? [$"metadata.annotations[{Annotation}]: deprecated since v1.8; use \"storageClassName\" attribute instead"]
         : [];
