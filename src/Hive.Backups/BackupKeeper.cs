@@ -34,7 +34,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         {
             for (int looks = 0; ;)
             {
-                await Task.Delay(BackupLimits.LookEvery, TimeProvider.System, cancellation);
+                await Beat.NextAsync(BackupLimits.LookEvery, TimeProvider.System, cancellation);
                 BackupOrder order = OrderOf(queen);
                 if (queen.IsRebuilding || !order.IsDue(BackupTime.Of(queen))) looks = 0;
                 else if (queen.Status.Members.Length == 1

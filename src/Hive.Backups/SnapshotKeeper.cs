@@ -26,7 +26,7 @@ internal sealed class SnapshotKeeper(SnapshotFolder folder, bool isInstalled, IL
         {
             while (true)
             {
-                await Task.Delay(BackupLimits.LookEvery, TimeProvider.System, cancellation);
+                await Platform.Beat.NextAsync(BackupLimits.LookEvery, TimeProvider.System, cancellation);
                 await LookAsync(queen, cancellation);
             }
         }

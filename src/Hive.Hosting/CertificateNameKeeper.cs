@@ -26,7 +26,7 @@ internal sealed class CertificateNameKeeper(IQueen queen, ClusterFile cluster, s
         {
             while (true)
             {
-                await Task.Delay(LookEvery, TimeProvider.System, cancellation);
+                await Beat.NextAsync(LookEvery, TimeProvider.System, cancellation);
                 await LookAsync(cancellation);
             }
         }

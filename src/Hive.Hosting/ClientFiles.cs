@@ -19,7 +19,7 @@ internal sealed class ClientFiles(CurrentCluster current, QueenEntry self, Certi
         {
             while (true)
             {
-                await Task.Delay(LookEvery, TimeProvider.System, cancellation);
+                await Platform.Beat.NextAsync(LookEvery, TimeProvider.System, cancellation);
                 Update();
             }
         }

@@ -49,7 +49,7 @@ internal sealed class AlertKeeper(
         {
             while (true)
             {
-                await Task.Delay(Tick, time, cancellation);
+                await Platform.Beat.NextAsync(Tick, time, cancellation);
                 await CollectAsync();
                 StoreSnapshot? state = queen.Store.Snapshot();
                 // An older state is one of a queen that has just started, unless a majority confirms it, as after a restore.

@@ -25,7 +25,7 @@ internal sealed class ProgramShelf(IQueen queen, StoreClient store, UpgradeRecor
             if (stored.Current.Record?.NeedsMachines(options.Time.GetUtcNow()) == true) options.UpgradeWanted();
             else if (Directory.Exists(folder)) await ClearAsync(folder, cancellation);
             else await changed.WaitAsync(cancellation);
-            await Task.Delay(Round, options.Time, cancellation);
+            await Beat.NextAsync(Round, options.Time, cancellation);
         }
     }
 

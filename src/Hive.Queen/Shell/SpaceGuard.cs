@@ -109,7 +109,8 @@ internal sealed class SpaceGuard(
             StoreSpace space = Space;
             Tell(space);
             if (space.Quota > 0 && space.History > space.HistoryAllowed) await CompactAsync();
-            await Task.Delay(options.Limits.SpaceLook, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Platform.Beat.NextAsync(options.Limits.SpaceLook, TimeProvider.System, stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
