@@ -11,9 +11,11 @@ public sealed class LocalPathGrowthTests
     [InlineData(LocalStorage.Provisioner, true, true)]
     [InlineData(LocalStorage.Provisioner, false, false)]
     [InlineData("other.test", true, false)]
-    public void Claim_with_a_local_volume_grows_if_the_class_local_allows_it(string driver, bool isAllowed, bool grows)
+    [InlineData(LocalStorage.Provisioner, true, false, "local.storageclass.storage.k8s.io/requests.storage")]
+    public void Claim_with_a_local_volume_grows_if_the_class_local_allows_it(string driver, bool isAllowed, bool grows, string key = "pods")
     {
         var cluster = new Reader(new StorageClass { Metadata = new() { Name = "local" }, AllowVolumeExpansion = isAllowed },
+            new ResourceQuota { Spec = new() { Hard = OrdinalMap.FromPairs([KeyValuePair.Create(key, Quantity.Parse("1Gi"))]) } },
             new PersistentVolume { Metadata = new() { Name = "v" }, Spec = new() { Csi = new() { Driver = driver } } });
         var call = new AdmissionCall(KindOf<PersistentVolumeClaim>.Definition, ClaimOf("1Gi"), ClaimOf("2Gi"), "", new("ann", []),
             cluster, "", Time.From(DateTimeOffset.UnixEpoch));
