@@ -31,7 +31,8 @@ public sealed class UpgradeCluster : IAsyncLifetime
         Client = KubernetesClient.Connect(Machines.ProfileOf(3));
         await Client.UntilNodesAreReadyAsync(4);
         File.Copy(Path.Combine(Tool.Repository, "examples", "example-deployment.yaml"), Machines.FileOf(1, "/root/web.yaml"));
-        await ShellAsync(1, "sed -i 's/periodSeconds: 1/periodSeconds: 1\\n            timeoutSeconds: 60/' web.yaml; hive apply -f web.yaml");
+        await ShellAsync(1,
+            "sed -i 's/periodSeconds: 1/periodSeconds: 1\\n            timeoutSeconds: 60/' web.yaml; hive apply -f web.yaml");
         await Machines.KubectlAsync(1, "create", "ingress", "web", "--rule=/*=web:80");
         await UntilWellAsync();
     }
@@ -57,7 +58,8 @@ public sealed class UpgradeCluster : IAsyncLifetime
     /// <summary>Makes a working program with another digest, and returns that. A managed one gets a real size.</summary>
     public async Task<string> BuildAsync()
     {
-        await ShellAsync(1, $"cp {ServiceMachines.Hive} {NewProgram}; truncate -s '>64M' {NewProgram}; echo {Guid.NewGuid()} >>{NewProgram}");
+        await ShellAsync(1,
+            $"cp {ServiceMachines.Hive} {NewProgram}; truncate -s '>64M' {NewProgram}; echo {Guid.NewGuid()} >>{NewProgram}");
         return await ShellAsync(1, $"cksum <{NewProgram}");
     }
 

@@ -91,8 +91,8 @@ internal static class ImageCommands
         if (await DockerRuntime.TryConnectAsync(docker, "", "", cancellation) is { } engine) return engine;
         return await LocalImages.TryConnectAsync(containerd, cancellation)
             ?? throw new UsageException(
-                $"no container engine answers at {docker} or {containerd}; DOCKER_HOST=unix://PATH or CONTAINERD_ADDRESS=PATH names another one. "
-                + "An archive, such as ./shop.tar, needs no engine");
+                $"no container engine answers at {docker} or {containerd}; DOCKER_HOST=unix://PATH or CONTAINERD_ADDRESS=PATH "
+                + "names another one. An archive, such as ./shop.tar, needs no engine");
     }
 
     private static async Task<int> PushAsync(CommandContext context, IImageSource engine, RuntimeImage local, string image,
