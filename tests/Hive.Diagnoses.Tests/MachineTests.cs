@@ -73,6 +73,14 @@ public sealed class MachineTests
     public void Failing_receiver_is_a_warning() => Expect("receiver-fails", Warning, new() { FailingReceivers = [("mail", "it is away")] });
 
     [Fact]
+    public void Upgrade_is_a_warning_while_it_advances_and_a_failure_otherwise()
+    {
+        Expect("upgrade-unfinished", Warning, new() { Upgrade = new(1, 3, null, IsResting: false) });
+        Expect("upgrade-unfinished", Failure, new() { Upgrade = new(1, 3, null, IsResting: true) });
+        Expect("upgrade-stopped", Failure, new() { Upgrade = new(1, 3, "queen-2 has crashed", IsResting: false) });
+    }
+
+    [Fact]
     public void Busy_writer_is_named_to_those_who_may_read_its_object()
     {
         _world.Put("{kind: ConfigMap, metadata: {name: big}}");
