@@ -6,58 +6,53 @@ namespace Hive.Tests;
 /// <summary>The README repeats figures of docs/measurements.md, and has none of its own.</summary>
 public sealed partial class HeadlineFigureTests
 {
-    /// <summary>A comparison has the work, both rates and their ratio. Its client and etcd's version follow.</summary>
-    private const int FigureCells = 4;
+    private const string Page = "docs/measurements.md";
+    private const int Subject = 0, Work = 1, Own = 2, Peer = 3, Ratio = 4, Beside = 5;
 
     [Fact]
-    public async Task Each_row_about_speed_in_the_readme_begins_a_row_of_the_measurements()
+    public async Task Each_figure_about_speed_in_the_readme_is_measured_under_its_heading_and_beside_its_peer()
     {
-        string[] measured = (await Documents.ReadAsync("docs/measurements.md")).Split('\n');
-        string[] figures = await FiguresAsync();
+        string page = await Documents.ReadAsync(Page);
+        string[][] figures = await FiguresAsync();
 
         Assert.NotEmpty(figures);
-        Assert.All(figures, line => Assert.Contains(measured, row => Begins(line, row)));
-    }
-
-    [Fact]
-    public async Task Each_comparison_names_the_client_and_the_version_of_etcd_of_its_measurement()
-    {
-        string[] paragraphs = (await Documents.ReadAsync("docs/measurements.md")).Split("\n\n");
-        string[] comparisons = [.. (await FiguresAsync()).Where(line => Cells(line).Length >= FigureCells)];
-
-        Assert.Contains("etcd's Go client", comparisons[0], StringComparison.Ordinal);
-        Assert.All(comparisons, line =>
+        Assert.All(figures, figure =>
         {
-            int table = Array.FindIndex(paragraphs, paragraph => paragraph.Split('\n').Any(row => Begins(line, row)));
-            string method = paragraphs[table - 1].ReplaceLineEndings(" ");
-            Assert.Equal([Client().Match(method).Value, EtcdVersion().Match(method).Value], Cells(line)[FigureCells..]);
+            string[][] table = [.. Section(page, figure[Subject]).Where(line => line.StartsWith('|')).Select(Cells)];
+            string[] row = Assert.Single(table, cells => cells[0] == figure[Work]);
+            string peer = figure[Beside].Split(' ')[0];
+            string Under(params string[] heads) =>
+                (row.ElementAtOrDefault(Array.FindIndex(table[0], head => Array.IndexOf(heads, head) >= 0)) ?? "").Split(' ')[0];
+            Assert.Equal((Under("Hive"), Under(peer), Under("ratio", $"to {peer}")), (figure[Own], figure[Peer], figure[Ratio]));
         });
     }
 
-    private static async Task<string[]> FiguresAsync()
+    [Fact]
+    public async Task Each_comparison_names_the_version_of_its_peer_and_those_with_etcd_name_the_client()
     {
-        string[] section = [.. (await Documents.ReadAsync("README.md")).Split('\n')
-            .SkipWhile(line => line != "## Speed").Skip(1).TakeWhile(line => !line.StartsWith("## ", StringComparison.Ordinal))];
-        return [.. section.Where((line, at) => line.Any(char.IsDigit) && !IsHeader(section, at))];
+        string[] versions = [.. Versions().Matches(await Documents.ReadAsync(Page)).Select(found => found.Value)];
+        string[][] comparisons = [.. (await FiguresAsync()).Where(figure => figure[Peer].Length > 0)];
+        string[][] withEtcd = [.. comparisons.Where(figure => figure[Beside].StartsWith("etcd ", StringComparison.Ordinal))];
+
+        Assert.All(comparisons, figure => Assert.Contains(versions, version => version == figure[Beside]));
+        Assert.NotEmpty(withEtcd);
+        Assert.All(withEtcd, figure => Assert.Equal("etcd's Go client", figure[Subject]));
     }
 
-    private static bool Begins(string line, string row)
-    {
-        string[] figures = [.. Cells(line).Take(FigureCells)];
-        return line.StartsWith('|') && Cells(Spread().Replace(row, "")).Take(figures.Length).SequenceEqual(figures);
-    }
+    [Fact]
+    public async Task The_measurements_name_one_commit() => Assert.Equal(1, Commit().Count(await Documents.ReadAsync(Page)));
+
+    private static async Task<string[][]> FiguresAsync() =>
+        [.. Section(await Documents.ReadAsync("README.md"), "Speed").Where(line => line.Any(char.IsDigit)).Select(Cells)];
+
+    private static IEnumerable<string> Section(string page, string heading) => page.Split('\n')
+        .SkipWhile(line => line != $"## {heading}").Skip(1).TakeWhile(line => !line.StartsWith("## ", StringComparison.Ordinal));
 
     private static string[] Cells(string row) => row.Trim('|').Split('|', StringSplitOptions.TrimEntries);
 
-    private static bool IsHeader(string[] lines, int at) => at + 1 < lines.Length && lines[at + 1].StartsWith("|---", StringComparison.Ordinal);
+    [GeneratedRegex(@"\w+ \d+\.\d+\.\d+")]
+    private static partial Regex Versions();
 
-    /// <summary>The least and the most of several rounds, after their median.</summary>
-    [GeneratedRegex(@" \([\d,]+ to [\d,]+\)")]
-    private static partial Regex Spread();
-
-    [GeneratedRegex("(?<=The client is )[^,.]+")]
-    private static partial Regex Client();
-
-    [GeneratedRegex(@"(?<=[Cc]ommit \w+ and )etcd \d+\.\d+\.\d+")]
-    private static partial Regex EtcdVersion();
+    [GeneratedRegex("[Cc]ommit [0-9a-f]{7}")]
+    private static partial Regex Commit();
 }
