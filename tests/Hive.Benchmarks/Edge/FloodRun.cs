@@ -32,6 +32,9 @@ internal static class FloodRun
         var table = new FigureTable("flooded", "quiet");
         for (int round = 0; round < options.Number("--rounds", 5); round++) await WorkAsync(site, table, Quiet, round, cancellation);
 
+        // A drone that starts is not ready at first.
+        string[] before = await NotReadyEventsAsync(site, cancellation);
+        Console.WriteLine($"events NodeNotReady before the flood: {before.Length}");
         int seconds = options.Number("--seconds", 30);
         Task<long[]> flood = Task.WhenAll(EdgeLoad.ResolveAsync(site, site.Dns, seconds),
             EdgeLoad.RequestAsync("http://localhost/small", seconds, 500), EdgeLoad.RequestAsync("https://localhost/small", seconds, 100));
@@ -49,10 +52,17 @@ internal static class FloodRun
         Array.ForEach(idle, socket => socket.Dispose());
         table.Print();
 
-        var events = await site.Cluster.Client.GetAsync("/api/v1/events", cancellation);
-        bool wasLost = $"{events.Body}".Contains("NodeNotReady", StringComparison.Ordinal);
+        bool wasLost = (await NotReadyEventsAsync(site, cancellation)).Except(before).Any()
+            || site.Cluster.Printed("drone-1", "log").Contains("No queen has renewed the session", StringComparison.Ordinal);
         Console.WriteLine(wasLost ? "the drone lost its session" : "the drone kept its session");
-        return events.Ok && !wasLost ? 0 : 1;
+        return wasLost ? 1 : 0;
+    }
+
+    private static async Task<string[]> NotReadyEventsAsync(EdgeSite site, CancellationToken cancellation)
+    {
+        var events = await site.Cluster.Client.GetAsync("/api/v1/events", cancellation);
+        if (!events.Ok) throw new InvalidOperationException(events.Message);
+        return [.. events.Body!.Items().Where(one => (string?)one["reason"] == "NodeNotReady").Select(one => one.ToJsonString())];
     }
 
     private static async Task WorkAsync(EdgeSite site, FigureTable table, int side, int round, CancellationToken cancellation)
