@@ -8,7 +8,7 @@ public static class UpgradePlanner
     {
         if (present is { Phase: UpgradePhase.Running })
         {
-            // A command that joins asks nobody, so it must not reach machines that the confirmed plan has left out.
+            // Continuing an upgrade needs no confirmation, so the machines that the confirmed plan skips stay skipped.
             UpgradeWish joined = wish with { Skipped = [.. present.Wish.Skipped.Union(wish.Skipped)] };
             return present.Wish.Programs.All(wish.Programs.Contains) ? present with { Wish = joined } : null;
         }
