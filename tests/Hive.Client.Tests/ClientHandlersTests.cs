@@ -16,18 +16,29 @@ public sealed class ClientHandlersTests : IAsyncLifetime
     private readonly CertificateAuthority _authority = CertificateAuthority.Create("test", DateTimeOffset.UtcNow);
     private readonly TaskCompletionSource _change = new();
     private WebApplication _queen = null!;
+    private Task _idle = Task.CompletedTask;
+    private int _connections;
 
     public async Task InitializeAsync()
     {
         X509Certificate2 own = Issue("hive:queen:q1", CertificateNames.Queens, CertificateUse.Server);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
-            kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(https =>
+            kestrel.Listen(IPAddress.Loopback, 0, listen =>
             {
-                https.ServerCertificate = own;
-                https.ClientCertificateMode = ClientCertificateMode.RequireCertificate;
-                https.AllowAnyClientCertificate();
-            })));
+                listen.Use(next => async connection =>
+                {
+                    Interlocked.Increment(ref _connections);
+                    await _idle;
+                    await next(connection);
+                });
+                listen.UseHttps(https =>
+                {
+                    https.ServerCertificate = own;
+                    https.ClientCertificateMode = ClientCertificateMode.RequireCertificate;
+                    https.AllowAnyClientCertificate();
+                });
+            }));
         _queen = builder.Build();
         _queen.Run(ServeAsync);
         await _queen.StartAsync();
@@ -61,6 +72,27 @@ public sealed class ClientHandlersTests : IAsyncLifetime
         Assert.Equal(second, await client.GetStringAsync("/"));
         _change.SetResult();
         Assert.Equal("changed", await watch.ReadLineAsync());
+    }
+
+    [Fact]
+    public async Task Handshake_with_a_busy_queen_goes_on_for_the_next_request()
+    {
+        using X509Certificate2 authority = X509Certificate2.CreateFromPem(_authority.CertificatePem);
+        var credentials = new ClientCredentials(authority, Issue("system:node:n1", CertificateNames.Nodes, CertificateUse.Client));
+        using var pool = new QueenPool([new Uri(_queen.Urls.First())], credentials, timeout: TimeSpan.Zero);
+        async Task<Fate> GetAsync()
+        {
+            PoolResult result = await pool.SendAsync(queen => new(HttpMethod.Get, queen), repeatable: true, CancellationToken.None);
+            result.Response?.Dispose();
+            return result.Fate;
+        }
+        _idle = _change.Task;
+        Assert.Equal(Fate.NotDone, await GetAsync());
+
+        _change.SetResult();
+
+        await Poll.UntilAsync(async () => await GetAsync() == Fate.Answered, "an answer");
+        Assert.Equal(1, _connections);
     }
 
     [Fact]

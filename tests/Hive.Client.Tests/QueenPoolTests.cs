@@ -49,6 +49,21 @@ public sealed class QueenPoolTests
     }
 
     [Fact]
+    public async Task Renewal_that_is_cancelled_at_the_next_queen_has_still_left_the_dead_one()
+    {
+        var network = new Network(_ => throw Broken(HttpRequestError.ConnectionError)) { Silent = "two" };
+        using var client = new KubernetesClient(new QueenPool(Queens, network));
+        using var stop = new CancellationTokenSource();
+        Task renewal = client.RepeatAsync("/renew", new JsonObject(), Poll.Limit, stop.Token);
+        await Poll.UntilAsync(() => network.Asked.Count == 2, "the second queen is asked");
+
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => renewal);
+        Assert.Equal(Queens[1], client.Pool.Preferred);
+    }
+
+    [Fact]
     public async Task Spare_connection_goes_to_the_next_queen_that_answers()
     {
         using var stop = new CancellationTokenSource(Deadline);

@@ -14,32 +14,22 @@ public static class ClientHandlers
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Creates a handler that uses these credentials for all connections.</summary>
-    public static QueenHandler Create(ClientCredentials credentials) => CreateWith(credentials, ConnectTimeout);
-
-    internal static QueenHandler CreateWith(ClientCredentials credentials, TimeSpan connectTimeout)
+    public static QueenHandler Create(ClientCredentials credentials)
     {
         CertificateTrust? trust = credentials.Authority is { } authority ? new([.. credentials.Bundle.Union([authority])]) : null;
-        HttpMessageHandler Connections() => new JointFailureHandler(CreateSockets(credentials.Certificate, trust, connectTimeout));
+        HttpMessageHandler Connections() => new JointFailureHandler(CreateSockets(credentials.Certificate, trust));
         return new QueenHandler(credentials.Certificate is { } own ? new RenewedCertificateHandler(own, Connections) : Connections(),
-            () => CreateSockets(credentials.Certificate, trust, connectTimeout));
+            () => CreateSockets(credentials.Certificate, trust));
     }
 
     /// <summary>
     /// Connections have no maximum age. Watches would stay on the old ones, so that a drone had several, and
     /// the framework sends no pings on connections that are too old.
     /// </summary>
-    internal static SocketsHttpHandler CreateSockets(OwnCertificate? own, CertificateTrust? trust, TimeSpan? connectTimeout = null) => new()
+    internal static SocketsHttpHandler CreateSockets(OwnCertificate? own, CertificateTrust? trust) => new()
     {
-        ConnectCallback = async (context, cancellation) =>
-        {
-            Stream connection = await Hive.Dialing.ConnectAsync(Reachable(context.DnsEndPoint), cancellation);
-            HttpRequestMessage request = context.InitialRequestMessage;
-            return request.RequestUri?.Scheme != Uri.UriSchemeHttps
-                ? connection
-                : await SecureStreams.CallAsync(connection, context.DnsEndPoint.Host, own, trust,
-                    CertificatePurpose.QueenAsServer, cancellation, ProtocolsOf(request));
-        },
-        ConnectTimeout = connectTimeout ?? ConnectTimeout,
+        ConnectCallback = Connector(own, trust),
+        ConnectTimeout = ConnectTimeout,
         PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
         KeepAlivePingDelay = TimeSpan.FromSeconds(5),
         KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
@@ -47,6 +37,23 @@ public static class ClientHandlers
         UseProxy = false,
         AllowAutoRedirect = false,
     };
+
+    private static Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> Connector(
+        OwnCertificate? own, CertificateTrust? trust)
+    {
+        var handshakes = new Handshakes();
+        return (context, cancellation) =>
+        {
+            DnsEndPoint queen = context.DnsEndPoint;
+            ValueTask<Stream> DialAsync() => Hive.Dialing.ConnectAsync(Reachable(queen), cancellation);
+            if (context.InitialRequestMessage.RequestUri?.Scheme != Uri.UriSchemeHttps) return DialAsync();
+
+            List<SslApplicationProtocol> protocols = ProtocolsOf(context.InitialRequestMessage);
+            Task<SslStream> SecureAsync(Stream connection) => SecureStreams.CallAsync(
+                connection, queen.Host, own, trust, CertificatePurpose.QueenAsServer, CancellationToken.None, protocols);
+            return handshakes.ConnectAsync($"{queen} {string.Join(' ', protocols)}", DialAsync, SecureAsync, cancellation);
+        };
+    }
 
     /// <summary>A queen that listens on all addresses is called on loopback, as kubectl does. The framework would refuse.</summary>
     private static EndPoint Reachable(DnsEndPoint queen) => queen.Host switch

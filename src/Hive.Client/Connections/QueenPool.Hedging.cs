@@ -16,10 +16,8 @@ public sealed partial class QueenPool
         var addresses = new QueenAddresses([.. queens.Select(queen => new Uri(queen))]);
         ClientCredentials credentials = profile.LoadCredentials();
         if (!profile.ChecksQueens) return new QueenPool(addresses, credentials);
-        if (addresses.Known.Count > 1) return new QueenPool(addresses, credentials, timeout: CheckedTimeout).CheckedBy(check);
-        // There is no next queen, and a busy one would have to begin each abandoned handshake again.
-        QueenHandler patient = ClientHandlers.CreateWith(credentials, connectTimeout: CheckedTimeout + QueenChoice.Step);
-        return new QueenPool(addresses, patient, credentials.Token, clock: null, CheckedTimeout, first: 0);
+        var pool = new QueenPool(addresses, credentials, timeout: CheckedTimeout);
+        return addresses.Known.Count > 1 ? pool.CheckedBy(check) : pool;
     }
 
     internal QueenPool CheckedBy(string check)

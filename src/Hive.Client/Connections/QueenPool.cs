@@ -241,7 +241,14 @@ public sealed partial class QueenPool : IDisposable
             // meanwhile, the handshakes would delay the election.
             if (isRepeated && one.IsRefusal && Interlocked.Increment(ref _refusals) == 1) return one;
             problems[queen.Authority] = one.Problem;
+            // The caller may cancel the next attempt. Its next request must not begin at the unreachable queen again.
+            bool leaves = isRepeated && queen == preferred && one is { Fate: Fate.NotDone, IsRefusal: false };
             queen = _addresses.After(queen);
+            if (leaves)
+            {
+                Prefer(queen, preferred);
+                preferred = queen;
+            }
             bool tired = _clock.GetElapsedTime(start) >= _timeout;
             if (tired || (one.Fate == Fate.Unknown && !repeatable))
             {

@@ -48,7 +48,7 @@ public sealed class WorstEditorTests(ITestOutputHelper output) : IAsyncLifetime
                 TimeSpan.FromSeconds(Seconds) + Tool.Timeout);
             Assert.All(_cluster.Queens, MustBeWell);
             await all;
-            (await RunAsync("history", "-A")).Must();
+            (await _cluster.HiveAsync("history", "-A")).Must();
         }
         finally
         {
@@ -137,21 +137,11 @@ public sealed class WorstEditorTests(ITestOutputHelper output) : IAsyncLifetime
         do
         {
             long begun = Stopwatch.GetTimestamp();
-            ToolResult why = await RunAsync("why", "-n", "b", "-o", "json");
+            ToolResult why = await _cluster.HiveAsync("why", "-n", "b", "-o", "json");
             _whySeconds.Add(Stopwatch.GetElapsedTime(begun).TotalSeconds);
             Assert.True(why.Output.Contains("\"majority\"", StringComparison.Ordinal), why.All);
         }
         while (!stop.IsCancellationRequested);
-    }
-
-    /// <summary>On a busy machine, a connection can time out. The command is then repeated, within the reported time.</summary>
-    private async Task<ToolResult> RunAsync(params string[] words)
-    {
-        for (int attempt = 1; ; attempt++)
-        {
-            ToolResult result = await _cluster.HiveAsync(words);
-            if (attempt == 3 || !result.Error.Contains("no queen could be reached", StringComparison.Ordinal)) return result;
-        }
     }
 
     private void Report(EditorLoad load)
