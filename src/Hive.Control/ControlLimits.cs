@@ -14,6 +14,9 @@ public sealed record ControlLimits
     /// <summary>Of these, at most this many come from a look at the whole cluster.</summary>
     public int BacklogPerTurn { get; init; } = 250;
 
+    /// <summary>Such a look shows controllers this many objects in one iteration. A node wakes all its pods.</summary>
+    public int ObjectsPerTurn { get; init; } = 50;
+
     /// <summary>
     /// Maximum number of decisions in one log entry. A follower applies them in about a
     /// millisecond.

@@ -121,7 +121,7 @@ public sealed class ControlNode
     {
         if (_scope is not { IsOpen: true } scope) return ControlReady.Nothing;
         _queue.Advance(_now.Log, Model.At);
-        scope.Backlog.Feed(_queue, _limits.BacklogPerTurn, _now.Log);
+        if (!scope.Backlog.IsEmpty) ContinueLook(scope);
         var batches = ImmutableArray.CreateBuilder<ControlBatchCommand>();
         var view = ViewIn(scope.Term);
         _judged = ControllerWrites.AreJudged(new ViewReader(view, []));
@@ -423,7 +423,30 @@ public sealed class ControlNode
         }
         var wake = new WakeList(_queue, _controllers, view, _now.Log) { Backlog = scope.Backlog };
         for (int i = 0; i < _controllers.Length; i++) _controllers[i].Begin(view, wake.For(i));
-        foreach (var stored in Model.Everything()) WakeFor(new Change(stored.Key, null, stored, Model.At), view, wake);
+        List<Stored> objects = [.. Model.Everything()];
+        foreach (var stored in objects) Show(stored, view, wake, urgent: true);
+        scope.Backlog.Begin(objects.Select(stored => stored.Key));
+    }
+
+    private void ContinueLook(Scope scope)
+    {
+        var view = ViewIn(scope.Term);
+        var wake = new WakeList(_queue, _controllers, view, _now.Log) { Backlog = scope.Backlog };
+        for (int shown = 0; shown < _limits.ObjectsPerTurn && scope.Backlog.TryTakeUnseen(out var key); shown++)
+        {
+            if (Model.Find(key) is { } stored) Show(stored, view, wake, urgent: false);
+        }
+        scope.Backlog.Feed(_queue, _limits.BacklogPerTurn, _now.Log);
+    }
+
+    /// <summary>Shows an object as new, either to the controllers that cannot wait or to the others.</summary>
+    private void Show(Stored stored, View view, WakeList wake, bool urgent)
+    {
+        var change = new Change(stored.Key, null, stored, Model.At);
+        foreach (var watcher in _watches.Of(stored.Key.Resource))
+        {
+            if (wake.For(watcher.Controller).IsUrgent(stored.Key) == urgent) watcher.Wake(change, view, wake);
+        }
     }
 
     private void WakeFor(List<Change> changes, View view)
@@ -432,14 +455,8 @@ public sealed class ControlNode
         foreach (var change in changes)
         {
             foreach (var controller in _controllers) (controller as IBatchController)?.Observe(change, view, _hidden);
-            WakeFor(change, view, wake);
+            foreach (var watcher in _watches.Of(change.Key.Resource)) watcher.Wake(change, view, wake.For(watcher.Controller));
         }
-    }
-
-    /// <summary>Calls the controllers that watch the resource of the change.</summary>
-    private void WakeFor(in Change change, View view, WakeList wake)
-    {
-        foreach (var watcher in _watches.Of(change.Key.Resource)) watcher.Wake(change, view, wake.For(watcher.Controller));
     }
 
     private void EndScope()
@@ -459,30 +476,5 @@ public sealed class ControlNode
         // Every waiting key has converted its deadline with the old clock.
         scope.SteadySince = _now.Log;
         LookAtEverything(scope);
-    }
-
-    /// <summary>Puts keys into the queue, for one controller at a time.</summary>
-    private sealed class WakeList(WorkQueue queue, ImmutableArray<IController> controllers, IView view, LogTime now) : IWakeList
-    {
-        private int _place;
-
-        /// <summary>Takes the keys in place of the queue, except those of lost nodes and those with a rank.</summary>
-        public Backlog? Backlog { get; init; }
-
-        public WakeList For(int place)
-        {
-            _place = place;
-            return this;
-        }
-
-        public void Add(ObjectKey key)
-        {
-            var controller = controllers[_place];
-            var rank = (controller as IBatchController)?.RankOf(view, key) ?? 0;
-            var item = new WorkItem(controller.Priority, _place, key) { Rank = rank };
-            bool isUrgent = controller is IBatchController || (item.Priority == Priority.Liveness && key.Resource != Resources.Pods);
-            if (Backlog is null || isUrgent) queue.Wake(item, now, now);
-            else Backlog.Add(item);
-        }
     }
 }

@@ -19,6 +19,7 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
     private readonly StoredContent? _content = store is null ? null : new StoredContent(store, storage ?? Plain);
     private readonly SortedDictionary<string, SortedDictionary<string, SortedDictionary<string, Stored>>> _resources = new(
         StringComparer.Ordinal);
+    private readonly Dictionary<ObjectKey, Stored> _byKey = [];
     private readonly KeyIndex _byOwner = new();
     private readonly KeyIndex _byNode = new();
     private readonly KeyIndex _byLabel = new();
@@ -31,7 +32,7 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
     public Revision At { get; private set; } = Revision.Zero;
 
     /// <summary>Number of records.</summary>
-    public int Count { get; private set; }
+    public int Count => _byKey.Count;
 
     /// <summary>
     /// Records with invalid JSON. They are treated as absent, so that they cannot cause errors.
@@ -93,9 +94,7 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
         At = at;
     }
 
-    public Stored? Find(in ObjectKey key) =>
-        _resources.TryGetValue(key.Resource, out var namespaces) && namespaces.TryGetValue(key.Namespace, out var names)
-            ? names.GetValueOrDefault(key.Name) : null;
+    public Stored? Find(in ObjectKey key) => _byKey.TryGetValue(key, out var stored) ? stored : null;
 
     /// <summary>The object with this UID, of any kind.</summary>
     public Stored? FindUid(string uid) => _byUid.TryGetValue(uid, out var key) ? Find(key) : null;
@@ -170,6 +169,8 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
 
     private void Replace(in ObjectKey key, Stored? before, Stored? after)
     {
+        if (after is null) _byKey.Remove(key);
+        else _byKey[key] = after;
         if (before is not null && after is not null && SameIndexes(before, after))
         {
             FollowNode(before, after);
@@ -183,13 +184,11 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
             var names = namespaces[key.Namespace];
             names.Remove(key.Name);
             if (names.Count == 0) namespaces.Remove(key.Namespace);
-            Count--;
             return;
         }
         if (!_resources.TryGetValue(key.Resource, out var within)) _resources[key.Resource] = within = new(StringComparer.Ordinal);
         if (!within.TryGetValue(key.Namespace, out var byName)) within[key.Namespace] = byName = new(StringComparer.Ordinal);
         byName[key.Name] = after;
-        if (before is null) Count++;
         Index(after);
     }
 
@@ -262,7 +261,7 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
         _byUid.Clear();
         Unreadable.Clear();
         _shared?.Clear();
-        Count = 0;
+        _byKey.Clear();
     }
 
     private static bool CanBeAdopted(Stored stored) => stored is Stored<Pod> or Stored<ReplicaSet> or Stored<ControllerRevision>;

@@ -29,7 +29,8 @@ public sealed class Rehearsal
     public Rehearsal(StoreBranch branch, ControllerCatalog controllers, ControlLimits limits, IEnumerable<string> lostNodes)
     {
         _branch = branch;
-        _node = new ControlNode(controllers, limits, branch.Store.Snapshot);
+        // No user's change waits for the first look here.
+        _node = new ControlNode(controllers, limits with { ObjectsPerTurn = int.MaxValue }, branch.Store.Snapshot);
         _nodes = new SimulatedNodes(branch, [.. lostNodes]);
         branch.Store.Changed += _feed.Enqueue;
         _node.Step(new ControlInput.Rebuilt(branch.Store.Snapshot()));
