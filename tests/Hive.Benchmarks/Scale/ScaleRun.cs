@@ -9,6 +9,7 @@ using Hive.Control;
 using Hive.EndToEnd.World;
 using Hive.Objects;
 using ApiAnswer = Hive.Client.Kubernetes.ApiAnswer;
+using WatchEvent = Hive.Client.Kubernetes.WatchEvent;
 
 namespace Hive.Benchmarks.Scale;
 
@@ -65,15 +66,16 @@ internal static class ScaleRun
         for (int round = 1; round <= options.Number("--rounds", 1); round++)
         {
             await using SteadyWriter writer = SteadyWriter.Start(cluster, $"scale/{round}/", pause: BetweenWrites);
+            Task<long> placed = WatchPlacementAsync(cluster, $"after-kill-{round}", cancellation);
             await writer.MoreAsync(200, "before");
             string leader = await cluster.LeaderAsync();
             long lost = (await drones.CountAsync(cancellation)).Lost, killed = Stopwatch.GetTimestamp();
             int before = writer.Count;
             await cluster.KillAsync(leader);
-            Task<TimeSpan> placed = PlacePodAsync(cluster, $"after-kill-{round}", killed, cancellation);
-            await Task.WhenAll(placed, ObserveAsync("leader killed"), writer.MoreAsync(50, "after the leader was killed"));
+            Task created = CreateOwnerAsync(cluster, $"after-kill-{round}", killed, cancellation);
+            await Task.WhenAll(created, ObserveAsync("leader killed"), writer.MoreAsync(50, "after the leader was killed"));
             table.Add("leader killed: gap in writes, ms", 0, writer.WorstGapSince(before));
-            table.Add("leader killed: a new pod is placed, s", 0, (await placed).TotalSeconds);
+            table.Add("leader killed: a new pod is placed, s", 0, Stopwatch.GetElapsedTime(killed, await placed).TotalSeconds);
             cluster.Start(leader);
             await cluster.UntilServingAsync(leader);
             DroneCounts after = await drones.CountAsync(cancellation);
@@ -96,8 +98,18 @@ internal static class ScaleRun
         }
     }
 
-    /// <summary>Returns the time until the controllers and the scheduler of the new leader have made and placed a pod.</summary>
-    private static async Task<TimeSpan> PlacePodAsync(TestCluster cluster, string name, long killed, CancellationToken cancellation)
+    /// <summary>Returns the moment at which a watch shows that a pod of this application has a node.</summary>
+    private static async Task<long> WatchPlacementAsync(TestCluster cluster, string name, CancellationToken cancellation)
+    {
+        using KubernetesClient client = cluster.Kubernetes();
+        string placed = $"/api/v1/namespaces/default/pods?labelSelector=app%3D{name}&fieldSelector=spec.nodeName!%3D";
+        await Reflector.FollowAsync(client, placed, TimeProvider.System, cancellation)
+            .FirstAsync(news => news is WatchEvent.Changed or WatchEvent.Complete { Items.Count: > 0 }, cancellation);
+        return Stopwatch.GetTimestamp();
+    }
+
+    /// <summary>Creates a ReplicaSet through a new connection. The new leader must make and place its pod.</summary>
+    private static async Task CreateOwnerAsync(TestCluster cluster, string name, long killed, CancellationToken cancellation)
     {
         using KubernetesClient client = cluster.Kubernetes();
         string labels = $$"""{"app":"{{name}}"}""";
@@ -113,13 +125,7 @@ internal static class ScaleRun
             }
             """)!.AsObject(), cancellation);
         if (!made.Ok) throw new InvalidOperationException($"a ReplicaSet cannot be created after the kill: {made.Message}");
-        while (true)
-        {
-            ApiAnswer pods = await client.GetAsync($"/api/v1/namespaces/default/pods?labelSelector=app%3D{name}", cancellation);
-            if (pods.Body?["items"] is JsonArray { Count: > 0 } items && items[0]?["spec"]?["nodeName"] is not null) break;
-            await Task.Delay(BetweenCalls, cancellation);
-        }
-        return Stopwatch.GetElapsedTime(killed);
+        Console.WriteLine($"  the ReplicaSet is created after {Stopwatch.GetElapsedTime(killed).TotalMilliseconds:0} ms");
     }
 
     private static async Task MeasureAsync(
