@@ -40,7 +40,7 @@ internal sealed class Commands : IDisposable
     public static bool IsOnPath(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, program)));
 
-    /// <param name="words">The command. It may begin with variables, as <c>NAME=VALUE</c>.</param>
+    /// <param name="words">The command. It may begin with options of <c>env</c>, and then <c>NAME=VALUE</c>.</param>
     public async Task<Ended> RunAsync(string log, IEnumerable<string> words)
     {
         long began = Stopwatch.GetTimestamp();

@@ -1,3 +1,4 @@
+using System.Xml;
 using System.Xml.Linq;
 
 namespace Hive.Runner;
@@ -15,6 +16,13 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
 
     /// <summary>No test calls a public server, and each process of .NET would take 0.2 s to read the machine's authorities.</summary>
     private static readonly string[] NoPublicAuthorities = ["SSL_CERT_FILE=/dev/null", "SSL_CERT_DIR=/nonexistent"];
+
+    /// <summary>From the caller's shell, these would leave tests out, or lead their requests to a proxy or another cluster.</summary>
+    private static readonly string[] NotInherited =
+    [
+        TestRun.QuickVariable, TestRun.ClaimsVariable, "KUBECONFIG",
+        "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy", "all_proxy",
+    ];
 
     public static async Task<Hosts> CreateAsync(Request request, Commands commands, Results results) =>
         new(request, commands, results, await FindIsolationAsync(request, commands));
@@ -37,21 +45,23 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
 
     /// <summary>Runs the projects in their order, in at most this many hosts at once.</summary>
     /// <param name="program">The program under test. Null for the managed one.</param>
-    public Task RunAsync(IEnumerable<TestProject> projects, int atOnce, string? program = null)
+    public async Task RunAsync(IEnumerable<TestProject> projects, int atOnce, string? program = null)
     {
         // Without namespaces, the tests of a full run would meet on fixed ports and bridges.
         bool canShare = isolation != Isolation.None && request.Mode is not (Mode.Quick or Mode.Chosen);
         IEnumerable<(TestProject Project, int Number)> hosts = projects.SelectMany(
             project => Enumerable.Range(1, project.StartsHive && canShare ? atOnce : 1).Select(host => (project, host)));
         var limit = new ParallelOptions { MaxDegreeOfParallelism = isolation == Isolation.None && request.IsNative ? 1 : atOnce };
-        return Parallel.ForEachAsync(hosts, limit, async (host, _) => await RunAsync(host.Project, host.Number, program));
+        await Parallel.ForEachAsync(hosts, limit, async (host, _) => await RunAsync(host.Project, host.Number, program));
+        if (request.Words.Count == 0) results.RequireTestsOf(projects.Select(project => project.Name));
     }
 
     private async Task RunAsync(TestProject project, int number, string? program)
     {
         string logs = Path.GetFullPath(request.Logs), name = $"{project.Name}.{number}", trx = ResultsFile(logs, project, number);
         List<string> variables = [$"{TestRun.LogsVariable}={Path.Combine(logs, Classes)}", .. NoPublicAuthorities];
-        if (program is not null) variables.Add($"{TestRun.ProgramVariable}={program}");
+        // Only chosen tests may run on a program that the caller names.
+        if (request.Mode != Mode.Chosen) variables.Add($"{TestRun.ProgramVariable}={program}");
         if (request.Mode == Mode.Quick) variables.Add($"{TestRun.QuickVariable}=1");
         if (project.StartsHive)
         {
@@ -63,15 +73,28 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         string tmp = Directory.CreateTempSubdirectory("hive-host-").FullName;
         Ended ended = await commands.RunAsync(Path.Combine(logs, name + ".log"),
         [
+            .. NotInherited.Select(variable => $"--unset={variable}"),
             .. variables, .. IsolationOf(project, tmp), "timeout", "--foreground", Limit,
             "dotnet", "test", Path.Combine(project.Folder, project.Name + ".dll"), "--nologo",
             "--results-directory", logs, "--logger", $"trx;LogFileName={Path.GetFileName(trx)}", .. request.Words,
         ]);
         await commands.RunAsync(Path.Combine(logs, "clean-up.log"), ["rm", "-rf", "--one-file-system", tmp]);
 
-        XDocument? written = File.Exists(trx) ? XDocument.Load(trx) : null;
-        List<TestResult> tests = TestResult.OfHost(name, written, ended.ExitCode, () => ended.LastLines(30));
+        List<TestResult> tests = TestResult.OfHost(name, TryLoad(trx), ended.ExitCode, () => ended.LastLines(30));
         if (tests.Count > 0) results.Add(new Part(project.Name, ended.Took, ended.Processor, tests));
+    }
+
+    /// <summary>Null if the host wrote no results, or only a part of them.</summary>
+    private static XDocument? TryLoad(string trx)
+    {
+        try
+        {
+            return File.Exists(trx) ? XDocument.Load(trx) : null;
+        }
+        catch (XmlException)
+        {
+            return null;
+        }
     }
 
     private string[] IsolationOf(TestProject project, string tmp)

@@ -10,6 +10,8 @@ internal static class Program
             await Console.Error.WriteLineAsync($"./test does not know \"{words[0]}\". tests/README.md lists its commands.");
             return 2;
         }
+        using FileStream? alone = TryLock(request.Logs);
+        if (alone is null) return 2;
         DateTime began = DateTime.UtcNow;
         using var commands = new Commands();
         var results = new Results();
@@ -18,7 +20,23 @@ internal static class Program
 
         var report = new Report(request, results.Parts, isSkippingAllowed: run.IsSkippingAllowed);
         report.Write(Console.Out, Commands.Elapsed);
-        if (report.IsGreen) GreenMark.Write(request.Logs, began);
+        // Further words may have left tests out.
+        if (report.IsGreen && request.Words.Count == 0) GreenMark.Write(request.Logs, began);
         return report.IsGreen ? 0 : 1;
+    }
+
+    /// <summary>Two runs with one folder would take each other's claims, and each would pass with a part of the classes.</summary>
+    private static FileStream? TryLock(string logs)
+    {
+        try
+        {
+            Directory.CreateDirectory(logs);
+            return new FileStream(logs + ".lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            Console.Error.WriteLine($"{refused.Message}\nWait for the other ./test, or delete artifacts/ if another user owns it.");
+            return null;
+        }
     }
 }

@@ -30,6 +30,10 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
     {
         List<TestResult> tests = [.. parts.SelectMany(part => part.Tests)];
         if (tests.Count == 0) tests.Add(new("the choice of tests", Outcome.Failed, $"no test matches {string.Join(' ', request.Words)}"));
+        if (!tests.Exists(test => test.Outcome is Outcome.Passed or Outcome.Failed))
+        {
+            tests.Add(new("the choice of tests", Outcome.Failed, "none of the chosen tests could run; try ./test full as root"));
+        }
         return tests;
     }
 

@@ -77,6 +77,15 @@ internal sealed class Results
 
     public IReadOnlyList<Part> Parts => [.. _parts];
 
+    /// <summary>Fails each of these projects that has no result. <c>dotnet test</c> succeeds if it discovers no test.</summary>
+    public void RequireTestsOf(IEnumerable<string> projects)
+    {
+        foreach (string silent in projects.Except(Parts.Select(part => part.Name)))
+        {
+            Add(new Part(silent, default, null, [new(silent, Outcome.Failed, "no test was found in this project; see its log")]));
+        }
+    }
+
     public void Add(Part part)
     {
         _parts.Enqueue(part);

@@ -18,6 +18,21 @@ public sealed class VerdictTests
     }
 
     [Fact]
+    public void Filter_whose_tests_are_all_skipped_fails() =>
+        Assert.False(Judge(["--filter", "Docker"], Host(exitCode: 0, ("NotExecuted", "needs root"))).IsGreen);
+
+    [Fact]
+    public void Project_without_a_test_fails()
+    {
+        var results = new Results();
+        results.Add(new Part("A", default, default, Host(exitCode: 0, ("Passed", ""))));
+
+        results.RequireTestsOf(["A", "B"]);
+
+        Assert.Equal("B", Assert.Single(results.Parts.SelectMany(part => part.Tests), test => test.Outcome == Outcome.Failed).Name);
+    }
+
+    [Fact]
     public void Failure_is_shown_with_the_command_that_repeats_it()
     {
         (bool isGreen, string text) = Judge(["full"], Host(exitCode: 1, ("Passed", ""), ("Failed", "wrong value")));
