@@ -6,7 +6,10 @@ internal sealed record TestProject(string Name, bool StartsHive)
 {
     /// <summary>These start first, in this order, because they have the longest classes.</summary>
     private static readonly string[] Slowest =
-        ["Hive.Simulation", "Hive.Drone.Tests", "Hive.EndToEnd", "Hive.Releases", "Hive.DataModel", "Hive.Jepsen.Tests", "Hive.Tests"];
+    [
+        "Hive.Simulation", "Hive.Drone.Tests", "Hive.EndToEnd", "Hive.Api.Tests", "Hive.Queen.Tests", "Hive.Releases", "Hive.DataModel",
+        "Hive.Jepsen.Tests", "Hive.Scenarios", "Hive.Fuzz", "Hive.Tests",
+    ];
 
     public string Folder => Path.Combine(Builds.Managed, "bin", Name, "release");
 

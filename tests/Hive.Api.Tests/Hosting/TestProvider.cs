@@ -19,7 +19,7 @@ public sealed class TestProvider
 
     public string Issuer => _server.Urls.First();
 
-    public RSA Key { get; set; } = RSA.Create(2048);
+    public RSA Key { get; set; } = TestKeys.CopyRsa();
 
     public bool IsAway { get; set; }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
 using SharpCompress.Compressors.Xz;
@@ -24,6 +25,8 @@ internal static class Sample
     private static readonly string[] LeftOut = ["pki/*.crt", "pki/*.key", "cell.spec", "upper/etc"];
 
     private static readonly string Folder = Path.Combine(Programs.Project, "stored");
+
+    private static readonly ConcurrentDictionary<string, byte[]> Decompressed = new(StringComparer.Ordinal);
 
     /// <summary>The cluster's name is part of its id, so every sample is opened with these settings.</summary>
     private static JsonObject Settings => new() { ["name"] = "sample", ["serviceRange"] = "10.99.0.0/16", ["snapshotEntries"] = 400 };
@@ -54,14 +57,19 @@ internal static class Sample
         // A release that did not encrypt Secrets has left no such file.
         File.Delete(Path.Combine(cluster.Pki, "secrets.keys"));
         string tar = Path.Combine(cluster.Folder, "sample.tar");
-        await using (FileStream packed = File.OpenRead(Path.Combine(Folder, name + Extension)), unpacked = File.Create(tar))
-        {
-            using var xz = new XZStream(packed);
-            xz.CopyTo(unpacked);
-        }
+        await File.WriteAllBytesAsync(tar, Decompressed.GetOrAdd(name, Decompress));
         (await Tool.RunAsync("tar", ["-xf", tar, "--no-same-owner", "-C", cluster.Folder])).Must();
         // The work folders of overlays have no rights at all, so only root could delete them.
         if (!Environment.IsPrivilegedProcess) (await Tool.RunAsync("chmod", ["-R", "u+rwX", Path.Combine(cluster.Folder, Drone)])).Must();
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(cluster.Folder, AnswersFile)))!;
+    }
+
+    private static byte[] Decompress(string name)
+    {
+        using FileStream packed = File.OpenRead(Path.Combine(Folder, name + Extension));
+        using var xz = new XZStream(packed);
+        using var tar = new MemoryStream();
+        xz.CopyTo(tar);
+        return tar.ToArray();
     }
 }
