@@ -23,6 +23,9 @@ internal static class TestRun
     /// <summary>The program under test: the native executable in a full run, otherwise the managed one beside the tests.</summary>
     public static string Hive { get; } = Path.GetFullPath(Read(ProgramVariable) ?? Path.Combine(AppContext.BaseDirectory, "hive"));
 
+    /// <summary>Whether the program under test consists of the assemblies beside the tests.</summary>
+    public static bool IsHiveBesideTests { get; } = Read(ProgramVariable) is null;
+
     /// <summary>The folder for the logs of all classes.</summary>
     public static string Logs { get; } = Read(LogsVariable) ?? Path.Combine(Path.GetTempPath(), "hive-test-logs");
 

@@ -95,9 +95,10 @@ public sealed class TestCluster : IAsyncDisposable
 
     /// <summary>Writes the cluster file and the certificates with this program. Starts nothing.</summary>
     /// <param name="settings">Further keys of the cluster file, or other values for the usual ones.</param>
+    /// <param name="run">Runs the command for the certificates, in place of a process of the program.</param>
     public static async Task<TestCluster> CreateAsync(
         string program, JsonObject settings, int queens, int drones, string runtime = "process",
-        IReadOnlyDictionary<string, string>? environment = null, bool plain = false)
+        IReadOnlyDictionary<string, string>? environment = null, bool plain = false, Func<string[], Task<ToolResult>>? run = null)
     {
         string folder = Directory.CreateTempSubdirectory("hive-test-").FullName;
         var ports = new Queue<int>(FreePorts.Take(queens * (plain ? 4 : 3) + drones));
@@ -124,7 +125,8 @@ public sealed class TestCluster : IAsyncDisposable
         try
         {
             await File.WriteAllTextAsync(cluster._file, description.ToJsonString());
-            ToolResult made = await Tool.RunAsync(program, ["certs", "--cluster", cluster._file]);
+            run ??= words => Tool.RunAsync(program, words);
+            ToolResult made = await run(["certs", "--cluster", cluster._file]);
             if (made.ExitCode != 0) throw new InvalidOperationException(made.All);
             cluster.Profile = ClientProfile.Load(Path.Combine(folder, "client.json"));
             return cluster;

@@ -38,7 +38,8 @@ internal static class Sample
         name.Length > 0 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-') && !Names.Contains(name);
 
     /// <summary>A cluster of one queen and one drone with new certificates. Nothing runs yet.</summary>
-    public static Task<TestCluster> CreateClusterAsync(string program) => TestCluster.CreateAsync(program, Settings, queens: 1, drones: 1);
+    public static Task<TestCluster> CreateClusterAsync(string program, Func<string[], Task<ToolResult>>? run = null) =>
+        TestCluster.CreateAsync(program, Settings, queens: 1, drones: 1, run: run);
 
     /// <returns>The path of the file.</returns>
     public static async Task<string> PackAsync(TestCluster cluster, string name)

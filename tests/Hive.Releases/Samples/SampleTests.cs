@@ -45,14 +45,14 @@ public sealed class SampleTests
     [MemberData(nameof(Samples))]
     public async Task Data_folder_of_the_queen_opens_whole(string sample)
     {
-        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive);
+        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive, SampleHost.RunAsync);
         JsonNode stored = await Sample.UnpackAsync(sample, cluster);
-        using var queen = new QueenClient(cluster, Sample.Queen);
 
-        await StartQueenAsync(cluster);
-
-        await MustHaveHistoryAsync(queen, stored);
-        await MustAnswerAsync(queen, stored["store"]!);
+        await SampleHost.WithQueenAsync(cluster, async queen =>
+        {
+            await MustHaveHistoryAsync(queen, stored);
+            await MustAnswerAsync(queen, stored["store"]!);
+        });
     }
 
     [Theory]
@@ -67,35 +67,35 @@ public sealed class SampleTests
     [MemberData(nameof(Samples))]
     public async Task Archive_is_restored_to_a_revision_in_its_log(string sample)
     {
-        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive);
+        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive, SampleHost.RunAsync);
         JsonNode stored = await Sample.UnpackAsync(sample, cluster);
-        using var queen = new QueenClient(cluster, Sample.Queen);
 
         await RestoreAsync(cluster, Sample.Archive, "--to", $"{stored["revisions"]![Sample.InLog]}");
 
-        await MustContinueStateAsync(queen, stored, Sample.InLog);
+        await SampleHost.WithQueenAsync(cluster, queen => MustContinueStateAsync(queen, stored, Sample.InLog));
     }
 
     private static async Task MustRestoreAsync(string sample, string backup)
     {
-        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive);
+        await using TestCluster cluster = await Sample.CreateClusterAsync(Tool.Hive, SampleHost.RunAsync);
         JsonNode stored = await Sample.UnpackAsync(sample, cluster);
-        using var queen = new QueenClient(cluster, Sample.Queen);
 
         await RestoreAsync(cluster, backup);
 
-        await MustContinueStateAsync(queen, stored, backup);
-        await MustAnswerAsync(queen, stored["store"]!);
-        await MustAcceptPasswordsAsync(queen, stored);
+        await SampleHost.WithQueenAsync(cluster, async queen =>
+        {
+            await MustContinueStateAsync(queen, stored, backup);
+            await MustAnswerAsync(queen, stored["store"]!);
+            await MustAcceptPasswordsAsync(queen, stored);
+        });
     }
 
     private static async Task RestoreAsync(TestCluster cluster, string backup, params string[] options)
     {
         string path = Path.Combine(cluster.Folder, backup), file = Path.Combine(cluster.Folder, "cluster.json");
         Directory.Move(Path.Combine(cluster.Folder, Sample.Queen), Path.Combine(cluster.Folder, "moved-away"));
-        (await cluster.HiveAsync("snapshot", "verify", path)).Must();
-        (await cluster.HiveAsync(["snapshot", "restore", path, "--cluster", file, .. options])).Must();
-        await StartQueenAsync(cluster);
+        (await SampleHost.RunAsync(["snapshot", "verify", path])).Must();
+        (await SampleHost.RunAsync(["snapshot", "restore", path, "--cluster", file, .. options])).Must();
     }
 
     private static Task StartQueenAsync(TestCluster cluster)
