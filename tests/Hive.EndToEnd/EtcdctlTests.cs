@@ -99,29 +99,36 @@ public sealed class EtcdctlTests(EtcdctlTests.ThreeQueens world) : IClassFixture
     [Fact]
     public async Task All_queens_are_healthy_and_listed_with_one_leader()
     {
-        int leaders = 0;
         foreach (string queen in Queens)
         {
             Etcdctl etcdctl = Of(queen);
             ToolResult health = await etcdctl.RunAsync(["endpoint", "health"]);
             Assert.Contains("is healthy", health.Output + health.Error, StringComparison.Ordinal);
-            leaders += (await etcdctl.MustAsync("endpoint", "status")).Split(", ")[4] == "true" ? 1 : 0;
             string[] members = (await etcdctl.MustAsync("member", "list")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
             Assert.Equal(3, members.Length);
             Assert.All(members, member => Assert.Contains(", started, queen-", member, StringComparison.Ordinal));
         }
-        Assert.Equal(1, leaders);
+        (string leader, string[] shown) = await Leadership.ObserveAsync(world.Cluster, _ => ShownAsLeadersAsync());
+        Assert.Equal(leader, Assert.Single(shown));
     }
 
     [Fact]
     public async Task Leadership_moves_to_the_requested_member()
     {
         string[] lines = (await Of("queen-1").MustAsync("member", "list")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        string leader = await world.Cluster.LeaderAsync();
-        string[] target = lines.Select(line => line.Split(", ")).First(member => member[2] != leader);
-        await Of(leader).MustAsync("move-leader", target[0]);
-        await Poll.UntilAsync(async () => await world.Cluster.LeaderAsync() == target[2], $"{target[2]} leads");
-        Assert.Equal("true", (await Of(target[2]).MustAsync("endpoint", "status")).Split(", ")[4]);
+        var (leader, move) = await Leadership.ObserveAsync(world.Cluster, MoveAsync, seen => seen.Result.ExitCode == 0);
+
+        move.Result.Must();
+        Assert.Equal(move.Target, leader);
+        Assert.Equal(move.Target, Assert.Single(move.Shown));
+
+        async Task<(string Target, ToolResult Result, string[] Shown)> MoveAsync(string old)
+        {
+            string[] target = lines.Select(line => line.Split(", ")).First(member => member[2] != old);
+            ToolResult result = await Of(old).RunAsync(["move-leader", target[0]]);
+            await world.Cluster.LeaderAsync();
+            return (target[2], result, await ShownAsLeadersAsync());
+        }
     }
 
     [Fact]
@@ -162,5 +169,15 @@ public sealed class EtcdctlTests(EtcdctlTests.ThreeQueens world) : IClassFixture
             ["--cacert", Path.Combine(world.Cluster.Pki, "ca.crt"), "--dial-timeout", "2s", "--command-timeout", "2s"]);
         ToolResult result = await stranger.RunAsync(["get", "a"]);
         Assert.NotEqual(0, result.ExitCode);
+    }
+
+    private async Task<string[]> ShownAsLeadersAsync()
+    {
+        List<string> leaders = [];
+        foreach (string queen in world.Cluster.Queens)
+        {
+            if ((await Of(queen).MustAsync("endpoint", "status")).Split(", ")[4] == "true") leaders.Add(queen);
+        }
+        return [.. leaders];
     }
 }

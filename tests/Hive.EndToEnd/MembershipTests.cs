@@ -48,7 +48,10 @@ public sealed class MembershipTests
         await MustAsync(cluster, ["member", "add", "queen-2", .. Addresses(cluster, "queen-2"), "--learner", "--wait"]);
         Assert.Equal("learner", (string)(await MembersAsync(cluster)).Single(m => (string)m["name"]! == "queen-2")["state"]!);
         await MustAsync(cluster, "member", "promote", "queen-2");
-        Assert.Equal("follower", (string)(await MembersAsync(cluster)).Single(m => (string)m["name"]! == "queen-2")["state"]!);
+        (string leader, List<JsonNode> members) = await Leadership.ObserveAsync(cluster, _ => MembersAsync(cluster));
+        JsonNode promoted = members.Single(m => (string)m["name"]! == "queen-2");
+        Assert.True((bool)promoted["votes"]!);
+        Assert.Equal(leader == "queen-2" ? "leader" : "follower", (string)promoted["state"]!);
 
         Assert.Contains("votes already", await RefusedAsync(cluster, "member", "promote", "queen-2"), StringComparison.Ordinal);
         Assert.Contains("there are: queen-1", await RefusedAsync(cluster, "member", "remove", "queen-9"), StringComparison.Ordinal);

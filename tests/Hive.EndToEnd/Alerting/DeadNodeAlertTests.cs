@@ -63,12 +63,16 @@ public sealed class DeadNodeAlertTests(ITestOutputHelper output)
     /// <summary>On a busy machine, a restart of the leader could last long enough for a message of its own.</summary>
     private static async Task MoveLeaderAsync(TestCluster cluster)
     {
-        string leader = await cluster.LeaderAsync();
-        using EtcdClient next = cluster.Etcd(cluster.Queens.First(queen => queen != leader));
-        (JsonObject? status, _) = await next.StatusAsync(CancellationToken.None);
-        ulong id = ulong.Parse($"{status!["header"]!["member_id"]}", CultureInfo.InvariantCulture);
-        ToolResult moved = await cluster.EtcdctlAsync(leader, "move-leader", $"{id:x}");
-        await Poll.UntilAsync(async () => await cluster.LeaderAsync() != leader, $"another queen leads: {moved.All}");
+        var (leader, move) = await Leadership.ObserveAsync(cluster, MoveAsync, seen => seen.Result.ExitCode == 0);
+        Assert.True(leader != move.Old, $"{leader} still leads: {move.Result.All}");
+
+        async Task<(string Old, ToolResult Result)> MoveAsync(string old)
+        {
+            using EtcdClient next = cluster.Etcd(cluster.Queens.First(queen => queen != old));
+            (JsonObject? status, _) = await next.StatusAsync(CancellationToken.None);
+            ulong id = ulong.Parse($"{status!["header"]!["member_id"]}", CultureInfo.InvariantCulture);
+            return (old, await cluster.EtcdctlAsync(old, "move-leader", $"{id:x}"));
+        }
     }
 
     /// <summary>Tries TLS from the start, an unknown authority and a wrong password, and leaves a receiver with STARTTLS.</summary>

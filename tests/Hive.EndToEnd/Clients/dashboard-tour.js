@@ -34,6 +34,8 @@ function statusBecomes(user, pattern) {
     const { status, stdout } = hive(user, 'status');
     if (status === 0 && pattern.test(stdout)) return stdout;
     assert.ok(Date.now() < end, `hive status ends with ${status} and does not match ${pattern}: ${stdout}`);
+    // Rests a second, so that the queens get the processor.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000);
   }
 }
 
