@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
@@ -9,7 +10,7 @@ namespace Hive.EndToEnd;
 public sealed class RolloutTests
 {
     private const int Replicas = 100, MaxUnavailable = 10;
-    private static readonly TimeSpan BetweenCounts = TimeSpan.FromMilliseconds(5);
+    private const string Pods = ClusterApi.Core + "/pods?labelSelector=app%3Dshop";
 
     private static string Shop(int version) => $$$$"""
         apiVersion: apps/v1
@@ -34,8 +35,7 @@ public sealed class RolloutTests
         var patience = TimeSpan.FromMinutes(5);
         await Poll.UntilAsync(async () => await AvailableAsync(cluster) == Replicas, "all pods are available", patience);
 
-        using var over = new CancellationTokenSource();
-        Task<(int Least, int Counts)> watch = CountAvailableAsync(cluster, over.Token);
+        JsonNode before = await cluster.Client.UntilAsync(Pods, _ => true, "the pods before the update");
         (await cluster.KubectlOfAsync("kubectl", Shop(2), "apply", "-f", "-")).Must();
         for (int kill = 1; kill <= 3; kill++)
         {
@@ -49,9 +49,11 @@ public sealed class RolloutTests
         }
         await Poll.UntilAsync(async () => await UpdatedAsync(cluster) == Replicas && await AvailableAsync(cluster) == Replicas,
             "the update is complete", patience);
-        await over.CancelAsync();
-        var (least, counts) = await watch;
-        Assert.True(counts > 50, $"the pods were counted only {counts} times");
+        JsonNode after = await cluster.Client.UntilAsync(Pods, _ => true, "the pods after the update");
+        List<int> counts = [];
+        await Poll.UntilAsync(async () => (counts = await ReplayAsync(cluster, before, after)).Count > 0, "an unbroken watch");
+        Assert.True(counts.Count > Replicas, $"the watch showed only {counts.Count} changes");
+        int least = counts.Min();
         Assert.True(least >= Replicas - MaxUnavailable, $"only {least} pods were available");
     }
 
@@ -62,24 +64,39 @@ public sealed class RolloutTests
     private static async Task<int> OfStatusAsync(TestCluster cluster, string field)
     {
         ApiAnswer answer = await cluster.Client.GetAsync($"{ClusterApi.Apps}/deployments/shop", CancellationToken.None);
-        return (int?)answer.Body?["status"]?[field] ?? 0;
+        // Right after a change, the status still counts the pods of the old template as updated.
+        bool isCurrent = (long?)answer.Body?["status"]?["observedGeneration"] == (long?)answer.Body?["metadata"]?["generation"];
+        return isCurrent ? (int?)answer.Body?["status"]?[field] ?? 0 : 0;
     }
 
-    /// <summary>Counts ready pods until the end, each time at one revision. Returns the smallest number, and how often it counted.</summary>
-    private static async Task<(int Least, int Counts)> CountAvailableAsync(TestCluster cluster, CancellationToken over)
+    /// <summary>The number of ready pods after each change between two lists. Empty if the watch breaks.</summary>
+    private static async Task<List<int>> ReplayAsync(TestCluster cluster, JsonNode before, JsonNode after)
     {
-        int least = int.MaxValue, counts = 0;
-        using KubernetesClient client = cluster.Kubernetes();
-        while (!over.IsCancellationRequested)
+        HashSet<string> ready = ReadyIn(before), readyAtEnd = ReadyIn(after);
+        long end = after.Items().Max(pod => RevisionOf(pod));
+        List<int> counts = [];
+        using var limit = new CancellationTokenSource(Tool.Timeout);
+        await foreach (WatchLine line in cluster.Client.WatchAsync(Pods, $"{RevisionOf(before)}", limit.Token))
         {
-            ApiAnswer pods = await client.GetAsync("/api/v1/namespaces/default/pods?labelSelector=app%3Dshop", CancellationToken.None);
-            if (pods.Body?["items"] is not JsonArray items) continue;
-            counts++;
-            least = Math.Min(least, items.Count(IsReady));
-            await Task.Delay(BetweenCounts, CancellationToken.None);
+            if (line.Type == "BOOKMARK") continue;
+            if (line.Type == "ERROR")
+            {
+                Assert.True((int?)line.Object["code"] >= 500, line.Object.ToJsonString());
+                break;
+            }
+            if (line.Type != "DELETED" && IsReady(line.Object)) ready.Add(NameOf(line.Object));
+            else ready.Remove(NameOf(line.Object));
+            counts.Add(ready.Count);
+            if (RevisionOf(line.Object) >= end && ready.SetEquals(readyAtEnd)) return counts;
         }
-        return (least, counts);
+        return [];
     }
+
+    private static HashSet<string> ReadyIn(JsonNode list) => [.. list.Items().Where(pod => IsReady(pod)).Select(NameOf)];
+
+    private static string NameOf(JsonNode pod) => $"{pod["metadata"]!["name"]}";
+
+    private static long RevisionOf(JsonNode item) => long.Parse($"{item["metadata"]!["resourceVersion"]}", CultureInfo.InvariantCulture);
 
     private static bool IsReady(JsonNode? pod) =>
         pod?["metadata"]?["deletionTimestamp"] is null

@@ -25,7 +25,7 @@ public sealed class RaceRuleTests
         "Hive.Api.Tests/Hosting/LocalQueen.cs", "Hive.Queen.Tests/SlowDiskTests.cs", "Hive.EndToEnd/Outages/Suite/Rounds.cs",
         "Hive.EndToEnd/Outages/Suite/Scene.cs",
         // The pace of a load.
-        "Hive.Api.Tests/BranchLimitTests.cs", "Hive.EndToEnd/MemoryQuotaTests.cs", "Hive.EndToEnd/RolloutTests.cs",
+        "Hive.Api.Tests/BranchLimitTests.cs", "Hive.EndToEnd/MemoryQuotaTests.cs",
         "Hive.EndToEnd/World/SteadyWriter.cs", "Hive.Releases/Upgrades/ConditionalWriters.cs", "Hive.Releases/Upgrades/ServiceScene.cs",
         "Hive.EndToEnd/Alerting/Churn.cs",
         // A longer pause between the costly questions of a wait.
