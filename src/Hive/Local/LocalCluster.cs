@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
@@ -18,6 +19,12 @@ internal sealed class LocalCluster : IAsyncDisposable
     /// <summary>Time-out for the start. Far more than the usual seconds, even on a busy machine.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// After this time, a node's earlier report counts too. After a power cut, its drone reports only when the old
+    /// session has ended, and a long <c>nodeTimeout</c> must not fail the start.
+    /// </summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(60);
 
     private readonly string _clusterFile;
 
@@ -208,13 +215,22 @@ internal sealed class LocalCluster : IAsyncDisposable
         }
     }
 
-    private static async Task<string> ReadyRuntimeAsync(KubernetesClient client, string node, CancellationToken cancellation)
+    private async Task<string> ReadyRuntimeAsync(KubernetesClient client, string node, CancellationToken cancellation)
     {
         ApiAnswer answer = await client.GetAsync($"/api/v1/nodes/{node}", cancellation);
         if (!answer.Ok) return "";
         JsonNode? ready = (answer.Body?["status"]?["conditions"] as JsonArray)?.FirstOrDefault(c => (string?)c?["type"] == "Ready");
-        return (string?)ready?["status"] == "True"
+        return (string?)ready?["status"] == "True" && IsCurrent(ready, _children[node])
             ? (string?)answer.Body?["status"]?["nodeInfo"]?["containerRuntimeVersion"] ?? "an unnamed runtime"
             : "";
+    }
+
+    /// <summary>A node stays Ready for a while after its drone has ended, so the report must come from the present process.</summary>
+    private static bool IsCurrent(JsonNode? condition, ChildProcess drone)
+    {
+        if (drone.Age > ReportTimeout) return true;
+        DateTimeOffset started = TimeProvider.System.GetUtcNow() - drone.Age;
+        return DateTimeOffset.TryParse((string?)condition?["lastHeartbeatTime"], CultureInfo.InvariantCulture, out DateTimeOffset reported)
+            && reported.ToUnixTimeSeconds() >= started.ToUnixTimeSeconds();
     }
 }
