@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Hive.Images.Layers;
 
 /// <summary>Paths as a container sees them: ".." and absolute links stop at its root.</summary>
@@ -6,7 +8,7 @@ public static class RootedPath
     private const int MostLinks = 40;
 
     /// <summary>Removes "." and ".." without looking at files. The result starts with a slash, or is empty for the root.</summary>
-    public static string Clean(string path, int longest = ImageLimits.PathLength) => Walk(path, longest, _ => null);
+    public static string Clean(string path, int longest = ImageLimits.PathLength) => Walk(path, longest, readLink: null);
 
     /// <summary>
     /// Like <see cref="Clean"/>, and follows all links. The root and the result form a path without
@@ -19,27 +21,36 @@ public static class RootedPath
         return FileCalls.ReadLink(place.Text);
     });
 
-    private static string Walk(string path, int longest, Func<string, string?> readLink)
+    private static string Walk(string path, int longest, Func<string, string?>? readLink)
     {
         var left = new Stack<string>(Parts(path));
-        string at = "";
+        var at = new StringBuilder();
+        var parentLengths = new Stack<int>();
         int links = 0;
         while (left.TryPop(out string? part))
         {
-            if (part == "..") at = at[..Math.Max(0, at.LastIndexOf('/'))];
-            else if (readLink($"{at}/{part}") is not { } target) at = $"{at}/{part}";
+            if (part == "..") at.Length = parentLengths.TryPop(out int length) ? length : 0;
+            else if (readLink?.Invoke($"{at}/{part}") is not { } target)
+            {
+                parentLengths.Push(at.Length);
+                at.Append('/').Append(part);
+            }
             else
             {
                 if (++links > MostLinks) throw new ImageException($"{path} leads through too many symbolic links");
-                if (target.StartsWith('/')) at = "";
+                if (target.StartsWith('/'))
+                {
+                    at.Clear();
+                    parentLengths.Clear();
+                }
                 foreach (string step in Parts(target)) left.Push(step);
             }
-            if (at.Length > longest || at.AsSpan().Count('/') > ImageLimits.PathDepth)
+            if (at.Length > longest || parentLengths.Count > ImageLimits.PathDepth)
             {
                 throw new ImageException("a path in the archive is too long");
             }
         }
-        return at;
+        return at.ToString();
     }
 
     private static IEnumerable<string> Parts(string path) => path.Split('/').Where(part => part is not ("" or ".")).Reverse();
