@@ -22,9 +22,10 @@ internal static class ScaleRun
     public const string Usage =
         """
         usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 20] [--seconds 30] [--rounds 1]
-                 [--timeout 4s]
+                 [--rest 0] [--timeout 4s]
                  three queens with simulated drones that follow pods, nodes and Services of 100 pods: times of API calls, memory,
-                 processor time, and what happens when the leader is killed, once a round. The last option is the setting nodeTimeout
+                 processor time, and what happens when the leader is killed, once a round. --rest is the seconds between its return
+                 and the next round. The last option is the setting nodeTimeout
         """;
 
     private const int PodsOfOneOwner = 100, Together = 64, Loaders = 8;
@@ -36,7 +37,7 @@ internal static class ScaleRun
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds", "--rounds", "--timeout")
+        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds", "--rounds", "--rest", "--timeout")
             is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
@@ -65,11 +66,13 @@ internal static class ScaleRun
         await ObserveAsync("steady");
         for (int round = 1; round <= options.Number("--rounds", 1); round++)
         {
+            long lost = (await drones.CountAsync(cancellation)).Lost;
+            if (round > 1) await Task.Delay(TimeSpan.FromSeconds(options.Number("--rest", 0)), cancellation);
             await using SteadyWriter writer = SteadyWriter.Start(cluster, $"scale/{round}/", pause: BetweenWrites);
             Task<long> placed = WatchPlacementAsync(cluster, $"after-kill-{round}", cancellation);
             await writer.MoreAsync(200, "before");
             string leader = await cluster.LeaderAsync();
-            long lost = (await drones.CountAsync(cancellation)).Lost, killed = Stopwatch.GetTimestamp();
+            long killed = Stopwatch.GetTimestamp();
             int before = writer.Count;
             await cluster.KillAsync(leader);
             Task created = CreateOwnerAsync(cluster, $"after-kill-{round}", killed, cancellation);
