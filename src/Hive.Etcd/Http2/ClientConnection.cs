@@ -164,7 +164,11 @@ internal sealed partial class ClientConnection : IHttp2Wire
     public void OnTick()
     {
         if (_http2 is null) return;
-        lock (_http2.Gate) _http2.Tick(_work);
+        lock (_http2.Gate)
+        {
+            _http2.Tick(_work);
+            _wantsFlush |= _http2.Output.Length > 0;
+        }
         Work();
         var (time, limits) = (_listener.Time, _listener.Limits);
         if (_pingedAt is { } at)

@@ -229,6 +229,7 @@ internal sealed partial class Http2Connection
         if (payload.Length != PingBytes) throw new Http2Exception(Http2Error.FrameSize, "PING has eight bytes");
         if (frame.Has(FrameFlags.Acknowledgement)) return;
         _abuse.Pay(frame.Kind);
+        if (!_isLeaving && _probe.TryTake(payload, Output)) return;
         FrameHeader.Write(Output, FrameKind.Ping, FrameFlags.Acknowledgement, 0, payload);
     }
 

@@ -51,6 +51,7 @@ internal sealed partial class Http2Connection
     private readonly EtcdLimits _limits;
     private readonly HeaderDecoder _headers;
     private readonly AbuseBudget _abuse = new();
+    private readonly BandwidthProbe _probe = new();
     private readonly Dictionary<int, Http2Stream> _streams = [];
     private readonly Queue<Http2Stream> _waiting = new();
     private readonly int[] _endedEarly = new int[EndedEarlyRemembered];
@@ -128,6 +129,7 @@ internal sealed partial class Http2Connection
     public void Tick(StreamWork work)
     {
         _abuse.Tick();
+        _probe.Answer(Output);
         foreach (var stream in _streams.Values)
             if (stream.IsTooSlow(_limits.RequestTime)) work.Gone.Add(stream);
         foreach (var stream in work.Gone) Reset(stream, Http2Error.Cancel);
@@ -151,6 +153,7 @@ internal sealed partial class Http2Connection
     {
         if (_isLeaving && error == Http2Error.None) return;
         _isLeaving = true;
+        _probe.Answer(Output);
         WriteGoAway(_lastStream, error);
     }
 
@@ -209,6 +212,7 @@ internal sealed partial class Http2Connection
             stream.Unsent.Consume(length);
             stream.SendWindow -= length;
             _sendWindow -= length;
+            _probe.CountSent(length, Output);
             _abuse.Earn();
         }
         stream.OnSent();

@@ -16,6 +16,8 @@ public sealed class Http2ConnectionTests : IHttp2Application, IHttp2Wire
         HeaderBytes = 20_000,
     };
 
+    private static readonly byte[] GoProbe = [2, 4, 16, 16, 9, 14, 7, 7];
+
     private readonly List<EchoStream> _streams = [];
     private readonly StreamWork _work = new();
     private readonly Http2Connection _connection;
@@ -38,6 +40,34 @@ public sealed class Http2ConnectionTests : IHttp2Application, IHttp2Wire
         Assert.Equal([FrameKind.Headers, FrameKind.Data, FrameKind.Headers], answers.Select(frame => frame.Kind));
         Assert.Equal("hello", Encoding.ASCII.GetString(answers[1].Payload));
         Assert.Equal(0, _connection.OpenStreams);
+    }
+
+    [Theory]
+    [InlineData(100, true, 0)]
+    [InlineData(100, false, 0)]
+    [InlineData(20_000, true, 1)]
+    [InlineData(20_000, false, 1)]
+    public void A_bandwidth_probe_is_answered_after_much_data_or_at_the_next_tick(int bytes, bool probesFirst, int atOnce)
+    {
+        Request(1);
+        Send(FrameKind.Data, 1, FrameFlags.EndStream, "x"u8);
+        _streams[0].Times = bytes;
+        if (!probesFirst) Serve();
+        Send(FrameKind.Ping, 0, 0, GoProbe);
+        Serve();
+        Assert.Equal(atOnce, Answers().Count(frame => frame.Kind == FrameKind.Ping));
+        _connection.Tick(_work);
+        Assert.Equal(1 - atOnce, Answers().Count(frame => frame.Kind == FrameKind.Ping));
+        Send(FrameKind.Ping, 0, 0, GoProbe);
+        Assert.Empty(Answers());
+    }
+
+    [Fact]
+    public void Another_ping_is_answered_at_once_after_the_probes_before_it()
+    {
+        byte[][] pings = [GoProbe, GoProbe, new byte[8]];
+        foreach (var ping in pings) Send(FrameKind.Ping, 0, 0, ping);
+        Assert.Equal(pings, Answers().Select(frame => frame.Payload));
     }
 
     [Fact]
