@@ -188,7 +188,8 @@ public interface IQueen
     ValueTask<LeadershipScope> WaitForLeadershipAsync(CancellationToken cancellation);
 
     /// <summary>
-    /// Moves leadership to another voter. The result is Ok once this member follows the new leader.
+    /// Moves leadership to another voter. The result is Ok once the target leads, or any other member if
+    /// there is no target. If a third member wins, the call times out, as in etcd.
     /// </summary>
     ValueTask<QueenCode> TransferLeadershipAsync(MemberId target, CancellationToken cancellation);
 

@@ -29,7 +29,7 @@ public sealed class QueenCore
     private readonly MembershipWaiters _membership;
     private readonly List<CoreAnswer> _answers = [];
     private readonly List<ScopeChange> _scopes = [];
-    private readonly List<(ulong Number, TimeSpan Deadline)> _transfers = [];
+    private readonly List<(ulong Number, MemberId Target, TimeSpan Deadline)> _transfers = [];
     private readonly SnapshotPolicy _snapshots;
     private readonly FastFailover _deadLeader;
     private readonly AdaptiveElectionTimeout _timeout;
@@ -256,8 +256,10 @@ public sealed class QueenCore
         if (soft.Leader.IsNone) return;
         _progress.LeaderFound();
         _proposals.TryParked();
-        for (int i = _transfers.Count - 1; i >= 0 && soft.Leader != _self; i--)
+        for (int i = _transfers.Count - 1; i >= 0; i--)
         {
+            bool isDone = _transfers[i].Target.IsNone ? soft.Leader != _self : soft.Leader == _transfers[i].Target;
+            if (!isDone) continue;
             _answers.Add(new CoreAnswer(_transfers[i].Number, QueenCode.Ok));
             _transfers.RemoveAt(i);
         }
@@ -284,7 +286,7 @@ public sealed class QueenCore
     {
         if (_raft.Leader == transfer.Target && !transfer.Target.IsNone) _answers.Add(new CoreAnswer(transfer.Number, QueenCode.Ok));
         else if (!_raft.TransferLeadership(transfer.Target)) _answers.Add(new CoreAnswer(transfer.Number, QueenCode.NoLeader));
-        else _transfers.Add((transfer.Number, _now + _limits.RequestTimeout));
+        else _transfers.Add((transfer.Number, transfer.Target, _now + _limits.RequestTimeout));
     }
 
     private void HandOverWhenBehind()
