@@ -18,6 +18,9 @@ public sealed record QueenLimits
     public int BatchedCommandBytes { get; init; } = 16 * 1024;
     public int BatchedBytes { get; init; } = 128 * 1024;
 
+    /// <summary>With this many commands of a member in progress, further ones may wait for each other until the next tick.</summary>
+    public int CommandsBeforeGathering { get; init; } = 4;
+
     /// <summary>
     /// Maximum number of proposals that wait for their result. Above it, callers get
     /// TooManyRequests. Reads and renewals have the same limit each.

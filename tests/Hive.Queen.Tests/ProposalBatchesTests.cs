@@ -91,6 +91,39 @@ public class ProposalBatchesTests
             _answers);
     }
 
+    [Theory]
+    [InlineData("tick")]
+    [InlineData("answer")]
+    [InlineData("more commands")]
+    public void Commands_wait_behind_many_others_until(string end)
+    {
+        Lead();
+        Assert.Equal(1, EntriesAfter(1, 2, 3, 4));
+        Assert.Equal(1, EntriesAfter(5));
+        Assert.Equal(1, EntriesAfter(6));
+        if (end == "tick") _batches.Tick();
+        if (end == "answer") _proposals.Expire(new QueenLimits().RequestTimeout);
+        Assert.Equal(2, end == "more commands" ? EntriesAfter(7, 8) : EntriesAfter());
+    }
+
+    [Fact]
+    public void Commands_of_few_callers_do_not_wait()
+    {
+        Lead();
+        for (int number = 1; number <= new QueenLimits().CommandsBeforeGathering; number++)
+        {
+            Assert.Equal(number, EntriesAfter((ulong)number));
+        }
+    }
+
+    private int EntriesAfter(params ulong[] numbers)
+    {
+        foreach (ulong number in numbers) Assert.True(_batches.TryGather(number, Put(number, "k")));
+        _batches.Flush(TimeSpan.Zero);
+        Settle();
+        return _entries.Count;
+    }
+
     [Fact]
     public void Large_commands_go_by_themselves()
     {

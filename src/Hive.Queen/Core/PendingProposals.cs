@@ -46,6 +46,8 @@ internal sealed class PendingProposals(RaftNode raft, QueenLimits limits, Cluste
 
     public int Count => _byNumber.Count;
 
+    public bool IsPending(ulong number) => _byNumber.ContainsKey(number);
+
     public void Propose(ulong number, ReadOnlyMemory<byte> payload, bool leaderOnly, TimeSpan now)
     {
         if (payload.Length > limits.CommandBytes)

@@ -16,6 +16,7 @@ internal sealed class ProposalBatches(
     private readonly List<(ulong Number, ReadOnlyMemory<byte> Payload)> _alone = [];
     private readonly Dictionary<ulong, (ulong Number, ReadOnlyMemory<byte> Payload)[]> _underWay = [];
     private int _callers;
+    private ulong? _newestInTick;
 
     /// <summary>Called with the number of each new batch and the numbers of its proposals. For tests.</summary>
     public Action<ulong, IReadOnlyList<ulong>>? Made { get; set; }
@@ -32,8 +33,29 @@ internal sealed class ProposalBatches(
         return true;
     }
 
-    /// <summary>Proposes the commands that were added since the last call.</summary>
+    /// <summary>Ends the wait of gathered commands, so that a slow or lost proposal does not delay them further.</summary>
+    public void Tick() => _newestInTick = null;
+
+    /// <summary>Proposes the gathered commands, unless they wait for more.</summary>
     public void Flush(TimeSpan now)
+    {
+        if (_gathered.Count > 0 && !WaitsForMore()) ProposeGathered(now);
+        foreach (var (number, payload) in _alone) proposals.Propose(number, payload, leaderOnly: false, now);
+        _alone.Clear();
+    }
+
+    /// <summary>
+    /// Each entry costs every member messages and a sync. So with many callers, commands wait until
+    /// the previous entry is applied, or until they are as many as those in progress.
+    /// </summary>
+    private bool WaitsForMore()
+    {
+        int inProgress = _callers + proposals.Count - _underWay.Count;
+        bool isSmall = _gathered.Count < Math.Min(inProgress, limits.BatchedCommands);
+        return inProgress >= limits.CommandsBeforeGathering && isSmall && _newestInTick is { } newest && proposals.IsPending(newest);
+    }
+
+    private void ProposeGathered(TimeSpan now)
     {
         for (int from = 0; from < _gathered.Count;)
         {
@@ -43,13 +65,11 @@ internal sealed class ProposalBatches(
             {
                 bytes += _gathered[to++].Payload.Length;
             }
-            if (to - from == 1) proposals.Propose(_gathered[from].Number, _gathered[from].Payload, leaderOnly: false, now);
+            if (to - from == 1) Send(_gathered[from].Number, _gathered[from].Payload, now);
             else Propose([.. _gathered[from..to]], now);
             from = to;
         }
         _gathered.Clear();
-        foreach (var (number, payload) in _alone) proposals.Propose(number, payload, leaderOnly: false, now);
-        _alone.Clear();
     }
 
     /// <summary>Passes the result of a batch to its callers. False if the number does not belong to a batch.</summary>
@@ -77,6 +97,12 @@ internal sealed class ProposalBatches(
         _underWay.Add(number, batch);
         _callers += batch.Length;
         Made?.Invoke(number, [.. batch.Select(one => one.Number)]);
-        proposals.Propose(number, payload.WrittenMemory, leaderOnly: false, now);
+        Send(number, payload.WrittenMemory, now);
+    }
+
+    private void Send(ulong number, ReadOnlyMemory<byte> payload, TimeSpan now)
+    {
+        _newestInTick = number;
+        proposals.Propose(number, payload, leaderOnly: false, now);
     }
 }

@@ -119,6 +119,7 @@ public sealed class QueenCore
             _reads.RefuseAll();
             HandOverWhenStalled();
         }
+        _batches.Tick();
         _proposals.Expire(_now);
         _proposals.TryParked();
         _reads.Expire(_now);
