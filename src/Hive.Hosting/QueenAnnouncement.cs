@@ -22,8 +22,8 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
     private const long TimeToLiveSeconds = 10;
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
 
-    /// <summary>Each renewal is a write to the disks of all queens. Two may fail before the lease ends.</summary>
-    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(3);
+    /// <summary>Each renewal is a write to the disks of all queens. A failed one is repeated sooner.</summary>
+    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(4), RenewAgainAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Runs until cancelled. Grants a lease, writes the records and renews the lease. Starts again
@@ -88,11 +88,13 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
 
     private async Task KeepAsync(LeaseId lease, CancellationToken cancellation)
     {
+        TimeSpan pause = RenewEvery;
         while (true)
         {
-            await Task.Delay(RenewEvery, TimeProvider.System, cancellation);
+            await Task.Delay(pause, TimeProvider.System, cancellation);
             (QueenCode code, long timeToLive) = await queen.RenewLeaseAsync(lease, cancellation);
             if (code == QueenCode.Ok && timeToLive == 0) return;
+            pause = code == QueenCode.Ok ? RenewEvery : RenewAgainAfter;
             await InheritSettingsAsync(cancellation);
         }
     }
