@@ -4,9 +4,13 @@ namespace Hive.Platform;
 public static class Beat
 {
     /// <summary>Waits for the next multiple of the period that is at least a tenth of it away.</summary>
-    public static Task NextAsync(TimeSpan period, TimeProvider time, CancellationToken cancellation)
+    public static Task NextAsync(TimeSpan period, TimeProvider time, CancellationToken cancellation) =>
+        Task.Delay(UntilNext(period, time), time, cancellation);
+
+    /// <summary>The length of that wait.</summary>
+    public static TimeSpan UntilNext(TimeSpan period, TimeProvider time)
     {
         TimeSpan left = period - TimeSpan.FromTicks(time.GetElapsedTime(0).Ticks % period.Ticks);
-        return Task.Delay(left < period / 10 ? left + period : left, time, cancellation);
+        return left < period / 10 ? left + period : left;
     }
 }

@@ -20,7 +20,7 @@ internal sealed class LeaderPresence : IDisposable
     {
         _queen = queen;
         var period = limits.LeaderlessTimeout / LooksPerPatience;
-        _timer = time.CreateTimer(_ => Look(), null, period, period);
+        _timer = time.CreateTimer(_ => Look(), null, Platform.Beat.UntilNext(period, time), period);
     }
 
     public bool IsPresent => !_queen.Status.Leader.IsNone;

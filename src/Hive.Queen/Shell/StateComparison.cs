@@ -55,7 +55,8 @@ internal sealed class StateComparison(
     {
         while (!stopping.IsCancellationRequested)
         {
-            await Task.Delay(options.Limits.FirstComparison, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Platform.Beat.NextAsync(options.Limits.FirstComparison, TimeProvider.System, stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             int voters = membership()?.Voters.Length ?? 0;
             lock (_gate)
             {
