@@ -29,7 +29,7 @@ internal sealed class LayerContent : Stream
             [0x28, 0xB5, 0x2F, 0xFD] or [>= 0x50 and <= 0x5F, 0x2A, 0x4D, 0x18] => new DecompressionStream(stored, leaveOpen: false),
             _ => stored,
         };
-        _ahead = new ReadAhead(_plain);
+        _ahead = new ReadAhead(_plain, _hash);
     }
 
     public bool IsCompressed => _plain is GZipStream or DecompressionStream;
@@ -59,7 +59,6 @@ internal sealed class LayerContent : Stream
         {
             throw new ImageException($"a layer cannot be decompressed: {damage.Message}", damage);
         }
-        _hash.AppendData(buffer[..read]);
         return (_read += read) <= _limit ? read : throw new ImageException($"a layer is larger than {_limit} bytes when it is unpacked");
     }
 

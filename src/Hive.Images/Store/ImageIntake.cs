@@ -33,7 +33,7 @@ internal sealed class ImageIntake(ImageStore store) : IDisposable
         using (var content = new LayerContent(open(), ImageLimits.LayerBytes, cancellation))
         {
             var budget = new WorkBudget(ImageLimits.LayerSteps, ImageLimits.LayerPathLength) { Cancellation = cancellation };
-            new LayerChanges(root.Path, store.Room.Reserve, budget).Apply(content);
+            new LayerChanges(root.Path, Reserve, budget).Apply(content);
             config.Layers[layer].Verify(content.Finish(), "an unpacked layer");
         }
         store.Place(Overlay.Changes(overlay), folders[layer]);
@@ -60,6 +60,12 @@ internal sealed class ImageIntake(ImageStore store) : IDisposable
         store.Release(_held);
         FileTree.Delete(Scratch);
         store.Collect();
+    }
+
+    private void Reserve(long bytes)
+    {
+        store.Room.Reserve(bytes);
+        store.Flush.Count(bytes);
     }
 
     private void Hold(string[] names)

@@ -36,6 +36,7 @@ public sealed class ImageStore
     {
         _root = Path.GetFullPath(folder);
         Room = new DiskRoom(freeBytes ?? (() => new DriveInfo(_root).AvailableFreeSpace));
+        Flush = new EarlyFlush(() => FileCalls.SyncFileSystem(_root));
         _index = File.Exists(IndexFile) ? ImageIndex.Parse(SystemFile.ReadBytes(IndexFile), IndexFile) : ImageIndex.Empty;
         // Layers contain set-user-id programs and devices, which the machine's users must not reach.
         PrivateFiles.CreateFolder(_root);
@@ -46,6 +47,7 @@ public sealed class ImageStore
     }
 
     internal DiskRoom Room { get; }
+    internal EarlyFlush Flush { get; }
     internal string Layers => Path.Combine(_root, "layers");
     internal string Archives => Path.Combine(_root, "archives");
     private string ScratchFolder => Path.Combine(_root, "scratch");
@@ -146,7 +148,7 @@ public sealed class ImageStore
     internal StoredImage Add(IndexedImage image, IEnumerable<string> names, string? archive)
     {
         // Layers are written without flushes. They must be on the disk before the index names them.
-        if (archive is not null || _index.Find(image.Id) is null) FileCalls.SyncFileSystem(_root);
+        if (archive is not null || _index.Find(image.Id) is null) Flush.Finish();
         lock (_writing)
         {
             if (_index.With(image, names, archive) is var next && !ReferenceEquals(next, _index)) Commit(next);
