@@ -97,6 +97,9 @@ internal static partial class LogMessages
         Message = "DNS: the node's server cannot listen on {Address}, so pods cannot resolve names: {Problem}")]
     public static partial void DnsNotStarted(this ILogger log, string address, string problem);
 
+    [LoggerMessage(Level = LogLevel.Error, Message = "DNS: a query failed unexpectedly. Further such failures are not logged")]
+    public static partial void DnsQueryFailed(this ILogger log, Exception failure);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Network: the drone cannot enlarge the conntrack table: {Problem}")]
     public static partial void FlowTableSmall(this ILogger log, string problem);
 

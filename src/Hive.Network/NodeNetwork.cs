@@ -504,7 +504,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             (_dns, _dnsAddress) = (null, null);
             try
             {
-                _dns = DnsServer.Start(at, new Upstream(() => Upstream.ServersOfMachine(clusterAddress), _options.Clock));
+                _dns = DnsServer.Start(at, new Upstream(() => Upstream.ServersOfMachine(clusterAddress), _options.Clock), _options.Log);
                 _dnsAddress = at;
             }
             catch (SocketException failure)

@@ -1,6 +1,7 @@
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Hive.Drone.Tests;
@@ -11,7 +12,7 @@ public sealed class SourceWatchesTests
     public async Task Object_is_watched_while_a_pod_shows_it_and_its_changes_are_merged()
     {
         await using var queens = new QueensInMemory();
-        await using (var watches = new SourceWatches(queens))
+        await using (var watches = new SourceWatches(queens, NullLogger.Instance))
         {
             await watches.FollowAsync([Showing("a", "shared", "own", "kube-root-ca.crt"), Showing("a", "shared")]);
             Assert.Equal(["own", "shared"], queens.Watches.Keys.Order(StringComparer.Ordinal));
@@ -32,7 +33,7 @@ public sealed class SourceWatchesTests
     public async Task Namespace_with_thousands_of_objects_leaves_a_watch_to_a_later_one()
     {
         await using var queens = new QueensInMemory();
-        await using var watches = new SourceWatches(queens);
+        await using var watches = new SourceWatches(queens, NullLogger.Instance);
         Pod large = Showing("a", Enumerable.Range(0, 2_560).Select(i => $"m{i}"));
         await watches.FollowAsync([large]);
 

@@ -4,6 +4,7 @@ using System.Text;
 using Hive.EndToEnd.World;
 using Hive.Network.Dns;
 using Hive.Objects;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Hive.Network.Tests;
@@ -19,7 +20,7 @@ public sealed class DnsServerTests : IAsyncLifetime, IAsyncDisposable
 
     public Task InitializeAsync()
     {
-        _server = DnsServer.Start(_at, new Upstream(() => [_first.At, _second.At], TimeProvider.System));
+        _server = DnsServer.Start(_at, new Upstream(() => [_first.At, _second.At], TimeProvider.System), NullLogger.Instance);
         EndpointSlice slice = ServiceTableTests.Slice("http", 80, [.. Enumerable.Range(2, 40).Select(i => ($"10.42.0.{i}", true))]);
         _server.Names = new ClusterNames([Headless("many"), Headless("none")],
             [slice with { Metadata = slice.Metadata with { Labels = StringMap.Of(("kubernetes.io/service-name", "many")) } }],

@@ -346,7 +346,7 @@ internal sealed class DroneLoop
     /// <summary>An object that changes all the time rewrites its volumes only once in a round.</summary>
     private async Task FollowSourcesAsync(CancellationToken cancellation)
     {
-        await using var watches = new SourceWatches(_link);
+        await using var watches = new SourceWatches(_link, _options.Log);
         while (!cancellation.IsCancellationRequested)
         {
             await watches.FollowAsync(View.Where(pod => pod is { Desired.IsStatic: false, Memory.Record.Terminal: null })

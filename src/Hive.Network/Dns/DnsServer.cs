@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Objects;
 using Hive.Platform;
+using Microsoft.Extensions.Logging;
 
 namespace Hive.Network.Dns;
 
@@ -27,10 +28,12 @@ internal sealed class DnsServer : IAsyncDisposable
     private readonly SemaphoreSlim _questions = new(QuestionsAtOnce, QuestionsAtOnce),
         _connections = new(ConnectionsAtOnce, ConnectionsAtOnce);
     private readonly Task _work;
+    private readonly ILogger _log;
+    private bool _hasLoggedFailure;
 
-    private DnsServer(Socket datagrams, TcpListener streams, Upstream upstream)
+    private DnsServer(Socket datagrams, TcpListener streams, Upstream upstream, ILogger log)
     {
-        (_datagrams, _streams, _upstream) = (datagrams, streams, upstream);
+        (_datagrams, _streams, _upstream, _log) = (datagrams, streams, upstream, log);
         _work = Task.WhenAll(ServeStreamsAsync(),
             Task.Factory.StartNew(ServeDatagrams, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
     }
@@ -44,7 +47,7 @@ internal sealed class DnsServer : IAsyncDisposable
     public Upstream Upstream => _upstream;
 
     /// <exception cref="SocketException">The address or port is not available.</exception>
-    public static DnsServer Start(IPEndPoint at, Upstream upstream)
+    public static DnsServer Start(IPEndPoint at, Upstream upstream, ILogger log)
     {
         var datagrams = new Socket(at.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         var streams = new TcpListener(at);
@@ -52,7 +55,7 @@ internal sealed class DnsServer : IAsyncDisposable
         {
             datagrams.Bind(at);
             streams.Start();
-            return new DnsServer(datagrams, streams, upstream);
+            return new DnsServer(datagrams, streams, upstream, log);
         }
         catch (SocketException)
         {
@@ -102,6 +105,8 @@ internal sealed class DnsServer : IAsyncDisposable
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             // One query must not end the thread. It goes the other way, and fails there alone.
+            if (!_hasLoggedFailure) _log.DnsQueryFailed(failure);
+            _hasLoggedFailure = true;
             return 0;
         }
     }

@@ -2,11 +2,12 @@ using System.Collections.Concurrent;
 using Hive.Drone.Volumes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Microsoft.Extensions.Logging;
 
 namespace Hive.Drone.Shell;
 
 /// <summary>Watches the ConfigMaps and Secrets of the pods' volumes, one by one, because a node may not list them.</summary>
-internal sealed class SourceWatches(IQueenLink link) : IAsyncDisposable
+internal sealed class SourceWatches(IQueenLink link, ILogger log) : IAsyncDisposable
 {
     /// <summary>Further objects reach their volumes after <see cref="DroneLimits.VolumeRefresh"/>.</summary>
     private const int Most = 256;
@@ -16,6 +17,9 @@ internal sealed class SourceWatches(IQueenLink link) : IAsyncDisposable
 
     private readonly Dictionary<SourceName, (CancellationTokenSource Stop, Task Work)> _watches = [];
     private readonly ConcurrentDictionary<SourceName, bool> _changed = new();
+
+    /// <summary>A watch may fail again in each round, so it is logged once while its object is wanted.</summary>
+    private readonly HashSet<SourceName> _logged = [];
 
     /// <summary>Watches exactly the objects of these pods. A watch that has failed begins again.</summary>
     public async Task FollowAsync(IEnumerable<Pod> pods)
@@ -29,7 +33,11 @@ internal sealed class SourceWatches(IQueenLink link) : IAsyncDisposable
             await stop.CancelAsync();
             await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stop.Dispose();
+            if (work.Exception?.InnerException is not { } failure) continue;
+            string part = $"The watch of {source.Resource} {source.Namespace}/{source.Name}";
+            if (_logged.Add(source)) log.PartFailed(failure, part);
         }
+        _logged.IntersectWith(wanted);
         foreach (SourceName source in wanted.Where(one => !_watches.ContainsKey(one)))
         {
             var stop = new CancellationTokenSource();
