@@ -34,9 +34,10 @@ public static class ServiceRuleset
               chain refuse {
                 # This machine's own packets to Services are routed to loopback, where the kernel sends no ICMP errors: a reset arrives everywhere.
                 meta l4proto tcp {{ip}} daddr . meta l4proto . th dport @{{Refused}} reject with tcp reset
-                meta l4proto tcp fib daddr type local meta l4proto . th dport @{{RefusedNodePorts}} reject with tcp reset
+                meta l4proto tcp meta l4proto . th dport @{{RefusedNodePorts}} fib daddr type local reject with tcp reset
+                meta l4proto tcp return
                 {{ip}} daddr . meta l4proto . th dport @{{Refused}} reject with {{family.Icmp}} port-unreachable
-                fib daddr type local meta l4proto . th dport @{{RefusedNodePorts}} reject with {{family.Icmp}} port-unreachable
+                meta l4proto . th dport @{{RefusedNodePorts}} fib daddr type local reject with {{family.Icmp}} port-unreachable
               }
               chain prerouting {
                 type nat hook prerouting priority dstnat; policy accept;
