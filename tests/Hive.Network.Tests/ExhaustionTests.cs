@@ -4,7 +4,9 @@ using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
+using Hive.Network.Services;
 using Hive.Network.Tests.Ingresses;
+using Hive.Platform;
 using Xunit;
 
 namespace Hive.Network.Tests;
@@ -66,8 +68,7 @@ public sealed class ExhaustionTests
         var url = new Uri($"http://127.0.0.1:{port}/");
         var sockets = new ClientSockets(2);
         await using var proxy = new IngressProxy(
-            IPAddress.Loopback, new IngressPorts(port, 0), _ => throw new InvalidOperationException(), _ => null)
-        { Sockets = sockets };
+            IPAddress.Loopback, new IngressPorts(port, 0), _ => throw new InvalidOperationException(), _ => null, sockets);
         Assert.Null(await proxy.ApplyAsync(Site.Table(Site.Route("web", "/")), CancellationToken.None));
         using HttpClient first = new(), second = new();
 
@@ -77,5 +78,35 @@ public sealed class ExhaustionTests
         first.Dispose();
         await Poll.UntilAsync(() => sockets.TryRunAsync(2, () => Task.CompletedTask), () => "the sockets are free");
         Assert.Equal(HttpStatusCode.NotFound, (await second.GetAsync(url)).StatusCode);
+    }
+
+    [Theory]
+    [InlineData(1024, 256)]
+    [InlineData(8192, 3840)]
+    [InlineData(20_000, 13_344)]
+    [InlineData(1_048_576, 786_048)]
+    public void Clients_get_more_than_half_of_the_descriptors_only_if_there_are_many(long descriptors, long share) =>
+        Assert.Equal(share, ClientSockets.ShareOf(DescriptorBudget.Divide(descriptors)));
+
+    [Fact]
+    public async Task Socket_to_a_pod_counts_until_it_is_closed_and_a_request_without_one_gets_503()
+    {
+        var ports = FreePorts.Take(3);
+        IPEndPoint a = new(IPAddress.Loopback, ports[1]), b = new(IPAddress.Loopback, ports[2]);
+        await using var first = await Wire.ServeAsync(a, Wire.EchoAsync);
+        await using var second = await Wire.ServeAsync(b, Wire.EchoAsync);
+        await using var proxy = new IngressProxy(
+            IPAddress.Loopback, new IngressPorts(ports[0], 0), _ => throw new InvalidOperationException(), _ => null, new ClientSockets(2));
+        var table = IngressTable.Build([Site.Route("a", "/a"), Site.Route("b", "/b")], [Site.ServiceOf("a", a), Site.ServiceOf("b", b)],
+            [Site.SliceOf("a", a), Site.SliceOf("b", b)], new EndpointReach("here", []));
+        Assert.Null(await proxy.ApplyAsync(table, CancellationToken.None));
+        using var client = new HttpClient { DefaultRequestHeaders = { Host = Site.Host } };
+        async Task<int> CodeAsync(string path) => (int)(await client.GetAsync(new Uri($"http://127.0.0.1:{ports[0]}{path}"))).StatusCode;
+
+        Assert.Equal((200, 503), (await CodeAsync("/a"), await CodeAsync("/b")));
+
+        await first.StopAsync();
+        await Poll.UntilAsync(async () => await CodeAsync("/a") == 502, () => "the pool has dropped its connection");
+        await Poll.UntilAsync(async () => await CodeAsync("/b") == 200, () => "the socket is free");
     }
 }

@@ -71,7 +71,7 @@ internal sealed class ForwardedHeaders(IngressRequest request, IngressRoute rout
     {
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
         proxyRequest.RequestUri = AddressOf(destinationPrefix, target);
-        proxyRequest.Options.Set(PodClient.ConnectTimeout, route.Options.ConnectTimeout);
+        PodClient.SetConnectTimeout(proxyRequest, route.Options.ConnectTimeout);
         if (httpContext.Request.Headers.TryGetValue(DroppedRequest, out StringValues dropped)) Set(proxyRequest, DroppedRequest, dropped);
         string host = route.Options.BackendHost is { } other ? request.Expand(other, route.Pattern) : request.HostAndPort;
         proxyRequest.Headers.Remove("Host");

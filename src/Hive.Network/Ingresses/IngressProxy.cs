@@ -27,6 +27,7 @@ internal sealed class IngressProxy : IAsyncDisposable
     private readonly IngressPorts _ports;
     private readonly Func<string?, SslStreamCertificateContext> _certificates;
     private readonly RouteHandler _routes;
+    private readonly ClientSockets _sockets;
     private IngressTable _table = IngressTable.Empty;
 
     /// <summary>Servers by port. Replaced as a whole, because requests read it concurrently.</summary>
@@ -34,18 +35,17 @@ internal sealed class IngressProxy : IAsyncDisposable
 
     public IngressProxy(
         IPAddress address, IngressPorts ports, Func<string?, SslStreamCertificateContext> certificates,
-        Func<SecretName, PasswordSecret?> passwords)
+        Func<SecretName, PasswordSecret?> passwords, ClientSockets? sockets = null)
     {
         (_address, _ports, _certificates) = (address, ports, certificates);
-        _routes = new RouteHandler(passwords, Answers, isLocal: IPAddress.IsLoopback(address));
+        _sockets = sockets ?? ClientSockets.OfProcess;
+        _routes = new RouteHandler(passwords, Answers, _sockets, isLocal: IPAddress.IsLoopback(address));
     }
 
     /// <inheritdoc cref="RouteHandler.Challenges"/>
     public Func<string, string?> Challenges { get => _routes.Challenges; init => _routes.Challenges = value; }
 
     public RouteAnswers Answers { get; } = new(TimeProvider.System);
-
-    public ClientSockets Sockets { get; init; } = ClientSockets.OfProcess;
 
     /// <summary>The ports that are currently open.</summary>
     public ImmutableArray<int> Open => [.. _open.Keys];
@@ -116,8 +116,7 @@ internal sealed class IngressProxy : IAsyncDisposable
             kestrel.Listen(_address, port, listen =>
             {
                 listen.Protocols = isTls ? HttpProtocols.Http1AndHttp2 : HttpProtocols.Http1;
-                // One socket is the client's, and one leads to the pod.
-                listen.Use(next => connection => Sockets.TryRunAsync(2, () => next(connection)));
+                listen.Use(next => connection => _sockets.TryAdmitAsync(1, () => next(connection)));
                 if (isTls)
                 {
                     listen.Use(next => LoopConnection.NoteHandshake(next, begins: true));
@@ -140,10 +139,10 @@ internal sealed class IngressProxy : IAsyncDisposable
         Task ServeAsync(HttpContext context) =>
             _routes.ServeAsync(context, Volatile.Read(ref _table), forwarder, _open.ContainsKey(_ports.Https) ? _ports.Https : null);
 
-        // Each stream of a connection may need its own socket to a pod.
+        // Each stream of a connection holds as much memory as a socket.
         async Task ServeStreamAsync(HttpContext context)
         {
-            bool isServed = await Sockets.TryRunAsync(1, () => ServeAsync(context));
+            bool isServed = await _sockets.TryRunAsync(1, () => ServeAsync(context));
             if (!isServed) context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
         }
     }

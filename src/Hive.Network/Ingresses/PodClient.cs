@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Hive.Objects;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Yarp.ReverseProxy.Forwarder;
@@ -14,19 +15,19 @@ namespace Hive.Network.Ingresses;
 /// </summary>
 internal sealed class PodClient : IDisposable
 {
-    /// <summary>Each request must have this option.</summary>
-    public static readonly HttpRequestOptionsKey<TimeSpan> ConnectTimeout = new(nameof(ConnectTimeout));
+    private static readonly HttpRequestOptionsKey<TimeSpan> ConnectTimeout = new(nameof(ConnectTimeout));
 
     /// <summary>Maximum number of pods that are tried for one request if connecting fails.</summary>
     private const int Tries = 3;
     private static readonly TimeSpan LongestHandshake = TimeSpan.FromSeconds(75);
+    private readonly PodDialer _dialer;
     private uint _turn;
 
     [SuppressMessage("Security", "CA5359", Justification = "No authority issues certificates for pods.")]
-    public PodClient()
+    public PodClient(ClientSockets sockets)
     {
-        var dialer = new PodDialer(TimeProvider.System);
-        SocketsHttpHandler handler = HandlerOf((pod, limit) => dialer.ConnectAsync(new(IPAddress.Parse(pod.Host), pod.Port), limit));
+        _dialer = new PodDialer(sockets, TimeProvider.System);
+        SocketsHttpHandler handler = HandlerOf((pod, limit) => _dialer.ConnectAsync(new(IPAddress.Parse(pod.Host), pod.Port), limit));
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
         Http = new HttpMessageInvoker(handler);
     }
@@ -34,8 +35,8 @@ internal sealed class PodClient : IDisposable
     public HttpMessageInvoker Http { get; }
 
     /// <summary>A handler that changes nothing in requests and answers.</summary>
-    public static SocketsHttpHandler Handler(Func<string, CancellationToken, Task<IPAddress[]>> resolve) =>
-        HandlerOf(async (to, limit) => await PodDialer.OpenAsync(await resolve(to.Host, limit), to.Port, limit));
+    public SocketsHttpHandler Handler(Func<string, CancellationToken, Task<IPAddress[]>> resolve) =>
+        HandlerOf(async (to, limit) => await _dialer.OpenAsync(await resolve(to.Host, limit), to.Port, limit));
 
     private static SocketsHttpHandler HandlerOf(Func<DnsEndPoint, CancellationToken, Task<Stream>> open) => new()
     {
@@ -50,6 +51,12 @@ internal sealed class PodClient : IDisposable
         ConnectTimeout = LongestHandshake,
         ConnectCallback = (context, cancellation) => ConnectAsync(context, open, cancellation),
     };
+
+    /// <summary>The default is not stored, because a request's first option costs a dictionary.</summary>
+    public static void SetConnectTimeout(HttpRequestMessage request, TimeSpan timeout)
+    {
+        if (timeout != IngressOptions.Plain.ConnectTimeout) request.Options.Set(ConnectTimeout, timeout);
+    }
 
     public static OwnAnswer TooLarge(long most) => new(413, $"the body is larger than {most} bytes");
 
@@ -99,10 +106,12 @@ internal sealed class PodClient : IDisposable
         {
             if (cause is BadHttpRequestException { StatusCode: 413 } && route.Options.BodyBytes is { } most) return TooLarge(most);
             if (cause is SocketException { SocketErrorCode: SocketError.TimedOut }) code = 504;
+            if (cause is SocketException { SocketErrorCode: SocketError.TooManyOpenSockets }) code = 503;
         }
         return new(code, code switch
         {
             400 or 408 => "the request is malformed, or its body did not arrive",
+            503 => "this node has too many connections; try again later",
             504 => $"a pod of {route.Target.Service} did not answer in time",
             _ => $"a pod of {route.Target.Service} did not answer, or closed the connection",
         });
@@ -112,7 +121,8 @@ internal sealed class PodClient : IDisposable
         SocketsHttpConnectionContext context, Func<DnsEndPoint, CancellationToken, Task<Stream>> open, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        if (context.InitialRequestMessage.Options.TryGetValue(ConnectTimeout, out TimeSpan timeout)) limit.CancelAfter(timeout);
+        bool hasOwn = context.InitialRequestMessage.Options.TryGetValue(ConnectTimeout, out TimeSpan own);
+        limit.CancelAfter(hasOwn ? own : IngressOptions.Plain.ConnectTimeout);
         try
         {
             return await open(context.DnsEndPoint, limit.Token);

@@ -10,7 +10,7 @@ namespace Hive.Network.Ingresses;
 /// node does not know the policies of other nodes' pods. So a call that gets no answer from one
 /// address is also made from the other. The node's address is first, because programs may trust it.
 /// </summary>
-internal sealed class PodDialer(TimeProvider clock)
+internal sealed class PodDialer(ClientSockets sockets, TimeProvider clock)
 {
     private const int MostRemembered = 10_000;
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(100), RememberFor = TimeSpan.FromMinutes(1);
@@ -45,7 +45,7 @@ internal sealed class PodDialer(TimeProvider clock)
     }
 
     /// <summary>Connects to the first address that accepts.</summary>
-    public static async Task<Stream> OpenAsync(IPAddress[] addresses, int port, CancellationToken cancellation)
+    public async Task<Stream> OpenAsync(IPAddress[] addresses, int port, CancellationToken cancellation)
     {
         var failure = new SocketException((int)SocketError.HostNotFound);
         foreach (IPAddress address in addresses)
@@ -62,11 +62,12 @@ internal sealed class PodDialer(TimeProvider clock)
         throw failure;
     }
 
-    private static async Task<Stream> OpenAsync(IPEndPoint to, bool isMarked, CancellationToken cancellation)
+    private async Task<Stream> OpenAsync(IPEndPoint to, bool isMarked, CancellationToken cancellation)
     {
-        var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket socket = sockets.Open(to.AddressFamily);
         try
         {
+            socket.NoDelay = true;
             if (isMarked) IngressMark.Set(socket);
             else Encryption.TunnelMark.TrySet(socket);
             return await LoopStream.ConnectAsync(socket, to, cancellation);

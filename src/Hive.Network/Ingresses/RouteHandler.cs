@@ -15,12 +15,15 @@ internal sealed class RouteHandler : IDisposable
     /// <summary>A caller that leaves sooner has not waited for an answer.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(900);
     private readonly RouteAnswers _answers;
-    private readonly PodClient _pods = new();
+    private readonly PodClient _pods;
     private readonly RouteGuard _guard;
 
     /// <param name="isLocal">True if only this machine can call the proxy.</param>
-    public RouteHandler(Func<SecretName, PasswordSecret?> passwords, RouteAnswers answers, bool isLocal) =>
+    public RouteHandler(Func<SecretName, PasswordSecret?> passwords, RouteAnswers answers, ClientSockets sockets, bool isLocal)
+    {
+        _pods = new PodClient(sockets);
         (_guard, _answers) = (new RouteGuard(passwords, _pods, isLocal), answers);
+    }
 
     /// <summary>Returns the answer to an ACME token, or null if the routes decide.</summary>
     public Func<string, string?> Challenges { get; set; } = _ => null;

@@ -93,7 +93,7 @@ internal sealed class PortForwarder : IAsyncDisposable
         try
         {
             using Socket _ = client;
-            await ClientSockets.OfProcess.TryRunAsync(2, async () =>
+            await ClientSockets.OfProcess.TryAdmitAsync(2, async () =>
             {
                 using Socket? backend = await ConnectAsync();
                 if (backend is null) return;

@@ -17,7 +17,7 @@ internal sealed class ExternalAuthClient(PodClient pods, bool isLocal) : IDispos
     {
         "Connection", "Expect", "Host", "HTTP2-Settings", "Keep-Alive", "Proxy-Connection", "TE", "Trailer", "Transfer-Encoding", "Upgrade",
     };
-    private readonly HttpMessageInvoker _outside = new(PodClient.Handler(async (host, cancellation) =>
+    private readonly HttpMessageInvoker _outside = new(pods.Handler(async (host, cancellation) =>
         (await System.Net.Dns.GetHostAddressesAsync(host, cancellation)).Where(one => MayCall(one, isLocal))
             .ToArray() is { Length: > 0 } left
             ? left
@@ -87,7 +87,7 @@ internal sealed class ExternalAuthClient(PodClient pods, bool isLocal) : IDispos
     {
         ExternalAuth auth = route.Options.External!;
         var question = new HttpRequestMessage(HttpMethod.Parse(auth.Method), address);
-        question.Options.Set(PodClient.ConnectTimeout, route.Options.ConnectTimeout);
+        PodClient.SetConnectTimeout(question, route.Options.ConnectTimeout);
         foreach ((string name, StringValues value) in context.Request.Headers)
         {
             // Headers of the body are not added, because the question has none.
