@@ -17,6 +17,7 @@ public static partial class DirectSocket
 
     private const int DoNotWait = 0x40;
     private const int NoSignal = 0x4000;
+    private const int More = 0x8000;
     private const int Interrupted = 4;
     private const int TryAgain = 11;
     private const int InProgress = 115;
@@ -51,13 +52,14 @@ public static partial class DirectSocket
     /// <summary>
     /// Returns the number of bytes sent, or <see cref="WouldBlock"/> or <see cref="Broken"/>.
     /// </summary>
-    public static unsafe int Send(SafeSocketHandle socket, ReadOnlySpan<byte> bytes)
+    /// <param name="holds">True lets the kernel keep a packet that is not full, until <see cref="Socket.NoDelay"/> is set.</param>
+    public static unsafe int Send(SafeSocketHandle socket, ReadOnlySpan<byte> bytes, bool holds = false)
     {
         fixed (byte* first = bytes)
         {
             while (true)
             {
-                nint count = Send(socket, first, bytes.Length, DoNotWait | NoSignal);
+                nint count = Send(socket, first, bytes.Length, DoNotWait | NoSignal | (holds ? More : 0));
                 if (count >= 0) return (int)count;
                 if (Marshal.GetLastPInvokeError() is var error && error != Interrupted) return error == TryAgain ? WouldBlock : Broken;
             }

@@ -62,6 +62,7 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
     /// <summary>Resets the connection, so that the client cannot take a cut answer for a whole one.</summary>
     public override void Abort(ConnectionAbortedException abortReason)
     {
+        _stream.Push();
         // Kestrel also aborts when a client has closed its side. That client still gets what was sent.
         if (!_closed.IsCancellationRequested) _socket.Close(timeout: 0);
         _stream.Dispose();

@@ -16,7 +16,7 @@ internal sealed class LoopStream : Stream
     private readonly Action<bool>? _ended;
     private readonly long _token;
     private readonly ReadinessGate _readable = new(), _writable = new();
-    private volatile bool _hasEnded;
+    private volatile bool _hasEnded, _isHeld;
     private int _reads;
 
     /// <param name="socket">It must have had no asynchronous call, or the framework's thread would also wake for it.</param>
@@ -62,6 +62,21 @@ internal sealed class LoopStream : Stream
         if ((what & (Readiness.Writable | Ends)) != 0) _writable.Open(isLoop: true);
         if ((what & (Readiness.Readable | Ends)) != 0) _readable.Open(isLoop: true);
         if ((what & Ends) != 0) _ended?.Invoke(false);
+    }
+
+    /// <summary>Sends what the kernel holds back. Call it before a reset, which would drop that.</summary>
+    public void Push()
+    {
+        if (!_isHeld) return;
+        _isHeld = false;
+        try
+        {
+            _socket.NoDelay = true;
+        }
+        catch (Exception ended) when (ended is ObjectDisposedException or SocketException)
+        {
+            // Another thread has closed the connection.
+        }
     }
 
     /// <summary>With an empty buffer, only waits for data. An idle connection then holds no buffer.</summary>
@@ -118,6 +133,7 @@ internal sealed class LoopStream : Stream
 
     protected override void Dispose(bool disposing)
     {
+        Push();
         SocketLoop.Remove(_token);
         _socket.Dispose();
         _hasEnded = true;
@@ -133,7 +149,11 @@ internal sealed class LoopStream : Stream
     {
         try
         {
-            return from.IsEmpty ? DirectSocket.Receive(_socket.SafeHandle, into.Span) : DirectSocket.Send(_socket.SafeHandle, from.Span);
+            if (from.IsEmpty) return DirectSocket.Receive(_socket.SafeHandle, into.Span);
+            bool holds = SocketLoop.TryHold(this, from.Length);
+            int sent = DirectSocket.Send(_socket.SafeHandle, from.Span, holds);
+            if (holds) _isHeld = true;
+            return sent;
         }
         catch (ObjectDisposedException)
         {

@@ -11,12 +11,19 @@ namespace Hive.Network.Sockets;
 /// </summary>
 internal sealed class SocketLoop
 {
+    private const int BusyEvents = 4, LargeBytes = 16 << 10, MostHeld = 32;
+
     /// <summary>Half of the processors stay for the pods that answer.</summary>
     private static readonly SocketLoop?[] All = new SocketLoop?[Math.Clamp(Environment.ProcessorCount / 2, 1, 16)];
+
+    [ThreadStatic]
+    private static SocketLoop? _ofThread;
 
     private static long _lastToken;
     private readonly EventQueue _queue;
     private readonly ConcurrentDictionary<long, LoopStream> _streams = new();
+    private readonly List<LoopStream> _held = [];
+    private bool _isBusy;
 
     private SocketLoop(EventQueue queue) => _queue = queue;
 
@@ -41,6 +48,21 @@ internal sealed class SocketLoop
 
     public static void Remove(long token) => All[token % All.Length]?._streams.TryRemove(token, out _);
 
+    /// <summary>
+    /// True if the kernel may hold a write back, because this thread pushes it before it waits again.
+    /// Small packets cost less processor time when they are sent one after the other.
+    /// </summary>
+    public static bool TryHold(LoopStream stream, int bytes)
+    {
+        if (_ofThread is not { _isBusy: true } loop) return false;
+        // A large answer keeps the thread for long, so the others do not wait for it.
+        bool isLarge = bytes >= LargeBytes;
+        if (isLarge || loop._held.Count == MostHeld) loop.PushHeld();
+        if (isLarge) return false;
+        loop._held.Add(stream);
+        return true;
+    }
+
     private static SocketLoop Start()
     {
         var loop = new SocketLoop(new EventQueue());
@@ -50,13 +72,23 @@ internal sealed class SocketLoop
 
     private void Run()
     {
+        _ofThread = this;
         var events = new ReadinessEvent[256];
         while (true)
         {
-            foreach ((long token, Readiness what) in events.AsSpan(0, _queue.Wait(events, Timeout.InfiniteTimeSpan)))
+            int count = _queue.Wait(events, Timeout.InfiniteTimeSpan);
+            _isBusy = count >= BusyEvents;
+            foreach ((long token, Readiness what) in events.AsSpan(0, count))
             {
                 if (_streams.TryGetValue(token, out LoopStream? stream)) stream.Notify(what);
             }
+            PushHeld();
         }
+    }
+
+    private void PushHeld()
+    {
+        foreach (LoopStream stream in _held) stream.Push();
+        _held.Clear();
     }
 }

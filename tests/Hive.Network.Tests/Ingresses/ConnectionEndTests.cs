@@ -113,6 +113,21 @@ public sealed class ConnectionEndTests : IAsyncLifetime, IDisposable
         for (int i = 0; i < 1000; i++) Assert.True(stream.ReadAsync(buffer, _limit.Token).AsTask().IsCompletedSuccessfully);
     }
 
+    [Fact]
+    public async Task Answers_that_arrive_together_reach_their_clients_before_the_close()
+    {
+        var proxy = new IPEndPoint(IPAddress.Loopback, _port);
+        Task<string>[] answers = [.. Enumerable.Range(0, 48).Select(_ => Wire.GetAsync(proxy, "/"))];
+        var pods = new List<Socket>();
+        while (pods.Count < answers.Length) pods.Add(await _pods.NextAsync());
+        foreach (Socket pod in pods) await HeadAsync(pod);
+
+        foreach (Socket pod in pods) await SendAsync(pod, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nwhole");
+
+        Assert.All(await Task.WhenAll(answers), answer => Assert.EndsWith("whole", answer, StringComparison.Ordinal));
+        pods.ForEach(pod => pod.Dispose());
+    }
+
     /// <summary>Returns the pod's side, after the head of the request.</summary>
     private async Task<Socket> AskAsync(string line, string headers = "")
     {
