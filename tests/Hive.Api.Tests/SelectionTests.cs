@@ -1,3 +1,4 @@
+using System.Text;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Xunit;
@@ -28,6 +29,27 @@ public sealed class SelectionTests
         Assert.True(Web.MayMatch("""{"metadata":{"labels":{"app":"\u0077eb"}}}"""u8));
         Assert.True(Web.MayMatch([1, 2, 3]));
     }
+
+    [Fact]
+    public void Only_the_labels_of_a_stored_pod_are_searched()
+    {
+        var metadata = new ObjectMeta { Name = "web", Labels = StringMap.Of(("app", "db")), Annotations = StringMap.Of(("a", "\"\0")) };
+
+        Assert.False(Web.MayMatch(KindOf<Pod>.Definition.WriteStored(new Pod { Metadata = metadata })));
+    }
+
+    [Fact]
+    public void Escaped_quotes_of_managed_fields_do_not_cause_decoding() =>
+        Assert.False(Web.MayMatch("""{"metadata":{"managedFields":[{"fieldsV1":{"k:{\"name\":\"a\"}":{}}}]}}"""u8));
+
+    [Theory]
+    [InlineData("""{"spec":{"metadata":{"labels":{}}},"metadata":{"labels":{"app":"web"}}}""")]
+    [InlineData("""{"metadata":{"other":{"labels":{}},"labels":{"app":"web"}}}""")]
+    [InlineData("""{"metadata":{"a\"labels":{},"labels":{"app":"web"}}}""")]
+    [InlineData("""{"metadata":{"labels":{"a":"}","app":"web"}}}""")]
+    [InlineData("""{"metadata":{"labels":{"a":"\"}","app":"web"}}}""")]
+    [InlineData("""{ "metadata": { "labels": { "app": "web" } } }""")]
+    public void Labels_are_found_in_JSON_of_other_writers(string json) => Assert.True(Web.MayMatch(Encoding.UTF8.GetBytes(json)));
 
     [Fact]
     public void Only_an_equal_node_name_names_the_node()
