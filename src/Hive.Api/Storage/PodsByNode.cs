@@ -141,6 +141,8 @@ public sealed class PodsByNode(IQueen queen)
     /// <summary>The name of the node in an encoded pod. Empty if the pod has none.</summary>
     internal static string NodeOf(ReadOnlySpan<byte> pod)
     {
+        // Most new pods have no node, and searching is much cheaper than parsing.
+        if (pod.IndexOf("nodeName"u8) < 0 && pod.IndexOf("\\u"u8) < 0) return "";
         try
         {
             var reader = DeepJson.Reader(pod);

@@ -17,21 +17,21 @@ internal static class CreatedFields
     /// </summary>
     internal static RawJson Of(KindDefinition kind, HiveObject item)
     {
-        var buffer = new ArrayBufferWriter<byte>(1024);
-        using (var writer = new Utf8JsonWriter(buffer, HiveJson.WriterOptions))
+        var scratch = JsonScratch.Take();
+        Utf8JsonWriter writer = scratch.Writer;
+        var hasStatus = kind.FindSubResource("status") is not null;
+        var blank = kind.Blank();
+        writer.WriteStartObject();
+        foreach (var field in kind.Schema.FieldsByName)
         {
-            var hasStatus = kind.FindSubResource("status") is not null;
-            var blank = kind.Blank();
-            writer.WriteStartObject();
-            foreach (var field in kind.Schema.FieldsByName)
-            {
-                if (field.Name is "kind" or "apiVersion" || (hasStatus && field.Name == "status")) continue;
-                if (field.Name == "metadata") Metadata(writer, item.Metadata);
-                else Field(writer, field, item, blank);
-            }
-            writer.WriteEndObject();
+            if (field.Name is "kind" or "apiVersion" || (hasStatus && field.Name == "status")) continue;
+            if (field.Name == "metadata") Metadata(writer, item.Metadata);
+            else Field(writer, field, item, blank);
         }
-        return buffer.WrittenCount == 2 ? default : new RawJson(buffer.WrittenSpan.ToArray());
+        writer.WriteEndObject();
+        byte[] written = scratch.Written();
+        scratch.Return();
+        return written.Length == 2 ? default : new RawJson(written);
     }
 
     private static void Metadata(Utf8JsonWriter writer, ObjectMeta metadata)

@@ -12,12 +12,12 @@ internal class ListCodec<T>(ValueCodec<T> element) : ValueCodec<IReadOnlyList<T>
 
     internal sealed override IReadOnlyList<T> Empty => [];
 
-    internal sealed override bool IsEmpty(IReadOnlyList<T> value) => value.Count == 0;
+    internal sealed override bool IsEmpty(IReadOnlyList<T> value) => CountOf(value) == 0;
 
     internal sealed override void WriteJson(Utf8JsonWriter writer, IReadOnlyList<T> value)
     {
         writer.WriteStartArray();
-        for (var i = 0; i < value.Count; i++) Element.WriteJson(writer, value[i]);
+        for (var i = 0; i < CountOf(value); i++) Element.WriteJson(writer, At(value, i));
         writer.WriteEndArray();
     }
 
@@ -41,7 +41,7 @@ internal class ListCodec<T>(ValueCodec<T> element) : ValueCodec<IReadOnlyList<T>
 
     internal override void WriteProto(ReverseProtoWriter writer, int number, IReadOnlyList<T> value)
     {
-        for (var i = value.Count - 1; i >= 0; i--) Element.WriteProto(writer, number, value[i]);
+        for (var i = CountOf(value) - 1; i >= 0; i--) Element.WriteProto(writer, number, At(value, i));
     }
 
     internal override IReadOnlyList<T> ReadProto(ref ProtoReader reader, IReadOnlyList<T> current, ref object? pending)
@@ -57,33 +57,39 @@ internal class ListCodec<T>(ValueCodec<T> element) : ValueCodec<IReadOnlyList<T>
     internal sealed override bool Same(IReadOnlyList<T> left, IReadOnlyList<T> right)
     {
         if (ReferenceEquals(left, right)) return true;
-        if (left.Count != right.Count) return false;
-        for (var i = 0; i < left.Count; i++)
+        if (CountOf(left) != CountOf(right)) return false;
+        for (var i = 0; i < CountOf(left); i++)
         {
-            if (!Element.Same(left[i], right[i])) return false;
+            if (!Element.Same(At(left, i), At(right, i))) return false;
         }
         return true;
     }
 
     internal sealed override IReadOnlyList<T> ChangeObjects(IReadOnlyList<T> value, Func<TypeSchema, object, object> change)
     {
-        var changed = new T[value.Count];
-        for (var i = 0; i < changed.Length; i++) changed[i] = Element.ChangeObjects(value[i], change);
+        var changed = new T[CountOf(value)];
+        for (var i = 0; i < changed.Length; i++) changed[i] = Element.ChangeObjects(At(value, i), change);
         return changed;
     }
 
     internal sealed override IReadOnlyList<T> WithDefaults(IReadOnlyList<T> value)
     {
         T[]? changed = null;
-        for (var i = 0; i < value.Count; i++)
+        for (var i = 0; i < CountOf(value); i++)
         {
-            var defaulted = Element.WithDefaults(value[i]);
-            if (typeof(T).IsValueType || ReferenceEquals(defaulted, value[i])) continue;
+            var defaulted = Element.WithDefaults(At(value, i));
+            if (typeof(T).IsValueType || ReferenceEquals(defaulted, At(value, i))) continue;
             changed ??= [.. value];
             changed[i] = defaulted;
         }
         return changed ?? value;
     }
+
+    // In a native binary, lists of all record types share this code, so an interface call searches a long cache of types.
+    // Empty and decoded lists are arrays, which need no such call.
+    private static int CountOf(IReadOnlyList<T> list) => list is Array array ? array.Length : list.Count;
+
+    private static T At(IReadOnlyList<T> list, int index) => list is T[] array ? array[index] : list[index];
 }
 
 /// <summary>A list of strings that is inside a separate message in protobuf.</summary>
