@@ -84,7 +84,7 @@ public sealed record ApiServerOptions
         HiveKeys.Queens, HiveKeys.ClusterCa];
 
     /// <summary>How objects are stored. Must be the same as for this queen's control plane.</summary>
-    public StorageCodec Storage { get; init; } = new(EncryptionKeys.None);
+    public StorageCodec Storage { get; init; } = new(EncryptionKeys.None, new RecentParts());
 
     /// <summary>
     /// Objects that the control plane of this queen has decoded. Null: this API server decodes all

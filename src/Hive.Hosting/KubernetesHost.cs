@@ -142,7 +142,7 @@ internal sealed class KubernetesHost(
     {
         try
         {
-            return new StorageCodec(ClusterCertificates.KeyFileOf(certificates).Load());
+            return new StorageCodec(ClusterCertificates.KeyFileOf(certificates).Load(), new RecentParts());
         }
         catch (Exception damaged) when (damaged is InvalidDataException or IOException or UnauthorizedAccessException)
         {

@@ -7,7 +7,8 @@ namespace Hive.Objects;
 /// The API server and the controllers of a member share one codec, so that a change of keys applies
 /// to both at once.
 /// </summary>
-public sealed class StorageCodec(EncryptionKeys keys)
+/// <param name="podParts">Lets the pods that are read share their equal parts. Null: they share nothing.</param>
+public sealed class StorageCodec(EncryptionKeys keys, RecentParts? podParts = null)
 {
     private volatile EncryptionKeys _keys = keys;
 
@@ -34,6 +35,10 @@ public sealed class StorageCodec(EncryptionKeys keys)
     public Decoded<HiveObject> Read(
         KindDefinition kind, ReadOnlySpan<byte> storeKey, ReadOnlyMemory<byte> stored, EarlierVersion? earlier = null)
     {
+        if (podParts is not null && kind is PodKind && stored.Span is [(byte)'{', ..])
+        {
+            return HiveJson.Read(kind.Schema, stored, strict: false, earlier, podParts).Cast<HiveObject>();
+        }
         if (!kind.IsConfidential) return kind.ReadStored(stored, earlier);
         return Keys.Decrypt(storeKey, stored, out string? problem) is { } plain
             ? kind.ReadStored(plain)

@@ -25,6 +25,9 @@ internal sealed class DecodeContext(ReadOnlyMemory<byte> input, bool strict)
     /// <summary>The earlier version of the object that is read next. Null if there is none.</summary>
     internal object? Earlier { get; set; }
 
+    /// <summary>Null if nothing is shared with other objects.</summary>
+    internal RecentParts? Parts { get; init; }
+
     /// <summary>True if a field occurred twice. The last one counts.</summary>
     internal bool HasDuplicates { get; private set; }
 

@@ -54,6 +54,9 @@ public abstract class FieldSchema
     /// <summary>Whether validation has anything to look at in a value: a rule of the field, or an object that may have some.</summary>
     internal bool HasRules => _hasRules ??= RulesIn(Shape);
 
+    /// <summary>Whether the field has a default, or holds objects whose fields may have one.</summary>
+    internal bool MayHaveDefaults => !string.IsNullOrEmpty(Attribute.Default) || HoldsObjects(Shape);
+
     internal JsonEncodedText EncodedName { get; }
 
     /// <summary>The field as <c>managedFields</c> names it.</summary>
@@ -92,6 +95,9 @@ public abstract class FieldSchema
     /// Whether defaulting would change the field. If so, <paramref name="value"/> is the new value.
     /// </summary>
     internal abstract bool TryDefault(object owner, [NotNullWhen(true)] out object? value);
+
+    private static bool HoldsObjects(ValueShape? shape) =>
+        shape is not null && (shape.Kind == ShapeKind.Object || HoldsObjects(shape.Element));
 
     private bool RulesIn(ValueShape shape) => shape.Kind switch
     {

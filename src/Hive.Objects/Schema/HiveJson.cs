@@ -66,12 +66,17 @@ public static class HiveJson
     /// <summary>As <see cref="Read{T}"/>, for a type known only at run time.</summary>
     /// <param name="earlier">An earlier version of the object; what both have in common is shared with it.</param>
     public static Decoded<object> Read(TypeSchema schema, ReadOnlyMemory<byte> utf8, bool strict = false, EarlierVersion? earlier = null)
+        => Read(schema, utf8, strict, earlier, parts: null);
+
+    internal static Decoded<object> Read(
+        TypeSchema schema, ReadOnlyMemory<byte> utf8, bool strict, EarlierVersion? earlier, RecentParts? parts)
     {
         // What custom resources hold is a tree that belongs to one object.
         bool shares = earlier is { Value: not CustomObject } && earlier.Value.Value.GetType() == schema.Type;
         var context = new DecodeContext(utf8, strict)
         {
             StructName = "",
+            Parts = parts,
             SharedBytes = shares ? utf8.Span.CommonPrefixLength(earlier!.Value.Bytes.Span) : 0,
             Earlier = shares ? earlier!.Value.Value : null,
         };

@@ -56,6 +56,10 @@ public abstract class TypeSchema
     /// <inheritdoc cref="FeatureFields.Of"/>
     internal (FieldSchema Field, ApiFeature? Feature)[] FeatureCarriers => field ??= FeatureFields.Of(this);
 
+    internal FieldSchema[] ValidatedFields => field ??= [.. Fields.Where(SchemaValidation.Checks)];
+
+    private FieldSchema[] DefaultedFields => field ??= [.. Fields.Where(candidate => candidate.MayHaveDefaults)];
+
     /// <summary>The schema of a record type.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = SchemaFactory.Kept)]
     public static TypeSchema Of(Type type) => Known.GetOrAdd(type, static t =>
@@ -91,7 +95,7 @@ public abstract class TypeSchema
     public object WithDefaults(object value)
     {
         object? changed = null;
-        foreach (var field in Fields)
+        foreach (var field in DefaultedFields)
         {
             if (!field.TryDefault(value, out var replacement)) continue;
             changed ??= Clone(value);
@@ -178,7 +182,8 @@ internal sealed class TypeSchema<T> : TypeSchema where T : class, new()
             expected = at + 1;
             reader.Read();
             if (earlier is not null && _fields[at].TryShareJson(ref reader, value, earlier, context)) continue;
-            _fields[at].ReadJson(ref reader, value, context);
+            if (context.Parts is { } parts) parts.Read(_fields[at], ref reader, value, context);
+            else _fields[at].ReadJson(ref reader, value, context);
             // Not every value takes what was there for it.
             context.Earlier = null;
         }
@@ -224,11 +229,13 @@ internal sealed class TypeSchema<T> : TypeSchema where T : class, new()
     // Bodies usually contain their fields in schema order, so the search starts after the last field that was found.
     private int Find(ref Utf8JsonReader reader, int from)
     {
+        bool isEscaped = reader.ValueIsEscaped;
         for (var i = 0; i < _fields.Length; i++)
         {
             var at = from + i;
             if (at >= _fields.Length) at -= _fields.Length;
-            if (reader.ValueTextEquals(_fields[at].EncodedName.EncodedUtf8Bytes)) return at;
+            ReadOnlySpan<byte> name = _fields[at].EncodedName.EncodedUtf8Bytes;
+            if ((isEscaped || name.Length == reader.ValueSpan.Length) && reader.ValueTextEquals(name)) return at;
         }
         return -1;
     }

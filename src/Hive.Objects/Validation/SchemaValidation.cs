@@ -5,7 +5,7 @@ internal static class SchemaValidation
 {
     internal static void Validate(TypeSchema schema, object value, string path, FieldErrors errors)
     {
-        foreach (var field in schema.Fields)
+        foreach (var field in schema.ValidatedFields)
         {
             if (field.Attribute.Number == 0 && field.Name is "kind" or "apiVersion") continue;
             // Metadata has rules of its own; a status is what its writer observed, and may be incomplete.
@@ -20,6 +20,9 @@ internal static class SchemaValidation
             }
         }
     }
+
+    /// <summary>False if no value of the field can be an error.</summary>
+    internal static bool Checks(FieldSchema field) => field.HasRules || MustBeSet(field);
 
     private static string At(string path, FieldSchema field) => path.Length == 0 ? field.Name : $"{path}.{field.Name}";
 
