@@ -28,6 +28,12 @@ public sealed class ImageStore
 
     /// <summary>The layers of interrupted pulls, with the timestamp of the interruption.</summary>
     private readonly Dictionary<string, long> _spared = [];
+
+    /// <summary>The layers and archives that were not in the index when a flush failed, until they are deleted.</summary>
+    private readonly HashSet<string> _doubtful = [];
+
+    /// <summary>Held during the flush of a commit, so that the next commit knows of its failure.</summary>
+    private readonly Lock _flushing = new();
     private volatile ImageIndex _index;
 
     /// <param name="freeBytes">Tells the free space of the folder's disk. By default the kernel is asked.</param>
@@ -36,7 +42,7 @@ public sealed class ImageStore
     {
         _root = Path.GetFullPath(folder);
         Room = new DiskRoom(freeBytes ?? (() => new DriveInfo(_root).AvailableFreeSpace));
-        Flush = new EarlyFlush(() => FileCalls.SyncFileSystem(_root));
+        Flush = new EarlyFlush(FlushOrDoubt);
         _index = File.Exists(IndexFile) ? ImageIndex.Parse(SystemFile.ReadBytes(IndexFile), IndexFile) : ImageIndex.Empty;
         // Layers contain set-user-id programs and devices, which the machine's users must not reach.
         PrivateFiles.CreateFolder(_root);
@@ -48,10 +54,14 @@ public sealed class ImageStore
 
     internal DiskRoom Room { get; }
     internal EarlyFlush Flush { get; }
+    internal Action<string> SyncFileSystem { get; init; } = FileCalls.SyncFileSystem;
     internal string Layers => Path.Combine(_root, "layers");
     internal string Archives => Path.Combine(_root, "archives");
     private string ScratchFolder => Path.Combine(_root, "scratch");
     private string IndexFile => Path.Combine(_root, "index.json");
+
+    private IEnumerable<string> Indexed =>
+        _index.Images.SelectMany(image => image.Layers).Concat(_index.Names.Select(name => name.Archive ?? ""));
 
     public IReadOnlyList<StoredImage> All => [.. _index.Images.Select(Describe)];
 
@@ -92,8 +102,7 @@ public sealed class ImageStore
             {
                 if (Stopwatch.GetElapsedTime(since) > ImageLimits.SparedFor) _spared.Remove(layer);
             }
-            HashSet<string> needed = [.. _held, .. _spared.Keys, .. _index.Images.SelectMany(image => image.Layers),
-                .. _index.Names.Select(n => n.Archive ?? "")];
+            HashSet<string> needed = [.. _held, .. _spared.Keys.Except(_doubtful), .. Indexed];
             foreach (string path in Directory.GetFileSystemEntries(Layers).Concat(Directory.GetFileSystemEntries(Archives)))
             {
                 // It is moved first, so that no pull finds a layer that is half deleted.
@@ -101,6 +110,7 @@ public sealed class ImageStore
                 unused.Add(Path.Combine(ScratchFolder, Path.GetRandomFileName()));
                 WholeFiles.Rename(path, unused[^1], Durability.Cache("the index no longer names it"));
             }
+            _doubtful.IntersectWith(_held);
         }
         foreach (string path in unused) FileTree.Delete(path);
     }
@@ -148,11 +158,37 @@ public sealed class ImageStore
     internal StoredImage Add(IndexedImage image, IEnumerable<string> names, string? archive)
     {
         // Layers are written without flushes. They must be on the disk before the index names them.
-        if (archive is not null || _index.Find(image.Id) is null) Flush.Finish();
+        if (archive is not null || _index.Find(image.Id) is null) MakeDurable(image, archive);
         lock (_writing)
         {
             if (_index.With(image, names, archive) is var next && !ReferenceEquals(next, _index)) Commit(next);
             return Describe(image);
+        }
+    }
+
+    private void MakeDurable(IndexedImage image, string? archive)
+    {
+        lock (_flushing) Flush.Finish();
+        lock (_lock)
+        {
+            if (_doubtful.Overlaps(image.Layers) || (archive is not null && _doubtful.Contains(archive)))
+            {
+                throw new IOException($"a write was lost while the image was unpacked; check the disk of {_root} and try again");
+            }
+        }
+    }
+
+    /// <summary>The kernel reports a lost write once, and does not say to which pull it belonged.</summary>
+    private void FlushOrDoubt()
+    {
+        try
+        {
+            SyncFileSystem(_root);
+        }
+        catch (IOException)
+        {
+            lock (_lock) _doubtful.UnionWith(_held.Concat(_spared.Keys).Except(Indexed));
+            throw;
         }
     }
 
