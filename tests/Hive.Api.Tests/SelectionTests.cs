@@ -31,14 +31,6 @@ public sealed class SelectionTests
     }
 
     [Fact]
-    public void Only_the_labels_of_a_stored_pod_are_searched()
-    {
-        var metadata = new ObjectMeta { Name = "web", Labels = StringMap.Of(("app", "db")), Annotations = StringMap.Of(("a", "\"\0")) };
-
-        Assert.False(Web.MayMatch(KindOf<Pod>.Definition.WriteStored(new Pod { Metadata = metadata })));
-    }
-
-    [Fact]
     public void Escaped_quotes_of_managed_fields_do_not_cause_decoding() =>
         Assert.False(Web.MayMatch("""{"metadata":{"managedFields":[{"fieldsV1":{"k:{\"name\":\"a\"}":{}}}]}}"""u8));
 
@@ -48,6 +40,7 @@ public sealed class SelectionTests
     [InlineData("""{"metadata":{"a\"labels":{},"labels":{"app":"web"}}}""")]
     [InlineData("""{"metadata":{"labels":{"a":"}","app":"web"}}}""")]
     [InlineData("""{"metadata":{"labels":{"a":"\"}","app":"web"}}}""")]
+    [InlineData("""{"metadata":{"labels":{"app":"db"},"labels":{"app":"web"}}}""")]
     [InlineData("""{ "metadata": { "labels": { "app": "web" } } }""")]
     public void Labels_are_found_in_JSON_of_other_writers(string json) => Assert.True(Web.MayMatch(Encoding.UTF8.GetBytes(json)));
 

@@ -32,27 +32,13 @@ public sealed class Selection(LabelQuery labels, FieldQuery fields, string name)
     {
         // An encrypted object is no JSON, and a client of the etcd API may have written a value with escapes.
         if (_required.Length == 0 || stored.IsEmpty || stored[0] != (byte)'{') return true;
-        ReadOnlySpan<byte> searched = NarrowToLabels(stored);
         foreach (byte[] text in _required)
         {
             // No other escape stands for a character of a label value.
-            if (searched.IndexOf(text) < 0) return searched.IndexOf("\\u"u8) >= 0;
+            if (stored.IndexOf(text) < 0) return stored.IndexOf("\\u"u8) >= 0;
         }
         return true;
     }
-
-    /// <summary>The labels, if they are at the start of the object, where Hive writes them. Otherwise the whole object.</summary>
-    private static ReadOnlySpan<byte> NarrowToLabels(ReadOnlySpan<byte> stored)
-    {
-        ReadOnlySpan<byte> head = ThroughBraceOrEscape(stored[1..]);
-        ReadOnlySpan<byte> metadata = ThroughBraceOrEscape(stored[(1 + head.Length)..]);
-        if (!head.EndsWith("\"metadata\":{"u8) || !metadata.EndsWith("\"labels\":{"u8)) return stored;
-        ReadOnlySpan<byte> pairs = ThroughBraceOrEscape(stored[(1 + head.Length + metadata.Length)..]);
-        bool endsInString = pairs.Count((byte)'"') % 2 != 0;
-        return pairs.EndsWith("}"u8) && !endsInString ? pairs : stored;
-    }
-
-    private static ReadOnlySpan<byte> ThroughBraceOrEscape(ReadOnlySpan<byte> json) => json[..(json.IndexOfAny("{}\\"u8) + 1)];
 
     /// <param name="name">The name in the path, for the old form of a watch. Otherwise empty.</param>
     public static Outcome<Selection> Read(KindDefinition kind, QueryParameters query, string name)
