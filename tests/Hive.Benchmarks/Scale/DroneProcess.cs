@@ -23,6 +23,9 @@ internal sealed class DroneProcess(Process process) : IAsyncDisposable
     /// </summary>
     private static readonly string Runtime = Path.Combine(AppContext.BaseDirectory, "Scale", "drones.runtimeconfig.json");
 
+    /// <summary>Without tiers, the framework's precompiled code would never be optimized.</summary>
+    private static readonly Dictionary<string, string> Tiered = new() { ["DOTNET_TieredCompilation"] = "1" };
+
     public int Id => process.Id;
 
     /// <summary>Returns at once. The first answer comes when all drones have sessions.</summary>
@@ -32,7 +35,7 @@ internal sealed class DroneProcess(Process process) : IAsyncDisposable
         [
             "exec", "--runtimeconfig", Runtime, typeof(DroneProcess).Assembly.Location,
             Name, cluster.Pki, $"{count}", .. cluster.Queens.Select(queen => $"{cluster.Api(queen)}"),
-        ]);
+        ], Tiered);
         _ = process.StandardError.BaseStream.CopyToAsync(Console.OpenStandardError());
         return new DroneProcess(process);
     }

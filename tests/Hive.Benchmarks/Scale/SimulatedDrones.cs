@@ -147,7 +147,7 @@ internal sealed class SimulatedDrones : IAsyncDisposable
         while (true)
         {
             await link.RenewNodeLeaseAsync(node.Name, node.Metadata.Uid, _stop.Token);
-            await Task.Delay(LeaseEvery, _stop.Token);
+            await DronePause.WaitAsync(LeaseEvery, _stop.Token);
         }
     }
 
@@ -155,7 +155,7 @@ internal sealed class SimulatedDrones : IAsyncDisposable
     {
         for (TimeSpan pause = StatusEvery * Random.Shared.NextDouble(); ; pause = StatusEvery)
         {
-            await Task.Delay(pause, _stop.Token);
+            await DronePause.WaitAsync(pause, _stop.Token);
             Time now = Time.From(DateTimeOffset.UtcNow);
             IEnumerable<NodeCondition> conditions = node.Status.Conditions.Select(condition => condition with { LastHeartbeatTime = now });
             await link.RegisterAsync(node with { Status = node.Status with { Conditions = [.. conditions] } }, _stop.Token);

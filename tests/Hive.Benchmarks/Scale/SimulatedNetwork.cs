@@ -53,7 +53,7 @@ internal sealed partial class SimulatedNetwork(
                 listed();
                 return FirstVersion.Match(Encoding.UTF8.GetString(head, 0, length)).Groups[1].Value;
             }
-            await Task.Delay(Pause, cancellation);
+            await DronePause.WaitAsync(Pause, cancellation);
         }
     }
 
@@ -73,7 +73,7 @@ internal sealed partial class SimulatedNetwork(
                 (anything, revision) = (true, $"{line.Object["metadata"]!["resourceVersion"]}");
                 if (line.Type != "BOOKMARK") changed();
             }
-            await Task.Delay(anything ? TimeSpan.Zero : Pause, cancellation);
+            await DronePause.WaitAsync(anything ? TimeSpan.Zero : Pause, cancellation);
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed partial class SimulatedNetwork(
         {
             ApiAnswer answer = await client.PollAsync($"/hive/v1/drones/{node}/policies?after={tag}", cancellation);
             if (answer.Ok) tag = (string)answer.Body!["tag"]!;
-            else await Task.Delay(Pause, cancellation);
+            else await DronePause.WaitAsync(Pause, cancellation);
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed partial class SimulatedNetwork(
         while (true)
         {
             await client.GetAsync(SettingsEndpoint.Path, cancellation);
-            await Task.Delay(SettingsEvery, cancellation);
+            await DronePause.WaitAsync(SettingsEvery, cancellation);
         }
     }
 }
