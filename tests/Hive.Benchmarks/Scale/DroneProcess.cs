@@ -14,7 +14,7 @@ internal sealed class DroneProcess(Process process) : IAsyncDisposable
     public const string Name = "scale-drones";
 
     private const int DronesTogether = 16, NetworksTogether = 2;
-    private const string Networks = "networks", Count = "count";
+    private const string Networks = "networks", Count = "count", Return = "return";
 
     /// <summary>
     /// Thousands of drones make much garbage. With Hive's own settings, the process would do little else than collect it. On a full
@@ -48,6 +48,7 @@ internal sealed class DroneProcess(Process process) : IAsyncDisposable
         while (await Task.Factory.StartNew(Console.ReadLine, TaskCreationOptions.LongRunning) is { } order)
         {
             if (order == Networks) await drones.StartNetworksAsync(NetworksTogether, cancellation);
+            if (order == Return) await drones.ReturnAsync(cancellation);
             Console.WriteLine(JsonSerializer.Serialize(drones.Counts));
         }
         return 0;
@@ -57,6 +58,9 @@ internal sealed class DroneProcess(Process process) : IAsyncDisposable
 
     /// <inheritdoc cref="SimulatedDrones.StartNetworksAsync"/>
     public Task<DroneCounts> StartNetworksAsync(CancellationToken cancellation) => AskAsync(Networks, cancellation);
+
+    /// <inheritdoc cref="SimulatedDrones.ReturnAsync"/>
+    public Task<DroneCounts> ReturnAsync(CancellationToken cancellation) => AskAsync(Return, cancellation);
 
     public async ValueTask DisposeAsync()
     {

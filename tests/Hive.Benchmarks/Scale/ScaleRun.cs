@@ -25,7 +25,7 @@ internal static class ScaleRun
                  [--rest 0] [--timeout 4s]
                  three queens with simulated drones that follow pods, nodes and Services of 100 pods: times of API calls, memory,
                  processor time, and what happens when the leader is killed, once a round. --rest is the seconds between its return
-                 and the next round. The last option is the setting nodeTimeout
+                 and the next round, in which its drones return too. The last option is the setting nodeTimeout
         """;
 
     private const int PodsOfOneOwner = 100, Together = 64, Loaders = 8;
@@ -34,6 +34,9 @@ internal static class ScaleRun
     private const string PodRange = "10.64.0.0/11";
 
     private static readonly TimeSpan BetweenCalls = TimeSpan.FromMilliseconds(50), BetweenWrites = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>A pod without a node this long after the observation counts as never placed.</summary>
+    private static readonly TimeSpan LongestPlacement = TimeSpan.FromSeconds(30);
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
@@ -67,7 +70,8 @@ internal static class ScaleRun
         for (int round = 1; round <= options.Number("--rounds", 1); round++)
         {
             long lost = (await drones.CountAsync(cancellation)).Lost;
-            if (round > 1) await Task.Delay(TimeSpan.FromSeconds(options.Number("--rest", 0)), cancellation);
+            var rest = TimeSpan.FromSeconds(round > 1 ? options.Number("--rest", 0) : 0);
+            if (rest > TimeSpan.Zero) await Task.WhenAll(Task.Delay(rest, cancellation), ReturnDronesAsync(drones, rest, cancellation));
             await using SteadyWriter writer = SteadyWriter.Start(cluster, $"scale/{round}/", pause: BetweenWrites);
             Task<long> placed = WatchPlacementAsync(cluster, $"after-kill-{round}", cancellation);
             await writer.MoreAsync(200, "before");
@@ -78,7 +82,10 @@ internal static class ScaleRun
             Task created = CreateOwnerAsync(cluster, $"after-kill-{round}", killed, cancellation);
             await Task.WhenAll(created, ObserveAsync("leader killed"), writer.MoreAsync(50, "after the leader was killed"));
             table.Add("leader killed: gap in writes, ms", 0, writer.WorstGapSince(before));
-            table.Add("leader killed: a new pod is placed, s", 0, Stopwatch.GetElapsedTime(killed, await placed).TotalSeconds);
+            await Task.WhenAny(placed, Task.Delay(LongestPlacement, cancellation));
+            double took = placed.IsCompleted ? Stopwatch.GetElapsedTime(killed, await placed).TotalSeconds : double.PositiveInfinity;
+            Console.WriteLine($"  its pod is placed after {took:0.0} s");
+            table.Add("leader killed: a new pod is placed, s", 0, took);
             cluster.Start(leader);
             await cluster.UntilServingAsync(leader);
             DroneCounts after = await drones.CountAsync(cancellation);
@@ -87,6 +94,13 @@ internal static class ScaleRun
         }
         table.Print();
         return 0;
+    }
+
+    private static async Task ReturnDronesAsync(DroneProcess drones, TimeSpan rest, CancellationToken cancellation)
+    {
+        // The queen that has returned still decodes its objects.
+        await Task.Delay(rest / 4, cancellation);
+        await drones.ReturnAsync(cancellation);
     }
 
     private static async Task AddServicesAsync(TestCluster cluster, int count, CancellationToken cancellation)

@@ -20,6 +20,7 @@ internal sealed class SimulatedDrones : IAsyncDisposable
     private const int ToldEvery = 250;
     private static readonly TimeSpan LeaseEvery = TimeSpan.FromSeconds(10), StatusEvery = TimeSpan.FromMinutes(5);
     private readonly List<(KubernetesClient Client, string Node)> _clients = [];
+    private readonly List<SkippingClock> _clocks = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
     private long _renewals;
@@ -60,7 +61,8 @@ internal sealed class SimulatedDrones : IAsyncDisposable
             };
             var subject = new CertificateSubject($"system:node:{node.Name}", "system:nodes", []);
             X509Certificate2 own = authority.Issue(subject, CertificateUse.Client, DateTimeOffset.UtcNow).ToCertificate();
-            var pool = new QueenPool(new QueenAddresses(queens), new ClientCredentials(trusted, own), first: i);
+            drones._clocks.Add(new SkippingClock());
+            var pool = new QueenPool(new QueenAddresses(queens), new ClientCredentials(trusted, own), drones._clocks[i], first: i);
             var open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var client = new KubernetesClient(pool);
             drones._clients.Add((client, node.Name));
@@ -80,6 +82,16 @@ internal sealed class SimulatedDrones : IAsyncDisposable
                 () => Interlocked.Increment(ref _lists), _stop.Token).StartAsync();
             lock (_running) _running.Add(running);
         });
+
+    /// <summary>Lets the drones return to their first queens, 40 in each second.</summary>
+    public async Task ReturnAsync(CancellationToken cancellation)
+    {
+        foreach (SkippingClock[] some in _clocks.Chunk(10))
+        {
+            foreach (SkippingClock clock in some) clock.Skip();
+            await Task.Delay(TimeSpan.FromMilliseconds(250), cancellation);
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
