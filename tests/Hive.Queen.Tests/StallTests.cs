@@ -73,6 +73,27 @@ public sealed class StallTests
     }
 
     [Fact]
+    public void Goal_that_is_set_while_an_earlier_one_is_open_is_late_after_its_own_limit()
+    {
+        var backlog = new Backlog(limit: 10);
+        backlog.Tick(wanted: 1, reached: 0);
+        for (int tick = 0; tick < 10; tick++) backlog.Tick(wanted: 2, reached: tick < 8 ? 0UL : 1);
+        Assert.False(backlog.IsLate);
+        backlog.Tick(wanted: 2, reached: 1);
+        Assert.True(backlog.IsLate);
+    }
+
+    [Theory]
+    [InlineData(4, false)]
+    [InlineData(6, true)]
+    public void Late_work_recovers_only_if_it_lags_by_less_than_half_the_limit(ulong lag, bool isLate)
+    {
+        var backlog = new Backlog(limit: 10);
+        for (ulong tick = 1; tick < 100; tick++) backlog.Tick(wanted: tick, reached: tick < 20 ? 0 : tick - lag);
+        Assert.Equal(isLate, backlog.IsLate);
+    }
+
+    [Fact]
     public void Lock_tells_a_used_folder_from_one_that_cannot_be_written()
     {
         string folder = Directory.CreateTempSubdirectory("hive-lock-").FullName;

@@ -47,6 +47,10 @@ public sealed class StallSimulationTests
     }
 
     [Fact]
+    public void Follower_whose_slow_disk_completes_one_write_just_in_time_is_noticed() =>
+        Assert.Null(Run.Execute(new RunOptions(6300648) { Scenario = Scenario.Stalls }).Broken);
+
+    [Fact]
     public void Unnoticed_stall_is_found() =>
         Assert.Equal("change-reaches-node", Run.Execute(new RunOptions(0, Mutant.StallGoesUnnoticed)).Broken);
 }

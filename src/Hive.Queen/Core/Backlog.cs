@@ -1,26 +1,28 @@
 namespace Hive.Queen.Core;
 
 /// <summary>
-/// Detects that a position follows its goal too late. It measures how long one goal takes, so work
-/// that creeps counts like work that stands still.
+/// Detects that a position follows its goal too late. It compares the position with the goal of an
+/// earlier tick, so work that creeps counts like work that stands still.
 /// </summary>
 /// <param name="limit">The number of ticks that a goal may take.</param>
 internal sealed class Backlog(int limit)
 {
-    private ulong _goal;
-    private long _age;
+    /// <summary>A ring with the goals of the last ticks.</summary>
+    private readonly ulong[] _goals = new ulong[limit];
+    private long _busyTicks;
 
-    /// <summary>Stays true until no work is left or a goal took less than half the limit, so that it does not flap.</summary>
+    /// <summary>Stays true until the lag is less than half the limit, so that it does not flap.</summary>
     public bool IsLate { get; private set; }
 
     public void Tick(ulong wanted, ulong reached)
     {
-        if (reached < Math.Min(_goal, wanted))
+        if (reached >= wanted)
         {
-            IsLate |= ++_age >= limit;
+            (_busyTicks, IsLate) = (0, false);
             return;
         }
-        if (reached >= wanted || _age < limit / 2) IsLate = false;
-        (_goal, _age) = (wanted, 0);
+        int lag = IsLate ? limit / 2 : limit;
+        IsLate = _busyTicks >= lag && reached < _goals[(_busyTicks - lag) % limit];
+        _goals[_busyTicks++ % limit] = wanted;
     }
 }
