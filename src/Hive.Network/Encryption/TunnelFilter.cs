@@ -36,7 +36,7 @@ internal sealed class TunnelFilter(NodeNames names, NodeNetworkOptions options)
         foreach (AddressFamily family in machines.Except(_machines).Select(address => address.AddressFamily).Distinct())
         {
             using NetlinkSocket flows = NetlinkSocket.Open(NetlinkSocket.Netfilter);
-            FlowRequests.Forget(flows, family, IsOlder, includesAnswered: true);
+            FlowRequests.Forget(flows, family, IsOlder, includesEstablished: true);
         }
         _machines = machines;
     }

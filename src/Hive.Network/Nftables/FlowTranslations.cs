@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Hive.Platform.Netlink;
@@ -11,11 +12,16 @@ internal readonly record struct Front(IPAddress? Address, int Port, bool IsTcp =
 /// <summary>
 /// Keeps the kernel's flows in line with the rules of one table. A flow keeps the translation of
 /// its first packet for as long as packets follow, even if there was no rule at that time. So each
-/// UDP flow that contradicts a new or changed rule must be removed. So must each unanswered TCP
-/// connection, or a new one from the same port would go to the dead backend too. Not thread-safe.
+/// UDP flow that contradicts a new or changed rule must be removed. So must each unfinished TCP
+/// handshake, or a new one from the same port would go to the dead backend too. Not thread-safe.
 /// </summary>
 internal sealed class FlowTranslations(AddressFamily family)
 {
+    /// <summary>The client of a half-open connection may count as connected. Its confirmation gets this long to arrive.</summary>
+    private static readonly TimeSpan HandshakeTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>Half-open connections that contradict the rules, each with the time at which it was found.</summary>
+    private readonly Dictionary<Flow, long> _halfOpen = [];
     private Dictionary<Front, IPEndPoint[]> _inForce = [];
     private int _wholeWrites;
 
@@ -32,13 +38,35 @@ internal sealed class FlowTranslations(AddressFamily family)
         {
             if (changed.Count > 0 || (isNew && lacksSource is not null)) Forget(wanted, changed, isNew ? lacksSource : null);
             (_inForce, _wholeWrites) = (wanted, wholeWrites);
-            return null;
+            return ForgetHalfOpen();
         }
         catch (NetlinkException failure)
         {
-            return $"clients may have to wait, because their old flows cannot be deleted from the kernel: {failure.Message}";
+            return Describe(failure);
         }
     }
+
+    /// <summary>Removes the contradicting connections that have stayed half open. Call this every few seconds.</summary>
+    /// <returns>Null, or what failed.</returns>
+    public string? ForgetHalfOpen()
+    {
+        HashSet<Flow> due = [.. _halfOpen.Keys.Where(flow => Stopwatch.GetElapsedTime(_halfOpen[flow]) >= HandshakeTime)];
+        if (due.Count == 0) return null;
+        try
+        {
+            using NetlinkSocket flows = NetlinkSocket.Open(NetlinkSocket.Netfilter);
+            FlowRequests.Forget(flows, family, due.Contains);
+        }
+        catch (NetlinkException failure)
+        {
+            return Describe(failure);
+        }
+        foreach (Flow flow in due) _halfOpen.Remove(flow);
+        return null;
+    }
+
+    private static string Describe(NetlinkException failure) =>
+        $"clients may have to wait, because their old flows cannot be deleted from the kernel: {failure.Message}";
 
     /// <summary>A further backend contradicts no flow, so it does not cost a listing of all flows.</summary>
     private static bool MayContradict(IPEndPoint[] before, IPEndPoint[] now) =>
@@ -57,8 +85,10 @@ internal sealed class FlowTranslations(AddressFamily family)
             {
                 front = front with { Address = null };
             }
-            return (changed.TryGetValue(front, out IPEndPoint[]? backends) && !backends.Contains(flow.Server))
-                || (!local.Contains(flow.Server.Address) && lacksSource?.Invoke(flow) == true);
+            bool contradicts = changed.TryGetValue(front, out IPEndPoint[]? backends) && !backends.Contains(flow.Server);
+            if (!flow.IsHalfOpen) return contradicts || (!local.Contains(flow.Server.Address) && lacksSource?.Invoke(flow) == true);
+            if (contradicts) _halfOpen.TryAdd(flow, Stopwatch.GetTimestamp());
+            return false;
         });
     }
 }

@@ -50,7 +50,8 @@ public sealed class NftServiceProxy : IServiceProxy
         try
         {
             _wanted = next ?? _wanted;
-            if (_wanted is null || (next is null && !_table.Check())) return null;
+            if (_wanted is null) return null;
+            if (next is null && !_table.Check()) return _flows.ForgetHalfOpen();
             return await _table.ApplyAsync(ServiceRuleset.Write(_wanted), cancellation)
                 ?? _flows.Apply(FrontsOf(_wanted), _table.WholeWrites);
         }

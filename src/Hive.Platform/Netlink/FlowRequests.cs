@@ -9,7 +9,11 @@ namespace Hive.Platform.Netlink;
 /// <param name="To">Where the client sends.</param>
 /// <param name="Server">Where the packets arrive.</param>
 /// <param name="SeenAs">The client's address as the server sees it.</param>
-internal readonly record struct Flow(IPEndPoint From, IPEndPoint To, IPEndPoint Server, IPEndPoint SeenAs, bool IsTcp);
+internal readonly record struct Flow(IPEndPoint From, IPEndPoint To, IPEndPoint Server, IPEndPoint SeenAs, bool IsTcp)
+{
+    /// <summary>True for a TCP connection whose client has not yet confirmed the server's answer.</summary>
+    public bool IsHalfOpen { get; init; }
+}
 
 /// <summary>
 /// Requests about tracked connections of the kernel (conntrack). They need a socket for
@@ -21,16 +25,16 @@ internal static class FlowRequests
     private const ushort Original = 1, Reply = 2, Addresses = 1, Ports = 2, SourceAddress = 1, SourceAddressIPv6 = 3,
         Protocol = 1, SourcePort = 2;
     private const ushort Status = 3;
-    private const byte Tcp = 6, Udp = 17, SeenReply = 2;
+    private const byte Tcp = 6, Udp = 17, SeenReply = 2, Assured = 4;
 
     /// <summary>
-    /// Removes tracked UDP flows, and TCP connections that were never answered. The next packet of
+    /// Removes tracked UDP flows, and TCP connections that are not established. The next packet of
     /// each is then translated again.
     /// </summary>
-    /// <param name="includesAnswered">Also removes established connections, which then break.</param>
-    public static void Forget(NetlinkSocket socket, AddressFamily addresses, Func<Flow, bool> isStale, bool includesAnswered = false)
+    /// <param name="includesEstablished">Also removes established connections, which then break.</param>
+    public static void Forget(NetlinkSocket socket, AddressFamily addresses, Func<Flow, bool> isStale, bool includesEstablished = false)
     {
-        var found = new List<(byte[] Original, bool IsTcp)>();
+        var found = new List<(byte[] Original, uint? Handshake)>();
         byte family = RouteRequests.NumberOf(addresses);
         ushort source = addresses == AddressFamily.InterNetwork ? SourceAddress : SourceAddressIPv6;
         socket.Ask(new NetlinkMessage(List, Dump, [family, 0, 0, 0]), (_, body) =>
@@ -38,20 +42,21 @@ internal static class FlowRequests
             ReadOnlySpan<byte> original = NetlinkAttributes.Find(body.Span[4..], Original),
                 reply = NetlinkAttributes.Find(body.Span[4..], Reply);
             if (NetlinkAttributes.Find(NetlinkAttributes.Find(original, Ports), Protocol) is not [(Tcp or Udp) and var protocol]) return;
-            if (protocol == Tcp && !includesAnswered && IsAnswered(body.Span)) return;
+            uint? handshake = protocol == Tcp && !includesEstablished ? HandshakeOf(body.Span) : null;
+            if (handshake >= Assured) return;
             var flow = new Flow(End(original, 0), End(original, 1), End(reply, 0), End(reply, 1), protocol == Tcp);
-            if (isStale(flow)) found.Add((original.ToArray(), flow.IsTcp));
+            if (isStale(flow with { IsHalfOpen = handshake == SeenReply })) found.Add((original.ToArray(), handshake));
         });
-        foreach ((byte[] original, bool isTcp) in found)
+        foreach ((byte[] original, uint? listed) in found)
         {
             NetlinkMessage About(ushort type) =>
                 new NetlinkMessage(type, NewFlags.None, [family, 0, 0, 0]).Add(Original | Nested, original);
             try
             {
                 // A long listing leaves time for an answer, and the connection would then break.
-                bool isAnswered = false;
-                if (isTcp && !includesAnswered) socket.Ask(About(List), (_, body) => isAnswered = IsAnswered(body.Span));
-                if (!isAnswered) socket.Send(About(Delete));
+                uint? now = null;
+                if (listed is not null) socket.Ask(About(List), (_, body) => now = HandshakeOf(body.Span));
+                if (now == listed) socket.Send(About(Delete));
             }
             catch (NetlinkException gone) when (gone.Error == NetlinkException.NoEntry)
             {
@@ -81,6 +86,7 @@ internal static class FlowRequests
         return counts;
     }
 
-    private static bool IsAnswered(ReadOnlySpan<byte> entry) =>
-        (BinaryPrimitives.ReadUInt32BigEndian(NetlinkAttributes.Find(entry[4..], Status)) & SeenReply) != 0;
+    /// <summary>The bits that the second and the third packet of a TCP connection set.</summary>
+    private static uint HandshakeOf(ReadOnlySpan<byte> entry) =>
+        BinaryPrimitives.ReadUInt32BigEndian(NetlinkAttributes.Find(entry[4..], Status)) & (SeenReply | Assured);
 }
