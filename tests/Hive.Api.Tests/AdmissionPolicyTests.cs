@@ -12,7 +12,7 @@ public sealed class AdmissionPolicyTests(ApiFixture api) : IClassFixture<ApiFixt
     private const string Group = "/apis/admissionregistration.k8s.io/v1/";
     private const string Rules =
         """ "matchConstraints":{"resourceRules":[{"operations":["*"],"apiGroups":[""],"apiVersions":["v1"],"resources":["configmaps"]}]} """;
-    private readonly string _name = $"p{Guid.NewGuid():N}"[..10];
+    private readonly string _name = UniqueName.Next("p");
 
     private string Maps => $"/api/v1/namespaces/{_name}/configmaps";
 

@@ -15,7 +15,7 @@ namespace Hive.Api.Tests;
 public sealed class ConversionTests(ApiFixture api) : IClassFixture<ApiFixture>, IAsyncLifetime
 {
     private const string Definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-    private readonly string _group = $"g{Guid.NewGuid():N}"[..10] + ".example.com";
+    private readonly string _group = UniqueName.Next("g") + ".example.com";
     private readonly WebhookServer _server = new(api.Authority);
 
     private string Definition => $"{Definitions}/links.{_group}";

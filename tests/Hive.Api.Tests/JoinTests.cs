@@ -95,7 +95,7 @@ public sealed class JoinTests(ApiFixture api) : IClassFixture<ApiFixture>
     [InlineData("Upper")]
     public async Task Node_name_that_clients_use_for_queens_or_services_is_rejected(string name)
     {
-        string id = $"n{Math.Abs(StringComparer.Ordinal.GetHashCode(name)) % 90_000 + 10_000}";
+        string id = UniqueName.Next("n");
         await JoinAsync(await TokenAsync(id, DateTimeOffset.UtcNow.AddHours(1)), Body(name), HttpStatusCode.BadRequest);
     }
 

@@ -44,7 +44,7 @@ public sealed class PodResizeTests(ApiFixture api) : IClassFixture<ApiFixture>
     [InlineData("""{"name":"typo","image":"x"}""", "pod updates may not add or remove containers")]
     public async Task Change_that_no_running_container_can_follow_is_refused(string container, string reason)
     {
-        string name = "keeps-" + Guid.NewGuid().ToString("n")[..8];
+        string name = UniqueName.Next("keeps-");
         await CreateAsync(name);
 
         JsonNode refused = await api.PatchAsync($"{Pods}/{name}/resize", $$$"""{"spec":{"containers":[{{{container}}}]}}""", Merge,

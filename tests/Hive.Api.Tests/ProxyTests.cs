@@ -17,7 +17,7 @@ namespace Hive.Api.Tests;
 public sealed class ProxyTests(ApiFixture api) : IClassFixture<ApiFixture>, IAsyncLifetime
 {
     private const string Space = "/api/v1/namespaces/default";
-    private readonly string _name = $"p{Guid.NewGuid():N}"[..10];
+    private readonly string _name = UniqueName.Next("p");
     private WebApplication _drone = null!;
     private string _dialled = "";
 

@@ -10,7 +10,7 @@ namespace Hive.Api.Tests;
 /// <summary>What is taken away ends at once, also in open streams and in the past. Each test has a namespace of its own.</summary>
 public sealed class RevocationTests(ApiFixture api) : IClassFixture<ApiFixture>, IAsyncLifetime
 {
-    private readonly string _name = $"r{Guid.NewGuid():N}"[..6];
+    private readonly string _name = UniqueName.Next("r");
 
     private string Space => "/api/v1/namespaces/" + _name;
 

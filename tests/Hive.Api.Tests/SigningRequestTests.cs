@@ -13,7 +13,7 @@ public sealed class SigningRequestTests(ApiFixture api) : IClassFixture<ApiFixtu
 {
     private const string Requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests",
         Clients = "kubernetes.io/kube-apiserver-client";
-    private readonly string _name = $"csr-{Guid.NewGuid():N}"[..16];
+    private readonly string _name = UniqueName.Next("csr-");
     private readonly RSA _key = TestKeys.CopyRsa();
 
     private string Body(string subject, string signer = Clients, string usage = "client auth")

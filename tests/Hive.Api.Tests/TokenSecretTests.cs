@@ -10,7 +10,7 @@ namespace Hive.Api.Tests;
 public sealed class TokenSecretTests(ApiFixture api) : IClassFixture<ApiFixture>
 {
     private const string Space = "/api/v1/namespaces/default", Reviews = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
-    private readonly string _name = $"t{Guid.NewGuid():N}"[..10];
+    private readonly string _name = UniqueName.Next("t");
 
     private string Manifest =>
         $$$"""{"apiVersion":"v1","kind":"Secret","metadata":{"name":"{{{_name}}}","annotations":{"kubernetes.io/service-account.name":"{{{_name}}}"}},"type":"kubernetes.io/service-account-token"}""";

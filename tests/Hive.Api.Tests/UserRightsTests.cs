@@ -11,7 +11,7 @@ public sealed class UserRightsTests(ApiFixture api) : IClassFixture<ApiFixture>
 {
     private const string Group = "rbac.authorization.k8s.io", Label = """{"metadata":{"labels":{"a":"b"}}}""";
     private const string Who = "POST /apis/authentication.k8s.io/v1/selfsubjectreviews", Space = "/api/v1/namespaces/default";
-    private readonly string _name = $"u{Guid.NewGuid():N}"[..6];
+    private readonly string _name = UniqueName.Next("u");
 
     [Theory]
     [InlineData("GET /api/v1/namespaces/default", 200)]

@@ -12,7 +12,7 @@ namespace Hive.Api.Tests;
 public sealed class WatchSocketTests(ApiFixture api) : IClassFixture<ApiFixture>
 {
     private const string Maps = "/api/v1/namespaces/default/configmaps";
-    private readonly string _name = $"s{Guid.NewGuid():N}"[..8];
+    private readonly string _name = UniqueName.Next("s");
 
     [Theory]
     [InlineData("1.1")]

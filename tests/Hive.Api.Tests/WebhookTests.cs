@@ -10,7 +10,7 @@ namespace Hive.Api.Tests;
 public sealed class WebhookTests(ApiFixture api) : IClassFixture<ApiFixture>, IAsyncLifetime
 {
     private const string Configurations = "/apis/admissionregistration.k8s.io/v1/";
-    private readonly string _name = $"w{Guid.NewGuid():N}"[..10];
+    private readonly string _name = UniqueName.Next("w");
     private readonly WebhookServer _server = new(api.Authority);
 
     private string Maps => $"/api/v1/namespaces/{_name}/configmaps";

@@ -158,7 +158,7 @@ public sealed class StreamTests(StreamWorld world) : IClassFixture<StreamWorld>
     [MemberData(nameof(Ways))]
     public async Task Interactive_run_reads_input_and_removes_the_pod(string kubectl, string runtime)
     {
-        string name = $"run-{Guid.NewGuid():N}"[..12], overrides = $$$"""{"spec":{"nodeName":"{{{StreamWorld.Node(runtime)}}}"}}""";
+        string name = UniqueName.Next("run-"), overrides = $$$"""{"spec":{"nodeName":"{{{StreamWorld.Node(runtime)}}}"}}""";
         ToolResult result = await world.TypeAsync(kubectl, "echo $((40+2))-done\nexit\n",
             $"run {name} -it --rm --restart=Never --image={StreamWorld.Image(runtime)} --overrides='{overrides}' --command -- sh");
         Assert.Contains("42-done", result.Output, StringComparison.Ordinal);

@@ -44,6 +44,10 @@ public sealed class RaceRuleTests
         "Hive.Etcd.Tests/TravelTests.cs", "Hive.Tests/AsEtcd/StoreOnlyTests.cs");
 
     [Fact]
+    public void No_test_makes_a_name_that_can_collide() => MustNotUse(
+        @"NewGuid\(\).*\[\.\.\d|GetHashCode\(.*%", "Use UniqueName.");
+
+    [Fact]
     public void No_test_finds_the_program_by_itself() => MustNotUse(
         @"BaseDirectory, ""hive""", "Use TestRun.Hive, so that a full run tests the native executable.");
 

@@ -36,7 +36,7 @@ public sealed class InstalledProgram : IAsyncLifetime
     /// <summary>A new empty folder. Its name has a blank, which printed commands must quote.</summary>
     public string NewFolder(UnixFileMode mode = ForAll)
     {
-        string folder = Directory.CreateDirectory(Path.Combine(_root, $"new {Guid.NewGuid().ToString("n")[..4]}")).FullName;
+        string folder = Directory.CreateDirectory(Path.Combine(_root, UniqueName.Next("new "))).FullName;
         File.SetUnixFileMode(folder, mode);
         return folder;
     }
