@@ -84,6 +84,18 @@ public sealed class StallTests
     }
 
     [Theory]
+    [InlineData(5, false)]
+    [InlineData(4, true)]
+    public void Goal_that_is_learnt_late_counts_from_the_tick_at_which_it_was_unknown(ulong reached, bool isLate)
+    {
+        var backlog = new Backlog(limit: 10);
+        for (int tick = 0; tick < 8; tick++) backlog.Tick(Backlog.Unknown, reached: 0);
+        backlog.Learn(5);
+        for (int tick = 0; tick < 3; tick++) backlog.Tick(wanted: 6, reached);
+        Assert.Equal(isLate, backlog.IsLate);
+    }
+
+    [Theory]
     [InlineData(4, false)]
     [InlineData(6, true)]
     public void Late_work_recovers_only_if_it_lags_by_less_than_half_the_limit(ulong lag, bool isLate)

@@ -50,6 +50,14 @@ public sealed class StallSimulationTests
     public void Follower_whose_slow_disk_completes_one_write_just_in_time_is_noticed() =>
         Assert.Null(Run.Execute(new RunOptions(6300648) { Scenario = Scenario.Stalls }).Broken);
 
+    [Theory]
+    [InlineData(6400121)]
+    [InlineData(6403029)]
+    [InlineData(6404261)]
+    [InlineData(6405206)]
+    public void Member_that_keeps_losing_its_leader_for_short_times_is_noticed(ulong seed) =>
+        Assert.Null(Run.Execute(new RunOptions(seed) { Scenario = Scenario.Stalls }).Broken);
+
     [Fact]
     public void Unnoticed_stall_is_found() =>
         Assert.Equal("change-reaches-node", Run.Execute(new RunOptions(0, Mutant.StallGoesUnnoticed)).Broken);

@@ -7,6 +7,9 @@ namespace Hive.Queen.Core;
 /// <param name="limit">The number of ticks that a goal may take.</param>
 internal sealed class Backlog(int limit)
 {
+    /// <summary>A goal that cannot be reached until <see cref="Learn"/> names it.</summary>
+    public const ulong Unknown = ulong.MaxValue;
+
     /// <summary>A ring with the goals of the last ticks.</summary>
     private readonly ulong[] _goals = new ulong[limit];
     private long _busyTicks;
@@ -25,4 +28,7 @@ internal sealed class Backlog(int limit)
         IsLate = _busyTicks >= lag && reached < _goals[(_busyTicks - lag) % limit];
         _goals[_busyTicks++ % limit] = wanted;
     }
+
+    /// <summary>Replaces each unknown goal. Its time still counts from its own tick.</summary>
+    public void Learn(ulong goal) => _goals.AsSpan().Replace(Unknown, goal);
 }

@@ -5,7 +5,8 @@ namespace Hive.Queen.Core;
 /// <summary>
 /// Decides whether this member advances. It counts ticks, so a pause of the process is no stall.
 /// A follower asks its leader for the commit index now and then, because heartbeats carry only the
-/// part that the follower has acknowledged. The question also tests the link to the leader.
+/// part that the follower has acknowledged. The time to apply that index begins with the question.
+/// So short times without a leader, without an answer and without entries add up.
 /// </summary>
 internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
 {
@@ -22,6 +23,7 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
     private ulong _leaderCommit;
     private long _sinceAnswer;
     private long _leaderless;
+    private bool _hasHadLeader;
 
     public QueenStall Stall { get; private set; }
 
@@ -36,14 +38,15 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
     {
         if (answer.Refused) return;
         _leaderCommit = Math.Max(_leaderCommit, answer.Index.Value);
-        _sinceAnswer = 0;
+        CloseQuestion();
     }
 
     /// <summary>Ends the verdict of a missing leader before the next tick, because callers see the new leader at once.</summary>
     public void LeaderFound()
     {
-        _leaderless = 0;
+        if (Stall.Cause == StallCause.NoLeader || !_hasHadLeader) CloseQuestion();
         if (Stall.Cause == StallCause.NoLeader) Stall = default;
+        (_leaderless, _hasHadLeader) = (0, true);
     }
 
     public void Tick()
@@ -51,27 +54,34 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
         // A rebuilding member reports its own progress, and serves no state.
         if (raft.IsRebuilding || limits.Mutant == QueenMutant.StallGoesUnnoticed) return;
         bool leads = raft.Role == RaftRole.Leader;
-        if (leads) _sinceAnswer = 0;
-        else if (raft.Leader.IsNone) _leaderless++;
+        if (leads) CloseQuestion();
         else AskWhenDue();
         _writes.Tick(_ordered, _persisted);
         _commits.Tick(leads ? raft.LastIndex.Value : 0, raft.CommitIndex.Value);
-        _applies.Tick(Math.Max(_leaderCommit, raft.CommitIndex.Value), raft.AppliedIndex.Value);
-        bool isOutdated = _applies.IsLate || _leaderless >= _limit || Unanswered >= _limit;
+        _applies.Tick(Unanswered >= 0 ? Backlog.Unknown : Math.Max(_leaderCommit, raft.CommitIndex.Value), raft.AppliedIndex.Value);
+        bool isOutdated = _applies.IsLate || _leaderless >= _limit;
         Stall = new QueenStall(FindCause(), isOutdated && raft.Membership.Members.Length > 1);
     }
 
     private void AskWhenDue()
     {
         _sinceAnswer++;
-        if (Unanswered >= 0 && Unanswered % _retry == 0) raft.ReadIndex(Question);
+        if (raft.Leader.IsNone) _leaderless++;
+        else if (Unanswered >= 0 && Unanswered % _retry == 0) raft.ReadIndex(Question);
+    }
+
+    private void CloseQuestion()
+    {
+        if (Unanswered >= 0) _applies.Learn(_leaderCommit);
+        _sinceAnswer = 0;
     }
 
     private StallCause FindCause()
     {
         if (_writes.IsLate) return StallCause.Disk;
         if (_leaderless >= _limit) return StallCause.NoLeader;
-        if (Unanswered >= _limit) return StallCause.LeaderUnreachable;
+        // A member that cannot call its leader starts elections, and the next heartbeat ends each.
+        if (Unanswered >= _limit) return _leaderless > _retry ? StallCause.NoLeader : StallCause.LeaderUnreachable;
         if (!_applies.IsLate) return _commits.IsLate ? StallCause.NoCommit : StallCause.None;
         // Entries pass through all steps, so the first finding stays. Otherwise the cause would change with each tick.
         if (Stall.Cause is StallCause.Disk or StallCause.Apply or StallCause.EntriesMissing) return Stall.Cause;

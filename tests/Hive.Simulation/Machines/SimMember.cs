@@ -103,6 +103,9 @@ internal sealed class SimMember : IFaultPoints
 
     public TimeSpan ApplyStuckUntil { get; set; }
 
+    /// <summary>The last time at which this member was outdated. A queen then ends all its watches.</summary>
+    public TimeSpan? EndedWatchesAt { get; private set; }
+
     public bool IsPaused => _world.Timeline.Now < _pausedUntil;
 
     /// <summary>Probability of a crash at each of production's fault points, in thousandths.</summary>
@@ -395,6 +398,7 @@ internal sealed class SimMember : IFaultPoints
         if (_world.Mutant == Mutant.DeposedLeaderRevokesLeases) RevokeWhatSeemsOver(core);
         OrderRepairMark(core);
         while (core.TakeReady() is { } ready) CarryOut(ready);
+        if (core.Stall.IsOutdated) EndedWatchesAt = _world.Timeline.Now;
     }
 
     /// <summary>

@@ -19,8 +19,9 @@ internal sealed class FollowingNode(IReadOnlyList<SimMember> members, SimMember 
     public void Look(TimeSpan now)
     {
         if (_member.IsPaused && now - _heard < Drone.Shell.QueenPatience.Longest) return;
+        bool hasEnded = _member.EndedWatchesAt > _heard;
         _heard = now;
-        if (_member is { IsUp: true, IsPaused: false, Core.Stall.IsOutdated: false })
+        if (!hasEnded && _member is { IsUp: true, IsPaused: false, Core.Stall.IsOutdated: false })
         {
             if (_member.Store!.AppliedIndex > Seen) Seen = _member.Store.AppliedIndex;
             return;
