@@ -24,6 +24,7 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
     private long _sinceAnswer;
     private long _leaderless;
     private bool _hasHadLeader;
+    private bool _isExcused;
 
     public QueenStall Stall { get; private set; }
 
@@ -41,11 +42,17 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
         CloseQuestion();
     }
 
-    /// <summary>Ends the verdict of a missing leader before the next tick, because callers see the new leader at once.</summary>
+    /// <summary>
+    /// Ends the verdict of a missing leader before the next tick, because callers see the new leader at
+    /// once. Only one verdict ends so between two answers, or each heartbeat on a flapping link would end it.
+    /// </summary>
     public void LeaderFound()
     {
-        if (Stall.Cause == StallCause.NoLeader || !_hasHadLeader) CloseQuestion();
-        if (Stall.Cause == StallCause.NoLeader) Stall = default;
+        bool asks = Unanswered >= 0 && raft.Role != RaftRole.Leader;
+        bool endsVerdict = Stall.Cause == StallCause.NoLeader && (!_isExcused || raft.Role == RaftRole.Leader);
+        if (endsVerdict || !_hasHadLeader) CloseQuestion();
+        if (endsVerdict) (Stall, _isExcused) = (default, true);
+        if (asks) raft.ReadIndex(Question);
         (_leaderless, _hasHadLeader) = (0, true);
     }
 
@@ -73,7 +80,7 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
     private void CloseQuestion()
     {
         if (Unanswered >= 0) _applies.Learn(_leaderCommit);
-        _sinceAnswer = 0;
+        (_sinceAnswer, _isExcused) = (0, false);
     }
 
     private StallCause FindCause()
