@@ -18,7 +18,7 @@ internal readonly record struct Front(IPAddress? Address, int Port, bool IsTcp =
 internal sealed class FlowTranslations(AddressFamily family)
 {
     /// <summary>The client of a half-open connection may count as connected. Its confirmation gets this long to arrive.</summary>
-    private static readonly TimeSpan HandshakeTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HandshakeTime = TimeSpan.FromSeconds(2);
 
     /// <summary>Half-open connections that contradict the rules, each with the time at which it was found.</summary>
     private readonly Dictionary<Flow, long> _halfOpen = [];

@@ -24,8 +24,10 @@ internal static class FlowRequests
     private const ushort List = 0x101, Delete = 0x102, Dump = 0x300, Nested = 0x8000;
     private const ushort Original = 1, Reply = 2, Addresses = 1, Ports = 2, SourceAddress = 1, SourceAddressIPv6 = 3,
         Protocol = 1, SourcePort = 2;
-    private const ushort Status = 3;
-    private const byte Tcp = 6, Udp = 17, SeenReply = 2, Assured = 4;
+    private const ushort Status = 3, ProtocolInfo = 4, TcpInfo = 1, TcpState = 1;
+    private const byte Tcp = 6, Udp = 17, SeenReply = 2, SynReceived = 2;
+
+    private enum Handshake { Unanswered, HalfOpen, Done }
 
     /// <summary>
     /// Removes tracked UDP flows, and TCP connections that are not established. The next packet of
@@ -34,7 +36,7 @@ internal static class FlowRequests
     /// <param name="includesEstablished">Also removes established connections, which then break.</param>
     public static void Forget(NetlinkSocket socket, AddressFamily addresses, Func<Flow, bool> isStale, bool includesEstablished = false)
     {
-        var found = new List<(byte[] Original, uint? Handshake)>();
+        var found = new List<(byte[] Original, Handshake? Listed)>();
         byte family = RouteRequests.NumberOf(addresses);
         ushort source = addresses == AddressFamily.InterNetwork ? SourceAddress : SourceAddressIPv6;
         socket.Ask(new NetlinkMessage(List, Dump, [family, 0, 0, 0]), (_, body) =>
@@ -42,19 +44,19 @@ internal static class FlowRequests
             ReadOnlySpan<byte> original = NetlinkAttributes.Find(body.Span[4..], Original),
                 reply = NetlinkAttributes.Find(body.Span[4..], Reply);
             if (NetlinkAttributes.Find(NetlinkAttributes.Find(original, Ports), Protocol) is not [(Tcp or Udp) and var protocol]) return;
-            uint? handshake = protocol == Tcp && !includesEstablished ? HandshakeOf(body.Span) : null;
-            if (handshake >= Assured) return;
+            Handshake? handshake = protocol == Tcp && !includesEstablished ? HandshakeOf(body.Span) : null;
+            if (handshake == Handshake.Done) return;
             var flow = new Flow(End(original, 0), End(original, 1), End(reply, 0), End(reply, 1), protocol == Tcp);
-            if (isStale(flow with { IsHalfOpen = handshake == SeenReply })) found.Add((original.ToArray(), handshake));
+            if (isStale(flow with { IsHalfOpen = handshake == Handshake.HalfOpen })) found.Add((original.ToArray(), handshake));
         });
-        foreach ((byte[] original, uint? listed) in found)
+        foreach ((byte[] original, Handshake? listed) in found)
         {
             NetlinkMessage About(ushort type) =>
                 new NetlinkMessage(type, NewFlags.None, [family, 0, 0, 0]).Add(Original | Nested, original);
             try
             {
                 // A long listing leaves time for an answer, and the connection would then break.
-                uint? now = null;
+                Handshake? now = null;
                 if (listed is not null) socket.Ask(About(List), (_, body) => now = HandshakeOf(body.Span));
                 if (now == listed) socket.Send(About(Delete));
             }
@@ -86,7 +88,11 @@ internal static class FlowRequests
         return counts;
     }
 
-    /// <summary>The bits that the second and the third packet of a TCP connection set.</summary>
-    private static uint HandshakeOf(ReadOnlySpan<byte> entry) =>
-        BinaryPrimitives.ReadUInt32BigEndian(NetlinkAttributes.Find(entry[4..], Status)) & (SeenReply | Assured);
+    private static Handshake HandshakeOf(ReadOnlySpan<byte> entry)
+    {
+        uint status = BinaryPrimitives.ReadUInt32BigEndian(NetlinkAttributes.Find(entry[4..], Status));
+        if ((status & SeenReply) == 0) return Handshake.Unanswered;
+        ReadOnlySpan<byte> tcp = NetlinkAttributes.Find(NetlinkAttributes.Find(entry[4..], ProtocolInfo), TcpInfo);
+        return NetlinkAttributes.Find(tcp, TcpState) is [SynReceived] ? Handshake.HalfOpen : Handshake.Done;
+    }
 }
