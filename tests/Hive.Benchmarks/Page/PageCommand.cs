@@ -14,11 +14,11 @@ internal static class PageCommand
     /// <summary>Has every load of the Ingress, so that those where Hive is behind are among them.</summary>
     private static readonly (string Section, string Row)[] Headlines =
     [
+        ("go-client", "puts, 1 client, a second"), ("go-client", "puts, 1,000 clients, a second"),
+        ("go-client", "linearizable gets, 1,000 clients, a second"),
         ("cost", "queen, resident MiB"), ("cost", "drone, resident MiB"),
         ("nodes", "until it is ready, ms"),
         ("failover", "leader killed: gap in writes, ms"),
-        ("go-client", "puts, 1 client, a second"), ("go-client", "puts, 1,000 clients, a second"),
-        ("go-client", "linearizable gets, 1,000 clients, a second"),
         ("edge", "1 kB by HTTP, a second"), ("edge", "1 kB by TLS, a second"),
         ("edge", "1 MB by TLS, a second"), ("edge", "new TLS connection, a second"),
     ];
