@@ -80,14 +80,14 @@ public sealed class ConversionTests(ApiFixture api) : IClassFixture<ApiFixture>,
         _server.On("/convert", review =>
         {
             asked.Release();
-            Assert.True(open.Wait(TimeSpan.FromSeconds(20)));
+            Assert.True(open.Wait(Poll.Limit));
             return Convert(review);
         });
         Task<JsonNode> earlier = api.GetAsync(Links("v2"));
-        Assert.True(await asked.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.True(await asked.WaitAsync(Poll.Limit));
         await api.PatchAsync(Links("v1") + "/l1", """{"spec":{"address":"a.org:9"}}""");
         Task<JsonNode> later = api.GetAsync(Links("v2"));
-        bool askedAgain = await asked.WaitAsync(TimeSpan.FromSeconds(10));
+        bool askedAgain = await asked.WaitAsync(Poll.Limit);
         open.Set();
         Assert.Equal([0, 1], (await earlier)["items"]!.AsArray().Select(item => (int)item!["spec"]!["port"]!));
         Assert.Equal([0, 9], (await later)["items"]!.AsArray().Select(item => (int)item!["spec"]!["port"]!));

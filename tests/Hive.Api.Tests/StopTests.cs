@@ -45,7 +45,7 @@ public sealed class StopTests
     [Fact]
     public async Task Stop_waits_until_the_client_of_an_HTTP_2_connection_closes_it()
     {
-        var api = new ApiFixture { Limits = new ApiLimits { LingerTime = TimeSpan.FromMinutes(1), StopTimeout = TimeSpan.FromMinutes(1) } };
+        var api = new ApiFixture { Limits = new ApiLimits { LingerTime = 2 * Poll.Limit, StopTimeout = 2 * Poll.Limit } };
         await api.InitializeAsync();
         api.Admin.Dispose();
         using var client = new TcpClient();
@@ -62,7 +62,7 @@ public sealed class StopTests
         }
         Assert.False(stopped.IsCompleted);
         client.Close();
-        await stopped.WaitAsync(TimeSpan.FromSeconds(30));
+        await stopped.WaitAsync(Poll.Limit);
     }
 
     /// <summary>
@@ -78,11 +78,11 @@ public sealed class StopTests
         connection.Features.Set<ITlsApplicationProtocolFeature>(new Stopping());
 
         Task served = GentleClose.ServeAsync(connection, inner => GentleClose.ServeInsideTlsAsync(inner, _ => Task.CompletedTask),
-            TimeSpan.FromMinutes(1));
-        for (int i = 0; i < 3; i++) await sent.Writer.WriteAsync(new byte[10]).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+            2 * Poll.Limit);
+        for (int i = 0; i < 3; i++) await sent.Writer.WriteAsync(new byte[10]).AsTask().WaitAsync(Poll.Limit);
         await sent.Writer.CompleteAsync();
 
-        await served.WaitAsync(TimeSpan.FromSeconds(30));
+        await served.WaitAsync(Poll.Limit);
     }
 
     private sealed record Sent(PipeReader Input) : IDuplexPipe

@@ -10,6 +10,8 @@ namespace Hive.Etcd.Tests;
 
 public sealed class GrpcWireTests : ServerFixture
 {
+    protected override EtcdLimits Limits => new() { PrefaceTimeout = 2 * Poll.Limit };
+
     private const string Range = "/etcdserverpb.KV/Range";
 
     [Fact]
@@ -110,7 +112,7 @@ public sealed class GrpcWireTests : ServerFixture
             await socket.SendAsync(Encoding.Latin1.GetBytes(text));
             socket.Shutdown(SocketShutdown.Send);
             var buffer = new byte[256];
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            using var patience = new CancellationTokenSource(Poll.Limit);
             while (await socket.ReceiveAsync(buffer, patience.Token) > 0) { }
         }
         Assert.Equal(RpcCode.Ok, (await PutAsync("a", "1")).Code);

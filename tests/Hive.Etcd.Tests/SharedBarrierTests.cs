@@ -8,7 +8,7 @@ namespace Hive.Etcd.Tests;
 /// <summary>Linearizable gets that arrive together share a read barrier.</summary>
 public abstract class SharedBarrierTests : ServerFixture
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = Poll.Limit;
 
     public sealed class WithAnswer : SharedBarrierTests
     {

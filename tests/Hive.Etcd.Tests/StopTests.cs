@@ -53,10 +53,10 @@ public sealed class StopTests
         Task stopping = server.DisposeAsync().AsTask();
         await time.ReleaseAsync();
 
-        await stream.CopyToAsync(Stream.Null).WaitAsync(TimeSpan.FromSeconds(20));
+        await stream.CopyToAsync(Stream.Null).WaitAsync(Poll.Limit);
         Assert.False(stopping.IsCompleted);
         client.Close();
-        await stopping.WaitAsync(TimeSpan.FromSeconds(20));
+        await stopping.WaitAsync(Poll.Limit);
     }
 
     // The status must be read before the connection closes. A client that has not closed its half of the stream may
@@ -89,7 +89,7 @@ public sealed class StopTests
         var waiting = LockAsync();
         await entered.Task;
         Task stopping = server.DisposeAsync().AsTask();
-        var answer = await waiting.WaitAsync(TimeSpan.FromSeconds(20));
+        var answer = await waiting.WaitAsync(Poll.Limit);
         Assert.Equal((RpcCode.Unavailable, "etcdserver: server stopped"), (answer.Code, answer.Message));
         await time.ReleaseAsync();
         await stopping;
@@ -106,7 +106,7 @@ public sealed class StopTests
     private static Task<EtcdServer> StartAsync(DirectQueen queen, HeldTime time) => EtcdServer.StartAsync(queen, new EtcdServerOptions
     {
         Listen = [new EtcdEndpoint(new IPEndPoint(IPAddress.Loopback, 0), Tls: false)],
-        Limits = new EtcdLimits { Farewell = time.Held, LingerTime = TimeSpan.FromMinutes(1), StopTimeout = TimeSpan.FromMinutes(1) },
+        Limits = new EtcdLimits { Farewell = time.Held, LingerTime = 2 * Poll.Limit, StopTimeout = 2 * Poll.Limit },
         Time = time,
     }, CancellationToken.None);
 

@@ -37,6 +37,10 @@ public sealed class RaceRuleTests
         @"Assert\..*(Stopwatch|\.Elapsed)", "Count steps, or drive a fake clock.");
 
     [Fact]
+    public void No_test_gives_a_task_only_seconds() => MustNotUse(
+        @"\.WaitAsync\(TimeSpan\.FromSeconds", "Use Poll.Limit, and give the product a longer time-out than that.");
+
+    [Fact]
     public void No_test_expects_an_exact_revision_of_a_running_cluster() => MustNotUse(
         @"Assert\.Equal\(.*(RevisionAsync\(|\[""header""\]!?\??\[""revision""\])",
         "Controllers write at any time. Assert on a key's own revision, or start a store alone.",

@@ -59,7 +59,7 @@ public sealed class ClusterCertificateTests : IDisposable
             start = Hive.Local.LocalEntry.EnsureCertificateAsync(_cluster, _cluster.Queens[0].Name, CancellationToken.None);
             Assert.False(start.IsCompleted);
         }
-        await start.WaitAsync(TimeSpan.FromSeconds(20));
+        await start.WaitAsync(Poll.Limit);
     }
 
     [Fact]

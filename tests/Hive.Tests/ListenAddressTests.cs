@@ -32,11 +32,11 @@ public sealed class ListenAddressTests
         var holder = new TcpListener(IPEndPoint.Parse(address));
         holder.Start();
 
-        Task waiting = ListenAddresses.WaitUntilFreeAsync("queen-1", [address], TimeSpan.FromMinutes(1), CancellationToken.None);
+        Task waiting = ListenAddresses.WaitUntilFreeAsync("queen-1", [address], 2 * Poll.Limit, CancellationToken.None);
         Assert.False(waiting.IsCompleted);
         holder.Dispose();
 
-        await waiting.WaitAsync(TimeSpan.FromSeconds(30));
+        await waiting.WaitAsync(Poll.Limit);
     }
 
     [Fact]

@@ -28,12 +28,12 @@ public sealed class ReadinessTests
         if (!hasFailed)
         {
             byte[] said = new byte[64];
-            int length = await manager.ReceiveAsync(said).WaitAsync(TimeSpan.FromSeconds(20));
+            int length = await manager.ReceiveAsync(said).WaitAsync(Poll.Limit);
             Assert.Equal("READY=1", Encoding.UTF8.GetString(said, 0, length));
             await stop.CancelAsync();
         }
 
-        Assert.Equal(!hasFailed, await serving.WaitAsync(TimeSpan.FromSeconds(20)) == 0);
+        Assert.Equal(!hasFailed, await serving.WaitAsync(Poll.Limit) == 0);
         Assert.Equal(0, manager.Available);
         Environment.SetEnvironmentVariable("NOTIFY_SOCKET", null);
         Directory.Delete(folder, recursive: true);
