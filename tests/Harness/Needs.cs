@@ -23,6 +23,10 @@ internal static class Needs
             if (TestRun.Class is not { IsInQuickRun: true }) FullRun("start clusters or the command line");
             return;
         }
+        if (TestRun.IsQuick && TestRun.Class is { IsInQuickRun: true })
+        {
+            throw new InvalidOperationException($"the quick run would lose this test by {name}. If that is meant, state its needs first");
+        }
         if (ProgramsOfRoot.Contains(name)) Root();
         Installed(name);
     }

@@ -17,13 +17,6 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
     /// <summary>No test calls a public server, and each process of .NET would take 0.2 s to read the machine's authorities.</summary>
     private static readonly string[] NoPublicAuthorities = ["SSL_CERT_FILE=/dev/null", "SSL_CERT_DIR=/nonexistent"];
 
-    /// <summary>From the caller's shell, these would leave tests out, or lead their requests to a proxy or another cluster.</summary>
-    private static readonly string[] NotInherited =
-    [
-        TestRun.QuickVariable, TestRun.ClaimsVariable, "KUBECONFIG",
-        "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy", "all_proxy",
-    ];
-
     public static async Task<Hosts> CreateAsync(Request request, Commands commands, Results results) =>
         new(request, commands, results, await FindIsolationAsync(request, commands));
 
@@ -73,7 +66,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         string tmp = Directory.CreateTempSubdirectory("hive-host-").FullName;
         Ended ended = await commands.RunAsync(Path.Combine(logs, name + ".log"),
         [
-            .. NotInherited.Select(variable => $"--unset={variable}"),
+            .. ShellVariables.Names().Where(one => ShellVariables.IsHidden(one, request)).Select(one => $"--unset={one}"),
             .. variables, .. IsolationOf(project, tmp), "timeout", "--foreground", Limit,
             "dotnet", "test", Path.Combine(project.Folder, project.Name + ".dll"), "--nologo",
             "--results-directory", logs, "--logger", $"trx;LogFileName={Path.GetFileName(trx)}", .. request.Words,

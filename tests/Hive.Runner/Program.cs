@@ -10,7 +10,7 @@ internal static class Program
             await Console.Error.WriteLineAsync($"./test does not know \"{words[0]}\". tests/README.md lists its commands.");
             return 2;
         }
-        using FileStream? alone = TryLock(request.Logs);
+        using FileStream? alone = TryLock();
         if (alone is null) return 2;
         DateTime began = DateTime.UtcNow;
         using var commands = new Commands();
@@ -25,17 +25,16 @@ internal static class Program
         return report.IsGreen ? 0 : 1;
     }
 
-    /// <summary>Two runs with one folder would take each other's claims, and each would pass with a part of the classes.</summary>
-    private static FileStream? TryLock(string logs)
+    /// <summary>A second run would take the claims of the first one, or replace the assemblies that it tests.</summary>
+    private static FileStream? TryLock()
     {
         try
         {
-            Directory.CreateDirectory(logs);
-            return new FileStream(logs + ".lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            return new FileStream(Path.Combine("artifacts", "test.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"{refused.Message}\nWait for the other ./test, or delete artifacts/ if another user owns it.");
+            Console.Error.WriteLine($"{refused.Message}\nWait for the other ./test, or use a second clone.");
             return null;
         }
     }

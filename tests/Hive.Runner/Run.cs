@@ -26,6 +26,8 @@ internal sealed class Run(Request request, Commands commands, Results results)
             return;
         }
 
+        string[] ignored = [.. ShellVariables.Names().Where(ShellVariables.ChangesTests)];
+        if (ignored.Length > 0 && !request.IsFiltered) Commands.Say($"these count only with --filter: {string.Join(", ", ignored)}");
         Task installed = request.IsNative ? InstallAsync() : Task.CompletedTask;
         if (await _builds.BuildManagedAsync())
         {
@@ -81,7 +83,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
     {
         long began = Stopwatch.GetTimestamp();
         string[] words = [Path.GetFullPath("artifacts/tools"), Path.GetFullPath(Path.Combine(request.Logs, "install.log"))];
-        using var install = Process.Start(Path.GetFullPath("tests/install"), words);
+        using var install = Process.Start(Path.GetFullPath("tests/install"), request.Mode == Mode.Lint ? [.. words, "lint"] : words);
         await install.WaitForExitAsync();
         results.Add(new Part("the installation", Stopwatch.GetElapsedTime(began), default, []));
     }

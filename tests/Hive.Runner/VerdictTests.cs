@@ -92,6 +92,15 @@ public sealed class VerdictTests
     public void Words_choose_the_mode(string words, string? mode) =>
         Assert.Equal(mode, Request.Parse(words.Split(' ', StringSplitOptions.RemoveEmptyEntries))?.Mode.ToString());
 
+    [Theory]
+    [InlineData("HIVE_REWRITE", "full", true)]
+    [InlineData("HIVE_REWRITE", "--filter X", false)]
+    [InlineData("HIVE_PROFILE", "--filter X", true)]
+    [InlineData("ETCDCTL_ENDPOINTS", "--filter X", true)]
+    [InlineData("HIVE_TEST_TOOLS", "full", false)]
+    public void Shell_changes_only_chosen_tests_and_never_their_cluster(string variable, string words, bool isHidden) =>
+        Assert.Equal(isHidden, ShellVariables.IsHidden(variable, Request.Parse(words.Split(' '))!));
+
     private static (bool IsGreen, string Text) Judge(string[] words, List<TestResult> tests, bool isSkippingAllowed = true)
     {
         var report = new Report(Request.Parse(words)!, [new Part("A", default, default, tests)], isSkippingAllowed);

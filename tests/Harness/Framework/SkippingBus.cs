@@ -28,6 +28,10 @@ internal sealed class SkippingBus(IMessageBus next) : IMessageBus
     {
     }
 
-    private static string? NeedOf(IFailureInformation failure) =>
-        Array.IndexOf(failure.ExceptionTypes, typeof(UnmetNeedException).FullName) is >= 0 and int at ? failure.Messages[at] : null;
+    /// <summary>Only the innermost cause of the first exception counts, so that a need of a clean-up hides no failure.</summary>
+    private static string? NeedOf(IFailureInformation failure)
+    {
+        int first = Enumerable.Range(0, failure.ExceptionTypes.Length).First(at => !failure.ExceptionParentIndices.Contains(at));
+        return failure.ExceptionTypes[first] == typeof(UnmetNeedException).FullName ? failure.Messages[first] : null;
+    }
 }
