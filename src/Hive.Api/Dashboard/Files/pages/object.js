@@ -72,7 +72,7 @@ async function tabsOf({ resource, space, object, value }) {
 
 function showTabs(content, tabs, about, wanted, signal) {
   const bar = make('div', { className: 'tabs', role: 'tablist' }), frame = make('div', { role: 'tabpanel' });
-  let leaving = new AbortController();
+  let leaving = new AbortController(), isOpen = false;
   for (const [title, tab] of tabs) {
     const chooser = make('button', { type: 'button', role: 'tab' }, title);
     chooser.addEventListener('click', async () => {
@@ -80,7 +80,8 @@ function showTabs(content, tabs, about, wanted, signal) {
       leaving = new AbortController();
       const place = make('div', { className: 'loading' }), until = AbortSignal.any([signal, leaving.signal]);
       for (const other of bar.children) other.ariaSelected = String(other === chooser);
-      if (!signal.aborted) history.replaceState(null, '', addressOf(about.subject) + (tab === summary ? '' : `/${title.toLowerCase()}`));
+      // The first tab leaves the address alone, because a link may have changed it while this page was loading.
+      if (isOpen) history.replaceState(null, '', addressOf(about.subject) + (tab === summary ? '' : `/${title.toLowerCase()}`));
       frame.replaceChildren(place);
       await tab(place, about, until).catch(problem => until.aborted || place.append(alertOf(problem)));
     });
@@ -88,6 +89,7 @@ function showTabs(content, tabs, about, wanted, signal) {
   }
   content.append(bar, frame);
   bar.children[Math.max(0, tabs.findIndex(([title]) => title.toLowerCase() === wanted))].click();
+  isOpen = true;
 }
 
 /** A watch without a version begins with the present object, so nothing is missed after a break. */
