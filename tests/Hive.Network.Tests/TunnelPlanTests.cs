@@ -162,6 +162,16 @@ public sealed class TunnelPlanTests
         Status = new() { Addresses = [new NodeAddress { Type = "InternalIP", Address = address }] },
     };
 
+    [Theory]
+    [InlineData("10.42.0.0/22", "10.42.1.0/24", "10.42.0.0/24 10.42.2.0/23")]
+    [InlineData("10.42.0.0/22", "10.42.0.0/24 10.42.3.0/24", "10.42.1.0/24 10.42.2.0/24")]
+    [InlineData("fd42::/62", "10.42.0.0/24 fd42:0:0:2::/64", "fd42::/63 fd42:0:0:3::/64")]
+    [InlineData("10.42.1.7/32", "10.42.1.0/24", "")]
+    [InlineData("10.42.1.0/24", "10.42.1.0/24", "")]
+    [InlineData("10.217.0.2/32", "10.42.1.0/24 fd42::/64", "10.217.0.2/32")]
+    public void Routes_cover_a_range_except_for_the_pods_of_this_machine(string range, string here, string parts) => Assert.Equal(
+        parts, string.Join(' ', Pods.AddressRange.Without(IPNetwork.Parse(range), [.. here.Split(' ').Select(IPNetwork.Parse)])));
+
     private static Node Publish(int n, string address, int machine, params Node[] known)
     {
         Node node = known.FirstOrDefault(one => one.Name == $"n{n}") ?? Naming(n, address);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Hive.Network.Kernel;
+using Hive.Network.Pods;
 using Hive.Platform.Netlink;
 
 namespace Hive.Network.Encryption;
@@ -27,7 +28,7 @@ internal sealed class TunnelRoutes(NodeNames names, Repairs repairs)
     public void Keep(NetlinkSocket kernel, TunnelPlan plan, IPAddress[] gateways)
     {
         KernelLink? device = LinkRequests.List(kernel).FirstOrDefault(link => link.Name == names.WireGuard && link.IsUp);
-        KernelRoute[] routes = [.. RoutesOf(plan, device, gateways)];
+        KernelRoute[] routes = [.. RoutesOf(plan, device, gateways).SelectMany(route => Around(plan.Here, route))];
         KernelRule[] rules = [.. RulesOf(plan)];
         foreach (KernelRoute route in routes.Except(ListRoutes(kernel)))
         {
@@ -58,12 +59,18 @@ internal sealed class TunnelRoutes(NodeNames names, Repairs repairs)
     private KernelRoute[] ListRoutes(NetlinkSocket kernel) =>
     [
         .. Families.SelectMany(family => RouteRequests.List(kernel, null, family, Table))
-            .Select(route => route.Unreachable || route.Throws ? route with { Link = 0 } : route),
+            .Select(route => route.Unreachable ? route with { Link = 0 } : route),
     ];
+
+    /// <summary>
+    /// The table has no route for this machine's pods, so the next rule applies. A route of the type
+    /// throw would not do: on Linux 7.3, nftables ends its search there and drops these pods' IPv6 packets.
+    /// </summary>
+    private static IEnumerable<KernelRoute> Around(IPNetwork[] here, KernelRoute route) =>
+        AddressRange.Without(route.To, here).Select(part => route with { To = part });
 
     private IEnumerable<KernelRoute> RoutesOf(TunnelPlan plan, KernelLink? device, IPAddress[] gateways)
     {
-        foreach (IPNetwork range in plan.Here) yield return new(range, Metric: Preferred) { Table = Table, Throws = true };
         foreach (IPNetwork range in plan.Pods.Concat(plan.Machines))
         {
             yield return new(range, Metric: LastResort, Unreachable: true) { Table = Table };

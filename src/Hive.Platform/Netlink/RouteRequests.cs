@@ -17,9 +17,6 @@ internal sealed record KernelRoute(
     bool Unreachable = false, bool OnLink = false)
 {
     public int Table { get; init; } = RouteRequests.MainTable;
-
-    /// <summary>Ends the search in this table, so that the next rule applies.</summary>
-    public bool Throws { get; init; }
 }
 
 /// <summary>How this machine reaches an address.</summary>
@@ -42,7 +39,7 @@ internal static class RouteRequests
     private const ushort Address = 1, LocalAddress = 2, Label = 3, Lifetimes = 6;
     private const ushort Destination = 1, OutLink = 4, Via = 5, Priority = 6, PreferredSource = 7;
     private const ushort AddressPriority = 9, TableNumber = 15;
-    private const byte ThrowType = 9, Universe = 0, ScopeLink = 253, Unicast = 1, Local = 2, RefuseType = 7;
+    private const byte Universe = 0, ScopeLink = 253, Unicast = 1, Local = 2, RefuseType = 7;
 
     /// <summary>Use an IPv6 address at once, without asking the segment whether it is in use.</summary>
     private const byte NoDuplicateCheck = 2;
@@ -110,7 +107,7 @@ internal static class RouteRequests
                 gateway.Length == to.Length ? new IPAddress(gateway) : null, source.Length == to.Length ? new IPAddress(source) : null,
                 priority, header[7] == RefuseType,
                 (MemoryMarshal.Read<int>(header[8..]) & OnLinkFlag) != 0)
-            { Table = table, Throws = header[7] == ThrowType });
+            { Table = table });
         });
         return found;
     }
@@ -178,9 +175,9 @@ internal static class RouteRequests
 
     private static NetlinkMessage RouteMessage(ushort type, ushort flags, KernelRoute route)
     {
-        byte scope = route.Unreachable || route.Throws || route.Gateway is not null ? Universe : ScopeLink;
+        byte scope = route.Unreachable || route.Gateway is not null ? Universe : ScopeLink;
         byte[] header = [NumberOf(route.To.BaseAddress.AddressFamily), (byte)route.To.PrefixLength, 0, 0, MainTable, Protocol, scope,
-            route.Unreachable ? RefuseType : route.Throws ? ThrowType : Unicast, 0, 0, 0, 0];
+            route.Unreachable ? RefuseType : Unicast, 0, 0, 0, 0];
         if (route.OnLink) header[8] = OnLinkFlag;
         NetlinkMessage message = new NetlinkMessage(type, flags, header).Add(Destination, route.To.BaseAddress);
         if (route.Table != MainTable) message.Add(TableNumber, route.Table);
