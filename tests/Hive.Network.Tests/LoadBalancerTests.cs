@@ -193,6 +193,25 @@ public sealed class LoadBalancerTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, without.StatusCode);
     }
 
+    [Fact]
+    public async Task Health_check_port_can_be_removed_while_a_client_is_served()
+    {
+        int port = FreePorts.Take(1)[0];
+        await using var server = new HealthCheckServer(IPAddress.Loopback);
+        // A client cannot see whether the server has accepted it yet, so several try.
+        for (int round = 0; round < 50; round++)
+        {
+            Assert.Null(await server.ApplyAsync([new HealthCheck(port, "default", "web", 1)]));
+            using var client = new TcpClient();
+            await client.ConnectAsync(IPAddress.Loopback, port);
+            await Task.Yield();
+
+            Task<string?> removed = server.ApplyAsync([]).AsTask();
+            client.Close();
+            Assert.Null(await removed);
+        }
+    }
+
     private static async Task IpAsync(string arguments) => (await Tool.RunAsync("ip", arguments.Split(' '))).Must();
 
     private static string Announce(string machine, int node, bool hasSession = false) => Inside.Run($"/run/netns/{machine}", () =>

@@ -64,8 +64,9 @@ internal sealed class HealthCheckServer(IPAddress listenOn) : IAsyncDisposable
             {
                 client = await listener.AcceptTcpClientAsync(_stop.Token);
             }
-            catch (Exception closed) when (closed is SocketException or ObjectDisposedException or OperationCanceledException)
+            catch (Exception closed) when (closed is SocketException or InvalidOperationException or OperationCanceledException)
             {
+                // A listener that was closed while a client was served throws InvalidOperationException.
                 return;
             }
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);

@@ -82,7 +82,7 @@ internal sealed class PortForwarder : IAsyncDisposable
                 _ = CarryAsync(client);
             }
         }
-        catch (Exception ended) when (ended is OperationCanceledException or SocketException or ObjectDisposedException)
+        catch (Exception ended) when (ended is OperationCanceledException or SocketException or InvalidOperationException)
         {
             // The forwarder is being disposed.
         }
