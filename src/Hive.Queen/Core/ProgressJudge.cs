@@ -44,7 +44,7 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
 
     /// <summary>
     /// Ends the verdict of a missing leader before the next tick, because callers see the new leader at
-    /// once. Only one verdict ends so between two answers, or each heartbeat on a flapping link would end it.
+    /// once. It does this at most once between two answers, because a flapping link delivers single heartbeats.
     /// </summary>
     public void LeaderFound()
     {
