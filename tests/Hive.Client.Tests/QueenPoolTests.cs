@@ -15,7 +15,6 @@ namespace Hive.Client.Tests;
 /// <summary>Fail-over: reads are always repeated, writes only if they certainly had no effect.</summary>
 public sealed class QueenPoolTests
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
     private static readonly Uri[] Queens = [new("https://one"), new("https://two"), new("https://three")];
 
     [Fact]
@@ -66,7 +65,7 @@ public sealed class QueenPoolTests
     [Fact]
     public async Task Spare_connection_goes_to_the_next_queen_that_answers()
     {
-        using var stop = new CancellationTokenSource(Deadline);
+        using var stop = new CancellationTokenSource(Poll.Limit);
         var network = new Network(request =>
         {
             if (request.RequestUri!.Host == "two") throw Broken(HttpRequestError.ConnectionError);
@@ -221,7 +220,7 @@ public sealed class QueenPoolTests
                 : Json("""{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"6"}}}""" + "\n");
         });
         using var client = new KubernetesClient(new QueenPool(Queens, network));
-        using var limit = new CancellationTokenSource(Deadline);
+        using var limit = new CancellationTokenSource(Poll.Limit);
 
         await foreach (WatchEvent item in Reflector.FollowAsync(client, "/api/v1/pods", new HastyClock(), limit.Token))
         {
@@ -377,7 +376,7 @@ public sealed class QueenPoolTests
         Assert.InRange(due, TimeSpan.Zero, TimeSpan.FromDays(1));
 
         ring();
-        await watch.WaitAsync(Deadline);
+        await watch.WaitAsync(Poll.Limit);
         Assert.Equal("GET two", network.Asked[3]);
     }
 
@@ -392,12 +391,12 @@ public sealed class QueenPoolTests
         using var client = new KubernetesClient(new QueenPool(Queens, network, clock: clock) { WatchSpread = TimeSpan.FromDays(1) });
         Task WatchAsync() => client.WatchAsync("/api/v1/pods", "1", CancellationToken.None).CountAsync().AsTask();
 
-        await WatchAsync().WaitAsync(Deadline);
-        await WatchAsync().WaitAsync(Deadline);
+        await WatchAsync().WaitAsync(Poll.Limit);
+        await WatchAsync().WaitAsync(Poll.Limit);
         Assert.Empty(clock.Timers);
         Assert.False(WatchAsync().IsCompleted);
         clock.Now += TimeSpan.FromDays(1);
-        await WatchAsync().WaitAsync(Deadline);
+        await WatchAsync().WaitAsync(Poll.Limit);
 
         Assert.Equal((1, 3), (clock.Timers.Count, watches));
     }

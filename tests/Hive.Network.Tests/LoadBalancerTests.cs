@@ -223,7 +223,7 @@ public sealed class LoadBalancerTests
     private static string Ask(string machine) => Inside.Run($"/run/netns/{machine}", () =>
     {
         using var client = new TcpClient();
-        if (!client.ConnectAsync(Address, 80).Wait(TimeSpan.FromSeconds(10))) return "no answer";
+        if (!client.ConnectAsync(Address, 80).Wait(Poll.Limit)) return "no answer";
         return new StreamReader(client.GetStream()).ReadToEnd();
     });
 

@@ -110,7 +110,7 @@ internal sealed class TwoNodes : IAsyncDisposable
         string answer = Inside.Run(Place(from), () =>
         {
             client.Client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            return client.ConnectAsync(AddressOf(pod), port).Wait(timeout) ? "connected" : "";
+            return Inside.Connects(client, AddressOf(pod), port, timeout) ? "connected" : "";
         });
         if (answer == "connected") return client;
         client.Dispose();
@@ -120,7 +120,7 @@ internal sealed class TwoNodes : IAsyncDisposable
     /// <summary>Whether data that is sent through an open connection comes back.</summary>
     public static bool IsAnswered(TcpClient client, bool isExpected = true)
     {
-        client.ReceiveTimeout = (int)(isExpected ? Timeout : DroppedAfter).TotalMilliseconds;
+        client.ReceiveTimeout = (int)(isExpected ? Poll.Limit : DroppedAfter).TotalMilliseconds;
         client.Client.Send([7]);
         try
         {

@@ -134,7 +134,7 @@ public sealed class EntranceTests : IAsyncLifetime
 
     private bool IsServed() => IsServed("/");
 
-    private bool IsServed(string path) => Inside.Get(_site.Place(Site.Client), Site.Address(1), 80, path) == "web";
+    private bool IsServed(string path) => Inside.Get(_site.Place(Site.Client), Site.Address(1), 80, path, mayBeSilent: true) == "web";
 
     private bool Connects(int machine, string address, int port) => new SitePod("", "", _site.Place(machine)).Connects(address, port);
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -21,7 +22,7 @@ public sealed record SitePod(string Name, string Address, string Place)
     public bool Connects(string address, int port) => Inside.Run(Place, () =>
     {
         using var client = new TcpClient();
-        return client.ConnectAsync(address, port).Wait(500) ? "connected" : "";
+        return Inside.Connects(client, IPAddress.Parse(address), port, TimeSpan.FromMilliseconds(500)) ? "connected" : "";
     }) == "connected";
 }
 

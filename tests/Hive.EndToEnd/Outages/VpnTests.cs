@@ -43,7 +43,7 @@ public sealed class VpnTests
             using var client = new TcpClient(to.Address, 9000);
             using Socket server = listener.AcceptSocket();
             Task sending = client.GetStream().WriteAsync(new byte[bytes]).AsTask();
-            using var received = new NetworkStream(server) { ReadTimeout = 30_000 };
+            using var received = new NetworkStream(server) { ReadTimeout = (int)Poll.Limit.TotalMilliseconds };
             received.ReadExactly(new byte[bytes]);
             sending.Wait();
             return "sent";

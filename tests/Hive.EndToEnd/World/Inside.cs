@@ -13,13 +13,29 @@ namespace Hive.EndToEnd.World;
 public static partial class Inside
 {
     private const int NetworkNamespace = 0x40000000;
-    private const int Timeout = 3000;
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(3);
+
+    /// <summary>A wait asks again, so it gives up early. A single call must outlast a busy machine.</summary>
+    private static TimeSpan AnswerLimit => Poll.IsAsking ? Silence : Poll.Limit;
+
+    /// <summary>
+    /// Whether the kernel completes the handshake in time. The limit can be short, because it does
+    /// not include the time until a busy thread pool completes the task.
+    /// </summary>
+    public static bool Connects(TcpClient client, IPAddress address, int port, TimeSpan limit)
+    {
+        Task connecting = client.ConnectAsync(address, port);
+        if (connecting.Wait(limit)) return true;
+        bool hasEnded = client.Client.Poll(0, SelectMode.SelectWrite);
+        return hasEnded && connecting.Wait(Poll.Limit);
+    }
 
     /// <summary>The body of an HTTP response, or the error.</summary>
-    public static string Get(string place, string address, int port, string path = "/") => Run(place, () =>
+    public static string Get(string place, string address, int port, string path = "/", bool mayBeSilent = false) => Run(place, () =>
     {
-        using var client = new TcpClient { SendTimeout = Timeout, ReceiveTimeout = Timeout };
-        if (!client.ConnectAsync(IPAddress.Parse(address), port).Wait(Timeout)) return "no answer";
+        int limit = (int)(mayBeSilent ? Silence : AnswerLimit).TotalMilliseconds;
+        using var client = new TcpClient { SendTimeout = limit, ReceiveTimeout = limit };
+        if (!Connects(client, IPAddress.Parse(address), port, Silence)) return "no answer";
         NetworkStream stream = client.GetStream();
         stream.Write(Encoding.ASCII.GetBytes($"GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n"));
         string all = new StreamReader(stream).ReadToEnd();
@@ -37,7 +53,7 @@ public static partial class Inside
             question.AddRange([0, 0, type, 0, 1]);
             using var socket = new Socket(IPAddress.Parse(server).AddressFamily, SocketType.Dgram, ProtocolType.Udp)
             {
-                ReceiveTimeout = Timeout,
+                ReceiveTimeout = (int)AnswerLimit.TotalMilliseconds,
             };
             socket.Connect(IPAddress.Parse(server), 53);
             socket.Send([.. question]);
