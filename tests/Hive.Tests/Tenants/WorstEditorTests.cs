@@ -40,10 +40,13 @@ public sealed class WorstEditorTests(ITestOutputHelper output) : IAsyncLifetime
         using HttpClient editor = await EditorOfAsync("a"), neighbour = await EditorOfAsync("b");
         var load = new EditorLoad(editor);
         await StoreAsync(load);
+        // The neighbour connects before the load, because a handshake can time out on a busy machine.
+        var deployer = new EditorLoad(neighbour);
+        await Poll.UntilAsync(async () => await deployer.SendAsync(Queens[0], new("GET", Deployments)) == 200, "the neighbour's access");
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(Seconds));
         try
         {
-            Task all = Task.WhenAll([.. StartLoad(load, stop.Token), DeployAsync(new(neighbour), stop.Token), AskAsync(stop.Token)]);
+            Task all = Task.WhenAll([.. StartLoad(load, stop.Token), DeployAsync(deployer, stop.Token), AskAsync(stop.Token)]);
             await Poll.UntilAsync(() => all.IsCompleted || !_cluster.Queens.All(_cluster.IsRunning), "the end of the load",
                 TimeSpan.FromSeconds(Seconds) + Tool.Timeout);
             Assert.All(_cluster.Queens, MustBeWell);
@@ -123,13 +126,11 @@ public sealed class WorstEditorTests(ITestOutputHelper output) : IAsyncLifetime
         }
         while (!stop.IsCancellationRequested);
 
-        // On a busy machine, a handshake can time out.
-        Task WriteAsync(Input input, params int[] done) => Poll.UntilAsync(async () =>
+        async Task WriteAsync(Input input, params int[] done)
         {
             int code = await neighbour.InsistAsync(Queens[0], input, CancellationToken.None);
-            Assert.Contains(code, (int[])[.. done, EditorLoad.Broken]);
-            return done.Contains(code);
-        }, "the neighbour's write");
+            Assert.Contains(code, done);
+        }
     }
 
     private async Task AskAsync(CancellationToken stop)

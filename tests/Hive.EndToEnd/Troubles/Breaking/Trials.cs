@@ -30,16 +30,6 @@ internal static class Trials
         return [.. done.OrderBy(trial => trial.Seed)];
     }
 
-    /// <summary>Repeats a command that has not reached the queen, as happens on a busy machine.</summary>
-    private static async Task<ToolResult> HiveAsync(Site site, SiteCluster cluster, string[] words)
-    {
-        const int Tries = 6;
-        string[] command = [$"--net={site.Place(1)}", Tool.Hive, "--profile", Path.Combine(cluster.Folder, "client.json"), .. words];
-        for (int attempt = 1; ; attempt++)
-        {
-            ToolResult result = await Tool.RunAsync("nsenter", command);
-            bool isUnsent = result.Error.Contains("no queen could be reached, nothing was changed", StringComparison.Ordinal);
-            if (!isUnsent || attempt == Tries) return result;
-        }
-    }
+    private static Task<ToolResult> HiveAsync(Site site, SiteCluster cluster, string[] words) =>
+        Tool.RunAsync("nsenter", [$"--net={site.Place(1)}", Tool.Hive, "--profile", Path.Combine(cluster.Folder, "client.json"), .. words]);
 }
