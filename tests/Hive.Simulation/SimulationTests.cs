@@ -122,6 +122,7 @@ public sealed class SimulationReplayTests
 
     private static Process Replay(Dictionary<string, string> environment)
     {
+        Needs.Program("dotnet");
         string host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
         var start = new ProcessStartInfo(host, [typeof(SimulationTests).Assembly.Location, "--seed",
             ReplayedSeed.ToString(CultureInfo.InvariantCulture)])

@@ -84,6 +84,7 @@ public sealed partial class RealRegistry : IAsyncLifetime, IDisposable
     {
         var listening = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         string[] arguments = ["serve", Path.Combine(Folder, "registry.yaml")];
+        Needs.Program("docker-registry");
         _server = Process.Start(new ProcessStartInfo("docker-registry", arguments) { RedirectStandardError = true })!;
         _server.ErrorDataReceived += (_, line) =>
         {

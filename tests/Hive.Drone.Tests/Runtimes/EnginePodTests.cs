@@ -368,6 +368,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
 
     private static async Task<string> RunAsync(string program, params string[] arguments)
     {
+        Needs.Program(program);
         using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
         string output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();

@@ -97,6 +97,7 @@ public sealed class ContainerdEngine : IContainerEngine, IAsyncLifetime
 
     private static async Task<int> CommandAsync(string program, params string[] arguments)
     {
+        Needs.Program(program);
         using Process process = Process.Start(
             new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());

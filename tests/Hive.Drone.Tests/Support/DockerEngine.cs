@@ -104,6 +104,7 @@ public sealed class DockerEngine : IContainerEngine, IAsyncLifetime
     /// <summary>The full ids of a pod's containers that the engine reports as running.</summary>
     public async Task<string[]> RunningOfAsync(string pod, string container)
     {
+        Needs.Program("docker");
         var start = new ProcessStartInfo("docker") { RedirectStandardOutput = true };
         foreach (string argument in new[] { "-H", $"unix://{Socket}", "ps", "--quiet", "--no-trunc", "--filter",
             $"label=hive.io/pod-name={pod}", "--filter", $"label=hive.io/container={container}" })

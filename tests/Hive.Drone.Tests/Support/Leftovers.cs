@@ -31,6 +31,7 @@ public static class Leftovers
             at => at.StartsWith(directory, StringComparison.Ordinal)).OrderDescending(StringComparer.Ordinal)];
         foreach (string mount in mounts)
         {
+            Needs.Program("umount");
             using Process unmount = Process.Start("umount", ["-l", mount]);
             await unmount.WaitForExitAsync();
         }

@@ -8,6 +8,7 @@ public static class Script
     /// <summary>Runs a bash script that must succeed, and returns its output.</summary>
     public static async Task<string> RunAsync(string folder, string script)
     {
+        Needs.Program("bash");
         using Process process = Process.Start(new ProcessStartInfo("bash", ["-euo", "pipefail", "-c", script])
         {
             WorkingDirectory = folder,
