@@ -89,7 +89,10 @@ public sealed class LostDataTests
         await cluster.StartMemberAsync(1);
         await Rebuilt(cluster);
         await cluster.KillAsync(2);
-        for (int i = 0; i < Keys; i++) await cluster.MustPutAsync(0, $"k{i}", "v");
+        ApplyResult first = await cluster.MustPutAsync(0, "k0", "v");
+        for (int i = 1; i < Keys; i++) await cluster.MustPutAsync(0, $"k{i}", "v");
+        // A member with its whole log needs no snapshot.
+        if (loss == Loss.Snapshots) await cluster.UntilCompactedAsync(first);
         await cluster.KillAsync(0);
         await cluster.KillAsync(1);
         Lose(cluster, 1, loss);

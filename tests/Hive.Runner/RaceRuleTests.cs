@@ -30,7 +30,7 @@ public sealed class RaceRuleTests
         "Hive.EndToEnd/Alerting/Churn.cs",
         // A longer pause between the costly questions of a wait.
         "Hive.EndToEnd/Outages/Suite/Wait.cs", "Hive.EndToEnd/Troubles/TroubleTests.cs", "Hive.EndToEnd/World/ClusterApi.cs",
-        "Hive.EndToEnd/World/Rerun.cs", "Hive.Releases/Upgrades/Steps.cs", "Hive.Peers/Recorder.cs");
+        "Hive.Releases/Upgrades/Steps.cs", "Hive.Peers/Recorder.cs");
 
     [Fact]
     public void No_test_asserts_a_wall_time() => MustNotUse(
@@ -38,7 +38,7 @@ public sealed class RaceRuleTests
 
     [Fact]
     public void No_test_gives_a_task_only_seconds() => MustNotUse(
-        @"\.WaitAsync\(TimeSpan\.FromSeconds", "Use Poll.Limit, and give the product a longer time-out than that.");
+        @"\.Wait(Async)?\(TimeSpan\.FromSeconds", "Use Poll.Limit, and give the product a longer time-out than that.");
 
     [Fact]
     public void No_test_expects_an_exact_revision_of_a_running_cluster() => MustNotUse(
@@ -54,6 +54,39 @@ public sealed class RaceRuleTests
     [Fact]
     public void No_test_finds_the_program_by_itself() => MustNotUse(
         @"BaseDirectory, ""hive""", "Use TestRun.Hive, so that a full run tests the native executable.");
+
+    [Fact]
+    public void No_test_starts_a_program_that_a_wait_could_repeat() => MustNotUse(
+        InFileWithout(@"Needs\.Program\(", @"\bProcess\.Start\("), "Use Tool, or call Needs.Program first.",
+        // They run a program that they have just written, or start a server once.
+        "Hive.Tests/ProgramFileTests.cs", "Hive.Peers/KubernetesPeer.cs", "Hive.Peers/Servers.cs");
+
+    [Fact]
+    public void No_test_takes_a_number_of_writes_for_a_compaction() => MustNotUse(
+        InFileWithout("WriteUntilAsync|UntilCompactedAsync", @"\b[Ss]napshot(Entries|Bytes)(""\])? = \d"),
+        "Use TestCluster.WriteUntilAsync or LocalCluster.UntilCompactedAsync.",
+        // Each has its own wait for the snapshot or the shorter log.
+        "Hive.Queen.Tests/ArchiveTests.cs", "Hive.Queen.Tests/SingleMemberTests.cs",
+        // A pure part, and settings for other files.
+        "Hive.Queen.Tests/SnapshotPolicyTests.cs", "Hive.Releases/Samples/Sample.cs", "Hive.Releases/Upgrades/UpgradeCommand.cs");
+
+    [Fact]
+    public void No_test_reads_a_log_before_the_pod_has_printed() => MustNotUse(
+        InMethodBefore(@"UntilPrintsAsync|\.LogAsync\(|Until.*/log|Succeeded|Terminated",
+            @"(String|Stream|Connect|Ask)Async\(.*(containerLogs/|/log[?""])|(Kubectl|Hive|Ok)\w*\(.*""logs"","),
+        "A running pod may not have printed yet. Use UntilPrintsAsync or DroneUnderTest.LogAsync first, or wait for its end.");
+
+    [Fact]
+    public void No_property_runs_without_a_seed() => MustNotUse(
+        @"\bConfig\.(Quick|Verbose|Default)(ThrowOnFailure)?\b(?!\s*\.WithReplay)|\.(Quick|Verbose)Check|\bCheck\.(Quick|Verbose)",
+        "Use Config.QuickThrowOnFailure.WithReplay.");
+
+    /// <summary>Matches a use in a file that lacks the guard.</summary>
+    private static string InFileWithout(string guard, string use) => $@"(?s)\A(?!.*(?:{guard})).*(?:{use})";
+
+    /// <summary>Matches a use in a method's block, unless that line or an earlier one has the guard.</summary>
+    private static string InMethodBefore(string guard, string use) =>
+        $@"\n    [{{]\n(?:(?!    [}}]|.*(?:{guard})).*\n)*?(?!.*(?:{guard})).*(?:{use})";
 
     private static void MustNotUse(string pattern, string advice, params string[] allowed)
     {
