@@ -35,8 +35,9 @@ internal static class StatusCommand
         command.SetAction((parsed, cancellation) => CommandContext.RunOnStoreAsync(parsed, async context =>
         {
             OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
-            (JsonArray queens, IReadOnlyList<EtcdMember> members) =
-                await WithNewQueensAsync(context.Settings, await QueensAsync(context.Settings, cancellation), cancellation);
+            JsonArray known =
+                await ElectionWait.AskAsync(() => QueensAsync(context.Settings, cancellation), TimeProvider.System, cancellation);
+            (JsonArray queens, IReadOnlyList<EtcdMember> members) = await WithNewQueensAsync(context.Settings, known, cancellation);
             StoreReport? store = StoreReport.Of(queens);
             QuorumVerdict verdict =
                 StatusSummary.Judge(queens, members, store is { IsFull: true }, queens.Any(q => (string?)q?["digest"] == Differs));

@@ -1,0 +1,33 @@
+using System.Text.Json.Nodes;
+using Hive.Api.Queens;
+
+namespace Hive.Commands.Health;
+
+/// <summary>Lets an election end before <c>hive status</c> judges, because requests wait through it too.</summary>
+internal static class ElectionWait
+{
+    /// <summary>The longest election time-out of a queen, with its random part.</summary>
+    public static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Asks the queens again while a majority answers and one of them has no leader. Returns the last answers.</summary>
+    public static async Task<JsonArray> AskAsync(Func<Task<JsonArray>> ask, TimeProvider time, CancellationToken cancellation)
+    {
+        long start = time.GetTimestamp();
+        JsonArray queens = await ask();
+        while (MayBeElecting(queens) && time.GetElapsedTime(start) < Longest)
+        {
+            await Task.Delay(Pause, time, cancellation);
+            queens = await ask();
+        }
+        return queens;
+    }
+
+    private static bool MayBeElecting(JsonArray queens)
+    {
+        string[] states = [.. queens.Select(queen => $"{queen?["state"]}")];
+        int answering = states.Count(state => state != QueenSighting.NotAnswering);
+        return answering > states.Length / 2 && states.Contains(QueenSighting.NoLeader);
+    }
+}
