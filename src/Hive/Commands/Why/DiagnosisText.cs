@@ -12,47 +12,53 @@ internal static class DiagnosisText
     /// <param name="title">What was asked about. Empty for all that the caller may read.</param>
     public static void PrintReport(JsonObject report, string title)
     {
+        foreach (string line in Lines(report, title)) Console.WriteLine(line);
+    }
+
+    public static IEnumerable<string> Lines(JsonObject report, string title)
+    {
         JsonObject[] diagnoses = [.. (report["diagnoses"] as JsonArray ?? []).OfType<JsonObject>()];
         string note = $"{report["note"]}";
         if ((bool?)report["majority"] == false)
         {
-            Write(note);
-            if (diagnoses.Length > 0) Console.WriteLine();
+            yield return note;
+            if (diagnoses.Length > 0) yield return "";
         }
         else if (diagnoses.Length == 0)
         {
             string verdict = $"{report["verdict"]}" == "healthy" ? "no trouble found" : "state unknown";
-            Write($"{(title.Length > 0 ? $"{title}: {verdict}" : char.ToUpperInvariant(verdict[0]) + verdict[1..])}. {note}".TrimEnd());
+            string sentence = title.Length > 0 ? $"{title}: {verdict}" : char.ToUpperInvariant(verdict[0]) + verdict[1..];
+            yield return $"{sentence}. {note}".TrimEnd();
         }
         for (int at = 0; at < diagnoses.Length; at++)
         {
-            if (at > 0) Console.WriteLine();
-            Print(diagnoses[at]);
+            if (at > 0) yield return "";
+            foreach (string line in LinesOf(diagnoses[at])) yield return line;
         }
-        if (diagnoses.Length > 0 && note.Length > 0 && (bool?)report["majority"] != false) Write(note);
+        if (diagnoses.Length > 0 && note.Length > 0 && (bool?)report["majority"] != false) yield return note;
         if (report["unreadable"] is JsonArray { Count: > 0 } skipped)
         {
-            Write($"Skipped, because you may not read them: {string.Join(", ", skipped.Select(kind => $"{kind}"))}.");
+            yield return $"Skipped, because you may not read them: {string.Join(", ", skipped.Select(kind => $"{kind}"))}.";
         }
     }
 
-    public static void Print(JsonObject diagnosis)
+    private static IEnumerable<string> LinesOf(JsonObject diagnosis)
     {
-        Write($"{Title(diagnosis["object"]!)}   {diagnosis["summary"]}");
-        Line("cause", $"{diagnosis["cause"]}");
-        foreach (JsonNode? evidence in diagnosis["evidence"] as JsonArray ?? []) Line("", $"{evidence}");
-        if (Affected(diagnosis) is { Length: > 0 } affected) Line("affects", affected);
+        yield return $"{Title(diagnosis["object"]!)}   {diagnosis["summary"]}";
+        yield return Line("cause", $"{diagnosis["cause"]}");
+        foreach (JsonNode? evidence in diagnosis["evidence"] as JsonArray ?? []) yield return Line("", $"{evidence}");
+        if (Affected(diagnosis) is { Length: > 0 } affected) yield return Line("affects", affected);
         if (diagnosis["since"] is JsonObject since)
         {
-            Line("since",
+            yield return Line("since",
                 $"{MomentText.Show(DateTimeOffset.Parse($"{since["time"]}", CultureInfo.InvariantCulture))}, when {since["text"]}");
         }
-        if (diagnosis["undo"] is JsonObject undo) Line("undo", $"{undo["command"]}");
-        else Line("remedy", $"{diagnosis["remedy"]}");
-        if ($"{diagnosis["severity"]}" != "warning") return;
+        if (diagnosis["undo"] is JsonObject undo) yield return Line("undo", $"{undo["command"]}");
+        else yield return Line("remedy", $"{diagnosis["remedy"]}");
+        if ($"{diagnosis["severity"]}" != "warning") yield break;
         // The diagnoses of queens and backups are about no stored object.
         bool isStored = $"{diagnosis["object"]!["group"]}" != "hive.io";
-        Line("weight", isStored ? $"warning; the annotation hive.io/accept: {diagnosis["rule"]} hides it" : "warning");
+        yield return Line("weight", isStored ? $"warning; the annotation hive.io/accept: {diagnosis["rule"]} hides it" : "warning");
     }
 
     /// <summary>A Deployment is shown without its kind.</summary>
@@ -74,7 +80,5 @@ internal static class DiagnosisText
         return string.Join(", ", names.Take(ShownNames)) + (names.Length > ShownNames ? " and more" : "");
     }
 
-    private static void Line(string label, string text) => Write($"  {label,-10} {text}");
-
-    private static void Write(string line) => Console.WriteLine(line);
+    private static string Line(string label, string text) => $"  {label,-10} {text}";
 }
