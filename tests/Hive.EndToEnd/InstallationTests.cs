@@ -59,12 +59,8 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         foreach (int machine in Enumerable.Range(1, 3))
         {
             string route = $"www.example.com:443:{_machines.Address(machine)}";
-            await Rerun.ProgramUntilAsync(async () =>
-            {
-                ToolResult site = await _machines.RunAsync(
-                    1, "curl", "-fsS", "--cacert", "/root/root.crt", "-m", "20", "--resolve", route, "https://www.example.com");
-                return site.ExitCode == 0 ? null : site.All + (await _machines.RunAsync(1, "hive", "why")).All;
-            });
+            await UntilSiteHasItsCertificateAsync(machine);
+            await reader.RunAsync([$"curl -fsS --cacert root.crt --resolve {route} https://www.example.com"]);
         }
         Assert.NotEqual(0, ntfy.Accepted);
         await reader.RunAsync(["hive backup verify", "kubectl --kubeconfig ada.yaml get nodes"]);
@@ -100,15 +96,15 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
     [Fact]
     public async Task Drone_and_commands_of_the_first_machine_go_on_without_its_queen()
     {
+        await Poll.UntilAsync(() => _machines.ProfileOf(1).Queens.Count == 3, "the first machine knows all queens");
         (await _machines.RunAsync(1, "systemctl", "stop", "hive-queen@queen-1")).Must();
 
-        await Rerun.ProgramUntilAsync(async () => await _machines.RunAsync(1, "hive", "status") is var status
-            && status.Output.Contains("not answering", StringComparison.Ordinal) ? null : $"no other queen is reached: {status.All}");
         using KubernetesClient client = KubernetesClient.Connect(_machines.ProfileOf(3));
         const string Lease = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/drone-1";
         string session = await SessionAsync(), before = $"{await client.UntilAsync(Lease, _ => true, "it exists")}";
         await client.UntilAsync(Lease, lease => $"{lease}" != before, "the drone renews its lease");
         Assert.NotEqual(session, await SessionAsync());
+        Assert.Contains("not answering", (await _machines.RunAsync(1, "hive", "status")).Output, StringComparison.Ordinal);
 
         (await _machines.RunAsync(1, "systemctl", "start", "hive-queen@queen-1")).Must();
         await UntilWellAsync(_machines);
@@ -156,20 +152,33 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
 
     private static async Task UntilWellAsync(ServiceMachines machines)
     {
+        DateTimeOffset began = DateTimeOffset.UtcNow;
         using KubernetesClient client = KubernetesClient.Connect(machines.ProfileOf(3));
+        // A node may still be Ready by its session from before a power cut. Only a drone with a session renews its lease.
+        await client.UntilAsync("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases",
+            leases => leases.Items().Count(lease => (DateTimeOffset?)lease["spec"]!["renewTime"] > began) >= 3, "three drones renew");
         await client.UntilAsync("/hive/v1/queens",
             seen => seen["queens"]!.AsArray().Count(queen => (bool)queen!["answers"]! && $"{queen["role"]}" != "learner") == 3,
             "three queens answer", rest: TimeSpan.FromMilliseconds(200));
         await client.UntilAsync("/api/v1/nodes", nodes => nodes.Items().Count(ClusterApi.IsReady) >= 3, "three drones are Ready");
-        // A node may still be Ready by its session from before a power cut, so the verdict of the command can change once more.
-        await Rerun.ProgramUntilAsync(async () =>
-        {
-            ToolResult status = await machines.RunAsync(1, "hive", "status", "-o", "json");
-            if (status.ExitCode != 0) return status.All;
-            JsonNode seen = JsonNode.Parse(status.Output)!;
-            return seen["queens"]!.AsArray().Count(queen => (string?)queen!["state"] is "leader" or "follower") == 3
-                && seen["drones"]!.AsArray().Count(drone => (string?)drone!["ready"] == "True") >= 3 ? null : status.All;
-        });
+        await client.UntilAsync("/hive/v1/verdict", HasThreeVoters, "three queens lead or follow", rest: TimeSpan.FromMilliseconds(200));
+
+        ToolResult status = (await machines.RunAsync(1, "hive", "status", "-o", "json")).Must();
+
+        JsonNode told = JsonNode.Parse(status.Output)!;
+        Assert.True(HasThreeVoters(told), status.All);
+        Assert.True(told["drones"]!.AsArray().Count(drone => (string?)drone!["ready"] == "True") >= 3, status.All);
+    }
+
+    private static bool HasThreeVoters(JsonNode status) =>
+        status["queens"]!.AsArray().Count(queen => (string?)queen!["state"] is "leader" or "follower") == 3;
+
+    private Task UntilSiteHasItsCertificateAsync(int machine)
+    {
+        SocketsHttpHandler handler = Probe.Handler();
+        handler.SslOptions.RemoteCertificateValidationCallback =
+            (_, shown, _, _) => shown is not null && shown.Issuer.Contains("Pebble", StringComparison.Ordinal);
+        return Probe.UntilAsync($"https://{_machines.Address(machine)}/", handler: handler, host: "www.example.com");
     }
 
     /// <summary>Puts pebble on the first machine in the place of Let's Encrypt, and points the guide's name at the second.</summary>
@@ -190,12 +199,9 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
             $"hive config set acmeDirectory https://{address}:14000/dir",
             "hive config set acmeAuthority -- \"$(cat pebble.crt)\"",
         ]);
-        await Rerun.ProgramUntilAsync(async () =>
-        {
-            ToolResult root = await _machines.RunAsync(
-                1, "curl", "-fsS", "--cacert", "/root/pebble.crt", "-o", "/root/root.crt", $"https://{address}:15000/roots/0");
-            return root.ExitCode == 0 ? null : root.All;
-        });
+        string root = $"https://{address}:15000/roots/0";
+        await Probe.UntilAsync(root);
+        (await _machines.RunAsync(1, "curl", "-fsS", "--cacert", "/root/pebble.crt", "-o", "/root/root.crt", root)).Must();
     }
 
     private async Task<string> ProcessOfAsync(int machine) =>

@@ -194,9 +194,12 @@ public sealed class PodEncryptionTests(ITestOutputHelper output)
     private async Task DeletedNodeLosesItsPeerAndReturnsAsync(Sites sites)
     {
         int relay = sites.Member(1).HasExited ? 1 : 2;
+        JsonNode node = await sites.Api.UntilAsync($"{Nodes}/drone-{relay}", _ => true, "it exists");
+        string key = $"{node["metadata"]!["annotations"]![Published]}".Split(' ')[0], device = await sites.DeviceAsync(3);
+        Assert.Contains(key, await sites.PeersAsync(3, device));
         await sites.Api.DeleteAsync($"{Nodes}/drone-{relay}", null, default);
-        string show = $"wg show {await sites.DeviceAsync(3)} endpoints";
-        await Rerun.ProgramUntilAsync(async () => Has(await sites.ShellAsync(3, show), $"10.217.0.{relay}:") ? "the peer stays" : null);
+        await Poll.UntilAsync(async () => !(await sites.PeersAsync(3, device)).Contains(key), "the peer is removed");
+        Assert.DoesNotContain($"10.217.0.{relay}:", await sites.ShellAsync(3, $"wg show {device} endpoints"), StringComparison.Ordinal);
         await sites.Api.DeleteAsync($"{ClusterApi.Core}/pods/{_pods[relay].Name}?gracePeriodSeconds=0", null, default);
         sites.Start(relay);
         _pods[relay] = await sites.PodAsync(relay);

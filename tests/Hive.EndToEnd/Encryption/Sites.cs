@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
+using Hive.Network.Encryption;
 
 namespace Hive.EndToEnd.Encryption;
 
@@ -107,6 +108,17 @@ internal sealed class Sites : IAsyncDisposable
         (await Tool.RunAsync("nsenter", [$"--net={Place(machine)}", "bash", "-ec", script])).Must().Output.Trim();
 
     public Task<string> DeviceAsync(int machine) => ShellAsync(machine, "grep -o 'hwg[0-9a-f]*' /proc/self/net/dev || true");
+
+    /// <summary>The public keys of a device's peers.</summary>
+    public async Task<string[]> PeersAsync(int machine, string device)
+    {
+        var daemon = new WireGuardGo(device);
+        IWireGuard guard = daemon.HasSocket ? daemon : new KernelWireGuard(device);
+        Task<DeviceState>? read = null;
+        string problem = Inside.Run(Place(machine), () => $"{read = guard.ReadAsync(CancellationToken.None)}");
+        DeviceState state = await (read ?? throw new IOException(problem));
+        return [.. state.Peers.Select(peer => peer.Key)];
+    }
 
     /// <summary>The ids of the machine's processes of wireguard-go.</summary>
     public async Task<int[]> DaemonsAsync(int machine) =>

@@ -30,13 +30,7 @@ public sealed class OutsideCheckoutTests(InstalledProgram program) : IClassFixtu
             .TakeWhile(line => line.Length > 0)];
         Assert.True(printed.Length > 0, string.Join('\n', cluster.Lines));
 
-        // On a busy machine, a queen may answer too late for `hive status`.
-        ToolResult terminal = null!;
-        await Rerun.ProgramUntilAsync(async () =>
-        {
-            terminal = await program.ShellAsync(string.Join('\n', printed));
-            return terminal.ExitCode == 0 ? null : terminal.All;
-        });
+        ToolResult terminal = (await program.ShellAsync(string.Join('\n', printed))).Must();
         await cluster.InterruptAsync();
 
         Assert.Contains(lastQueen, terminal.Output, StringComparison.Ordinal);

@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Hive.Client.Connections;
+using Hive.Client.Kubernetes;
+using Hive.Commands;
 using Hive.EndToEnd.World;
 using Xunit;
 using Xunit.Abstractions;
@@ -113,31 +116,58 @@ public sealed class TroubleTests(ITestOutputHelper output)
 
     private async Task<JsonObject[]> UntilAllAreNamedAsync(Trouble[] troubles, bool asEditor)
     {
-        JsonObject[] all = [];
-        string text = "";
-        await _cluster.Client.UntilAsync(Why,
-            report => !troubles.Select(one => one.Subject).Except(DiagnosesOf(report).Select(SubjectOf)).Any(),
-            "each trouble has a diagnosis", Patience, Rest);
-        // The details of a diagnosis change while a container crashes and starts again.
-        await Rerun.ProgramUntilAsync(async () =>
-        {
-            all = await DiagnosesAsync(asEditor);
-            text = await HiveAsync(asEditor, "why");
-            string[] expected = [.. troubles.Select(trouble => trouble.Subject), "private/service/hidden"];
-            string[] complaints = [.. troubles.Select(trouble => Complaint(trouble, all, text, asEditor)).OfType<string>(),
-                .. all.Where(one => !expected.Contains(SubjectOf(one))).Select(one => $"not expected: {one.ToJsonString()}")];
-            return complaints.Length == 0 ? null : string.Join("\n\n", complaints);
-        });
+        JsonObject report = await UntilReportIsRightAsync(troubles, asEditor);
+        Assert.Equal("", Complaints(troubles, report, await PrintAsync(report), asEditor));
+        Assert.True(JsonNode.DeepEquals(report, JsonNode.Parse(await PrintAsync(report, "-o", "json"))), "-o json changes the report");
+        JsonObject[] all = [.. DiagnosesOf(report)];
+        string text = await HiveAsync(asEditor, "why");
         output.WriteLine(text);
-        Assert.DoesNotContain("hunter2", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", text + TextOf(report), StringComparison.Ordinal);
         if (!asEditor)
         {
             Assert.Contains("private/service/hidden", text, StringComparison.Ordinal);
             return all;
         }
-        Assert.DoesNotMatch("private|hidden|drone-[12]", text);
+        Assert.DoesNotMatch("private|hidden|drone-[12]", text + TextOf(report));
         Assert.Matches("Skipped, because you may not read them: .*nodes", text);
         return all;
+    }
+
+    private async Task<JsonObject> UntilReportIsRightAsync(Trouble[] troubles, bool asEditor)
+    {
+        ClientProfile editor = _cluster.Profile with { CertificateFile = null, KeyFile = null, Token = _token };
+        using KubernetesClient client = KubernetesClient.Connect(asEditor ? editor : _cluster.Profile);
+        JsonObject report = [];
+        string complaints = "";
+        await Poll.UntilAsync(async () =>
+        {
+            if (complaints.Length > 0) await Task.Delay(Rest);
+            report = (await client.UntilAsync(Why, _ => true, "it answers")).AsObject();
+            complaints = Complaints(troubles, report, TextOf(report), asEditor);
+            return complaints.Length == 0;
+        }, () => complaints, 2 * Patience);
+        return report;
+    }
+
+    /// <summary>Runs the command on a recorded report, because the details change while a container crashes and starts again.</summary>
+    private async Task<string> PrintAsync(JsonObject report, params string[] options)
+    {
+        string body = report.ToJsonString(), profile = Path.Combine(_cluster.Folder, "recorded.json");
+        await using var queen = MockServer.Tcp((connection, closing) => MockHttp.AnswerAsync(connection, "200 OK", body, closing));
+        await File.WriteAllTextAsync(profile, new ClientProfile { Queens = [$"http://{queen.Address}"] }.ToJson());
+        return (await Tool.RunAsync(Tool.Hive, ["--profile", profile, "why", .. options])).Must().Output;
+    }
+
+    private static string TextOf(JsonObject report) => string.Join('\n', DiagnosisText.Lines(report, ""));
+
+    /// <summary>Empty if the report and its text name exactly these troubles.</summary>
+    private static string Complaints(Trouble[] troubles, JsonObject report, string text, bool asEditor)
+    {
+        JsonObject[] all = [.. DiagnosesOf(report)];
+        string[] expected = [.. troubles.Select(trouble => trouble.Subject), "private/service/hidden"];
+        string[] complaints = [.. troubles.Select(trouble => Complaint(trouble, all, text, asEditor)).OfType<string>(),
+            .. all.Where(one => !expected.Contains(SubjectOf(one))).Select(one => $"not expected: {one.ToJsonString()}")];
+        return string.Join("\n\n", complaints);
     }
 
     /// <summary>Null if the trouble has exactly one diagnosis, and that is right.</summary>

@@ -45,12 +45,15 @@ internal sealed class UpgradeFaults(UpgradeCluster cluster)
 
     private async Task LateCrashAsync()
     {
-        const string Start = "systemctl show -p ActiveEnterTimestampMonotonic hive-drone@drone-2";
+        const string Drone = "hive-drone@drone-2.service";
         await cluster.BuildAsync();
-        string before = await cluster.DigestAsync(2), started = await cluster.ShellAsync(2, Start);
+        string before = await cluster.DigestAsync(2);
+        string? started = Machines.InvocationOf(2, Drone);
         Task<ToolResult> upgrade = cluster.UpgradeAsync($"--steady 5m {OnlySecond}");
         await cluster.UntilOnTrialAsync(2);
-        await Rerun.ProgramUntilAsync(async () => await cluster.ShellAsync(2, Start) == started ? "the drone has not restarted" : null);
+        await Poll.UntilAsync(() => Machines.InvocationOf(2, Drone) is { } now && now != started, "the drone restarts", Tool.Timeout);
+        // This joins the start that is under way, and waits for its end.
+        await cluster.ShellAsync(2, $"systemctl start {Drone}");
 
         await cluster.ShellAsync(2, "systemctl kill --kill-who=main --signal=KILL hive-queen@queen-2");
 
@@ -87,8 +90,8 @@ internal sealed class UpgradeFaults(UpgradeCluster cluster)
         Task<ToolResult> upgrade = cluster.UpgradeAsync(OnlySecond);
         await cluster.UntilOnTrialAsync(2);
         await Machines.SwitchOffAsync(2);
-        await Rerun.ProgramUntilAsync(async () =>
-            await Machines.RunAsync(1, "hive", "upgrade", "--abandon") is { ExitCode: not 0 } refused ? refused.All : null);
+        await cluster.Client.UntilExistsAsync(ClusterApi.Core);
+        await cluster.ShellAsync(1, "hive upgrade --abandon");
         (await upgrade).MustFail("abandoned");
 
         await Machines.SwitchOnAsync(2);

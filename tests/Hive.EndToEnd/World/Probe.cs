@@ -30,10 +30,13 @@ public static class Probe
     /// <param name="post">The JSON body of a POST. Null for a GET.</param>
     /// <param name="handler">It is disposed at the end.</param>
     /// <param name="log">Returns the server's log for the message of a failure.</param>
+    /// <param name="host">The name for TLS and HTTP, if the URL has an address.</param>
     public static async Task UntilAsync(
-        string url, Func<string, bool>? condition = null, string? post = null, SocketsHttpHandler? handler = null, Func<string>? log = null)
+        string url, Func<string, bool>? condition = null, string? post = null, SocketsHttpHandler? handler = null, Func<string>? log = null,
+        string? host = null)
     {
         using var http = new HttpClient(handler ?? Handler()) { Timeout = RequestLimit };
+        http.DefaultRequestHeaders.Host = host;
         string last = "";
         await Poll.UntilAsync(async () =>
         {

@@ -71,11 +71,14 @@ public sealed class ServiceMachines : IAsyncDisposable
     public ClientProfile ProfileOf(int machine) => ClientProfile.Load(FileOf(machine, "/var/lib/hive/client.json"));
 
     /// <summary>True if the systemd of a machine has started a unit, and the unit has not ended.</summary>
-    public bool HasStarted(int machine, string unit)
+    public bool HasStarted(int machine, string unit) => InvocationOf(machine, unit) is not null;
+
+    /// <summary>The id that systemd gave to the present start of a unit. Null if the unit does not run.</summary>
+    public string? InvocationOf(int machine, string unit)
     {
         string parent = File.ReadAllText(Path.Combine(Folder(machine), "process")).Trim();
         string first = File.ReadAllText($"/proc/{parent}/task/{parent}/children").Split(' ')[0];
-        return new FileInfo($"/proc/{first}/root/run/systemd/units/invocation:{unit}").LinkTarget is not null;
+        return new FileInfo($"/proc/{first}/root/run/systemd/units/invocation:{unit}").LinkTarget;
     }
 
     public async Task SwitchOnAsync(int machine)
