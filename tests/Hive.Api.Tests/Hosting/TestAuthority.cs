@@ -31,7 +31,7 @@ public sealed class TestAuthority : ICertificateSigner
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(Name(commonName, organizations), key, HashAlgorithmName.SHA256);
         X509Certificate2 signed = Sign(request, until);
-        return X509CertificateLoader.LoadPkcs12(signed.CopyWithPrivateKey(key).Export(X509ContentType.Pkcs12), null);
+        return signed.CopyWithPrivateKey(key);
     }
 
     public Outcome<string> SignNode(string requestPem, string node, IPAddress address, long removal = 0)
