@@ -41,6 +41,8 @@ public sealed class WorstEditorTests(ITestOutputHelper output) : IAsyncLifetime
         var load = new EditorLoad(editor);
         await StoreAsync(load);
         // The neighbour connects before the load, because a handshake can time out on a busy machine.
+        // During an election, a queen keeps only the connections of Hive's own clients.
+        neighbour.DefaultRequestHeaders.UserAgent.ParseAdd("hive/test");
         var deployer = new EditorLoad(neighbour);
         await Poll.UntilAsync(async () => await deployer.SendAsync(Queens[0], new("GET", Deployments)) == 200, "the neighbour's access");
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(Seconds));
