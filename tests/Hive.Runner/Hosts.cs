@@ -70,10 +70,12 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
             .. variables, .. IsolationOf(project, tmp), "timeout", "--foreground", Limit,
             "dotnet", "test", Path.Combine(project.Folder, project.Name + ".dll"), "--nologo",
             "--results-directory", logs, "--logger", $"trx;LogFileName={Path.GetFileName(trx)}", .. request.Words,
+            .. project.Remainder?.Filter ?? [],
         ]);
         await commands.RunAsync(Path.Combine(logs, "clean-up.log"), ["rm", "-rf", "--one-file-system", tmp]);
 
         List<TestResult> tests = TestResult.OfHost(name, TryLoad(trx), ended.ExitCode, () => ended.LastLines(30));
+        tests.AddRange(project.Remainder?.MissingIn(tests) ?? []);
         if (tests.Count > 0) results.Add(new Part(project.Name, ended.Took, ended.Processor, tests));
     }
 

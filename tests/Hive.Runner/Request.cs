@@ -10,7 +10,7 @@ internal enum Mode
 
     Full,
 
-    /// <summary>A full run that takes over the projects that the last quick run has passed whole.</summary>
+    /// <summary>A full run that takes over the last quick run's results, where root and the native executable change nothing.</summary>
     Rest,
 
     Lint,
@@ -20,7 +20,7 @@ internal enum Mode
 /// <param name="Words">Are handed to <c>dotnet test</c>.</param>
 internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
 {
-    private const string ByName = "FullyQualifiedName=";
+    public const string ByName = "FullyQualifiedName=";
 
     public bool IsNative => Mode is Mode.Full or Mode.Rest;
 

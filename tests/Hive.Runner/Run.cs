@@ -44,7 +44,8 @@ internal sealed class Run(Request request, Commands commands, Results results)
     /// </summary>
     private async Task RunFullAsync(List<TestProject> projects, Task installed)
     {
-        if (request.Mode == Mode.Rest) projects.RemoveAll(TakeOverQuickResults);
+        if (request.Mode == Mode.Rest) projects = projects.ConvertAll(TakeOverQuickResults);
+        projects.RemoveAll(project => project.Remainder is { Methods: [] });
         Task others = request.IsFiltered ? installed : BuildReleaseAndCheckSourcesAsync(installed);
         if (!Commands.IsOnPath("gcc")) await installed;
         bool isNative = Commands.IsOnPath("gcc");
@@ -54,7 +55,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
 
         // The installation may bring the program ip, without which the hosts have no namespaces.
         Hosts hosts = await Hosts.CreateAsync(request, commands, results);
-        await hosts.RunAsync(projects.Where(project => !project.StartsHive), Processors);
+        await hosts.RunAsync(projects.Where(project => !project.StartsHive), built.IsCompleted ? Processors + 1 : Processors);
         if (!await built) return;
         await hosts.RunAsync(projects.Where(project => project.StartsHive), 2 * Processors, isNative ? Builds.NativeProgram : null);
     }
@@ -67,15 +68,15 @@ internal sealed class Run(Request request, Commands commands, Results results)
         await _builds.CheckSourcesAsync();
     }
 
-    /// <summary>Counts a project as run if a green quick run of the same sources has passed all its tests.</summary>
-    private bool TakeOverQuickResults(TestProject project)
+    /// <summary>Counts the tests that a green quick run of the same sources has passed. Returns the project with the others.</summary>
+    private TestProject TakeOverQuickResults(TestProject project)
     {
         string trx = Hosts.ResultsFile(Request.LogsOf(Mode.Quick), project, host: 1);
-        if (project.StartsHive || !_isQuickRunCurrent.Value || !File.Exists(trx)) return false;
-        List<TestResult> tests = TestResult.Read(XDocument.Load(trx));
-        if (tests.Count == 0 || !tests.TrueForAll(test => test.Outcome == Outcome.Passed)) return false;
-        results.Add(new Part($"{project.Name}, in the quick run", default, default, tests));
-        return true;
+        if (project.DiffersInFullRun || !_isQuickRunCurrent.Value || !File.Exists(trx)) return project;
+        var remainder = Remainder.Of(TestResult.Read(XDocument.Load(trx)));
+        if (remainder.Passed.Count == 0) return project;
+        results.Add(new Part($"{project.Name}, in the quick run", default, default, remainder.Passed));
+        return project with { Remainder = remainder };
     }
 
     /// <summary>The script names each package on the console before it installs it.</summary>

@@ -13,6 +13,12 @@ internal sealed record TestProject(string Name, bool StartsHive)
 
     public string Folder => Path.Combine(Builds.Managed, "bin", Name, "release");
 
+    /// <summary>A full run tests the native executable, and the drone's runtimes take other paths as root.</summary>
+    public bool DiffersInFullRun => StartsHive || Name == "Hive.Drone.Tests";
+
+    /// <summary>What the quick run has left to do. Null if all tests must run.</summary>
+    public Remainder? Remainder { get; init; }
+
     /// <summary>Clusters are faster in memory. Jepsen keeps the disk, because faults must also fall into its syncs.</summary>
     public bool KeepsDataInMemory => StartsHive && Name != "Hive.Jepsen.Tests";
 

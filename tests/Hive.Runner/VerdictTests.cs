@@ -81,6 +81,18 @@ public sealed class VerdictTests
         Assert.EndsWith("     2 that need root\n\n1 passed, 0 failed, 0 skipped\n", text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Rest_runs_each_method_with_a_row_that_was_left_out_and_fails_without_its_result()
+    {
+        TestResult whole = new("A", Outcome.Passed, Method: "A"), row = new("B(1)", Outcome.Passed, Method: "B");
+
+        var rest = Remainder.Of([whole, row, new("B(2)", Outcome.OnlyInFull, Method: "B"), new("C", Outcome.Skipped, Method: "C")]);
+
+        Assert.Equal([whole], rest.Passed);
+        Assert.Equal(["--filter", "FullyQualifiedName=B|FullyQualifiedName=C"], rest.Filter);
+        Assert.Equal([("C", Outcome.Failed)], rest.MissingIn([row]).Select(test => (test.Name, test.Outcome)));
+    }
+
     [Theory]
     [InlineData("", "Quick")]
     [InlineData("fast", "Quick")]
