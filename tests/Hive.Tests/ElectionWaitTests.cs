@@ -13,7 +13,7 @@ public sealed class ElectionWaitTests
     [InlineData("no leader,not answering,not answering", Well, 1)]
     [InlineData(Electing, Well, 2)]
     [InlineData("no leader,no leader,not answering", Well, 2)]
-    [InlineData(Electing, Electing, 4)]
+    [InlineData(Electing, Electing, 5)]
     public async Task Queens_are_asked_again_only_for_the_length_of_an_election(string first, string later, int questions)
     {
         var clock = new QuestionClock();

@@ -14,8 +14,9 @@ internal static class ElectionWait
     /// <summary>Asks the queens again while a majority answers and one of them has no leader. Returns the last answers.</summary>
     public static async Task<JsonArray> AskAsync(Func<Task<JsonArray>> ask, TimeProvider time, CancellationToken cancellation)
     {
-        long start = time.GetTimestamp();
         JsonArray queens = await ask();
+        // The wait begins here, because a silent queen makes the first question take longer than an election.
+        long start = time.GetTimestamp();
         while (MayBeElecting(queens) && time.GetElapsedTime(start) < Longest)
         {
             await Task.Delay(Pause, time, cancellation);
