@@ -1,31 +1,26 @@
 namespace Hive.Runner;
 
-/// <summary>A file among the logs of a green run. Its time is the start of that run.</summary>
+/// <summary>A file among the logs of a green run. It describes the sources at the start of that run.</summary>
 internal static class GreenMark
 {
     private const string Name = "green";
 
     private static readonly string[] NoSources = ["artifacts", ".git", ".hive", "bin", "obj", "store"];
 
-    public static void Write(string logs, DateTime began)
-    {
-        string file = Path.Combine(logs, Name);
-        File.WriteAllText(file, "");
-        File.SetLastWriteTimeUtc(file, began);
-    }
+    /// <summary>The version of .NET, and the path, size and time of each file.</summary>
+    public static string Describe(string repository) =>
+        string.Join('\n', [$"{Environment.Version}", .. LinesOf(new DirectoryInfo(repository)).Order(StringComparer.Ordinal)]);
+
+    public static void Write(string logs, string sources) => File.WriteAllText(Path.Combine(logs, Name), sources);
 
     /// <summary>Whether the run was green, and no file of the repository has changed since its start.</summary>
-    public static bool IsCurrent(string logs)
+    public static bool IsCurrent(string logs, string repository)
     {
-        var mark = new FileInfo(Path.Combine(logs, Name));
-        return mark.Exists && !new DirectoryInfo(".").EnumerateFileSystemInfos().Any(entry => HasChanged(entry, mark.LastWriteTimeUtc));
+        string mark = Path.Combine(logs, Name);
+        return File.Exists(mark) && File.ReadAllText(mark) == Describe(repository);
     }
 
-    private static bool HasChanged(FileSystemInfo entry, DateTime since)
-    {
-        if (NoSources.Contains(entry.Name)) return false;
-        if (entry.LastWriteTimeUtc > since) return true;
-        return entry is DirectoryInfo { LinkTarget: null } folder
-            && folder.EnumerateFileSystemInfos().Any(inner => HasChanged(inner, since));
-    }
+    private static IEnumerable<string> LinesOf(FileSystemInfo entry) => entry is DirectoryInfo { LinkTarget: null } folder
+        ? folder.EnumerateFileSystemInfos().Where(inner => !NoSources.Contains(inner.Name)).SelectMany(LinesOf)
+        : [$"{entry.FullName} {entry.LinkTarget ?? $"{((FileInfo)entry).Length}"} {entry.LastWriteTimeUtc.Ticks}"];
 }

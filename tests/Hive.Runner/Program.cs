@@ -12,7 +12,7 @@ internal static class Program
         }
         using FileStream? alone = TryLock();
         if (alone is null) return 2;
-        DateTime began = DateTime.UtcNow;
+        string sources = GreenMark.Describe(".");
         using var commands = new Commands();
         var results = new Results();
         var run = new Run(request, commands, results);
@@ -21,7 +21,7 @@ internal static class Program
         var report = new Report(request, results.Parts, isSkippingAllowed: run.IsSkippingAllowed);
         report.Write(Console.Out, Commands.Elapsed);
         // Further words may have left tests out.
-        if (report.IsGreen && request.Words.Count == 0) GreenMark.Write(request.Logs, began);
+        if (report.IsGreen && request.Words.Count == 0) GreenMark.Write(request.Logs, sources);
         return report.IsGreen ? 0 : 1;
     }
 

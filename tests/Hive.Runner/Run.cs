@@ -9,7 +9,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
     private static readonly int Processors = Math.Clamp(Environment.ProcessorCount, 2, 4);
 
     private readonly Builds _builds = new(request, commands, results);
-    private readonly Lazy<bool> _isQuickRunCurrent = new(() => GreenMark.IsCurrent(Request.LogsOf(Mode.Quick)));
+    private readonly Lazy<bool> _isQuickRunCurrent = new(() => GreenMark.IsCurrent(Request.LogsOf(Mode.Quick), "."));
 
     /// <summary>Root can install all that a full run needs, so nothing may be missing then.</summary>
     public bool IsSkippingAllowed =>
