@@ -32,6 +32,8 @@ public sealed class StrainTests
         try
         {
             await Poll.UntilAsync(() => cluster.Queens.Any(HasHandedOver), "the leader hands over");
+            string slow = cluster.Queens.First(HasHandedOver);
+            await Poll.UntilAsync(async () => await cluster.LeaderAsync() != slow, $"{slow} leads no more");
         }
         finally
         {

@@ -122,6 +122,8 @@ public sealed class TroubleTests(ITestOutputHelper output)
         JsonObject[] all = [.. DiagnosesOf(report)];
         string text = await HiveAsync(asEditor, "why");
         output.WriteLine(text);
+        Trouble[] steady = [.. troubles.Where(trouble => trouble.Subject.Contains("/ingress/", StringComparison.Ordinal))];
+        Assert.All(steady, trouble => Assert.Null(Complaint(trouble, all, text, asEditor)));
         Assert.DoesNotContain("hunter2", text + TextOf(report), StringComparison.Ordinal);
         if (!asEditor)
         {

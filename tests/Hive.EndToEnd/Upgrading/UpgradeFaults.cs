@@ -1,3 +1,4 @@
+using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -90,7 +91,9 @@ internal sealed class UpgradeFaults(UpgradeCluster cluster)
         Task<ToolResult> upgrade = cluster.UpgradeAsync(OnlySecond);
         await cluster.UntilOnTrialAsync(2);
         await Machines.SwitchOffAsync(2);
-        await cluster.Client.UntilExistsAsync(ClusterApi.Core);
+        using var first = KubernetesClient.Connect(Machines.ProfileOf(1) with { Queens = [$"https://{Machines.Address(1)}:6443"] });
+        // A read needs a leader that a majority follows.
+        await first.UntilExistsAsync(ClusterApi.Core);
         await cluster.ShellAsync(1, "hive upgrade --abandon");
         (await upgrade).MustFail("abandoned");
 
