@@ -141,8 +141,10 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
         (await _machines.RunAsync(1, "hive", "node", "remove", "drone-4")).Must();
         (await _machines.RunAsync(4, "hive", "uninstall", "--purge")).Must();
 
-        Assert.Equal("", (await _machines.RunAsync(4, "find", "/etc", "/usr", "/var", "/run", "-xdev", "-iname", "*hive*", "-newer",
-            "/etc/hostname", "-not", "-path", "/var/lib/hive")).Output);
+        // The machine also sees the files of other tests. Its own are in the upper layer, where devices mark deletions.
+        string[] search = ["etc", "usr", "var", "-iname", "*hive*", "-not", "-type", "c", "-not", "-path", "var/lib/hive"];
+        Assert.Equal("", (await Tool.RunAsync("find", search, folder: Path.GetFullPath(_machines.FileOf(4, "../upper")))).Must().Output);
+        Assert.Equal("", (await _machines.RunAsync(4, "find", "/run", "-xdev", "-iname", "*hive*")).Output);
         Assert.Equal("", (await _machines.RunAsync(4, "ls", "-A", "/var/lib/hive")).Output);
         Assert.DoesNotContain("hive", (await _machines.RunAsync(4, "nft", "list", "tables")).Output, StringComparison.Ordinal);
         Assert.DoesNotContain("hive", (await _machines.RunAsync(4, "ip", "link")).Output, StringComparison.Ordinal);
