@@ -60,6 +60,20 @@ public class ReplicationTests
         Assert.Equal(new LogIndex(3), cluster[1].Node.LastIndex);
     }
 
+    [Fact]
+    public void Append_commits_no_entry_after_those_that_it_has_matched()
+    {
+        var cluster = new StillCluster(3, o => o with { PreVote = false, CheckQuorum = false });
+        cluster.Elect(1);
+        cluster.Isolated.Add(1);
+        cluster.Do(1, node => node.Propose("lost"u8.ToArray(), 1));
+        cluster.Settle();
+
+        cluster.Step(1, new AppendRequest(Two, One, new Term(2), new LogIndex(1), new Term(1), [], new LogIndex(2)));
+
+        Assert.Equal((new LogIndex(2), new LogIndex(1)), (cluster[1].Node.LastIndex, cluster[1].Node.CommitIndex));
+    }
+
     // §5.3 of the paper, thesis §3.5: a follower's hint lets the leader skip a whole conflicting term
     [Fact]
     public void Start_of_a_long_conflict_is_found_in_few_round_trips()
