@@ -28,10 +28,11 @@ internal sealed class Builds(Request request, Commands commands, Results results
         Ended git = await commands.RunAsync(
             LogOf("commit"), ["git", "log", "-1", "--format=%H", "--", "src", "Directory.*", "cluster.json"]);
         string[] commit = git.ExitCode == 0 ? [$"-p:SourceRevisionId={git.LastLines(1)}"] : [];
+        string[] hugePages = await PrepareHugePagesAsync();
         return await BuildAsync(Native,
         [
             // In a session of its own, the compiler's one busy thread does not compete with each thread of the other builds.
-            "setsid", "--wait", "env",
+            "setsid", "--wait", "env", .. hugePages,
             .. Build, "src/Hive", "-p:RunAnalyzers=false", "-p:HiveNativeForTests=true", .. commit,
             // In a further node of MSBuild, the compiler would outlive an interrupted run.
             "-m:1",
@@ -63,6 +64,19 @@ internal sealed class Builds(Request request, Commands commands, Results results
 
     private string LogOf(string name) =>
         Path.Combine(request.Logs, string.Concat(name.Select(letter => char.IsLetter(letter) ? letter : '-')).Trim('-') + ".log");
+
+    /// <summary>Returns the variable that preloads <c>huge-pages.c</c>, or none if that does not compile here.</summary>
+    private async Task<string[]> PrepareHugePagesAsync()
+    {
+        string library = Path.GetFullPath(Path.Combine(Managed, "huge-pages.so"));
+        // LD_PRELOAD has no way to quote its separators.
+        if (library.AsSpan().ContainsAny(' ', ':')) return [];
+        Ended gcc = await commands.RunAsync(LogOf("huge pages"),
+            ["gcc", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", "tests/Hive.Runner/huge-pages.c", "-o", library]);
+        if (gcc.ExitCode == 0) return [$"LD_PRELOAD={library}"];
+        Commands.Say($"the native build gets no huge pages, so it takes longer; see {gcc.Log}");
+        return [];
+    }
 
     private async Task<bool> BuildAsync(string name, string[] command)
     {
