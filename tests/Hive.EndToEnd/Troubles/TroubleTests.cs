@@ -131,6 +131,7 @@ public sealed class TroubleTests(ITestOutputHelper output)
             return all;
         }
         Assert.DoesNotMatch("private|hidden|drone-[12]", text + TextOf(report));
+        Assert.DoesNotContain(await DiagnosesAsync(asEditor), one => SubjectOf(one).StartsWith("private/", StringComparison.Ordinal));
         Assert.Matches("Skipped, because you may not read them: .*nodes", text);
         return all;
     }
