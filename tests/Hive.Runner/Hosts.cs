@@ -29,7 +29,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         bool wantsRoot = Environment.IsPrivilegedProcess && request.Mode != Mode.Quick;
         if (!wantsRoot && await WorksAsync("--user")) return Isolation.User;
         if (await WorksAsync()) return Isolation.Root;
-        Commands.Say("the tests share this machine's network, because it allows no user namespaces or lacks the program ip");
+        Commands.Say("the tests share this machine's network, because it allows no user namespaces or lacks ip or mount");
         return Isolation.None;
     }
 

@@ -86,6 +86,15 @@ internal sealed class Results
         }
     }
 
+    /// <summary>Fails each of these projects that the solution lacks. Its host would run the assembly of an earlier build.</summary>
+    public void RequireInSolution(IEnumerable<string> projects, string solution)
+    {
+        foreach (string unbuilt in projects.Where(name => !solution.Contains($"{name}.csproj", StringComparison.Ordinal)))
+        {
+            Add(new Part(unbuilt, default, null, [new(unbuilt, Outcome.Failed, "it was not built; add it to Hive.sln")]));
+        }
+    }
+
     public void Add(Part part)
     {
         _parts.Enqueue(part);

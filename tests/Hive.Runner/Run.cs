@@ -32,6 +32,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
         if (await _builds.BuildManagedAsync())
         {
             List<TestProject> projects = request.Choose(TestProject.FindAll());
+            results.RequireInSolution(projects.Select(project => project.Name), await File.ReadAllTextAsync("Hive.sln"));
             if (request.IsNative) await RunFullAsync(projects, installed);
             else await (await Hosts.CreateAsync(request, commands, results)).RunAsync(projects, Processors + 1);
         }

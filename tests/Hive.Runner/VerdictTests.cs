@@ -33,6 +33,16 @@ public sealed class VerdictTests
     }
 
     [Fact]
+    public void Project_outside_the_solution_fails()
+    {
+        var results = new Results();
+
+        results.RequireInSolution(["A", "B"], "tests/A/A.csproj");
+
+        Assert.Equal([("B", Outcome.Failed)], results.Parts.SelectMany(part => part.Tests).Select(test => (test.Name, test.Outcome)));
+    }
+
+    [Fact]
     public void Failure_is_shown_with_the_command_that_repeats_it()
     {
         (bool isGreen, string text) = Judge(["full"], Host(exitCode: 1, ("Passed", ""), ("Failed", "wrong value")));
