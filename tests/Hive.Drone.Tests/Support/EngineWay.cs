@@ -65,13 +65,14 @@ public sealed class EngineWay : IAsyncDisposable
     {
         using var far = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await far.ConnectAsync(new UnixDomainSocketEndPoint(_engine), closing);
-        await Task.WhenAll(CarryAsync(near, far, closing), CarryAsync(far, near, closing));
+        // Both streams exist before the first read, because a socket that has seen a hang-up gives no new stream.
+        await using NetworkStream client = new(near), engine = new(far);
+        await Task.WhenAll(CarryAsync(client, engine, closing), CarryAsync(engine, client, closing));
     }
 
-    private async Task CarryAsync(Socket from, Socket to, CancellationToken closing)
+    private async Task CarryAsync(NetworkStream source, NetworkStream target, CancellationToken closing)
     {
-        await using var source = new NetworkStream(from);
-        await using var target = new NetworkStream(to);
+        Socket from = source.Socket, to = target.Socket;
         byte[] buffer = new byte[BufferBytes];
         for (int read; (read = await source.ReadAsync(buffer, closing)) > 0;)
         {
