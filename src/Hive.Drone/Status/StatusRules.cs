@@ -34,6 +34,8 @@ internal static class StatusRules
         }
         string phase = PhaseRules.Next(before.Phase, PhaseOf(context, initialized));
         AddressPair addresses = AddressesOf(context, before);
+        IEnumerable<ContainerStatus> sidecars = inits.Where((_, at) => RestartRule.IsSidecar(pod.Spec.InitContainers[at]));
+        List<PodCondition> conditions = Conditions(context, before, phase, initialized, [.. sidecars, .. proper], generation);
         return before with
         {
             ObservedGeneration = generation,
@@ -50,8 +52,7 @@ internal static class StatusRules
             EphemeralContainerStatuses = [.. EphemeralRules.Of(pod)
                 .Select(container => ContainerStatuses.Of(context, container, isInit: false))],
             QosClass = before.QosClass.Length > 0 ? before.QosClass : PodQos.Of(pod.Spec),
-            Conditions = DisruptionRules.WithCondition(
-                context, Conditions(context, before, phase, initialized, proper, generation), Wall.ToTime(context.Now.Wall)),
+            Conditions = DisruptionRules.WithCondition(context, conditions, Wall.ToTime(context.Now.Wall)),
         };
     }
 
@@ -103,12 +104,12 @@ internal static class StatusRules
     }
 
     private static List<PodCondition> Conditions(
-        PlanningContext context, PodStatus before, string phase, bool initialized, List<ContainerStatus> proper, long generation)
+        PlanningContext context, PodStatus before, string phase, bool initialized, List<ContainerStatus> serving, long generation)
     {
         Pod pod = context.Desired!.Pod;
         var conditions = new List<PodCondition>();
         bool ended = phase is PodPhase.Succeeded or PodPhase.Failed;
-        string unready = string.Join(" ", proper.Where(c => !c.Ready).Select(c => c.Name));
+        string unready = string.Join(" ", serving.Where(c => !c.Ready).Select(c => c.Name));
         string incomplete = string.Join(" ", pod.Spec.InitContainers.Where(c => !InitDone(context, c)).Select(c => c.Name));
         bool containersReady = !ended && unready.Length == 0;
         bool gates = pod.Spec.ReadinessGates.All(g => before.Conditions.Any(c => c.Type == g.ConditionType && c.Status == "True"));
