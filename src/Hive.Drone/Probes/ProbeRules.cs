@@ -43,11 +43,9 @@ internal static class ProbeRules
     /// </summary>
     public static void Answered(PlanningContext context, Order.Probe order, OrderOutcome outcome)
     {
+        if (!context.IsCurrent(order.Container, order.RuntimeId)) return;
         ContainerMemory memory = context.MemoryOf(order.Container);
         ContainerRecord record = context.RecordOf(order.Container);
-        // The answer belongs to an attempt that has ended in the meantime.
-        if (context.Observed.Find(order.Container, record.Attempt) is { } current && current.RuntimeId != order.RuntimeId) return;
-        if (record.IsDown) return;
         bool well = outcome.Result == OrderResult.Done;
         ProbeMemory old = MemoryOf(memory, order.Kind);
         HostTime next = context.Now.Host + TimeSpan.FromSeconds(Math.Max(1, order.Spec.PeriodSeconds == 0 ? 10 : order.Spec.PeriodSeconds));
