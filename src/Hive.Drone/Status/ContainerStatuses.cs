@@ -31,7 +31,7 @@ internal static class ContainerStatuses
         // The ids appear together with the first start, as in Kubernetes. So the steps before it cost no writes of their own.
         ObservedContainer? shown = hasBegun ? current ?? previous : previous;
         string runtimeId = shown?.RuntimeId ?? record.LastExit?.RuntimeId ?? "";
-        bool done = isInit && !RestartRule.IsSidecar(container) && record is { Attempt: >= 0, IsDown: true, LastExit.Code: 0 };
+        bool done = isInit && !RestartRule.IsSidecar(container) && RestartRule.InitHasSucceeded(record);
         // Always shown, even if the container has none: after a resize, a restarted drone reads here what the container had before.
         ResourceRequirements? granted = IsResizable(context.Desired!.Pod, container) ? ResizeRules.Granted(context, container) : null;
         return new ContainerStatus

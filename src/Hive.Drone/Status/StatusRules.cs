@@ -154,7 +154,7 @@ internal static class StatusRules
     private static bool InitDone(PlanningContext context, Container container) =>
         RestartRule.IsSidecar(container)
             ? ReadinessRules.HasStarted(context, container)
-            : context.RecordOf(container.Name) is { Attempt: >= 0, IsDown: true, LastExit.Code: 0 };
+            : RestartRule.InitHasSucceeded(context.RecordOf(container.Name));
 }
 
 /// <summary>Defines the allowed order of phases.</summary>
