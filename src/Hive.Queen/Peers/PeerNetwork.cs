@@ -208,7 +208,9 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         if (!MembershipCall.TryDecodeRequest(payload, out ulong number, out MembershipChange change)) return;
         try
         {
-            using var timeout = new CancellationTokenSource(_options.Limits.RequestTimeout);
+            // The stop of this member waits for this task, and its loop gives no answer any more.
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+            timeout.CancelAfter(_options.Limits.RequestTimeout);
             var (code, outcome) = await Serve(change, timeout.Token);
             PutCall(from, PeerFrameKind.Response, MembershipCall.EncodeResponse(number, code, outcome));
         }
