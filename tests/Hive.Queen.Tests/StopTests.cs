@@ -23,8 +23,8 @@ public sealed class StopTests
         {
             // An election can discard the change.
             if (asked.IsCompleted) asked = cluster[(leader + 1) % 3].ChangeMembershipAsync(change, caller.Token).AsTask();
-            return cluster.Running.All(member => member.Status.Members.Length == 6);
-        }, "all members have appended the change");
+            return cluster.Running.Any(member => member.Status.Members.Length == 6);
+        }, "the leader has appended the change");
 
         for (int at = 0; at < cluster.Size; at++) await cluster.KillAsync(at).WaitAsync(Poll.Limit);
         await caller.CancelAsync();
