@@ -102,7 +102,7 @@ internal static class ContainerStatuses
         if (ended)
         {
             bool again = !final && (isInit && !RestartRule.IsSidecar(container)
-                ? RestartRule.InitRestarts(RestartRule.PolicyOf(pod, container), record.LastExit!.Code)
+                ? RestartRule.InitRestarts(pod, container, record)
                 : RestartRule.Restarts(pod, container, record));
             if (!again) return Terminated(context, record.LastExit!);
             if (record.NotBefore is { } until && context.Now.Host < until)

@@ -81,7 +81,7 @@ internal static class StatusRules
         // A finalizer can keep a deleted pod until a controller has seen how it ended. Jobs count their pods this way.
         if (context.Desired!.Deleting && context.Record.Stage >= PodStage.Stopped)
         {
-            return context.Desired.Pod.Spec.Containers.All(c => context.RecordOf(c.Name).LastExit is { Code: 0 })
+            return context.Desired.Pod.Spec.Containers.All(c => context.RecordOf(c.Name) is { LastExit.Code: 0, WasReplaced: false })
                 ? PodPhase.Succeeded
                 : PodPhase.Failed;
         }
