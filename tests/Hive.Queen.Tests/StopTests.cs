@@ -13,7 +13,7 @@ public sealed class StopTests
         // Members without a name publish nothing, so no other change is in progress.
         cluster.OptionsOf = (_, options) => options with { Name = "" };
         for (int at = 0; at < cluster.Size; at++) await cluster.StartMemberAsync(at);
-        int leader = await cluster.LeaderAsync();
+        QueenServer follower = cluster[(await cluster.LeaderAsync() + 1) % cluster.Size];
         using var caller = new CancellationTokenSource();
 
         // Three of the six voters do not exist, so the change is never committed.
@@ -21,8 +21,8 @@ public sealed class StopTests
         Task asked = Task.CompletedTask;
         await cluster.Eventually(() =>
         {
-            // An election can discard the change.
-            if (asked.IsCompleted) asked = cluster[(leader + 1) % 3].ChangeMembershipAsync(change, caller.Token).AsTask();
+            // An election or a broken connection can discard the change.
+            if (asked.IsCompleted) asked = follower.ChangeMembershipAsync(change, caller.Token).AsTask().WaitAsync(Poll.Limit / 20);
             return cluster.Running.Any(member => member.Status.Members.Length == 6);
         }, "the leader has appended the change");
 
