@@ -262,7 +262,9 @@ public sealed class DroneNode
             return;
         }
         if (_finished.Contains(pod.Uid)) return;
-        bool isNew = !_pods.TryGetValue(pod.Uid, out PodState? state);
+        PodState? state = _pods.GetValueOrDefault(pod.Uid);
+        // An observation creates a state too, but without a specification.
+        bool isNew = state?.Desired is null;
         state ??= _pods[pod.Uid] = new PodState(pod.Uid)
         {
             // Only orders of this drone create containers. So the last observation holds for a pod that is new to the drone, and the pod
