@@ -88,6 +88,7 @@ internal static class ProbeRules
 
     private static void Ask(PlanningContext context, Container container, ObservedContainer current, ProbeKind kind, Probe probe)
     {
+        if (!context.IsCurrent(container.Name, current.RuntimeId)) return;
         ContainerMemory memory = context.MemoryOf(container.Name);
         ProbeMemory counters = MemoryOf(memory, kind);
         HostTime due = counters.NextAt ?? (memory.RunningSince ?? context.Now.Host) + TimeSpan.FromSeconds(probe.InitialDelaySeconds);

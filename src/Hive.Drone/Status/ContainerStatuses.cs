@@ -41,7 +41,7 @@ internal static class ContainerStatuses
             AllocatedResources = granted?.Requests ?? OrdinalMap<Quantity>.Empty,
             State = state,
             LastState = last,
-            Ready = done || ReadinessRules.IsReady(context, container),
+            Ready = (done && state.Terminated is not null) || ReadinessRules.IsReady(context, container),
             Started = ReadinessRules.HasStarted(context, container),
             RestartCount = Math.Max(ShownRestarts(context, container.Name), hasBegun ? record.Attempt : record.Attempt - 1),
             VolumeMounts = runtimeId.Length == 0 ? [] : MountsOf(context, container),
