@@ -238,7 +238,9 @@ public sealed class DroneNode
         }
         foreach (DesiredPod pod in manifests)
         {
-            if (!_pods.ContainsKey(pod.Uid) && _pods.Values.All(d => d.Desired?.FullName != pod.FullName)) Accept(pod);
+            // Without the journal, an observation may have found the pod first.
+            bool isNew = _pods.GetValueOrDefault(pod.Uid) is null or { Desired: null, Memory.Record.Stage: < PodStage.Stopping };
+            if (isNew && _pods.Values.All(d => d.Desired?.FullName != pod.FullName)) Accept(pod);
         }
     }
 
@@ -275,7 +277,8 @@ public sealed class DroneNode
         // Most changes of a pod are caused by the drone's own status. They are not written to the journal.
         bool same = state.Desired is { } old && old.Deleting == pod.Deleting && old.Grace == pod.Grace && state.Wanted
             && HiveJson.Write(old.Pod.Spec).AsSpan().SequenceEqual(HiveJson.Write(pod.Pod.Spec));
-        if (isNew && pod.Pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed && state.Memory.Record.Terminal is null)
+        bool hasEnded = isNew && pod.Pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
+        if (hasEnded && state.Memory.Record.Terminal is null)
         {
             // This drone has lost its disk. Containers that had ended must not run again.
             PodStatus ended = pod.Pod.Status;
@@ -293,6 +296,14 @@ public sealed class DroneNode
         state.Dirty = true;
         state.Acknowledged ??= HiveJson.Write(pod.Pod.Status);
         if (!same) _persist.Add(new JournalEntry.Accepted(state.Desired));
+        if (hasEnded) Remember(state);
+    }
+
+    private void Remember(PodState state)
+    {
+        if (state.Memory.Record.Equals(state.Persisted)) return;
+        state.Persisted = state.Memory.Record;
+        _persist.Add(new JournalEntry.Remembered(state.Uid, state.Memory.Record));
     }
 
     private void Drop(PodState state)
@@ -426,11 +437,7 @@ public sealed class DroneNode
         state.Memory = plan.Memory;
         state.WakeAt = plan.LookAgainAt;
         _events.AddRange(plan.Events);
-        if (!state.Memory.Record.Equals(state.Persisted))
-        {
-            state.Persisted = state.Memory.Record;
-            _persist.Add(new JournalEntry.Remembered(state.Uid, state.Memory.Record));
-        }
+        Remember(state);
         // A unique pod may start only under the current session.
         HostTime? startBefore = state.Desired is { Unique: true } ? _clock.Deadline : null;
         _orders.AddRange(
