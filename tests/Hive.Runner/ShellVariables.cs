@@ -10,13 +10,17 @@ internal static class ShellVariables
         "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy", "all_proxy",
     ];
 
+    /// <summary>These would override options of etcdctl, or the settings of Hive's garbage collector.</summary>
+    private static readonly string[] NeverPrefixes = ["ETCDCTL_", "DOTNET_GC", "DOTNET_gc"];
+
     /// <summary>With these, tests rewrite what they expect, or run other cases.</summary>
     public static bool ChangesTests(string name) =>
         name.StartsWith("HIVE_", StringComparison.Ordinal) && name != "HIVE_TEST_TOOLS" && !Never.Contains(name);
 
     /// <summary>Only a run with a filter may change its tests, because the verdict of a whole run must mean the same for all.</summary>
     public static bool IsHidden(string name, Request request) =>
-        Never.Contains(name) || name.StartsWith("ETCDCTL_", StringComparison.Ordinal) || (ChangesTests(name) && !request.IsFiltered);
+        Never.Contains(name) || NeverPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
+        || (ChangesTests(name) && !request.IsFiltered);
 
     public static IEnumerable<string> Names() => Environment.GetEnvironmentVariables().Keys.Cast<string>();
 }

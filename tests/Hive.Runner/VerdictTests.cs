@@ -119,6 +119,8 @@ public sealed class VerdictTests
     [InlineData("HIVE_REWRITE", "--filter X", false)]
     [InlineData("HIVE_PROFILE", "--filter X", true)]
     [InlineData("ETCDCTL_ENDPOINTS", "--filter X", true)]
+    [InlineData("DOTNET_gcConcurrent", "full", true)]
+    [InlineData("DOTNET_ROOT", "full", false)]
     [InlineData("HIVE_TEST_TOOLS", "full", false)]
     public void Shell_changes_only_chosen_tests_and_never_their_cluster(string variable, string words, bool isHidden) =>
         Assert.Equal(isHidden, ShellVariables.IsHidden(variable, Request.Parse(words.Split(' '))!));
