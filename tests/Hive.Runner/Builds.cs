@@ -9,6 +9,8 @@ internal sealed class Builds(Request request, Commands commands, Results results
     /// <summary>As in a release, no assembly lies beside it.</summary>
     public static readonly string NativeProgram = Path.GetFullPath(Path.Combine(Managed, "obj", "Hive.Native", "native", "hive"));
 
+    public static readonly string Delays = LibraryOf("delays");
+
     private const string Native = "the native build";
 
     /// <summary>The exit code of <c>tools/checks/check</c> if its program is not installed.</summary>
@@ -45,6 +47,14 @@ internal sealed class Builds(Request request, Commands commands, Results results
     public Task<bool> BuildLastReleaseAsync() => BuildAsync("the build of the last release",
         [.. Collector, Path.Combine(Managed, "bin", "Hive.Releases", "release", "Hive.Releases"), "last"]);
 
+    public async Task<bool> BuildDelaysAsync()
+    {
+        const string Name = "the build of the delays";
+        if (Commands.IsOnPath("gcc") && CanPreload(Delays)) return await BuildAsync(Name, CompileCommand("delays"));
+        results.Add(new Part(Name, default, null, [new(Name, Outcome.Failed, "needs gcc, and a clone whose path has no space or colon")]));
+        return false;
+    }
+
     public void SkipNative(string because) => results.Add(new Part(Native, default, null, [new(Native, Outcome.Skipped, because)]));
 
     /// <summary>Builds all projects with the analyzers, in a folder of their own.</summary>
@@ -62,17 +72,23 @@ internal sealed class Builds(Request request, Commands commands, Results results
 
     private static string Errors(Ended ended) => string.Join('\n', File.ReadLines(ended.Log).Distinct());
 
+    private static string LibraryOf(string name) => Path.GetFullPath(Path.Combine(Managed, name + ".so"));
+
+    /// <summary>LD_PRELOAD has no way to quote its separators.</summary>
+    private static bool CanPreload(string library) => !library.AsSpan().ContainsAny(' ', ':');
+
+    private static string[] CompileCommand(string name) =>
+        ["gcc", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", $"tests/Hive.Runner/{name}.c", "-o", LibraryOf(name)];
+
     private string LogOf(string name) =>
         Path.Combine(request.Logs, string.Concat(name.Select(letter => char.IsLetter(letter) ? letter : '-')).Trim('-') + ".log");
 
     /// <summary>Returns the variable that preloads <c>huge-pages.c</c>, or none if that does not compile here.</summary>
     private async Task<string[]> PrepareHugePagesAsync()
     {
-        string library = Path.GetFullPath(Path.Combine(Managed, "huge-pages.so"));
-        // LD_PRELOAD has no way to quote its separators.
-        if (library.AsSpan().ContainsAny(' ', ':')) return [];
-        Ended gcc = await commands.RunAsync(LogOf("huge pages"),
-            ["gcc", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", "tests/Hive.Runner/huge-pages.c", "-o", library]);
+        string library = LibraryOf("huge-pages");
+        if (!CanPreload(library)) return [];
+        Ended gcc = await commands.RunAsync(LogOf("huge pages"), CompileCommand("huge-pages"));
         if (gcc.ExitCode == 0) return [$"LD_PRELOAD={library}"];
         Commands.Say($"the native build gets no huge pages, so it takes longer; see {gcc.Log}");
         return [];

@@ -56,6 +56,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         // Only chosen tests may run on a program that the caller names.
         if (request.Mode != Mode.Chosen) variables.Add($"{TestRun.ProgramVariable}={program}");
         if (request.Mode == Mode.Quick) variables.Add($"{TestRun.QuickVariable}=1");
+        if (request.IsDelayed) variables.Add($"LD_PRELOAD={Builds.Delays}");
         if (project.StartsHive)
         {
             string claims = Directory.CreateDirectory(Path.Combine(logs, "claims", project.Name)).FullName;

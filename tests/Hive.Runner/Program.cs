@@ -7,7 +7,7 @@ internal static class Program
     {
         if (Request.Parse(words) is not { } request)
         {
-            await Console.Error.WriteLineAsync($"./test does not know \"{words[0]}\". tests/README.md lists its commands.");
+            await Console.Error.WriteLineAsync($"./test does not know \"{string.Join(' ', words)}\". tests/README.md lists its commands.");
             return 2;
         }
         using FileStream? alone = TryLock();

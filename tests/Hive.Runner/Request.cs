@@ -22,6 +22,9 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
 {
     public const string ByName = "FullyQualifiedName=";
 
+    /// <summary>Whether the hosts get the random delays of <c>delays.c</c>.</summary>
+    public bool IsDelayed { get; private init; }
+
     public bool IsNative => Mode is Mode.Full or Mode.Rest;
 
     public bool IsFiltered => Words.Any(word => word.StartsWith("--filter", StringComparison.Ordinal));
@@ -38,6 +41,7 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
         {
             ["fast", .. var rest] => new(Mode.Quick, rest),
             ["full", .. var rest] => new(Mode.Full, rest),
+            ["races", .. var rest] => Parse(rest) is { Mode: not (Mode.Lint or Mode.Rest) } run ? run with { IsDelayed = true } : null,
             ["rest"] => new(Mode.Rest, []),
             ["lint", ..] => new(Mode.Lint, []),
             [] or [['-', ..], ..] => new(Mode.Quick, words),
@@ -55,5 +59,6 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
     }
 
     /// <summary>The command that runs one test method again.</summary>
-    public string RepeatCommand(string method) => $"./test {(IsNative ? "full " : "")}--filter {ByName}{method}";
+    public string RepeatCommand(string method) =>
+        $"./test {(IsDelayed ? "races " : "")}{(IsNative ? "full " : "")}--filter {ByName}{method}";
 }

@@ -28,6 +28,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
 
         string[] ignored = [.. ShellVariables.Names().Where(ShellVariables.ChangesTests)];
         if (ignored.Length > 0 && !request.IsFiltered) Commands.Say($"these count only with --filter: {string.Join(", ", ignored)}");
+        if (request.IsDelayed && !await _builds.BuildDelaysAsync()) return;
         Task installed = request.IsNative ? InstallAsync() : Task.CompletedTask;
         if (await _builds.BuildManagedAsync())
         {

@@ -110,9 +110,16 @@ public sealed class VerdictTests
     [InlineData("fast --filter=X", "Chosen")]
     [InlineData("full --filter X", "Full")]
     [InlineData("lint", "Lint")]
+    [InlineData("races", "Quick")]
+    [InlineData("races --filter X", "Chosen")]
+    [InlineData("races lint", null)]
     [InlineData("ful", null)]
     public void Words_choose_the_mode(string words, string? mode) =>
         Assert.Equal(mode, Request.Parse(words.Split(' ', StringSplitOptions.RemoveEmptyEntries))?.Mode.ToString());
+
+    [Fact]
+    public void Failure_under_delays_is_repeated_with_them() =>
+        Assert.Equal("./test races full --filter FullyQualifiedName=A", Request.Parse(["races", "full"])!.RepeatCommand("A"));
 
     [Theory]
     [InlineData("HIVE_REWRITE", "full", true)]
