@@ -192,6 +192,7 @@ public sealed class LostDataTests
     [Fact]
     public async Task Member_whose_state_differs_stops_and_rebuilds_at_its_next_start()
     {
+        using var mayStop = new ManualResetEventSlim();
         await using LocalCluster cluster = await StartAsync(3);
         for (int i = 0; i < Keys; i++) await cluster.MustPutAsync(0, $"k{i}", "v");
         await ClusterTests.SameStateEverywhere(cluster);
@@ -199,8 +200,12 @@ public sealed class LostDataTests
         await cluster.MustPutAsync(0, "while it is down", "v");
         StoreSnapshot right = cluster[0].Store.Snapshot();
         PlaceWrongSnapshot(cluster, 2, right);
+        // The member can get both digests and stop before it has sent its own.
+        HoldFailure(cluster, mayStop);
 
         await cluster.StartMemberAsync(2);
+        await cluster.Eventually(() => cluster[0].Status.DifferingMembers > 0, "the first member sees the difference");
+        mayStop.Set();
         await cluster.Eventually(() => cluster.Lines.Any(line => line.StartsWith("3 FAILED", StringComparison.Ordinal)), "its stop");
         Assert.Equal(1, cluster[0].Status.DifferingMembers);
         await cluster.KillAsync(2);
@@ -208,6 +213,20 @@ public sealed class LostDataTests
         await AllKeysAreThere(cluster);
         Assert.NotEmpty(Directory.GetFiles(Path.Combine(cluster.DirectoryOf(2), "set-aside")));
         await cluster.Eventually(() => cluster.Running.All(member => member.Status.DifferingMembers == 0), "equal states");
+    }
+
+    /// <summary>From its next start on, a member that fails keeps its connections until the event is set.</summary>
+    private static void HoldFailure(LocalCluster cluster, ManualResetEventSlim mayStop)
+    {
+        Func<int, QueenOptions, QueenOptions> usual = cluster.OptionsOf;
+        cluster.OptionsOf = (at, options) => usual(at, options) with
+        {
+            Log = (level, line) =>
+            {
+                options.Log(level, line);
+                if (line.StartsWith("this member cannot continue", StringComparison.Ordinal)) mayStop.Wait(Poll.Limit);
+            },
+        };
     }
 
     /// <summary>Gives a member a valid snapshot of a state without keys, at the position of the right state.</summary>
