@@ -57,6 +57,7 @@ public class ArchiveTests
     public async Task Replayed_archive_gives_the_same_state_as_on_every_member()
     {
         await using LocalCluster cluster = await LocalCluster.StartAsync(3);
+        await cluster.UntilAnnouncedAsync();
         int leader = await cluster.LeaderAsync();
         for (int i = 0; i < 40; i++) await cluster.MustPutAsync(leader, $"k{i % 7}", new string('v', i * 20));
         await cluster.KillAsync(leader);

@@ -23,7 +23,7 @@ public class ClusterTests
     public async Task Stopped_leader_hands_over_and_its_leadership_scope_ends()
     {
         // On a busy machine, an election can take longer than a member normally waits for it.
-        await using LocalCluster cluster = await LocalCluster.StartAsync(3, new QueenLimits { HandOver = Poll.Limit });
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader with { HandOver = Poll.Limit });
         int leader = await cluster.LeaderAsync();
         LeadershipScope scope = await cluster[leader].WaitForLeadershipAsync(CancellationToken.None).AsTask()
             .WaitAsync(Poll.Limit);
@@ -36,7 +36,7 @@ public class ClusterTests
     [Fact]
     public async Task Leadership_moves_to_the_requested_member()
     {
-        await using LocalCluster cluster = await LocalCluster.StartAsync(3);
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader);
         int leader = await cluster.LeaderAsync();
         int target = (leader + 1) % 3;
         QueenCode code = await cluster[leader].TransferLeadershipAsync(LocalCluster.IdOf(target), CancellationToken.None);
@@ -68,7 +68,7 @@ public class ClusterTests
     [Fact]
     public async Task Follower_rejects_control_batches()
     {
-        await using LocalCluster cluster = await LocalCluster.StartAsync(3);
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader);
         int leader = await cluster.LeaderAsync();
         var batch = new ControlBatchCommand(new DecisionHeader(cluster[leader].Status.Term, 1, Revision.Empty, default, 1), []);
         Assert.Equal(QueenCode.NoLeader, (await cluster[(leader + 1) % 3].ProposeControlAsync(batch, CancellationToken.None)).Code);

@@ -11,8 +11,6 @@ public class DurabilityTests
     [Fact]
     public async Task Write_without_a_synced_majority_is_not_acknowledged()
     {
-        // A slow disk does not cause a change of leader in this test.
-        var limits = new QueenLimits { DiskStallTicks = 100_000, StrainWindow = TimeSpan.FromHours(1) };
         using var open = new ManualResetEventSlim(true);
         int held = 0;
         void BeforeSync()
@@ -21,14 +19,11 @@ public class DurabilityTests
             Interlocked.Increment(ref held);
             open.Wait();
         }
-        await using LocalCluster cluster = await LocalCluster.StartAsync(3, limits);
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader, start: false);
         cluster.DiskOf = at => new SyncDisk(new LinuxDisk(cluster.DirectoryOf(at)), BeforeSync);
-        for (int at = 0; at < 3; at++)
-        {
-            await cluster.LeaderAsync();
-            await cluster.StopAsync(at);
-            await cluster.StartMemberAsync(at);
-        }
+        for (int at = 0; at < 3; at++) await cluster.StartMemberAsync(at);
+        // A read would wait for a member's own entry that is committed and not yet on the leader's disk.
+        await cluster.UntilAnnouncedAsync();
         int leader = await cluster.LeaderAsync();
         await cluster.MustPutAsync(leader, "k", "before");
         try

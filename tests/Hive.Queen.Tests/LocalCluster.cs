@@ -22,6 +22,14 @@ internal sealed class LocalCluster : IAsyncDisposable
     /// <summary>Does not end on a busy machine. A test of the time-out asks for a short one.</summary>
     private static readonly TimeSpan LongRequestTimeout = Poll.Limit / 3;
 
+    /// <summary>For a test whose leader must stay on a busy machine. The first election takes about five seconds.</summary>
+    public static readonly QueenLimits SteadyLeader = new()
+    {
+        ElectionTicks = 400,
+        DiskStallTicks = 100_000,
+        StrainWindow = TimeSpan.FromHours(1),
+    };
+
     private readonly string _directory = Directory.CreateTempSubdirectory("hive-queen-").FullName;
     private readonly IPEndPoint[] _endPoints;
     private readonly QueenServer?[] _members;
@@ -139,6 +147,10 @@ internal sealed class LocalCluster : IAsyncDisposable
     public Task UntilCompactedAsync(ApplyResult entry) => Eventually(
         () => Running.All(member => member.ReadLog(new LogPosition(entry.Index, entry.Term), 1).Code == LogReadCode.Gone),
         $"logs that begin after entry {entry.Index}");
+
+    /// <summary>Waits until each running member has the entries in which the members publish their names and levels.</summary>
+    public Task UntilAnnouncedAsync() => Eventually(
+        () => Running.All(member => member.Status.Members.All(known => known.Entries > 0)), "all have announced a level");
 
     public static MutateCommand Put(string key, string value, LeaseId lease = default) =>
         new(new PutOperation(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), lease));

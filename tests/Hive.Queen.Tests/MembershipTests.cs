@@ -8,7 +8,7 @@ public class MembershipTests
     [Fact]
     public async Task New_member_catches_up_during_writes_and_becomes_a_voter()
     {
-        await using LocalCluster cluster = await LocalCluster.StartAsync(3, later: 1);
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader, later: 1);
         int leader = await cluster.LeaderAsync();
         for (int i = 0; i < 50; i++) await cluster.MustPutAsync(leader, $"k{i}", $"v{i}");
         int follower = (leader + 1) % 3;
@@ -27,7 +27,7 @@ public class MembershipTests
     [Fact]
     public async Task Removed_member_is_notified_and_the_others_continue()
     {
-        await using LocalCluster cluster = await LocalCluster.StartAsync(3);
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader with { PeerFarewell = Poll.Limit });
         int leader = await cluster.LeaderAsync();
         int gone = (leader + 1) % 3;
         MembershipResult removed = await cluster[gone].RemoveMemberAsync(LocalCluster.IdOf(gone), CancellationToken.None);
