@@ -27,6 +27,7 @@ public sealed class RealQueenTests : IAsyncLifetime
             Disk = new LinuxDisk(_directory),
             Cluster = new ClusterId(9),
             Self = Self,
+            Limits = new QueenLimits { RequestTimeout = Poll.Limit / 3 },
             InitialMembers = [new QueenMember(Self, "queen-1", ["http://127.0.0.1:1"], ["http://127.0.0.1:2"], IsLearner: false)],
         });
         var options = new EtcdServerOptions { Listen = [new EtcdEndpoint(new IPEndPoint(IPAddress.Loopback, 0), Tls: false)] };

@@ -71,6 +71,7 @@ public sealed class RestoredAlarmTests : ServerFixture
                 Disk = new LinuxDisk(directory),
                 Cluster = new ClusterId(9),
                 Self = Self,
+                Limits = new QueenLimits { RequestTimeout = Poll.Limit / 3 },
                 InitialMembers = [new QueenMember(Self, "queen-1", ["http://127.0.0.1:1"], ["http://127.0.0.1:2"], IsLearner: false)],
             };
             QueenRestore.Place(options, reading.Store!.Snapshot());

@@ -18,6 +18,8 @@ public class CatchUpTests
         ProposalResult alone = await cluster[left].ProposeAsync(LocalCluster.Put("k", "alone"), CancellationToken.None);
         Assert.Contains(alone.Code, new[] { QueenCode.NoLeader, QueenCode.TimedOut });
         Assert.Contains((await cluster[left].ReadAsync(CancellationToken.None)).Code, new[] { QueenCode.NoLeader, QueenCode.TimedOut });
+        // The last read waits for this member's disk, and must not time out.
+        cluster.OptionsOf = (_, options) => options with { Limits = options.Limits with { RequestTimeout = Poll.Limit } };
         await cluster.StartMemberAsync(third);
         await cluster.LeaderAsync();
         await cluster.MustPutAsync(left, "k", "together");
@@ -31,6 +33,8 @@ public class CatchUpTests
         int leader = await cluster.LeaderAsync();
         for (int i = 0; i < 100; i++) await cluster.MustPutAsync(leader, $"k{i}", $"v{i}");
         int rotten = (leader + 1) % 3;
+        // The other two can commit all writes while this member's journal is still empty.
+        await ClusterTests.SameStateEverywhere(cluster);
         await cluster.KillAsync(rotten);
         string segment = Directory.GetFiles(Path.Combine(cluster.DirectoryOf(rotten), "journal")).Order(StringComparer.Ordinal).First();
         byte[] bytes = await File.ReadAllBytesAsync(segment);

@@ -35,7 +35,8 @@ public class SingleMemberTests
         await using LocalCluster cluster = await LocalCluster.StartAsync(1);
         await cluster.LeaderAsync();
         var lease = new LeaseId(77);
-        ProposalResult granted = await cluster[0].ProposeAsync(new LeaseGrantCommand(lease, 1), CancellationToken.None);
+        // The lease must outlast the syncs of the grant and of the put.
+        ProposalResult granted = await cluster[0].ProposeAsync(new LeaseGrantCommand(lease, 5), CancellationToken.None);
         Assert.Equal(StoreError.None, granted.Applied!.Error);
         await cluster[0].ProposeAsync(LocalCluster.Put("alive", "yes", lease), CancellationToken.None);
         var (code, seconds) = await cluster[0].RenewLeaseAsync(lease, CancellationToken.None);
