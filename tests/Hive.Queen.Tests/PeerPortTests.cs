@@ -43,6 +43,7 @@ public class PeerPortTests
             // The member has closed the connection, so it has checked it.
             Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1]));
         }
+        await cluster.Eventually(() => cluster.Lines.Any(l => l.Contains("closed:")), "the line that follows the close");
         Assert.Single(cluster.Lines, l => l.Contains("closed:"));
     }
 
