@@ -177,6 +177,7 @@ public sealed class AggregationTests : IAsyncLifetime
     [Fact]
     public async Task Extension_servers_can_read_which_callers_to_trust()
     {
+        _api.Queen.AcceptsStartupWrites = true;
         JsonNode? data = null;
         await Poll.UntilAsync(async () =>
         {

@@ -136,6 +136,7 @@ public sealed class UserRightsTests(ApiFixture api) : IClassFixture<ApiFixture>
     [Fact]
     public async Task Default_roles_and_bindings_of_kube_system_are_stored()
     {
+        api.Queen.AcceptsStartupWrites = true;
         await using WatchReader bindings = await WatchReader.OpenAsync(api.Admin, Rbac + "/namespaces/kube-system/rolebindings?watch=1");
         for (int count = 0; count < 3; count++)
         {

@@ -40,6 +40,12 @@ public sealed class LocalQueen : IQueen
     /// </summary>
     public bool WithholdAnswers { get; set; }
 
+    /// <summary>
+    /// If false, <see cref="StartupWrites"/> are refused. In a slow test they would move the revision,
+    /// appear in lists, and use up <see cref="Overtaking"/> or <see cref="LoseAnswers"/>.
+    /// </summary>
+    public bool AcceptsStartupWrites { get; set; }
+
     /// <summary>The time between a proposal and its effect, as if a log were written.</summary>
     public TimeSpan Latency { get; set; }
 
@@ -75,6 +81,7 @@ public sealed class LocalQueen : IQueen
 
     public ValueTask<ProposalResult> ProposeAsync(Command command, CancellationToken cancellation, bool isBrief = false)
     {
+        if (!AcceptsStartupWrites && StartupWrites.Include(command)) return new(new ProposalResult(QueenCode.TooManyRequests, null));
         Func<Task>? overtaking = Overtaking;
         Overtaking = null;
         if (Latency > TimeSpan.Zero) overtaking ??= () => Task.Delay(Latency, cancellation);
