@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Hive.Queen;
 using Hive.Store;
 
@@ -8,12 +7,11 @@ namespace Hive.Api.Tests.Hosting;
 
 /// <summary>
 /// A single queen with the real store. Proposals are encoded and applied at once, without a log.
-/// The log time follows the clock, and can be moved by the test.
+/// An entry takes one tick of log time, so a lease ends only when the test calls <see cref="Advance"/>.
 /// </summary>
 public sealed class LocalQueen : IQueen
 {
     private readonly Lock _gate = new();
-    private readonly Stopwatch _running = Stopwatch.StartNew();
     private CancellationTokenSource _leading = new();
     private TimeSpan _moved;
     private ulong _index;
@@ -68,7 +66,7 @@ public sealed class LocalQueen : IQueen
     {
         get
         {
-            lock (_gate) return new Stamp(new LogTime((_running.Elapsed + _moved).Ticks + 1), new WallTime(DateTime.UtcNow.Ticks));
+            lock (_gate) return new Stamp(new LogTime(_moved.Ticks + (long)_index), new WallTime(DateTime.UtcNow.Ticks));
         }
     }
 
