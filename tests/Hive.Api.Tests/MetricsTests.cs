@@ -60,9 +60,9 @@ public sealed class MetricsTests(ApiFixture api) : IClassFixture<ApiFixture>
             await leaving.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => request);
 
-            string metrics = await UntilAsync(text => text.Contains("requests{request_kind=\"readOnly\"} 1\n", StringComparison.Ordinal));
+            await UntilAsync(text => text.Contains("requests{request_kind=\"readOnly\"} 1\n", StringComparison.Ordinal));
+            string metrics = await UntilAsync(text => text.Contains("apiserver_request_total{code=\"499\"", StringComparison.Ordinal));
             Assert.DoesNotContain("nonsense", metrics, StringComparison.Ordinal);
-            Assert.Contains("apiserver_request_total{code=\"499\"", metrics, StringComparison.Ordinal);
         }
         finally
         {

@@ -17,8 +17,6 @@ public sealed class OverloadTests : IAsyncLifetime
         Limits = new ApiLimits
         {
             Connections = 12,
-            FirstByteTimeout = TimeSpan.FromSeconds(2),
-            BodyTimeout = TimeSpan.FromSeconds(1),
             SystemShare = new LevelShare("system", Requests: 8, Streams: 8),
             UnspreadStreams = 1,
             AnonymousShare = new LevelShare("anonymous", Requests: 4, Streams: 4),
@@ -54,6 +52,7 @@ public sealed class OverloadTests : IAsyncLifetime
     [Fact]
     public async Task Silent_connection_is_closed()
     {
+        await RestartAsync(_api.Limits with { FirstByteTimeout = TimeSpan.FromSeconds(2) });
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, _api.Address.Port);
         using var timeout = new CancellationTokenSource(Poll.Limit);
@@ -69,8 +68,11 @@ public sealed class OverloadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Body_that_never_ends_gets_a_timeout() =>
+    public async Task Body_that_never_ends_gets_a_timeout()
+    {
+        await RestartAsync(_api.Limits with { BodyTimeout = TimeSpan.FromSeconds(1) });
         Assert.StartsWith("HTTP/1.1 408", await SendPartAsync("Content-Length: 100\r\n\r\n{"), StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task Drone_with_too_many_watches_does_not_block_other_drones()
@@ -119,6 +121,13 @@ public sealed class OverloadTests : IAsyncLifetime
         Assert.Null(await AdviceAsync());
         await using WatchReader second = await WatchReader.OpenAsync(drone, Watch("spread"));
         Assert.Equal(3, await AdviceAsync());
+    }
+
+    private async Task RestartAsync(ApiLimits limits)
+    {
+        await _api.StopServerAsync();
+        _api.Limits = limits;
+        await _api.StartServerAsync();
     }
 
     private static StringContent Json(string text) => new(text, Encoding.UTF8, "application/json");

@@ -27,7 +27,7 @@ public sealed class ApiFixture : IAsyncLifetime
     public TestAuthority Authority { get; } = new();
 
     /// <summary>The limits of the server. Set them before it starts.</summary>
-    public ApiLimits Limits { get; init; } = new() { TaskTimeout = Poll.Limit, WriteTimeout = Poll.Limit };
+    public ApiLimits Limits { get; set; } = new() { TaskTimeout = Poll.Limit, WriteTimeout = Poll.Limit };
 
     /// <summary>If null, there are no branches.</summary>
     public Hive.Api.Branches.IRehearsals? Rehearsals { get; init; }
