@@ -48,7 +48,8 @@ public sealed class CopiedMachineTests
     public async Task Refused_drone_stops_its_pods_and_remembers_the_refusal()
     {
         await using DroneUnderTest drone = await DroneUnderTest.StartAsync();
-        drone.Queens.Put(TestPods.Shell("db", "trap 'echo stopped; exit' TERM; echo trapped; while true; do sleep 0.05; done"));
+        Pod pod = TestPods.Shell("db", "trap 'echo stopped; exit' TERM; echo trapped; while true; do sleep 0.05; done");
+        drone.Queens.Put(pod with { Spec = pod.Spec with { TerminationGracePeriodSeconds = 60 } });
         await drone.LogAsync("db/main", 1);
         await drone.StopAsync();
         DateTimeOffset? announced = drone.Queens.AwayUntil;

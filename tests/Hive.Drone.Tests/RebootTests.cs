@@ -68,7 +68,7 @@ public sealed class RebootTests
                 ],
             },
         });
-        await drone.UntilAsync("started", () => File.Exists(said) && IsReady(drone, "pod"));
+        await drone.UntilAsync("started", () => new FileInfo(said) is { Exists: true, Length: > 0 } && IsReady(drone, "pod"));
 
         await PowerOffAsync(drone);
         drone.Queens.Unreachable = true;

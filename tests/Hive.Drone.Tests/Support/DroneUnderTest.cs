@@ -140,7 +140,7 @@ public sealed class DroneUnderTest : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Queens.Unreachable = false;
-        foreach (string name in AllPods()) Queens.Delete(name, 0);
+        Queens.DeleteAll();
         await UntilAsync("all pods gone", () => AllPods().Length == 0);
         await Daemon.DisposeAsync();
         if (_network is not null) await _network.RemoveAsync();

@@ -19,6 +19,8 @@ public sealed partial class QueensInMemory : IQueenLink
     public static readonly TimeSpan ShortSession = TimeSpan.FromSeconds(4);
 
     private readonly ConcurrentQueue<PodStatus> _history = new();
+    private readonly ConcurrentQueue<Event> _events = new();
+    private readonly ConcurrentQueue<string> _removed = new();
 
     /// <summary>By default so long that no session ends because the machine is busy.</summary>
     public TimeSpan SessionLife { get; set; } = TimeSpan.FromSeconds(40);
@@ -35,9 +37,9 @@ public sealed partial class QueensInMemory : IQueenLink
     public SortedDictionary<string, PersistentVolumeClaim> Claims { get; } = new(StringComparer.Ordinal);
     public SortedDictionary<string, PersistentVolume> Volumes { get; } = new(StringComparer.Ordinal);
     public SortedDictionary<string, RuntimeClass> RuntimeClasses { get; } = new(StringComparer.Ordinal);
-    public List<Event> Events { get; } = [];
+    public IReadOnlyList<Event> Events => _events.ToArray();
     public IReadOnlyList<PodStatus> History => [.. _history];
-    public List<string> Removed { get; } = [];
+    public IReadOnlyList<string> Removed => _removed.ToArray();
     public Node? Node { get; set; }
 
     /// <summary>The answer about the certificate of any other drone.</summary>
@@ -129,6 +131,15 @@ public sealed partial class QueensInMemory : IQueenLink
         }
     }
 
+    /// <summary>Holds the lock throughout, because the drone may report the removal of a pod at any time.</summary>
+    public void DeleteAll()
+    {
+        lock (_gate)
+        {
+            foreach (string name in Names()) Delete(name, 0);
+        }
+    }
+
     public Task<LinkAnswer<Node>> RegisterAsync(Node node, CancellationToken cancellation)
     {
         if (Unreachable) return Away<Node>();
@@ -193,7 +204,7 @@ public sealed partial class QueensInMemory : IQueenLink
                 if (report.Removed)
                 {
                     _pods.Remove(report.Name);
-                    Removed.Add(report.Name);
+                    _removed.Enqueue(report.Name);
                     var before = new Revision(_revision);
                     _news.Writer.TryWrite(new DesiredMessage.Delta(before, new Revision(++_revision), [], [report.Uid]));
                 }
@@ -293,7 +304,7 @@ public sealed partial class QueensInMemory : IQueenLink
 
     public Task<LinkAnswer<Event>> PostEventAsync(Event news, CancellationToken cancellation)
     {
-        lock (_gate) Events.Add(news);
+        lock (_gate) _events.Enqueue(news);
         return Task.FromResult(LinkAnswer<Event>.Of(news));
     }
 
