@@ -44,6 +44,7 @@ public sealed class TimelineFixture : IAsyncDisposable, ILogger
         prepare?.Invoke(fixture.Folder);
         fixture.Open();
         await fixture.Api.InitializeAsync();
+        await fixture.UntilOpenedAsync();
         return fixture;
     }
 
@@ -56,6 +57,7 @@ public sealed class TimelineFixture : IAsyncDisposable, ILogger
         meanwhile?.Invoke();
         Open();
         await Api.StartServerAsync();
+        await UntilOpenedAsync();
     }
 
     /// <summary>Creates or changes a ConfigMap, and returns the revision.</summary>
@@ -110,6 +112,12 @@ public sealed class TimelineFixture : IAsyncDisposable, ILogger
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
         Logged.Enqueue($"{formatter(state, exception)} {exception}");
+
+    /// <summary>
+    /// Waits for the timeline's first turn, which ends a file. A late one would divide the test's records
+    /// between two files. The turn may fail, because some tests give it a broken folder.
+    /// </summary>
+    private async Task UntilOpenedAsync() => await Api.Timeline!.SettleAsync(Patience, default);
 
     private void Open()
     {
