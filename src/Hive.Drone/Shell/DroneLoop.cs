@@ -174,6 +174,8 @@ internal sealed class DroneLoop
         foreach (string notice in ready.Notices) _options.Log.Notice(notice);
         foreach (Order order in ready.Orders) _running.Add(OwnAsync(CarryAsync(order, cancellation), cancellation));
         foreach (PodEvent news in ready.Events) _events.Send(news);
+        // A client may ask for a container's log as soon as the report has arrived.
+        _view = [.. _node.Pods.Select(p => new PodView(p.Uid, p.Desired, p.Memory, p.Observed))];
         if (ready.Report is { } report) _running.Add(OwnAsync(ReportAsync(report, cancellation), cancellation));
         if (ready.Renew is { } renew) _running.Add(OwnAsync(RenewAsync(renew, _node.Session, cancellation), cancellation));
         foreach (MirrorOrder mirror in ready.Mirrors) _running.Add(OwnAsync(MirrorAsync(mirror, cancellation), cancellation));
@@ -188,7 +190,6 @@ internal sealed class DroneLoop
         {
             _session = OwnAsync(OpenSessionAsync(uid, cancellation), cancellation);
         }
-        _view = [.. _node.Pods.Select(p => new PodView(p.Uid, p.Desired, p.Memory, p.Observed))];
     }
 
     /// <summary>

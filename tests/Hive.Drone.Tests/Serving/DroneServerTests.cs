@@ -31,6 +31,23 @@ public sealed class DroneServerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Container_is_served_as_soon_as_it_is_reported_as_running()
+    {
+        using HttpClient queen = Queen();
+        HttpStatusCode? first = null;
+        _drone.Queens.Reporting = batch =>
+        {
+            if (first is not null || !batch.Pods.Any(pod => pod.Status.Phase == PodPhase.Running)) return;
+            using var request = new HttpRequestMessage(HttpMethod.Get, Secure("/containerLogs/default/early/main"));
+            using HttpResponseMessage answer = queen.Send(request);
+            first = answer.StatusCode;
+        };
+        _drone.Queens.Put(TestPods.Shell("early", "exec sleep 600"));
+        await _drone.UntilAsync("running", () => _drone.Queens.StatusOf("early").Phase == PodPhase.Running);
+        Assert.Equal(HttpStatusCode.OK, first);
+    }
+
+    [Fact]
     public async Task Task_with_an_id_is_printed_only_once()
     {
         using HttpClient queen = Queen();

@@ -194,8 +194,6 @@ public abstract class StreamTests(IPodEngine engine) : IAsyncLifetime
     {
         _drone.Queens.Put(TestPods.Shell(pod, script, c => (with?.Invoke(c) ?? c) with { Image = engine.Shell }, restart));
         await _drone.UntilAsync("running", () => _drone.Queens.StatusOf(pod).Phase == PodPhase.Running);
-        // The drone reports a status before its own server sees the container.
-        await _drone.LogAsync($"{pod}/main", 0);
     }
 
     private async Task<ClientWebSocket> ConnectAsync(string path, string protocol)

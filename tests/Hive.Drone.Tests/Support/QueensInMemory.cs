@@ -42,6 +42,9 @@ public sealed partial class QueensInMemory : IQueenLink
     public IReadOnlyList<string> Removed => _removed.ToArray();
     public Node? Node { get; set; }
 
+    /// <summary>Called by the drone's loop, before a report is stored.</summary>
+    public Action<StatusBatch>? Reporting { get; set; }
+
     /// <summary>The answer about the certificate of any other drone.</summary>
     public LinkAnswer<string> PeerProblem { get; set; } = LinkAnswer<string>.Of("");
 
@@ -190,6 +193,7 @@ public sealed partial class QueensInMemory : IQueenLink
     public Task<LinkAnswer<ImmutableArray<ReportOutcome>>> ReportAsync(string node, StatusBatch batch, CancellationToken cancellation)
     {
         if (Unreachable) return Away<ImmutableArray<ReportOutcome>>();
+        Reporting?.Invoke(batch);
         var outcomes = ImmutableArray.CreateBuilder<ReportOutcome>();
         lock (_gate)
         {
