@@ -20,13 +20,16 @@ public sealed class ControlLoopTests
         {
             get
             {
-                IsAsked = true;
+                if (Thread.CurrentThread.Name == "hive-control") IsAsked = true;
                 return new(new LogTime(Environment.TickCount64 * TimeSpan.TicksPerMillisecond), new WallTime(DateTime.UtcNow.Ticks));
             }
         }
 
-        /// <summary>True after the first question for the time. The loop asks in each of its turns.</summary>
+        /// <summary>True after the loop's first question for the time. It asks in each of its turns.</summary>
         public volatile bool IsAsked;
+
+        /// <summary>True when the loop has noticed the loss of its leadership.</summary>
+        public volatile bool WaitsForNextTerm;
 
         public Term Term { get; private set; } = new(1);
         public int Refusals { get; set; }
@@ -48,7 +51,8 @@ public sealed class ControlLoopTests
         public async ValueTask<ControlScope> WaitForLeadershipAsync(CancellationToken cancellation)
         {
             var scope = await _scope.Task.WaitAsync(cancellation);
-            if (scope.Lost.IsCancellationRequested) await Task.Delay(Timeout.Infinite, cancellation);
+            WaitsForNextTerm = scope.Lost.IsCancellationRequested;
+            if (WaitsForNextTerm) await Task.Delay(Timeout.Infinite, cancellation);
             return scope;
         }
 
@@ -239,11 +243,17 @@ public sealed class ControlLoopTests
         host.Lead();
         host.Put(Set("a", 1), Resources.ReplicaSets);
         await Poll.UntilAsync(() => host.Count(Resources.Pods) == 1, "one pod");
-        var observed = new TaskCompletionSource();
         await host.Lost.CancelAsync();
-        host.Put(Set("b", 1), Resources.ReplicaSets);
-        observed.SetResult();
-        await Task.WhenAny(observed.Task, loop.Completion);
-        Assert.False(loop.Completion.IsFaulted);
+        await Poll.UntilAsync(() => host.WaitsForNextTerm, "the end of the term");
+        int proposals = 0;
+        host.Proposing = () => Interlocked.Increment(ref proposals);
+        for (int change = 0; change < 10; change++)
+        {
+            host.IsAsked = false;
+            host.Put(Set($"b{change}", 1), Resources.ReplicaSets);
+            await Poll.UntilAsync(() => host.IsAsked, "a turn of the loop");
+        }
+        Assert.Equal((0, 1), (proposals, host.Count(Resources.Pods)));
+        Assert.False(loop.Completion.IsCompleted);
     }
 }
