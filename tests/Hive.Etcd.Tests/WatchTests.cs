@@ -5,6 +5,9 @@ using Hive.Etcd.Tests.Wire;
 
 namespace Hive.Etcd.Tests;
 
+// One test measures the heap of the whole process, so no other class runs beside this one.
+[CollectionDefinition(nameof(WatchTests), DisableParallelization = true)]
+[Collection(nameof(WatchTests))]
 public sealed class WatchTests : ServerFixture
 {
     protected override EtcdLimits Limits => new() { RequestBytes = 64 * 1024, WatchProgressInterval = TimeSpan.FromMilliseconds(100) };
