@@ -41,6 +41,7 @@ public sealed class TimeTravelTests(SmallCluster small) : IClassFixture<SmallClu
         await File.WriteAllTextAsync(file, Everything);
         (await small.Cluster.KubectlAsync("create", "namespace", space)).Must();
         (await HiveAsync("apply", "-f", file, "-n", space)).Must();
+        await small.Cluster.Client.UntilNamespaceIsFilledAsync(space);
         return (string)JsonNode.Parse((await small.Cluster.KubectlAsync("get", "--raw", "/api/v1/namespaces")).Must().Output)![
             "metadata"]!["resourceVersion"]!;
     }

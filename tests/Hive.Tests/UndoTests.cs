@@ -256,8 +256,7 @@ public sealed class UndoTests(SmallCluster small) : IClassFixture<SmallCluster>
     private async Task SpaceAsync(string name)
     {
         (await Cluster.KubectlAsync("create", "namespace", name)).Must();
-        await Cluster.Client.UntilExistsAsync($"/api/v1/namespaces/{name}/serviceaccounts/default");
-        await Cluster.Client.UntilExistsAsync($"/api/v1/namespaces/{name}/configmaps/kube-root-ca.crt");
+        await Cluster.Client.UntilNamespaceIsFilledAsync(name);
     }
 
     private async Task UntilBoundAsync(string space, string volume) => await Cluster.Client.UntilAsync(

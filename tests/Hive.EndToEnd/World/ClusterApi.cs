@@ -30,6 +30,13 @@ public static class ClusterApi
     public static Task UntilExistsAsync(this KubernetesClient client, string path) =>
         client.UntilAnswerAsync(path, answer => answer.Ok, "it exists");
 
+    /// <summary>Waits for the objects that a controller adds to each new namespace.</summary>
+    public static async Task UntilNamespaceIsFilledAsync(this KubernetesClient client, string space)
+    {
+        await client.UntilExistsAsync($"/api/v1/namespaces/{space}/serviceaccounts/default");
+        await client.UntilExistsAsync($"/api/v1/namespaces/{space}/configmaps/kube-root-ca.crt");
+    }
+
     public static Task UntilGoneAsync(this KubernetesClient client, string path) =>
         client.UntilAnswerAsync(path, answer => answer.Code == 404, "it is gone");
 

@@ -84,6 +84,8 @@ public sealed class TestCluster : IAsyncDisposable
         {
             foreach (string queen in cluster.Queens.Where(_ => diskMebibytes > 0)) await cluster.MountAsync(queen, diskMebibytes);
             await cluster.StartAllAsync();
+            // Benchmarks set no time-out, and must not measure this wait.
+            if (cluster.NodeTimeout is not null) await cluster.UntilFoundedAsync();
             return cluster;
         }
         catch
@@ -366,6 +368,25 @@ public sealed class TestCluster : IAsyncDisposable
         foreach (string mount in left.Reverse()) await MustAsync("umount", mount);
         Directory.Delete(Folder, recursive: true);
         return (killed, logs);
+    }
+
+    /// <summary>
+    /// A new queen serves before its controllers have made the system namespaces, and before all members
+    /// have announced their format level. At level 1, writes have no author and can fail at a handover.
+    /// </summary>
+    private async Task UntilFoundedAsync()
+    {
+        foreach (string space in (string[])["default", "kube-node-lease", "kube-public", "kube-system"])
+        {
+            await Client.UntilNamespaceIsFilledAsync(space);
+        }
+        foreach (string queen in Queens)
+        {
+            using EtcdClient client = Etcd(queen);
+            await Poll.UntilAsync(
+                async () => (await client.MetricsAsync(CancellationToken.None)).GetValueOrDefault("hive_format_level") > 1,
+                $"{queen} knows the format level of all members");
+        }
     }
 
     private void CloseClients()
