@@ -143,6 +143,8 @@ public sealed class JoinTests
             return seen is JsonArray all && all.Any(one => $"{one!["role"]}" == "leader")
                 && all.Count(one => (bool)one!["answers"]! && $"{one["role"]}" != "learner") == 2;
         }, "queen-2 votes");
+        await Poll.UntilAsync(async () => (await cluster.Store.MembersAsync(default)).Members.Any(one => one.Name == "queen-2"),
+            "queen-2 has published its name");
         // This read needs both queens, so both have applied the change and know the leader.
         await cluster.Client.UntilExistsAsync("/api/v1/namespaces/default");
         JsonNode member = JsonNode.Parse((await HiveAsync(cluster, "member", "list", "-o", "json")).Must().Output)!["members"]!.AsArray()

@@ -71,6 +71,8 @@ public sealed class EtcdMemberTests : IAsyncLifetime, IDisposable
         await _running[1].InterruptAsync();
         _running.Add(new Running(Tool.Start(_scratch["etcd"], Flags(1, "http"), variables)));
         await OnceServingAsync(second, "get", "k");
+        // A member publishes its name in the background.
+        await second.UntilAsync("/v3/cluster/member/list", [], list => list.Contains("\"m1\"", StringComparison.Ordinal), Logs);
 
         Assert.Equal(0, await _running[1].EndAsync());
         Assert.Equal("k\nv\n", await second.MustAsync("get", "", "--prefix"));
