@@ -50,8 +50,16 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
         {
             string revision = await MarkAsync();
             if (revision == seen) return false;
+            try
+            {
+                scene = new Scene(await ClusterObjects.ReadAsync(_cluster.Client), ReadFolders());
+            }
+            catch (IOException moved) when (moved is DirectoryNotFoundException or FileNotFoundException)
+            {
+                // A drone has taken a volume away between the listing and the reading.
+                return false;
+            }
             seen = revision;
-            scene = new Scene(await ClusterObjects.ReadAsync(_cluster.Client), ReadFolders());
             return (busy = scene.Objects.FirstOrDefault(value => ClusterObjects.IsBusy(value, scene))) is null;
         }, () => $"the cluster is done with {HiveJson.ToNode(busy!).ToJsonString()}");
         return scene;
