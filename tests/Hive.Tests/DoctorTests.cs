@@ -119,9 +119,9 @@ public sealed class DoctorTests(SmallCluster small) : IClassFixture<SmallCluster
     {
         await using TestCluster cluster = await TestCluster.StartAsync(queens: 1);
         await cluster.StopAsync("queen-1");
+        int before = cluster.Printed("queen-1", "log").Length;
         cluster.Start("queen-1", [Tool.Hive, "queen", "--cluster", Path.Combine(cluster.Folder, "cluster.json"), "--name", "queen-1",
             "--log-format", "json"]);
-        int before = cluster.Printed("queen-1", "log").Length;
         await cluster.UntilServingAsync("queen-1");
         await cluster.StopAsync("queen-1");
 

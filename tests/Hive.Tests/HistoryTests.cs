@@ -182,7 +182,7 @@ public sealed class HistoryTests(SmallCluster small) : IClassFixture<SmallCluste
             await UntilEntriesAsync(cluster, queen, "no gap", entries => !entries.Any(Is("gap")));
             Assert.Single(await EntriesAsync(cluster, queen), entry => Is("created")(entry) && $"{entry["object"]!["name"]}" == "settings");
         }
-        string log = cluster.Printed("queen-3", "log");
-        Assert.True(Regex.IsMatch(log, "The timeline got the revisions .* from https"), log + cluster.Printed("queen-1", "log"));
+        await Poll.UntilAsync(() => Regex.IsMatch(cluster.Printed("queen-3", "log"), "The timeline got the revisions .* from https"),
+            () => $"queen-3 logs a copy from another queen:\n{cluster.Printed("queen-3", "log")}{cluster.Printed("queen-1", "log")}");
     }
 }

@@ -66,8 +66,9 @@ public sealed class MishapTests
 
         await cluster.StartAllAsync();
 
-        Assert.Contains("has got a new certificate", cluster.Printed("queen-1", "log") + cluster.Printed("drone-1", "log"),
-            StringComparison.Ordinal);
+        string Logged() => cluster.Printed("queen-1", "log") + cluster.Printed("drone-1", "log");
+        await Poll.UntilAsync(() => Logged().Contains("has got a new certificate", StringComparison.Ordinal),
+            () => $"a member logs its new certificate:\n{Logged()}");
     }
 
     [Fact]

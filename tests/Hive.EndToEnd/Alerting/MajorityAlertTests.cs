@@ -19,6 +19,7 @@ public sealed class MajorityAlertTests
         await SilenceAsync(cluster);
         await cluster.Client.UntilSaysAsync("/hive/v1/why", "it answers 500");
         await CheckFactsAsync(cluster);
+        await Poll.UntilAsync(() => beats.Requests.Length > 0, "a heartbeat has arrived");
         Assert.StartsWith("GET /sesame ", beats.Requests[0], StringComparison.Ordinal);
         (await cluster.HiveAsync("alert", "remove", "broken")).Must();
         await Poll.UntilAsync(() => File.Exists(Path.Combine(cluster.Folder, "queen-2", "alerts.json")), "queen-2 has the receivers");

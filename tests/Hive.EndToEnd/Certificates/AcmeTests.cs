@@ -40,11 +40,13 @@ public sealed class AcmeTests(ITestOutputHelper output)
         output.WriteLine($"killed the leader after {staging.Orders} orders and {staging.Certificates} certificates");
         NameServer.StartQueen(cluster, leader);
         await UntilServedAsync(Hosts);
+        await Poll.UntilAsync(() => staging.Certificates >= Count, "pebble has logged the certificates");
         Assert.Equal((Count, Count), (staging.Orders, staging.Certificates));
 
         await ApplyAsync(cluster, IngressOf("apps", "*.apps.shop.test") + IngressOf("blocked", "blocked.shop.test")
             + IngressOf("absent", "absent.shop.test"));
         await UntilServedAsync(["any.apps.shop.test"]);
+        await Poll.UntilAsync(() => staging.Certificates > Count, "pebble has logged the wildcard certificate");
         Assert.Equal((Count + 1, Count + 1), (staging.Orders, staging.Certificates));
 
         await RenewUnderRequestsAsync(cluster, production, [.. Hosts, "any.apps.shop.test"]);

@@ -26,8 +26,9 @@ public sealed class OutsideCheckoutTests(InstalledProgram program) : IClassFixtu
     {
         await using var cluster = new Running(program.Start(program.NewFolder(), command));
         await cluster.UntilAsync(lines => cluster.Process.HasExited || lines.Contains("  hive ui"));
+        // The commands are indented. Lines of the log, from standard error, may come between them.
         string[] printed = [.. cluster.Lines.SkipWhile(line => line != "Try, in another terminal:").Skip(1)
-            .TakeWhile(line => line.Length > 0)];
+            .TakeWhile(line => line.Length > 0).Where(line => line.StartsWith("  ", StringComparison.Ordinal))];
         Assert.True(printed.Length > 0, string.Join('\n', cluster.Lines));
 
         ToolResult terminal = (await program.ShellAsync(string.Join('\n', printed))).Must();
