@@ -84,9 +84,17 @@ public sealed class IdempotencyTests
                 Content = new StringContent(body),
             };
             if (id is not null) request.Headers.Add(RequestId, id);
-            using HttpResponseMessage response = await http.SendAsync(request);
-            text = await response.Content.ReadAsStringAsync();
-            return (int)response.StatusCode < 500;
+            try
+            {
+                using HttpResponseMessage response = await http.SendAsync(request);
+                text = await response.Content.ReadAsStringAsync();
+                return (int)response.StatusCode < 500;
+            }
+            catch (OperationCanceledException)
+            {
+                // The handler gives a TLS handshake only two seconds.
+                return false;
+            }
         }, $"{queen} answers {path}");
         JsonNode answer = JsonNode.Parse(text)!;
         if (answer["header"] is JsonObject header) foreach (string own in (string[])["member_id", "raft_term"]) header.Remove(own);

@@ -20,7 +20,8 @@ public sealed class DevTests
         {
             await dev.UntilAsync(lines => lines.Any(l => l.Contains("drone-1 is Ready", StringComparison.Ordinal)));
 
-            string members = (await Tool.RunAsync("etcdctl", ["--endpoints", $"127.0.0.1:{ports[2]}", "member", "list"],
+            string members = (await Tool.RunAsync("etcdctl",
+                ["--endpoints", $"127.0.0.1:{ports[2]}", .. TestCluster.EtcdctlTimeouts, "member", "list"],
                 new Dictionary<string, string> { ["ETCDCTL_API"] = "3" })).Must().Output;
 
             Assert.Contains($"queen-1, , https://127.0.0.1:{ports[1]}", members, StringComparison.Ordinal);

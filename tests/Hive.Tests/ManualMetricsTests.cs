@@ -30,7 +30,16 @@ public sealed partial class ManualMetricsTests
         await Poll.UntilAsync(
             async () =>
             {
-                string pages = await http.GetStringAsync(store) + await http.GetStringAsync(api);
+                string pages;
+                try
+                {
+                    pages = await http.GetStringAsync(store) + await http.GetStringAsync(api);
+                }
+                catch (OperationCanceledException)
+                {
+                    // The handler gives a TLS handshake only two seconds.
+                    return false;
+                }
                 missing = [.. named.Where(name => !pages.Contains($"# TYPE {name} ", StringComparison.Ordinal))];
                 return missing.Length == 0;
             },
