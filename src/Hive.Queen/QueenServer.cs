@@ -212,9 +212,12 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         var (code, outcome) = await ChangeHereAsync(change, cancellation);
         if (outcome != MembershipOutcome.NotLeader) return (code, outcome);
         MemberId leader = _loop.View.Leader;
-        return leader.IsNone || leader == _options.Self
-            ? (QueenCode.NoLeader, outcome)
-            : await _peers.CallAsync(leader, change, cancellation);
+        if (leader.IsNone || leader == _options.Self) return (QueenCode.NoLeader, outcome);
+        (code, outcome) = await _peers.CallAsync(leader, change, cancellation);
+        bool isDone = code == QueenCode.Ok && outcome == MembershipOutcome.Ok;
+        // The leader's answer can overtake the entry, so a read waits for it. The change stands even if that read fails.
+        if (isDone && !change.Steps.Contains(new RemoveMember(_options.Self))) await ReadAsync(cancellation);
+        return (code, outcome);
     }
 
     private async ValueTask<(QueenCode Code, MembershipOutcome Outcome)> ChangeHereAsync(

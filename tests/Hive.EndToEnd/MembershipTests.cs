@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Hive.Client.Etcd;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -69,14 +68,11 @@ public sealed class MembershipTests
         foreach (string queen in cluster.Queens)
         {
             Etcdctl etcdctl = Etcdctl.Of(cluster, queen);
-            using EtcdClient client = cluster.Etcd(queen);
             string[] urls = [.. TestCluster.FreeAddresses(2).Select(a => "https://" + a)];
             string added = await etcdctl.MustAsync("member", "add", "new", $"--peer-urls={urls[0]}", "--learner");
             string id = added.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1];
-            await CatchUpAsync(client);
             Assert.Contains("updated in cluster", await etcdctl.MustAsync("member", "update", id, $"--peer-urls={urls[1]}"),
                 StringComparison.Ordinal);
-            await CatchUpAsync(client);
             Assert.Contains($"{id}, unstarted, , {urls[1]}, , true", await etcdctl.MustAsync("member", "list"), StringComparison.Ordinal);
             (await etcdctl.RunAsync(["member", "promote", id])).MustFail("can only promote a learner member which is in sync with leader");
             Assert.Contains("removed from cluster", await etcdctl.MustAsync("member", "remove", id), StringComparison.Ordinal);
@@ -85,10 +81,6 @@ public sealed class MembershipTests
         await writer.MoreAsync(50, "after the changes");
         await writer.MustAllBeThereAsync(cluster);
     }
-
-    /// <summary>A follower may pass on the leader's answer before it has the change itself.</summary>
-    private static Task CatchUpAsync(EtcdClient queen) => Poll.UntilAsync(
-        async () => (await queen.MembersAsync(CancellationToken.None)).Error is null, "the queen answers a linearizable read");
 
     /// <returns>The words of the printed command that starts the new queen.</returns>
     private static async Task<string[]> AddAsync(TestCluster cluster, string name, params string[] more)

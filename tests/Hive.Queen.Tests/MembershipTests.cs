@@ -39,6 +39,29 @@ public class MembershipTests
     }
 
     [Fact]
+    public async Task Follower_has_its_change_when_it_answers()
+    {
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader, later: 1);
+        await cluster.UntilAnnouncedAsync();
+        int leader = await cluster.LeaderAsync();
+        QueenServer follower = cluster[(leader + 1) % 3];
+        for (int round = 0; round < 10; round++)
+        {
+            MemberId id = LocalCluster.IdOf(3 + round);
+            await CheckAsync(() => follower.AddMemberAsync(id, [$"tcp://{cluster.EndPointOf(3)}"], learner: true, default), members: 4);
+            await CheckAsync(() => follower.RemoveMemberAsync(id, default), members: 3);
+        }
+
+        async Task CheckAsync(Func<ValueTask<MembershipResult>> change, int members)
+        {
+            LogIndex before = cluster[leader].Status.Committed;
+            MembershipResult result = await change();
+            Assert.True(follower.Store.AppliedIndex > before, "the follower has not applied the change");
+            Assert.Equal((QueenCode.Ok, MembershipOutcome.Ok, members), (result.Code, result.Outcome, result.Members.Length));
+        }
+    }
+
+    [Fact]
     public async Task Invalid_membership_changes_are_rejected_with_a_reason()
     {
         await using LocalCluster cluster = await LocalCluster.StartAsync(1, later: 1);
