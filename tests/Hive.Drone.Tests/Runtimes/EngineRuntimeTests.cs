@@ -77,7 +77,7 @@ public abstract class EngineRuntimeTests(IContainerEngine engine)
         drone.Queens.Put(TestPods.Of("pulls", [new Container { Name = "main", Image = "127.0.0.1:1/none:1" }]));
         await drone.UntilAsync("never", () => Of(drone, "never")?.State.Waiting?.Reason == "ErrImageNeverPull");
         await drone.UntilAsync("pull", () => drone.Queens.History.SelectMany(status => status.ContainerStatuses)
-            .Any(container => container.State.Waiting?.Reason == "ErrImagePull"));
+            .Any(container => container is { Image: "127.0.0.1:1/none:1", State.Waiting.Reason: "ErrImagePull" }));
         await drone.UntilAsync("back-off", () => Of(drone, "pulls")?.State.Waiting?.Reason == "ImagePullBackOff");
         Assert.Contains("connection refused", Of(drone, "pulls")!.State.Waiting!.Message, StringComparison.Ordinal);
     }
