@@ -30,7 +30,7 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
     public bool IsFiltered => Words.Any(word => word.StartsWith("--filter", StringComparison.Ordinal));
 
     /// <summary>The folder for the logs and results of this run.</summary>
-    public string Logs => LogsOf(Mode == Mode.Rest ? Mode.Full : Mode);
+    public string Logs => LogsOf(Mode == Mode.Rest ? Mode.Full : Mode) + (IsDelayed ? "-races" : "");
 
     public static string LogsOf(Mode mode) => Path.Combine("artifacts", "test-logs", mode.ToString().ToLowerInvariant());
 

@@ -118,6 +118,10 @@ public sealed class VerdictTests
         Assert.Equal(mode, Request.Parse(words.Split(' ', StringSplitOptions.RemoveEmptyEntries))?.Mode.ToString());
 
     [Fact]
+    public void Run_with_delays_leaves_no_results_to_take_over() =>
+        Assert.NotEqual(Request.LogsOf(Mode.Quick), Request.Parse(["races"])!.Logs);
+
+    [Fact]
     public void Failure_under_delays_is_repeated_with_them() =>
         Assert.Equal("./test races full --filter FullyQualifiedName=A", Request.Parse(["races", "full"])!.RepeatCommand("A"));
 

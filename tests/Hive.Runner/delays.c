@@ -131,5 +131,6 @@ void *dlsym(void *library, const char *name)
     if (library != RTLD_NEXT && strcmp(name, "fsync") == 0) return fsync;
     if (library != RTLD_NEXT && strcmp(name, "fdatasync") == 0) return fdatasync;
     __typeof__(dlsym) *real = dlvsym(RTLD_NEXT, "dlsym", "GLIBC_2.34");
+    // This must stay a tail call, because RTLD_NEXT depends on the address of the caller.
     return real(library, name);
 }

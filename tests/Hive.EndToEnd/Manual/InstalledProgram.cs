@@ -54,6 +54,7 @@ public sealed class InstalledProgram : IAsyncLifetime
     private string[] AsUser(string[] command)
     {
         string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [];
-        return [.. user, "env", "PATH=/nowhere", $"HOME={_root}", $"DOCKER_HOST={NoEngine}", .. command];
+        // That user may be unable to read the library of ./test races.
+        return ["--unset=LD_PRELOAD", .. user, "env", "PATH=/nowhere", $"HOME={_root}", $"DOCKER_HOST={NoEngine}", .. command];
     }
 }
