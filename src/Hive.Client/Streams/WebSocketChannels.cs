@@ -44,6 +44,7 @@ public sealed class WebSocketChannels : IAsyncDisposable
     {
         byte[] message = ArrayPool<byte>.Shared.Rent(1 + Base64.GetMaxEncodedToUtf8Length(LargestMessage));
         await _sending.WaitAsync(cancellation);
+        bool wasOpen = false;
         try
         {
             do
@@ -51,11 +52,16 @@ public sealed class WebSocketChannels : IAsyncDisposable
                 ReadOnlyMemory<byte> part = data[..Math.Min(data.Length, LargestMessage)];
                 data = data[part.Length..];
                 int length = Encode(channel, part.Span, message);
+                wasOpen = !_over.IsCancellationRequested;
                 // A partly sent message would break the connection for all channels. So the caller's token is not passed to the socket.
                 await _socket.SendAsync(message.AsMemory(0, length), _isText ? WebSocketMessageType.Text : WebSocketMessageType.Binary,
                     endOfMessage: true, _over.Token);
             }
             while (!data.IsEmpty);
+        }
+        catch (OperationCanceledException) when (wasOpen && data.IsEmpty && _socket.CloseStatus == WebSocketCloseStatus.NormalClosure)
+        {
+            // The peer can read the last message and close before the send returns. As with TCP, only the next send fails.
         }
         catch (WebSocketException gone)
         {
