@@ -92,11 +92,12 @@ internal sealed class DiskRelease
             while (left > 0 && !_wantedAtOnce.IsSet)
             {
                 long next = Math.Max(0, left - StepBytes);
-                RandomAccess.SetLength(file, next);
-                Libc.SyncData(file, "a deleted file");
+                Steps++;
+                // Subtracts first. Otherwise the step would count as both free and pending during its sync.
                 Interlocked.Add(ref _pendingBytes, next - left);
                 left = next;
-                Steps++;
+                RandomAccess.SetLength(file, left);
+                Libc.SyncData(file, "a deleted file");
                 if (left > 0) _wantedAtOnce.Wait(RestOf(PendingBytes));
             }
         }

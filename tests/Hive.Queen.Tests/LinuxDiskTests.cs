@@ -110,7 +110,8 @@ public sealed class LinuxDiskTests : IDisposable
     [Fact]
     public async Task Deleted_large_file_disappears_at_once_and_its_space_is_freed_in_steps()
     {
-        const int steps = 3;
+        // With their pauses, these take two seconds, so space is still pending when a slow test looks.
+        const int steps = 20;
         var disk = new LinuxDisk(_root);
         Assert.Equal(DiskStatus.Ok, disk.Create("large", steps * DiskRelease.StepBytes, out IDiskFile? file));
         file!.Dispose();
