@@ -65,15 +65,18 @@ public sealed class GatewayComparisonTests
         ("kv/txn", "{'compare':[{'key':'<g/>','range_end':'<g0>','target':'CREATE','result':'NOT_EQUAL','create_revision':'0'}]}"),
         ("kv/compaction", "{'revision':'99999999'}"), ("kv/compaction", "{}"), ("kv/compaction", "{'revision':'-1'}"),
 
-        ("lease/grant", "{'TTL':'100','ID':'17'}"), ("lease/grant", "{'TTL':'100','ID':'17'}"), ("lease/grant", "{'TTL':'1','ID':'18'}"),
-        ("lease/grant", "{'ID':'19'}"),
-        ("lease/grant", "{'TTL':'-5','ID':'20'}"), ("lease/grant", "{'TTL':'9000000001'}"), ("lease/grant", "{'TTL':'60','ID':'-9'}"),
+        ("lease/grant", "{'TTL':'100','ID':'17'}"), ("lease/grant", "{'TTL':'100','ID':'17'}"),
+        // These leases end after two seconds, so no other request comes before their revocation.
+        ("lease/grant", "{'TTL':'1','ID':'18'}"), ("lease/revoke", "{'ID':'18'}"),
+        ("lease/grant", "{'ID':'19'}"), ("lease/revoke", "{'ID':'19'}"),
+        ("lease/grant", "{'TTL':'-5','ID':'20'}"), ("lease/revoke", "{'ID':'20'}"),
+        ("lease/grant", "{'TTL':'9000000001'}"), ("lease/grant", "{'TTL':'60','ID':'-9'}"),
         ("kv/put", "{'key':'<g/l>','lease':'17'}"), ("kv/range", "{'key':'<g/l>'}"), ("lease/timetolive", "{'ID':'17','keys':true}"),
         ("kv/lease/timetolive", "{'ID':'17','keys':true}"),
         ("lease/timetolive", "{'ID':'999','keys':true}"), ("lease/keepalive", "{'ID':'17'}"), ("lease/keepalive", "{'ID':'999'}"),
         ("lease/keepalive", "{'ID':'17'}{'ID':'999'}"),
-        ("lease/keepalive", ""), ("lease/revoke", "{'ID':'18'}"), ("lease/revoke", "{'ID':'18'}"), ("kv/lease/revoke", "{'ID':'999'}"),
-        ("lease/revoke", "{'ID':'19'}"), ("lease/revoke", "{'ID':'20'}"), ("lease/revoke", "{'ID':'-9'}"),
+        ("lease/keepalive", ""), ("lease/revoke", "{'ID':'18'}"), ("kv/lease/revoke", "{'ID':'999'}"),
+        ("lease/revoke", "{'ID':'-9'}"),
 
         ("lock/lock", "{'name':'<g/lock>','lease':'17'}"), ("kv/range", "{'key':'<g/lock/11>'}"), ("lock/unlock", "{'key':'<g/lock/11>'}"),
         ("lock/unlock", "{'key':'<g/lock/99>'}"),
