@@ -84,13 +84,14 @@ public sealed class IdempotencyTests
                 Content = new StringContent(body),
             };
             if (id is not null) request.Headers.Add(RequestId, id);
+            using var hung = new CancellationTokenSource(Poll.Limit / 2);
             try
             {
-                using HttpResponseMessage response = await http.SendAsync(request);
+                using HttpResponseMessage response = await http.SendAsync(request, hung.Token);
                 text = await response.Content.ReadAsStringAsync();
                 return (int)response.StatusCode < 500;
             }
-            catch (OperationCanceledException)
+            catch (OperationCanceledException) when (!hung.IsCancellationRequested)
             {
                 // The handler gives a TLS handshake only two seconds.
                 return false;

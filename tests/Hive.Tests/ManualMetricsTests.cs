@@ -31,11 +31,12 @@ public sealed partial class ManualMetricsTests
             async () =>
             {
                 string pages;
+                using var hung = new CancellationTokenSource(Poll.Limit / 2);
                 try
                 {
-                    pages = await http.GetStringAsync(store) + await http.GetStringAsync(api);
+                    pages = await http.GetStringAsync(store, hung.Token) + await http.GetStringAsync(api, hung.Token);
                 }
-                catch (OperationCanceledException)
+                catch (OperationCanceledException) when (!hung.IsCancellationRequested)
                 {
                     // The handler gives a TLS handshake only two seconds.
                     return false;
