@@ -383,8 +383,10 @@ public sealed class TestCluster : IAsyncDisposable
         foreach (string queen in Queens)
         {
             using EtcdClient client = Etcd(queen);
+            // The first two releases lack this metric.
             await Poll.UntilAsync(
-                async () => (await client.MetricsAsync(CancellationToken.None)).GetValueOrDefault("hive_format_level") > 1,
+                async () => await client.MetricsAsync(CancellationToken.None) is { Count: > 0 } metrics
+                    && metrics.GetValueOrDefault("hive_format_level") != 1,
                 $"{queen} knows the format level of all members");
         }
     }
