@@ -197,7 +197,7 @@ public interface IQueen
     /// Changes the membership. A follower asks the leader. Returns Ok with
     /// <see cref="MembershipOutcome.Ok"/> once the change is applied here, or, for a joint change,
     /// once the joint membership has ended. A follower that is removed, or that cannot catch up within
-    /// the request time-out, answers without having applied it.
+    /// a quarter of the request time-out, answers without having applied it.
     /// </summary>
     /// <remarks>By default, answers that this member does not lead.</remarks>
     ValueTask<(QueenCode Code, MembershipOutcome Outcome)> ChangeMembershipAsync(MembershipChange change, CancellationToken cancellation) =>

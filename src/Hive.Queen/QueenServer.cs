@@ -215,9 +215,26 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         if (leader.IsNone || leader == _options.Self) return (QueenCode.NoLeader, outcome);
         (code, outcome) = await _peers.CallAsync(leader, change, cancellation);
         bool isDone = code == QueenCode.Ok && outcome == MembershipOutcome.Ok;
-        // The leader's answer can overtake the entry, so a read waits for it. The change stands even if that read fails.
-        if (isDone && !change.Steps.Contains(new RemoveMember(_options.Self))) await ReadAsync(cancellation);
+        if (isDone && !change.Steps.Contains(new RemoveMember(_options.Self))) await TryCatchUpAsync(cancellation);
         return (code, outcome);
+    }
+
+    /// <summary>
+    /// Waits for an entry that the leader's answer has overtaken. The wait is short, because a client
+    /// must learn of its committed change also from a member that lags.
+    /// </summary>
+    private async Task TryCatchUpAsync(CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(_options.Limits.RequestTimeout / 4);
+        try
+        {
+            await ReadAsync(limit.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // The change stands.
+        }
     }
 
     private async ValueTask<(QueenCode Code, MembershipOutcome Outcome)> ChangeHereAsync(

@@ -9,6 +9,31 @@ namespace Hive.Queen.Tests;
 public class DurabilityTests
 {
     [Fact]
+    public async Task Follower_with_a_held_disk_reports_a_committed_membership_change()
+    {
+        using var open = new ManualResetEventSlim();
+        int held = -1;
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader, later: 1, start: false);
+        cluster.DiskOf = at => new SyncDisk(new LinuxDisk(cluster.DirectoryOf(at)), () =>
+        {
+            if (at == Volatile.Read(ref held)) open.Wait();
+        });
+        for (int at = 0; at < 3; at++) await cluster.StartMemberAsync(at);
+        await cluster.UntilAnnouncedAsync();
+        held = (await cluster.LeaderAsync() + 1) % 3;
+        try
+        {
+            MembershipResult added = await cluster[held].AddMemberAsync(
+                LocalCluster.IdOf(3), [$"tcp://{cluster.EndPointOf(3)}"], learner: true, default);
+            Assert.Equal((QueenCode.Ok, MembershipOutcome.Ok), (added.Code, added.Outcome));
+        }
+        finally
+        {
+            open.Set();
+        }
+    }
+
+    [Fact]
     public async Task Write_without_a_synced_majority_is_not_acknowledged()
     {
         using var open = new ManualResetEventSlim(true);
