@@ -123,6 +123,21 @@ public sealed class LinuxDiskTests : IDisposable
     }
 
     [Fact]
+    public async Task Freed_space_is_never_also_pending()
+    {
+        var file = new FileInfo(Path.Combine(_root, "large"));
+        await File.WriteAllBytesAsync(file.FullName, new byte[3 * DiskRelease.StepBytes]);
+        var release = new DiskRelease();
+        release.Take(File.OpenHandle(file.FullName, access: FileAccess.Write));
+        Assert.True(SpinWait.SpinUntil(() =>
+        {
+            file.Refresh();
+            Assert.InRange(release.PendingBytes, 0, file.Length);
+            return file.Length == 0;
+        }, Poll.Limit));
+    }
+
+    [Fact]
     public async Task Deleted_large_file_can_be_read_to_its_end()
     {
         var disk = new LinuxDisk(_root);
