@@ -46,6 +46,7 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
     public async Task<Scene> SettleAsync()
     {
         (Scene scene, HiveObject? busy, string seen) = (null!, null, "");
+        string missing = "";
         await Poll.UntilAsync(async () =>
         {
             string revision = await MarkAsync();
@@ -57,11 +58,12 @@ internal sealed class ProcessWorld(TestCluster cluster) : IWorld
             catch (IOException moved) when (moved is DirectoryNotFoundException or FileNotFoundException)
             {
                 // A drone has taken a volume away between the listing and the reading.
+                missing = moved.Message;
                 return false;
             }
             seen = revision;
             return (busy = scene.Objects.FirstOrDefault(value => ClusterObjects.IsBusy(value, scene))) is null;
-        }, () => $"the cluster is done with {HiveJson.ToNode(busy!).ToJsonString()}");
+        }, () => busy is null ? missing : $"the cluster is done with {HiveJson.ToNode(busy).ToJsonString()}");
         return scene;
     }
 
