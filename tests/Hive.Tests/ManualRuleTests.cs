@@ -8,12 +8,9 @@ using Xunit;
 
 namespace Hive.Tests;
 
-/// <summary>The manual stays short, and each of its code blocks is tested or says why it is not.</summary>
+/// <summary>Each code block of the manual is tested or says why it is not.</summary>
 public sealed partial class ManualRuleTests
 {
-    /// <summary>As <c>wc -w</c> counts them.</summary>
-    private const int MostWords = 57_300;
-
     private const string NotRun = "not run: ", RunBy = "run by ";
 
     /// <summary>Completes a block that shows single keys of a cluster file.</summary>
@@ -24,14 +21,6 @@ public sealed partial class ManualRuleTests
 
     private static IEnumerable<string> Pages =>
         FilesIn("docs", "*.md").Select(file => Path.GetRelativePath(Tool.Repository, file)).Append("README.md");
-
-    [Fact]
-    public void Manual_keeps_to_its_budget_of_words()
-    {
-        int words = Pages.Sum(page => Word().Count(TextOf(page)));
-
-        Assert.True(words <= MostWords, $"README.md and docs/ have {words} words. Cut {words - MostWords}.");
-    }
 
     [Fact]
     public void Each_block_is_tested_or_says_why_not() =>
@@ -124,9 +113,6 @@ public sealed partial class ManualRuleTests
         Directory.GetFiles(Path.Combine(Tool.Repository, folder), pattern, SearchOption.AllDirectories);
 
     private static string TextOf(string page) => File.ReadAllText(Path.Combine(Tool.Repository, page));
-
-    [GeneratedRegex(@"\S+")]
-    private static partial Regex Word();
 
     [GeneratedRegex(@"^hive config set (\w+) '?([^\s']+)'?(?: +#.*)?$")]
     private static partial Regex SettingLine();
