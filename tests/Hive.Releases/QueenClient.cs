@@ -17,13 +17,14 @@ internal sealed class QueenClient(TestCluster cluster, string queen) : IDisposab
 
     private readonly HttpClient _http = new(ClientHandlers.Create(cluster.Profile.LoadCredentials())) { Timeout = Tool.Timeout };
 
-    /// <summary>Sends a POST if there is a body, otherwise a GET. An answer that is not JSON becomes a string.</summary>
+    /// <summary>By default, sends a POST if there is a body, otherwise a GET. An answer that is not JSON becomes a string.</summary>
     /// <exception cref="HttpRequestException">The queen does not answer with success.</exception>
-    public async Task<JsonNode> AskAsync(string path, JsonNode? body = null)
+    public async Task<JsonNode> AskAsync(string path, JsonNode? body = null, HttpMethod? method = null)
     {
         bool isEtcd = path.StartsWith(EtcdPaths, StringComparison.Ordinal);
         Uri server = isEtcd ? new("https://" + cluster.EtcdAddress(queen)) : cluster.Api(queen);
-        using HttpResponseMessage response = await SendAsync(new Uri(server, path), body);
+        method ??= body is null ? HttpMethod.Get : HttpMethod.Post;
+        using HttpResponseMessage response = await SendAsync(method, new Uri(server, path), body);
         string text = await response.Content.ReadAsStringAsync();
         if (!response.IsSuccessStatusCode)
         {
@@ -78,11 +79,11 @@ internal sealed class QueenClient(TestCluster cluster, string queen) : IDisposab
     public void Dispose() => _http.Dispose();
 
     /// <summary>Repeats a request whose connection was not made in time, as on a busy machine. Nothing was sent then.</summary>
-    private async Task<HttpResponseMessage> SendAsync(Uri address, JsonNode? body)
+    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, Uri address, JsonNode? body)
     {
         for (long start = Stopwatch.GetTimestamp(); ;)
         {
-            using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, address);
+            using var request = new HttpRequestMessage(method, address);
             if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
             try
             {

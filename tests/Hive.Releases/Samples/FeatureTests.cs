@@ -24,6 +24,7 @@ public sealed class FeatureTests : IAsyncLifetime
     [Theory]
     [InlineData("3b485d8f-volumes")]
     [InlineData("f884134a")]
+    [InlineData("e58f03fe")]
     public async Task Idle_volume_is_backed_up_verified_undeleted_and_restored(string sample)
     {
         using QueenClient queen = await OpenAsync(sample);

@@ -66,6 +66,7 @@ internal static class SampleMaker
         (await cluster.HiveAsync("archive", "--to", archive, "--once")).Must();
         await late.WriteAsync();
         await SampleVolumes.WriteAsync(cluster, queen);
+        JsonObject? records = await SampleRecords.WriteAsync(cluster, queen);
         (await cluster.HiveAsync("snapshot", "save", snapshot)).Must();
         (await cluster.HiveAsync("archive", "--to", archive, "--once")).Must();
         ToolResult verified = await cluster.HiveAsync("snapshot", "verify", snapshot, "-o", "json");
@@ -83,6 +84,7 @@ internal static class SampleMaker
             ["parts"] = new JsonArray("early", "late"),
             ["revisions"] = new JsonObject { [Sample.Snapshot] = saved, [Sample.Archive] = archived, [Sample.InLog] = late.Revisions[0] },
             ["states"] = states,
+            ["records"] = records,
             ["store"] = await RecordAsync(queen, [.. early.OfStore, .. late.OfStore, new("/v3/auth/user/list", [])]),
             ["drone"] = await RecordAsync(queen, [.. early.OfDrone, .. late.OfDrone]),
         };

@@ -7,6 +7,7 @@ namespace Hive.Releases.Samples;
 
 /// <summary>This build opens what earlier programs stored, and answers as they did.</summary>
 [InQuickRun]
+[Collection(nameof(SampleHost))]
 public sealed class SampleTests
 {
     public static TheoryData<string> Samples => [.. Sample.Names];
