@@ -103,6 +103,9 @@ public sealed record QueenStatus(
     /// </summary>
     public bool IsSpaceLow { get; init; }
 
+    /// <summary>The longest recent wait for a write if this member's disk is slow, otherwise zero.</summary>
+    public TimeSpan SlowWrite { get; init; }
+
     /// <summary>The store's memory, compared with the smallest quota of all members.</summary>
     public StoreSpace Space { get; init; }
 }

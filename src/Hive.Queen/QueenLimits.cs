@@ -30,12 +30,15 @@ public sealed record QueenLimits
     /// <summary>Maximum bytes of waiting proposals: twice what a leader accepts uncommitted.</summary>
     public long WaiterBytes { get; init; } = 128L * 1024 * 1024;
 
-    /// <summary>Maximum waiting time of a proposal or read: etcd's 5 s plus time for two elections.</summary>
+    /// <summary>
+    /// Maximum waiting time of a proposal or read: etcd's 5 s plus time for two elections. On slow disks
+    /// it is up to four times as long.
+    /// </summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
     /// <summary>
     /// A member that is behind or without a leader for this many ticks does not advance (3 s). Above
-    /// two elections and <see cref="DiskStallTicks"/>. It grows with <see cref="RequestTimeout"/>.
+    /// two elections and <see cref="HandOverTicks"/>. It grows with <see cref="RequestTimeout"/>.
     /// </summary>
     public int StallTicks => (int)Math.Max(300, RequestTimeout.Ticks * 3 / 7 / Tick.Ticks);
 
@@ -101,27 +104,35 @@ public sealed record QueenLimits
     /// </summary>
     public int DeadLeaderSpreadTicks { get; init; } = 12;
 
-    /// <summary>A leader hands over if its disk does not respond for this many ticks (2 s).</summary>
-    public int DiskStallTicks { get; init; } = 200;
+    /// <summary>
+    /// A member whose work is this many ticks old (100 ms) compares itself with the others. It is two
+    /// heartbeats, far above the sync time of a healthy disk.
+    /// </summary>
+    public int NotableLagTicks { get; init; } = 10;
+
+    /// <summary>Ticks between two questions for the lag of the others (250 ms).</summary>
+    public int LagQuestionTicks { get; init; } = 25;
+
+    /// <summary>Another member is better if its lag is this many times shorter. Equal disks differ by less.</summary>
+    public int BetterFactor { get; init; } = 4;
+
+    /// <summary>A member reports a slow write for one to two times this many ticks (15 s).</summary>
+    public int LagMemoryTicks { get; init; } = 1500;
+
+    /// <summary>A leader hands over after another member was better for this many ticks (2 s).</summary>
+    public int HandOverTicks { get; init; } = 200;
+
+    /// <summary>After a member handed over because it was slow, it does not do so again for this long.</summary>
+    public TimeSpan HandOverPause { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Work of this age is a fault even if no other member is better (30 s).</summary>
+    public int CommonStallTicks => 10 * StallTicks;
 
     /// <summary>
-    /// A leader's disk counts as slow if it lacks entries that others committed this many ticks ago
-    /// (100 ms): two heartbeats, far above the sync time of a healthy disk.
+    /// A write of this many ticks is slow (250 ms). The disk is called slow if it has recently spent
+    /// <see cref="StallTicks"/> on the rest of such writes.
     /// </summary>
-    public int DiskLagTicks { get; init; } = 10;
-
-    /// <summary>
-    /// Length of the time window of <see cref="Core.LeaderHealth"/>. A leader hands over if its
-    /// disk or its loop was slow for half of the window. The window covers many election time-outs,
-    /// so a single pause does not count.
-    /// </summary>
-    public TimeSpan StrainWindow { get; init; } = TimeSpan.FromSeconds(5);
-
-    /// <summary>
-    /// After a member handed over because it was slow, it does not do so again for this long.
-    /// Otherwise leadership would travel in circles if all members are slow.
-    /// </summary>
-    public TimeSpan HandOverPause { get; init; } = TimeSpan.FromMinutes(1);
+    public int SlowWriteTicks { get; init; } = 25;
 
     /// <summary>
     /// Maximum number of missed ticks that are processed after the process was suspended. Further

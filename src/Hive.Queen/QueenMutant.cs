@@ -17,6 +17,18 @@ internal enum QueenMutant : byte
     /// <summary>Proposes everything but batches without asking whether all members can apply it.</summary>
     OnlyBatchesHaveLevels,
 
+    /// <summary>A leader with a slow disk hands over without looking at the others.</summary>
+    HandsOverWithoutComparing,
+
+    /// <summary>A late member sends its clients away without looking at the others.</summary>
+    ShedsWithoutComparing,
+
+    /// <summary>Requests get no more time on slow disks.</summary>
+    RequestTimeoutIgnoresDisks,
+
+    /// <summary>The answer to a read no longer counts once the read has been repeated.</summary>
+    LateReadAnswerDropped,
+
     /// <summary>Takes a member that answers for one that advances.</summary>
     StallGoesUnnoticed,
 }

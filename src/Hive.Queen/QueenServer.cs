@@ -145,6 +145,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 IsRebuilding = view.Rebuild is not null,
                 IsSpaceLow = _space.IsLow,
                 Space = _space.Space,
+                SlowWrite = view.SlowWrite,
             };
         }
     }
@@ -164,18 +165,17 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     public async ValueTask<ReadResult> ReadAsync(CancellationToken cancellation, bool isBrief = false)
     {
-        if (Alarm.Stall.RefusesCalls) return new ReadResult(QueenCode.NoLeader, null);
-        ulong number = _callers.NextNumber();
-        CoreAnswer answer = await _callers.Ask(number, new QueenInput.Read(number), isBrief, cancellation);
+        var read = new QueenInput.Read(_callers.NextNumber());
+        if (Alarm.Stall.Refuses(read)) return new ReadResult(QueenCode.NoLeader, null);
+        CoreAnswer answer = await _callers.Ask(read.Number, read, isBrief, cancellation);
         return answer.Code == QueenCode.Ok ? new ReadResult(QueenCode.Ok, _storage.Store.Snapshot()) : new ReadResult(answer.Code, null);
     }
 
     public async ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewLeaseAsync(LeaseId lease, CancellationToken cancellation)
     {
-        // The leader might still get the renewal. Then this member's own lease would keep it in the Service "kubernetes".
-        if (Alarm.Stall.RefusesCalls) return (QueenCode.NoLeader, 0);
-        ulong number = _callers.NextNumber();
-        CoreAnswer answer = await _callers.Ask(number, new QueenInput.Renew(number, lease), isBrief: false, cancellation);
+        var renew = new QueenInput.Renew(_callers.NextNumber(), lease);
+        if (Alarm.Stall.Refuses(renew)) return (QueenCode.NoLeader, 0);
+        CoreAnswer answer = await _callers.Ask(renew.Number, renew, isBrief: false, cancellation);
         return (answer.Code, answer.TimeToLiveSeconds);
     }
 
@@ -291,7 +291,6 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         Incarnation = _incarnation,
         ElectionTimeoutTicks = _options.Limits.ElectionTicks,
         HeartbeatTicks = _options.Limits.HeartbeatTicks,
-        DiskStallTicks = _options.Limits.DiskStallTicks,
         VoterLease = _options.ReadsByLease ? _options.Limits.VoterLease : TimeSpan.Zero,
         // This member may have used read leases before the restart.
         VoterLeaseBefore = _options.Limits.VoterLease,
@@ -346,12 +345,13 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     private ValueTask<ProposalResult> ProposeAsync(Command command, bool leaderOnly, bool isBrief, CancellationToken cancellation)
     {
-        if (Alarm.Stall.RefusesCalls && !leaderOnly) return new(new ProposalResult(QueenCode.NoLeader, null));
         ulong number = _callers.NextNumber();
         byte[] payload = new ProposalHeader(_options.Self, _incarnation, number).Encode(command);
+        var propose = new QueenInput.Propose(number, payload, leaderOnly);
+        if (Alarm.Stall.Refuses(propose)) return new(new ProposalResult(QueenCode.NoLeader, null));
         return payload.Length > _options.Limits.CommandBytes
             ? new(new ProposalResult(QueenCode.TooLarge, null))
-            : _callers.Propose(new QueenInput.Propose(number, payload, leaderOnly), isBrief, cancellation);
+            : _callers.Propose(propose, isBrief, cancellation);
     }
 
     /// <summary>

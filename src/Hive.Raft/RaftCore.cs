@@ -77,6 +77,30 @@ internal sealed class RaftCore
     public bool ProtectsLeader => Options.CheckQuorum && Timer.WithinMinimum && !Leader.IsNone;
 
     /// <summary>
+    /// True while an election waits for this member's disk. The election timer stands still
+    /// meanwhile, because a further term would only add writes.
+    /// </summary>
+    public bool IsStoringVote =>
+        Leader.IsNone && !Vote.IsNone && DurableHardState != new HardState(Term, Vote)
+        && !Is(RaftMutant.ElectionIgnoresDisks);
+
+    /// <summary>
+    /// True while this member's vote may still elect a leader: until it is stored, and for one more
+    /// time-out if it must travel. The member answers no pre-vote meanwhile.
+    /// </summary>
+    public bool ProtectsVote
+    {
+        get
+        {
+            bool isOnItsWay = Role is FollowerRole { HasVoted: true } && Leader.IsNone && Timer.WithinMinimum;
+            return IsStoringVote || (isOnItsWay && Options.CheckQuorum && !Is(RaftMutant.ElectionIgnoresDisks));
+        }
+    }
+
+    /// <summary>The last term for which this member let another pre-candidate go first.</summary>
+    public Term YieldedTerm { get; set; }
+
+    /// <summary>
     /// True while this member must neither start an election nor vote for another candidate
     /// (<see cref="VoterLease"/>). Does not apply to the only voter: a leader beside it has no vote
     /// and therefore no lease.
@@ -100,7 +124,7 @@ internal sealed class RaftCore
 
     public void Tick()
     {
-        Role.Tick();
+        if (!IsStoringVote) Role.Tick();
         Repair?.Tick();
         Rebuild?.Tick();
         Log.EvictOld(Clock.Now.Log);
@@ -163,6 +187,8 @@ internal sealed class RaftCore
         Invariant.Check(Vote.IsNone || Vote == candidate || Is(RaftMutant.VoteTwice),
             $"second vote in term {Term}: {Vote} and {candidate}");
         Vote = candidate;
+        if (Role is BallotRole) BecomeFollower(Term, MemberId.None);
+        if (Role is FollowerRole follower) follower.HasVoted = true;
         Timer.Reset();
     }
 
@@ -178,7 +204,8 @@ internal sealed class RaftCore
         if (Options.PreVote && !transfer)
         {
             Timer.Reset();
-            var asking = new PreCandidateRole(this);
+            var candidacy = Is(RaftMutant.ElectionIgnoresDisks) ? null : (Role as BallotRole)?.Candidacy;
+            var asking = new PreCandidateRole(this, candidacy);
             Role = asking;
             asking.Ask();
             return;
@@ -198,14 +225,15 @@ internal sealed class RaftCore
         candidate.Ask(transfer);
     }
 
-    public void BecomeLeader()
+    /// <param name="electionTicks">How long the votes took.</param>
+    public void BecomeLeader(int electionTicks)
     {
-        Invariant.Check(Role is CandidateRole && Vote == Self && DurableHardState == new HardState(Term, Self),
+        Invariant.Check(Role is BallotRole { Candidacy: not null } && Vote == Self && DurableHardState == new HardState(Term, Self),
             $"{Role} {Vote} {DurableHardState}");
         Leader = Self;
         Timer.RestartPeriod();
         Clock.Anchor(Log.LastStamp);
-        var leader = new LeaderRole(this);
+        var leader = new LeaderRole(this, electionTicks);
         Role = leader;
         leader.Begin();
     }

@@ -7,6 +7,7 @@ namespace Hive.Raft;
 internal enum RaftMutant : byte
 {
     None = 0,
+    ElectionIgnoresDisks,
     VoteTwice,
     VoteForShorterLog,
     VoteForgetsPromise,

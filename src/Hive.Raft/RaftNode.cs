@@ -135,7 +135,7 @@ public sealed class RaftNode
             case LineageRequest m: RepairAnswers.Answer(_core, m); break;
             case CopyRequest m: RepairAnswers.Answer(_core, m); break;
             case RecallRequest m: _core.Outbox.Send(Recall.Describe(_core, m.From, m.Incarnation)); break;
-            case RecallResponse: break;
+            case RecallResponse or LagReport: break;
             case LineageResponse m: _core.Repair?.OnLineage(m); break;
             case CopyResponse m: _core.Repair?.OnCopies(m); break;
             case TransferRequest m: if (_core.Role is LeaderRole) _core.Role.TransferLeadership(m.Target); break;
@@ -174,7 +174,12 @@ public sealed class RaftNode
     /// <paramref name="target"/> is none. A follower forwards the request. False if the transfer
     /// cannot be tried.
     /// </summary>
-    public bool TransferLeadership(MemberId target) => _core.Role.TransferLeadership(target);
+    /// <param name="graceTicks">A leader gives up after one election time-out, but not before this time.</param>
+    public bool TransferLeadership(MemberId target, int graceTicks = 0) =>
+        _core.Role is LeaderRole leader ? leader.TransferLeadership(target, graceTicks) : _core.Role.TransferLeadership(target);
+
+    /// <summary>Sends a <see cref="LagReport"/>. It waits for no disk.</summary>
+    public void ReportLag(MemberId to, ulong ticks, bool wantsAnswer) => _core.Outbox.Send(new LagReport(Self, to, ticks, wantsAnswer));
 
     /// <summary>
     /// Starts an election at once, as after a time-out. Does nothing on a leader, or if this member

@@ -57,12 +57,6 @@ public sealed record RaftOptions
     public TimeSpan VoterLeaseBefore { get; init; }
 
     /// <summary>
-    /// If a leader's disk has not completed a write for this many ticks, the leader hands over to
-    /// the best voter. Zero: never.
-    /// </summary>
-    public int DiskStallTicks { get; init; }
-
-    /// <summary>
     /// The last entry of the durable log before damage removed part of it. Zero if there was no
     /// damage or the end is not known. The member compares candidates with this end when it votes,
     /// and starts elections only after its log has reached it again (<see cref="LogRepair"/>).

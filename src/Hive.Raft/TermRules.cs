@@ -87,9 +87,10 @@ internal static class VoteRules
     /// </summary>
     public static void Answer(RaftCore core, PreVoteRequest request)
     {
-        if (Abstains(core)) return;
+        if (Abstains(core) || core.ProtectsVote) return;
         bool free = request.Term > core.Term || core.Vote == request.From || (core.Vote.IsNone && core.Leader.IsNone);
         bool granted = free && IsComplete(core, new EntryId(request.LastIndex, request.LastTerm));
+        if (granted && core.Role is PreCandidateRole rival) rival.YieldTo(request);
         core.Outbox.Send(new PreVoteResponse(core.Self, request.From, granted ? request.Term : core.Term, granted));
     }
 

@@ -26,8 +26,7 @@ internal sealed class LocalCluster : IAsyncDisposable
     public static readonly QueenLimits SteadyLeader = new()
     {
         ElectionTicks = 400,
-        DiskStallTicks = 100_000,
-        StrainWindow = TimeSpan.FromHours(1),
+        HandOverTicks = int.MaxValue,
     };
 
     private readonly string _directory = Directory.CreateTempSubdirectory("hive-queen-").FullName;

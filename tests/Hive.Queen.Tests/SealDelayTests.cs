@@ -15,6 +15,18 @@ public sealed class SealDelayTests
         Entries = [new Entry(new Term(1), new LogIndex(1), EntryKind.Normal, default, default(ProposalHeader).Encode(command))],
     };
 
+    [Theory]
+    [InlineData(5, 200)]
+    [InlineData(3000, 30_000)]
+    [InlineData(600_000, 60_000)]
+    public void Slow_disk_is_sealed_later(int writeMilliseconds, int delayMilliseconds)
+    {
+        var delay = new SealDelay(Limits);
+        delay.Written(null);
+        delay.Synced(TimeSpan.FromMilliseconds(writeMilliseconds));
+        Assert.Equal(TimeSpan.FromMilliseconds(delayMilliseconds), delay.Current);
+    }
+
     [Fact]
     public void Renewals_alone_wait_for_the_next_one()
     {

@@ -11,12 +11,11 @@ public class SlowDiskTests
     {
         await using LocalCluster cluster = await LocalCluster.StartAsync(3, new QueenLimits
         {
-            StrainWindow = TimeSpan.FromSeconds(1),
+            HandOverTicks = 50,
+            LagMemoryTicks = 100,
             HandOverPause = TimeSpan.FromSeconds(1),
-            // A busy machine must cause no election, no stalled disk, and no hand-over for a late loop.
+            // A busy machine must cause no election.
             ElectionTicks = 500,
-            DiskStallTicks = 6000,
-            ElectionTicksMost = 0,
         });
         int slow = await cluster.LeaderAsync();
         await cluster.StopAsync(slow);

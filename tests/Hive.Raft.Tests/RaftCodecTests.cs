@@ -44,6 +44,7 @@ public class RaftCodecTests
         yield return new InstallSnapshot(One, Two, term, snapshot);
         yield return new TimeoutNow(One, Two, term);
         yield return new ProposeRequest(One, Two, 4, 5, new byte[] { 6 });
+        yield return new LagReport(One, Two, 300, true);
         yield return new ProposeRefused(One, Two, 4, 5);
         yield return new ReadIndexRequest(One, Two, new ReadContext(1, 2));
         yield return new ReadIndexResponse(One, Two, new ReadContext(1, 2), index, true);

@@ -60,6 +60,13 @@ internal enum Mutant
     LateCompletionCounts,
     ChangeWhileChangePending,
 
+    // Among members that are all slow.
+    ElectionIgnoresDisks,
+    HandsOverWithoutComparing,
+    ShedsWithoutComparing,
+    RequestTimeoutIgnoresDisks,
+    LateReadAnswerDropped,
+
     // In read leases.
     LeaseKeptThroughTransfer,
     LeaseFromReceipt,
@@ -125,6 +132,7 @@ internal static class Mutations
 {
     public static Scenario ScenarioOf(Mutant mutant) => mutant switch
     {
+        >= Mutant.ElectionIgnoresDisks and <= Mutant.LateReadAnswerDropped => Scenario.Slow,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.ScopeOpensBeforeOwnTerm => Scenario.Pods,
         _ => Scenario.Queens,

@@ -97,6 +97,7 @@ internal sealed class Nemesis
         _trace.Event("heal", 0, 0, 0);
         _network.Heal();
         _cluster.Network.Faults = SimNetwork.Healthy;
+        Stalls.Slowness.None.ApplyTo(_cluster);
         foreach (var member in _cluster.Members)
         {
             member.CrashPointsPerMille = 0;
@@ -256,9 +257,23 @@ internal sealed class Nemesis
 
     private void SlowDisk()
     {
+        if (_random.OneIn(6))
+        {
+            SlowAll();
+            return;
+        }
         if (LeaderOrAny() is not { } member) return;
         member.DiskLatency = (TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(_random.Between(10, 1500)));
         _timeline.After(_random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(4)), () => member.DiskLatency = HealthyDisk);
+    }
+
+    private void SlowAll()
+    {
+        Stalls.Slowness.Draw(_random).ApplyTo(_cluster);
+        TimeSpan length = _random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
+        _timeline.After(length, () => Stalls.Slowness.None.ApplyTo(_cluster));
+        if (!_random.OneIn(4)) return;
+        foreach (var member in _cluster.Members) member.Pause(length / 3);
     }
 
     private void FullDisk()

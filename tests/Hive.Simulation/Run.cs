@@ -14,6 +14,9 @@ internal enum Scenario
     /// <summary>Scheduler, controllers and drones over one store, on simulated container runtimes.</summary>
     Pods,
 
+    /// <summary>All members are equally slow, and must keep a leader and their clients.</summary>
+    Slow,
+
     /// <summary>One member at a time half works for long, and the others must serve its clients.</summary>
     Stalls,
 }
@@ -59,6 +62,7 @@ internal static class Run
     {
         IRun run = options.Scenario switch
         {
+            Scenario.Slow => new SlowRun(options),
             Scenario.Pods => new PodsRun(options),
             Scenario.Stalls => new StallsRun(options),
             _ => new QueensRun(options),

@@ -63,6 +63,26 @@ public sealed class StallSimulationTests
         Assert.Equal("change-reaches-node", Run.Execute(new RunOptions(0, Mutant.StallGoesUnnoticed)).Broken);
 }
 
+public sealed class SlowSimulationTests
+{
+    [Fact]
+    public void Equally_slow_members_keep_a_leader_and_their_clients()
+    {
+        for (ulong seed = 1; seed <= 8; seed++)
+        {
+            var result = Run.Execute(new RunOptions(seed) { Scenario = Scenario.Slow });
+            Assert.True(result.Broken is null, $"{Arguments.CommandFor(result.Options)}\n{result.Broken}: {result.Detail}");
+        }
+    }
+
+    [Theory]
+    [InlineData(nameof(Mutant.ElectionIgnoresDisks))]
+    [InlineData(nameof(Mutant.HandsOverWithoutComparing))]
+    [InlineData(nameof(Mutant.ShedsWithoutComparing))]
+    public void Known_bug_is_found(string mutant) =>
+        Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
+}
+
 public sealed class SimulationReplayTests
 {
     [Fact]

@@ -16,7 +16,7 @@ public readonly record struct FormatRow(FormatFamily Family, byte Kind, string N
 public static class FormatTable
 {
     /// <summary>The level of this program.</summary>
-    public const FormatLevel Newest = FormatLevel.Kubernetes34;
+    public const FormatLevel Newest = FormatLevel.Sessions;
 
     public static ImmutableArray<FormatRow> Rows { get; } =
     [
@@ -36,6 +36,7 @@ public static class FormatTable
             "ProposeRefused", "ReadIndexRequest", "ReadIndexResponse", "TransferRequest", "LineageRequest", "LineageResponse",
             "CopyRequest", "CopyResponse", "HeartbeatPromise"),
         .. Of(FormatFamily.Message, FormatLevel.Rebuild, 21, "RecallRequest", "RecallResponse"),
+        .. Of(FormatFamily.Message, FormatLevel.Sessions, 23, "LagReport"),
         .. Of(FormatFamily.PeerFrame, FormatLevel.First, 1, "Hello", "Welcome", "Message", "SnapshotBegin", "SnapshotChunk",
             "SnapshotEnd", "Request", "Response", "Digest"),
     ];

@@ -10,25 +10,47 @@ internal sealed class Backlog(int limit)
     /// <summary>A goal that cannot be reached until <see cref="Learn"/> names it.</summary>
     public const ulong Unknown = ulong.MaxValue;
 
-    /// <summary>A ring with the goals of the last ticks.</summary>
-    private readonly ulong[] _goals = new ulong[limit];
-    private long _busyTicks;
+    /// <summary>Further goals are recorded later, so their age is too low.</summary>
+    private const int MostGoals = 16_384;
+
+    private readonly Queue<(ulong Goal, long Since)> _goals = new();
+    private ulong _newest;
+    private long _now;
+
+    /// <summary>Ticks since the oldest open goal was set.</summary>
+    public long Age { get; private set; }
 
     /// <summary>Stays true until the lag is less than half the limit, so that it does not flap.</summary>
     public bool IsLate { get; private set; }
 
     public void Tick(ulong wanted, ulong reached)
     {
+        _now++;
         if (reached >= wanted)
         {
-            (_busyTicks, IsLate) = (0, false);
+            _goals.Clear();
+            (Age, IsLate) = (0, false);
             return;
         }
-        int lag = IsLate ? limit / 2 : limit;
-        IsLate = _busyTicks >= lag && reached < _goals[(_busyTicks - lag) % limit];
-        _goals[_busyTicks++ % limit] = wanted;
+        while (_goals.Count > 0 && _goals.Peek().Goal <= reached) _ = _goals.Dequeue();
+        if (_goals.Count == 0 || (wanted != _newest && _goals.Count < MostGoals)) Add(wanted, _now);
+        Age = _now - _goals.Peek().Since;
+        IsLate = Age >= (IsLate ? limit / 2 : limit);
     }
 
     /// <summary>Replaces each unknown goal. Its time still counts from its own tick.</summary>
-    public void Learn(ulong goal) => _goals.AsSpan().Replace(Unknown, goal);
+    public void Learn(ulong goal)
+    {
+        for (int left = _goals.Count; left > 0; left--)
+        {
+            (ulong old, long since) = _goals.Dequeue();
+            Add(old == Unknown ? goal : old, since);
+        }
+    }
+
+    private void Add(ulong goal, long since)
+    {
+        _goals.Enqueue((goal, since));
+        _newest = goal;
+    }
 }

@@ -7,6 +7,7 @@ namespace Hive.Queen.Core;
 /// A follower asks its leader for the commit index now and then, because heartbeats carry only the
 /// part that the follower has acknowledged. The time to apply that index begins with the question.
 /// So short times without a leader, without an answer and without entries add up.
+/// A late member is stalled only if another one is better, or if it does not hear a majority.
 /// </summary>
 internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
 {
@@ -18,15 +19,31 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
     private readonly Backlog _writes = new(limits.StallTicks);
     private readonly Backlog _commits = new(limits.StallTicks);
     private readonly Backlog _applies = new(limits.StallTicks);
+    private readonly Backlog _store = new(limits.StallTicks);
+    private readonly RecentDelay _diskDelay = new(limits);
+    private readonly RecentDelay _storeDelay = new(limits);
     private ulong _ordered;
     private ulong _persisted;
     private ulong _leaderCommit;
     private long _sinceAnswer;
     private long _leaderless;
+    private long _fadingLag;
     private bool _hasHadLeader;
     private bool _isExcused;
 
     public QueenStall Stall { get; private set; }
+
+    public PeerLags Peers { get; } = new(raft, limits, new ClusterLevel(raft));
+
+    /// <summary>Ticks for which this member's state may have been behind the commit index.</summary>
+    public long Lag => Math.Max(_applies.Age, _leaderless);
+
+    /// <summary>Ticks that the longest recent write has waited for the disk.</summary>
+    public long LongestWrite => _diskDelay.Longest;
+
+    public bool IsDiskSlow => _diskDelay.IsSlow;
+
+    private long OldestWork => Math.Max(Lag, Math.Max(_writes.Age, _commits.Age));
 
     /// <summary>Ticks since the open question was first asked. Negative if there is none.</summary>
     private long Unanswered => _sinceAnswer - (_limit / 2);
@@ -66,8 +83,31 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
         _writes.Tick(_ordered, _persisted);
         _commits.Tick(leads ? raft.LastIndex.Value : 0, raft.CommitIndex.Value);
         _applies.Tick(Unanswered >= 0 ? Backlog.Unknown : Math.Max(_leaderCommit, raft.CommitIndex.Value), raft.AppliedIndex.Value);
-        bool isOutdated = _applies.IsLate || _leaderless >= _limit;
-        Stall = new QueenStall(FindCause(), isOutdated && raft.Membership.Members.Length > 1);
+        _store.Tick(Math.Min(raft.CommitIndex.Value, raft.PersistedIndex.Value), raft.AppliedIndex.Value);
+        ReportLag();
+        Stall = Judge();
+    }
+
+    private void ReportLag()
+    {
+        _diskDelay.Tick(_writes.Age);
+        _storeDelay.Tick(_store.Age);
+        // After a common delay, such as an election, the first member to catch up must not look better.
+        _fadingLag = Math.Max(OldestWork, Math.Min(_fadingLag - 1, limits.LagMemoryTicks));
+        long lag = Math.Max(_fadingLag, _diskDelay.Longest + _storeDelay.Longest);
+        Peers.Tick(raft.Leader.IsNone ? PeerLags.Endless : lag, isLate: OldestWork >= limits.NotableLagTicks);
+    }
+
+    private QueenStall Judge()
+    {
+        StallCause cause = FindCause();
+        if (cause == StallCause.None || raft.Membership.Members.Length <= 1) return new QueenStall(cause, IsOutdated: false);
+        bool isBehind = _applies.IsLate || _leaderless >= _limit;
+        if (!Peers.KnowsQuorum || limits.Mutant == QueenMutant.ShedsWithoutComparing) return new QueenStall(cause, isBehind);
+        // An outdated member must halve the difference, so that the verdict does not flap.
+        if (isBehind && Peers.IsAnyBetter(Stall.IsOutdated ? 2 * Lag : Lag)) return new QueenStall(cause, IsOutdated: true);
+        if (_leaderless >= _limit && _writes.Age < limits.CommonStallTicks) return new QueenStall(StallCause.NoLeader, IsOutdated: false);
+        return OldestWork >= limits.CommonStallTicks ? new QueenStall(cause, IsOutdated: false) : default;
     }
 
     private void AskWhenDue()

@@ -33,9 +33,8 @@ public sealed class QueenCore
     private readonly SnapshotPolicy _snapshots;
     private readonly FastFailover _deadLeader;
     private readonly AdaptiveElectionTimeout _timeout;
-    private readonly LeaderHealth _strain;
+    private readonly HandOverRule _handOver;
     private readonly ProgressJudge _progress;
-    private (Term Term, TimeSpan Retry, TimeSpan Pause) _stallHandOver;
     private ulong _lastOwnNumber = FirstOwnNumber;
     private ulong _tickProposal;
     private LogTime? _nextDeadline;
@@ -50,8 +49,8 @@ public sealed class QueenCore
     {
         _timeout = new AdaptiveElectionTimeout(raft, limits);
         _deadLeader = new FastFailover(raft, limits, jitter);
-        _strain = new LeaderHealth(limits);
         _progress = new ProgressJudge(raft, limits);
+        _handOver = new HandOverRule(raft, limits, _progress);
         (_raft, _log, _limits, _incarnation) = (raft, log, limits, incarnation);
         _self = raft.Self;
         _nextDeadline = nextDeadline;
@@ -85,7 +84,13 @@ public sealed class QueenCore
     /// <summary>
     /// How often this member gave up leadership because it was too slow, and the last reason.
     /// </summary>
-    public (int Times, string Reason) HandedOver { get; private set; }
+    public (int Times, string Reason) HandedOver => _handOver.Attempts;
+
+    /// <summary>The number of calls of <see cref="Observe"/>. It stands still if the loop is blocked.</summary>
+    public long Turns { get; private set; }
+
+    /// <inheritdoc cref="QueenStatus.SlowWrite"/>
+    public TimeSpan SlowWrite => _progress.IsDiskSlow ? _limits.Tick * _progress.LongestWrite : TimeSpan.Zero;
 
     /// <summary>
     /// Takes a clock reading. Call this before each batch of inputs, then <see cref="Tick"/> for
@@ -94,7 +99,7 @@ public sealed class QueenCore
     public void Observe(ClockReading now)
     {
         _now = now.Monotonic;
-        _strain.Woke(_now);
+        Turns++;
         _raft.Observe(now);
     }
 
@@ -112,21 +117,19 @@ public sealed class QueenCore
         _raft.Tick();
         _deadLeader.Tick();
         _timeout.Tick(_now);
-        HandOverWhenBehind();
         _progress.Tick();
-        if (Stall.RefusesCalls)
-        {
-            _reads.RefuseAll();
-            HandOverWhenStalled();
-        }
+        _handOver.Tick(_now);
+        if (Stall.RefusesCalls) _reads.RefuseAll();
         _batches.Tick();
-        _proposals.Expire(_now);
+        TimeSpan expired = _now - DiskAllowance();
+        _proposals.Expire(expired);
         _proposals.TryParked();
-        _reads.Expire(_now);
-        _membership.Expire(_now);
+        _reads.Repeat(_now);
+        _reads.Expire(expired);
+        _membership.Expire(expired);
         _transfers.RemoveAll(transfer =>
         {
-            if (transfer.Deadline > _now) return false;
+            if (transfer.Deadline > expired) return false;
             _answers.Add(new CoreAnswer(transfer.Number, QueenCode.TimedOut));
             return true;
         });
@@ -136,6 +139,9 @@ public sealed class QueenCore
     {
         switch (input)
         {
+            case QueenInput.Message { Content: LagReport report }:
+                _progress.Peers.Take(report);
+                break;
             case QueenInput.Message message:
                 _deadLeader.Heard(message.Content.From);
                 // The sender does not know yet that a member has joined. The leader's own membership decides, because the entry will
@@ -237,7 +243,7 @@ public sealed class QueenCore
         foreach (ReadState state in ready.ReadStates)
         {
             if (state.Number == ProgressJudge.Question) _progress.Answered(state);
-            else _reads.Confirmed(state, _now);
+            else _reads.Confirmed(state);
         }
         if (ready.Ticket is { } write) _progress.Ordered(write);
         if (ready.SoftState is { } soft) TakeSoftState(soft);
@@ -253,7 +259,6 @@ public sealed class QueenCore
         }
         _reads.LeaderChanged();
         _timeout.LeaderChanged();
-        _strain.LeaderChanged();
         if (soft.Leader.IsNone) return;
         _progress.LeaderFound();
         _proposals.TryParked();
@@ -285,27 +290,23 @@ public sealed class QueenCore
 
     private void TakeTransfer(QueenInput.Transfer transfer)
     {
+        int grace = (int)Math.Min(HandOverRule.WritesPerTransfer * _progress.LongestWrite, _limits.StallTicks);
         if (_raft.Leader == transfer.Target && !transfer.Target.IsNone) _answers.Add(new CoreAnswer(transfer.Number, QueenCode.Ok));
-        else if (!_raft.TransferLeadership(transfer.Target)) _answers.Add(new CoreAnswer(transfer.Number, QueenCode.NoLeader));
+        else if (!_raft.TransferLeadership(transfer.Target, grace)) _answers.Add(new CoreAnswer(transfer.Number, QueenCode.NoLeader));
         else _transfers.Add((transfer.Number, transfer.Target, _now + _limits.RequestTimeout));
     }
 
-    private void HandOverWhenBehind()
-    {
-        if (_raft.Role != RaftRole.Leader || _strain.Tick(_raft.CommitIndex, _raft.PersistedIndex, _now) is not { } reason) return;
-        if (_raft.TransferLeadership(MemberId.None)) HandedOver = (HandedOver.Times + 1, reason);
-    }
-
     /// <summary>
-    /// The controllers and the API's address are with the leader, so a stalled one hands over. It tries
-    /// until its term ends. Later terms wait, because all members may be equally slow.
+    /// The time that requests get beyond their time-out. A request waits for the write in progress and
+    /// for its own, and the others' disks may be slower still. A stalled member gives no more time.
     /// </summary>
-    private void HandOverWhenStalled()
+    private TimeSpan DiskAllowance()
     {
-        TimeSpan due = _raft.Term == _stallHandOver.Term ? _stallHandOver.Retry : _stallHandOver.Pause;
-        if (_raft.Role != RaftRole.Leader || _now < due || !_raft.TransferLeadership(MemberId.None)) return;
-        _stallHandOver = (_raft.Term, _now + (_limits.Tick * _limits.StallTicks), _now + _limits.HandOverPause);
-        HandedOver = (HandedOver.Times + 1, "it does not advance");
+        const int Writes = 3;
+        bool isFixed = _limits.Mutant == QueenMutant.RequestTimeoutIgnoresDisks;
+        if (Stall.IsFault || Stall.IsOutdated || isFixed) return TimeSpan.Zero;
+        TimeSpan write = _limits.Tick * _progress.LongestWrite;
+        return Writes * (write < _limits.RequestTimeout ? write : _limits.RequestTimeout);
     }
 
     private void ProposeTickWhenDue()

@@ -12,7 +12,7 @@ internal sealed class ReadBarrier(RaftNode raft, QueenLimits limits, Action<Core
     private sealed class Round(List<ulong> readers, TimeSpan asked, TimeSpan deadline)
     {
         public List<ulong> Readers { get; } = readers;
-        public TimeSpan Asked { get; } = asked;
+        public TimeSpan Asked { get; set; } = asked;
         public TimeSpan Deadline { get; } = deadline;
     }
 
@@ -46,13 +46,12 @@ internal sealed class ReadBarrier(RaftNode raft, QueenLimits limits, Action<Core
         _gathered = [];
     }
 
-    public void Confirmed(ReadState state, TimeSpan now)
+    public void Confirmed(ReadState state)
     {
         if (!_asked.Remove(state.Number, out Round? round)) return;
         if (state.Refused) GatherAgain(round);
         else if (state.Index <= raft.AppliedIndex) AnswerAll(round.Readers, QueenCode.Ok);
         else _confirmed.Enqueue(round, state.Index);
-        if (round.Deadline <= now && state.Refused) Expire(now);
     }
 
     public void Applied(LogIndex index)
@@ -72,8 +71,22 @@ internal sealed class ReadBarrier(RaftNode raft, QueenLimits limits, Action<Core
     }
 
     /// <summary>
-    /// Repeats requests without an answer, and gives up on reads that have waited too long.
+    /// Repeats requests without an answer. They keep their numbers and their readers, so a late answer
+    /// still counts. Otherwise no read would complete on a network with long round trips.
     /// </summary>
+    public void Repeat(TimeSpan now)
+    {
+        if (_asked.Count == 0) return;
+        if (limits.Mutant == QueenMutant.LateReadAnswerDropped && now - First().Round.Asked >= limits.ReadRetry) LeaderChanged();
+        foreach (var (number, round) in _asked)
+        {
+            if (now - round.Asked < limits.ReadRetry) continue;
+            round.Asked = now;
+            raft.ReadIndex(number);
+        }
+    }
+
+    /// <summary>Gives up on reads that have waited too long.</summary>
     public void Expire(TimeSpan now)
     {
         while (_confirmed.TryPeek(out Round? late, out _) && late.Deadline <= now)
@@ -83,9 +96,9 @@ internal sealed class ReadBarrier(RaftNode raft, QueenLimits limits, Action<Core
         while (_asked.Count > 0)
         {
             var (number, round) = First();
-            if (now - round.Asked < limits.ReadRetry) break;
+            if (round.Deadline > now) break;
             _asked.Remove(number);
-            GatherAgain(round);
+            AnswerAll(round.Readers, QueenCode.TimedOut);
         }
         if (_gathered.Count == 0 || _oldestDeadline > now) return;
         AnswerAll(_gathered, raft.Leader.IsNone ? QueenCode.NoLeader : QueenCode.TimedOut);

@@ -9,10 +9,26 @@ namespace Hive.Queen.Core;
 /// </summary>
 public sealed class SealDelay(QueenLimits limits)
 {
+    /// <summary>A write that arrives during a seal waits for it. So a slow disk must be idle for as long as this many writes.</summary>
+    private const int IdleWrites = 10;
+
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
+
     private bool _hasMoreThanRenewals;
+    private TimeSpan _writeTime;
 
     /// <summary>The time from the last write until the seal.</summary>
-    public TimeSpan Current => _hasMoreThanRenewals ? limits.JournalIdle : limits.JournalIdleAfterRenewals;
+    public TimeSpan Current
+    {
+        get
+        {
+            TimeSpan idle = _hasMoreThanRenewals ? limits.JournalIdle : limits.JournalIdleAfterRenewals;
+            return TimeSpan.FromTicks(Math.Max(idle.Ticks, Math.Min(_writeTime.Ticks * IdleWrites, Longest.Ticks)));
+        }
+    }
+
+    /// <summary>Notes how long a write took with its sync.</summary>
+    public void Synced(TimeSpan took) => _writeTime = took;
 
     /// <summary>Notes a part of a write.</summary>
     /// <param name="ready">Null for a part that does not come from consensus.</param>

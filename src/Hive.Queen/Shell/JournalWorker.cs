@@ -29,6 +29,7 @@ internal sealed class JournalWorker(
     private readonly SealDelay _sealDelay = new(options.Limits);
     private bool _saidFull;
     private long _lastWrite;
+    private volatile bool _isSlow;
 
     /// <summary>Adds an order. The caller must then call <see cref="Wake"/> or <see cref="Help"/>.</summary>
     public void Add(Order order) => _inbox.Add(order);
@@ -58,6 +59,12 @@ internal sealed class JournalWorker(
     /// </summary>
     public bool Help()
     {
+        // The caller reads no messages meanwhile, and the sender closes a connection that is not read.
+        if (_isSlow)
+        {
+            Wake();
+            return false;
+        }
         if (!_inbox.TryTake(out List<Order> orders)) return false;
         try
         {
@@ -163,7 +170,11 @@ internal sealed class JournalWorker(
         long start = Stopwatch.GetTimestamp();
         DiskStatus status = _journal.Write(_batch);
         _lastWrite = Stopwatch.GetTimestamp();
-        metrics.LogWrites.Observe(Stopwatch.GetElapsedTime(start, _lastWrite));
+        TimeSpan took = Stopwatch.GetElapsedTime(start, _lastWrite);
+        metrics.LogWrites.Observe(took);
+        if (_batch.IsEmpty) return status;
+        _sealDelay.Synced(took);
+        _isSlow = took >= options.Limits.Tick * options.Limits.NotableLagTicks;
         return status;
     }
 }

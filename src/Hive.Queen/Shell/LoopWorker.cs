@@ -9,7 +9,7 @@ namespace Hive.Queen.Shell;
 /// <summary>State of the loop for readers on other threads, as last published.</summary>
 internal sealed record LoopView(
     MemberId Leader, Term Term, RaftRole Role, LogIndex Committed, Stamp Now, Raft.Membership Membership,
-    ElectionCounts Elections, long LeaseReads, FormatLevel Level, RebuildProgress? Rebuild);
+    ElectionCounts Elections, long LeaseReads, FormatLevel Level, RebuildProgress? Rebuild, long Turns = 0, TimeSpan SlowWrite = default);
 
 /// <summary>
 /// The kind of thread that runs the loop. It determines what that thread may do afterwards.
@@ -281,6 +281,6 @@ internal sealed class LoopWorker(
         RaftNode raft = core.Raft;
         Volatile.Write(ref _view, new LoopView(raft.Leader, raft.Term, raft.Role, raft.CommitIndex, raft.Now, raft.Membership, _elections
             with
-        { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads, core.Level, _rebuild.Progress));
+        { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads, core.Level, _rebuild.Progress, core.Turns, core.SlowWrite));
     }
 }

@@ -1,23 +1,18 @@
 using System.Diagnostics;
+using Hive.Queen.Core;
 
 namespace Hive.Queen.Shell;
 
-/// <summary>
-/// Publishes and logs the core's verdict on the member's progress. It also notices a blocked loop,
-/// which gives no verdict. For that it counts its own looks, so a pause of the process is no stall.
-/// </summary>
+/// <summary>Publishes and logs the verdicts of <see cref="ProgressJudge"/> and <see cref="LoopJudge"/>.</summary>
 internal sealed class Watchdog(QueenOptions options)
 {
-    private const int LooksPerStall = 3;
-
-    private LoopView? _seen;
-    private long _lookedAt;
-    private int _unchanged;
+    private readonly LoopJudge _loop = new(options.Limits);
+    private readonly long _started = Stopwatch.GetTimestamp();
 
     public StallAlarm Alarm { get; } = new();
 
     /// <summary>The longest time between two calls of <see cref="Look"/>.</summary>
-    public TimeSpan Period { get; } = options.Limits.Tick * options.Limits.StallTicks / LooksPerStall;
+    public TimeSpan Period => _loop.Period;
 
     public void Report(QueenStall stall)
     {
@@ -32,13 +27,9 @@ internal sealed class Watchdog(QueenOptions options)
     }
 
     /// <summary>Called by one thread that touches no disk.</summary>
-    /// <param name="view">Each iteration of the loop makes a new one.</param>
     public void Look(LoopView view)
     {
-        // A timed wait may end slightly early.
-        if (Stopwatch.GetElapsedTime(_lookedAt) < Period * 0.9) return;
-        _unchanged = ReferenceEquals(view, _seen) ? _unchanged + 1 : 0;
-        (_seen, _lookedAt) = (view, Stopwatch.GetTimestamp());
-        if (_unchanged >= LooksPerStall) Report(new QueenStall(StallCause.Loop, IsOutdated: view.Membership.Members.Length > 1));
+        QueenStall? blocked = _loop.Look(view.Turns, view.Membership.Members.Length, Stopwatch.GetElapsedTime(_started));
+        if (blocked is { } stall) Report(stall);
     }
 }

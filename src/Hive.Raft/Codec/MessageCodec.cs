@@ -18,6 +18,7 @@ internal static class MessageCodec
         // that members of an earlier version can read them.
         HeartbeatPromise,
         RecallRequest, RecallResponse,
+        LagReport,
     }
 
     public static void Write(RaftMessage message, ByteWriter writer)
@@ -51,6 +52,10 @@ internal static class MessageCodec
                 break;
             case InstallSnapshot m: RaftCodec.WriteSnapshotMetadata(m.Snapshot, writer); break;
             case TimeoutNow: break;
+            case LagReport m:
+                writer.Number(m.Ticks);
+                writer.Flag(m.WantsAnswer);
+                break;
             case ProposeRequest m:
                 writer.Number(m.Incarnation);
                 writer.Number(m.Tag);
@@ -106,6 +111,7 @@ internal static class MessageCodec
             Kind.HeartbeatPromise => new HeartbeatResponse(from, to, term, reader.Number(), ReadPromise(ref reader)),
             Kind.InstallSnapshot => ReadInstall(ref reader, from, to, term),
             Kind.TimeoutNow => new TimeoutNow(from, to, term),
+            Kind.LagReport => new LagReport(from, to, reader.Number(), reader.Flag()),
             Kind.ProposeRequest => new ProposeRequest(from, to, reader.Number(), reader.Number(), reader.Bytes()),
             Kind.ProposeRefused => new ProposeRefused(from, to, reader.Number(), reader.Number()),
             Kind.ReadIndexRequest => new ReadIndexRequest(from, to, ReadContext(ref reader)),
@@ -129,7 +135,7 @@ internal static class MessageCodec
     }
 
     private static bool IsTermless(Kind kind) =>
-        kind is (>= Kind.ProposeRequest and <= Kind.CopyResponse) or Kind.RecallRequest or Kind.RecallResponse;
+        kind is (>= Kind.ProposeRequest and <= Kind.CopyResponse) or Kind.RecallRequest or Kind.RecallResponse or Kind.LagReport;
 
     private static Kind KindOf(RaftMessage message) => message switch
     {
@@ -144,6 +150,7 @@ internal static class MessageCodec
         HeartbeatResponse => Kind.HeartbeatResponse,
         InstallSnapshot => Kind.InstallSnapshot,
         TimeoutNow => Kind.TimeoutNow,
+        LagReport => Kind.LagReport,
         ProposeRequest => Kind.ProposeRequest,
         ProposeRefused => Kind.ProposeRefused,
         ReadIndexRequest => Kind.ReadIndexRequest,

@@ -7,6 +7,9 @@ internal abstract class BallotRole(RaftCore core) : Role(core)
 {
     private readonly SortedDictionary<MemberId, bool> _answers = [];
 
+    /// <summary>The election of this term in which this member is a candidate. Null if there is none.</summary>
+    public abstract CandidateRole? Candidacy { get; }
+
     /// <summary>Any message from a leader of this term ends the election (thesis §3.4).</summary>
     public override void OnAppend(AppendRequest request) => Yield(request.From).OnAppend(request);
 
@@ -17,6 +20,7 @@ internal abstract class BallotRole(RaftCore core) : Role(core)
     public override void Tick()
     {
         Core.Timer.Tick();
+        if (Candidacy is { } candidacy) candidacy.WaitedTicks++;
         if (!Core.Timer.Expired) return;
         if (Core.Promotable) Core.Campaign(transfer: false);
         else Core.BecomeFollower(Core.Term, MemberId.None);
@@ -50,9 +54,15 @@ internal abstract class BallotRole(RaftCore core) : Role(core)
 /// <summary>
 /// Asks other members whether they would elect this one, without raising the term (thesis §9.6).
 /// </summary>
-internal sealed class PreCandidateRole(RaftCore core) : BallotRole(core)
+/// <param name="candidacy">The election that timed out. Its votes still count, because a voter's
+/// disk may be slower than any time-out.</param>
+internal sealed class PreCandidateRole(RaftCore core, CandidateRole? candidacy) : BallotRole(core)
 {
     private int _sinceAsked;
+    private bool _hasYielded;
+    private int _pauseTicks;
+
+    public override CandidateRole? Candidacy => candidacy;
 
     public override RaftRole Kind => RaftRole.PreCandidate;
 
@@ -69,14 +79,30 @@ internal sealed class PreCandidateRole(RaftCore core) : BallotRole(core)
     /// </summary>
     public override void Tick()
     {
-        base.Tick();
-        if (Core.Role != this || ++_sinceAsked < Core.Options.HeartbeatTicks) return;
+        if (_pauseTicks > 0) _pauseTicks--;
+        else base.Tick();
+        if (Core.Role != this || _hasYielded || ++_sinceAsked < Core.Options.HeartbeatTicks) return;
         AskWhoIsSilent();
     }
 
+    /// <summary>
+    /// Waits two time-outs for a rival with a lower id, because a split vote costs each of them a write.
+    /// It does so once per term, because the rival may be unable to hear the answers.
+    /// </summary>
+    public void YieldTo(PreVoteRequest rival)
+    {
+        if (rival.From.Value > Core.Self.Value || rival.Term <= Core.YieldedTerm || rival.Term <= Core.Term) return;
+        if (Core.Is(RaftMutant.ElectionIgnoresDisks)) return;
+        Core.YieldedTerm = rival.Term;
+        Core.Timer.Reset();
+        (_hasYielded, _pauseTicks) = (true, Core.Timer.TimeoutTicks);
+    }
+
+    public override void OnVoteResponse(VoteResponse response) => candidacy?.OnVoteResponse(response);
+
     public override void OnPreVoteResponse(PreVoteResponse response)
     {
-        if (response.Granted && response.Term != Core.Term.Next) return;
+        if (_hasYielded || (response.Granted && response.Term != Core.Term.Next)) return;
         Count(response.From, response.Granted);
     }
 
@@ -111,6 +137,11 @@ internal sealed class CandidateRole(RaftCore core) : BallotRole(core)
 {
     public override RaftRole Kind => RaftRole.Candidate;
 
+    public override CandidateRole Candidacy => this;
+
+    /// <summary>Ticks since the requests for votes were sent.</summary>
+    public int WaitedTicks { get; set; }
+
     public void Ask(bool transfer)
     {
         foreach (var voter in OtherVoters())
@@ -129,7 +160,7 @@ internal sealed class CandidateRole(RaftCore core) : BallotRole(core)
         switch (Record(voter, granted))
         {
             case VoteOutcome.Won when Core.DurableHardState == new HardState(Core.Term, Core.Self):
-                Core.BecomeLeader();
+                Core.BecomeLeader(WaitedTicks);
                 break;
             case VoteOutcome.Lost:
                 Core.BecomeFollower(Core.Term, MemberId.None);

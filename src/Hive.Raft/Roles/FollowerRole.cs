@@ -8,6 +8,9 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
 {
     public override RaftRole Kind => Core.Membership.IsLearner(Core.Self) ? RaftRole.Learner : RaftRole.Follower;
 
+    /// <summary>True if this member has granted a vote since it became a follower.</summary>
+    public bool HasVoted { get; set; }
+
     public override void Tick()
     {
         Core.Timer.Tick();

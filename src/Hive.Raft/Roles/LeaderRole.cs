@@ -23,12 +23,15 @@ internal sealed class LeaderRole : Role
     private long _uncommittedBytes;
     private LogIndex _firstOfTerm;
     private int _heartbeatElapsed;
-    private int _diskSilence;
+    // Ticks until the first quorum check. The answers to the first heartbeat may take as long as the votes did.
+    private int _quorumGrace;
+    private int _transferGrace;
     private bool _sendDue;
     private MemberId _transferTarget;
 
-    public LeaderRole(RaftCore core) : base(core)
+    public LeaderRole(RaftCore core, int electionTicks) : base(core)
     {
+        _quorumGrace = electionTicks;
         _replicator = new Replicator(core);
         _reads = new ReadRounds(core.Options.Limits.PendingReads);
         _lease = new LeaderLease(core.Options);
@@ -61,11 +64,13 @@ internal sealed class LeaderRole : Role
 
     public override void Tick()
     {
-        Core.Timer.Tick();
+        if (_transferGrace > 0) _transferGrace--;
+        if (_quorumGrace > 0 && !CommittedInTerm) _quorumGrace--;
+        else Core.Timer.Tick();
         if (!Core.Timer.WithinMinimum)
         {
             Core.Timer.RestartPeriod();
-            _transferTarget = MemberId.None;
+            if (_transferGrace == 0) _transferTarget = MemberId.None;
             _replicator.RetireLeft();
             if (Core.Options.CheckQuorum && !_replicator.QuorumActive())
             {
@@ -75,7 +80,6 @@ internal sealed class LeaderRole : Role
         }
         bool readsAreLate = ++_partialRoundAge > 1 && _reads.IsInProgress;
         if (++_heartbeatElapsed >= Core.Options.HeartbeatTicks || readsAreLate) BroadcastHeartbeat();
-        HandOverFromStalledDisk();
         _membership.Tick();
         DriveMembership();
     }
@@ -144,11 +148,7 @@ internal sealed class LeaderRole : Role
         ConfirmReads();
     }
 
-    public override void OnPersisted()
-    {
-        _diskSilence = 0;
-        AdvanceCommit();
-    }
+    public override void OnPersisted() => AdvanceCommit();
 
     public override bool ReadIndex(ulong number)
     {
@@ -158,11 +158,14 @@ internal sealed class LeaderRole : Role
 
     public override void OnReadRequest(ReadIndexRequest request) => TakeRead(new PendingRead(request.From, request.Context));
 
-    public override bool TransferLeadership(MemberId target)
+    public override bool TransferLeadership(MemberId target) => TransferLeadership(target, graceTicks: 0);
+
+    public bool TransferLeadership(MemberId target, int graceTicks)
     {
         if (target.IsNone) target = BestSuccessor();
         if (target.IsNone || target == Core.Self || !Core.Membership.Voters.Contains(target)) return false;
         _transferTarget = target;
+        _transferGrace = graceTicks;
         _lease.End();
         Core.Timer.RestartPeriod();
         TryTimeoutTransferTarget();
@@ -360,16 +363,5 @@ internal sealed class LeaderRole : Role
                 best = peer;
             }
         return best?.Member ?? MemberId.None;
-    }
-
-    /// <summary>
-    /// Transfers leadership if this leader's disk is stuck. Such a leader still sends heartbeats,
-    /// so the others would not replace it.
-    /// </summary>
-    private void HandOverFromStalledDisk()
-    {
-        _diskSilence = Core.Log.Persisted < Core.Log.LastIndex ? _diskSilence + 1 : 0;
-        int limit = Core.Options.DiskStallTicks;
-        if (limit > 0 && _diskSilence >= limit && _transferTarget.IsNone && TransferLeadership(MemberId.None)) _diskSilence = 0;
     }
 }

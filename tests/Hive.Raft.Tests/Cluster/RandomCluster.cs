@@ -47,7 +47,6 @@ internal sealed class RandomCluster
             Incarnation = 0,
             PreVote = _preVote,
             CheckQuorum = _checkQuorum,
-            DiskStallTicks = _random.Next(2) * 8,
             Limits = new RaftLimits
             {
                 AppendBytes = _random.Next(1, 2000),

@@ -237,31 +237,31 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_leader_whose_disk_stalls_hands_over()
+    public void Vote_that_takes_many_timeouts_to_store_elects_its_candidate()
     {
-        var cluster = new StillCluster(3, o => o with { DiskStallTicks = 5 });
-        cluster.Elect(1);
-        cluster.Tick(1);
-        cluster.Settle();
-        cluster.Do(1, node => node.Propose(new byte[1], 1));
-        for (int i = 0; i < 8 && cluster[1].Node.Role == RaftRole.Leader; i++)
+        var cluster = new StillCluster(3);
+        cluster.Do(1, node => node.Campaign());
+        for (int i = 0; i < 200; i++)
         {
+            DeliverWithoutDiskOf(cluster, 2);
             cluster.Tick(1);
-            DeliverWithoutDiskOf(cluster, 1);
+            cluster.Tick(2);
         }
-        Assert.Equal(RaftRole.Follower, cluster[1].Node.Role);
+        Assert.NotEqual(RaftRole.Leader, cluster[1].Node.Role);
+        cluster.Isolated.Add(3);
         cluster.Settle();
-        Assert.Single(new[] { 2UL, 3UL }, id => cluster[id].Node.Role == RaftRole.Leader);
+        Assert.Equal((RaftRole.Leader, new Term(1)), (cluster[1].Node.Role, cluster[1].Node.Term));
     }
 
+    /// <summary>The third member is down.</summary>
     private static void DeliverWithoutDiskOf(StillCluster cluster, ulong stalled)
     {
         while (cluster.Wire.Count > 0)
         {
             var message = cluster.Wire[0];
             cluster.Wire.RemoveAt(0);
-            cluster.Step(message.To.Value, message);
-            foreach (ulong id in (ulong[])[1, 2, 3])
+            if (message.To.Value != 3) cluster.Step(message.To.Value, message);
+            foreach (ulong id in (ulong[])[1, 2])
                 while (id != stalled && cluster[id].HasWrites) cluster[id].CompleteWrite();
         }
     }

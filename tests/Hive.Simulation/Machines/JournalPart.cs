@@ -20,6 +20,8 @@ internal sealed class JournalPart(SimMember member, QueenStorage storage)
     private readonly JournalBatch _batch = new();
     private bool _busy;
     private long _writes;
+    private TimeSpan _sealEnd;
+    private int _mostOrders;
 
     public void Put(Ready ready, ReceivedFile? received)
     {
@@ -45,12 +47,23 @@ internal sealed class JournalPart(SimMember member, QueenStorage storage)
     {
         if (_busy || _queue.Count == 0) return;
         _busy = true;
-        member.Later(member.DrawDiskLatency(), Write);
+        // Orders that arrive during a long sync wait for the next one.
+        _mostOrders = member.Disk.SyncTime is null ? int.MaxValue : _queue.Count;
+        TimeSpan wait = _sealEnd > Now ? _sealEnd - Now : TimeSpan.Zero;
+        if (_queue.Exists(order => order.Ready is not { HardState: null, Snapshot: null, Entries.IsEmpty: true }))
+        {
+            TimeSpan sync = member.Disk.DrawSyncTime();
+            _sealDelay.Synced(sync);
+            wait += sync;
+        }
+        member.Later(member.DrawDiskLatency() + wait, Write);
     }
+
+    private TimeSpan Now => member.World.Timeline.Now;
 
     private void Write()
     {
-        var orders = _queue.ToArray();
+        var orders = _queue.Take(_mostOrders).ToArray();
         _batch.Clear();
         bool compacts = false;
         foreach (var order in orders)
@@ -75,7 +88,9 @@ internal sealed class JournalPart(SimMember member, QueenStorage storage)
         member.Later(_sealDelay.Current, () =>
         {
             if (writes != _writes || _busy) return;
+            long syncs = member.Disk.Syncs;
             _journal.Seal();
+            for (_sealEnd = Now; syncs < member.Disk.Syncs; syncs++) _sealEnd += member.Disk.DrawSyncTime();
             _sealDelay.Sealed();
         });
     }

@@ -27,6 +27,11 @@ internal sealed class SimDisk(SimRandom random) : IDisk
     /// <summary>A write fails, which ends a real queen.</summary>
     public bool IsReadOnly { get; set; }
 
+    /// <summary>The range of the time that each sync of the journal takes in addition. Null on a fast disk.</summary>
+    public (TimeSpan Shortest, TimeSpan Longest)? SyncTime { get; set; }
+
+    public TimeSpan DrawSyncTime() => SyncTime is { } time ? random.Between(time.Shortest, time.Longest) : TimeSpan.Zero;
+
     public long Syncs { get; set; }
 
     public Mutant Mutant { get; init; }

@@ -204,8 +204,14 @@ internal sealed class SimMember : IFaultPoints
     public void Ask(Func<ulong, QueenInput> request, Action<CoreAnswer> answered)
     {
         ulong number = ++_lastNumber;
+        QueenInput call = request(number);
+        if (Core?.Stall.Refuses(call) == true)
+        {
+            Later(_world.Limits.Tick, () => answered(new CoreAnswer(number, QueenCode.NoLeader)));
+            return;
+        }
         _callers.Add(number, answered);
-        Put(request(number));
+        Put(call);
     }
 
     /// <summary>Proposes a command with its header through this member.</summary>
@@ -283,7 +289,6 @@ internal sealed class SimMember : IFaultPoints
             Incarnation = Incarnation,
             ElectionTimeoutTicks = _world.Limits.ElectionTicks,
             HeartbeatTicks = _world.Limits.HeartbeatTicks,
-            DiskStallTicks = _world.Limits.DiskStallTicks,
             FoundingWaitTicks = _world.Limits.FoundingWaitTicks,
             Limits = _world.RaftLimits,
             VoterLease = readsByLease ? _world.Limits.VoterLease : TimeSpan.Zero,

@@ -41,6 +41,9 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
     /// <summary>Entries and snapshots do not reach this member, while small messages do.</summary>
     public MemberId Starved { get; set; }
 
+    /// <summary>Half of this time is added to the way of each message.</summary>
+    public TimeSpan RoundTrip { get; set; }
+
     public long Sent { get; private set; }
 
     public void Cut(MemberId from, MemberId to) => _cut.Add((from, to));
@@ -106,7 +109,7 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
     {
         var link = (message.From, message.To);
         var sent = _stalled.TryGetValue(link, out var until) && until > timeline.Now ? until : timeline.Now;
-        var at = sent + random.Between(Faults.Shortest, Faults.Longest);
+        var at = sent + (RoundTrip / 2) + random.Between(Faults.Shortest, Faults.Longest);
         if (random.PerMille(Faults.StragglersPerMille)) at += random.Between(TimeSpan.Zero, Straggling);
         if (!Faults.Reorders)
         {

@@ -51,6 +51,7 @@ internal sealed class StallsRun : IRun
         SimMember[] sound = [.. _cluster.Members.Where(member => member != victim)];
         _node = new FollowingNode(_cluster.Members, victim, _timeline.Now);
         new HalfFaults(_timeline, _random.Fork(), _cluster).Strike(_plan.Fault, victim, _plan.Length);
+        var watchdog = new SimWatchdog(victim);
         for (TimeSpan end = _timeline.Now + _plan.Length; _timeline.Now < end;)
         {
             var change = new Change(_timeline.Now);
@@ -58,7 +59,10 @@ internal sealed class StallsRun : IRun
             Write(change, _random.Pick(sound));
             _timeline.RunUntil(_timeline.Now + Look);
             Check(_node, sound);
+            watchdog.Look(onlyLoopPauses: true);
         }
+        bool isJudgedRight = watchdog.HasShed == (_plan.Fault == HalfFault.Pause);
+        Violation.Unless(isJudgedRight || _plan.Length < Bound, "blocked-loop-is-noticed", () => $"the verdict is {watchdog.HasShed}");
         Settle();
     }
 
