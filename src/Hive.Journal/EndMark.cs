@@ -11,11 +11,13 @@ namespace Hive.Journal;
 /// <remarks>
 /// 40 bytes, little endian: "HiveMrk3"; u64 cluster; u64 member; u64 batch; u8 <see cref="MemberMemory"/>;
 /// u8 1 if the member's state must be discarded; u16 <see cref="JournalGeneration"/>; u32 CRC-32C of
-/// these fields. The digit is the format level.
+/// these fields. The digit is the format level. 20 further bytes, which earlier releases ignore, hold
+/// <see cref="Applied"/>: u64 index; u64 term; u32 CRC-32C of these two.
 /// </remarks>
 public sealed class EndMark : IDisposable
 {
     private const int Bytes = 40, LevelAt = 7, GenerationAt = 34, ChecksumAt = 36;
+    private const int PositionBytes = 16, AppliedBytes = PositionBytes + sizeof(uint);
 
     private readonly Lock _gate = new();
     private readonly IDisk _disk;
@@ -24,6 +26,8 @@ public sealed class EndMark : IDisposable
     private IDiskFile? _file;
     private int _unsyncedBatches;
     private ushort _generation;
+    private LogPosition _applied;
+    private LogPosition _writtenApplied;
 
     private EndMark(IDisk disk, string path, JournalIdentity identity) => (_disk, _path, _identity) = (disk, path, identity);
 
@@ -38,6 +42,19 @@ public sealed class EndMark : IDisposable
 
     /// <summary>The journal had this batch durably. It may have had later ones.</summary>
     public ulong Batch { get; private set; }
+
+    /// <summary>An entry that the member has applied, or zero. A new value is stored with the next batch or sync.</summary>
+    public LogPosition Applied
+    {
+        get
+        {
+            lock (_gate) return _applied;
+        }
+        set
+        {
+            lock (_gate) _applied = value;
+        }
+    }
 
     private static ReadOnlySpan<byte> Name => "HiveMrk3"u8;
 
@@ -112,6 +129,8 @@ public sealed class EndMark : IDisposable
     {
         lock (_gate)
         {
+            // Without space the older position stays, which is still true.
+            if (_file is not null && _applied != _writtenApplied) _ = Write(_file, Memory!.Value, IsCondemned);
             if (_unsyncedBatches > 0) _file?.SyncData();
             _unsyncedBatches = 0;
         }
@@ -138,13 +157,31 @@ public sealed class EndMark : IDisposable
         if (!Exists) return;
         (Batch, Memory, IsCondemned) = (U64(bytes, 24), (MemberMemory)bytes[32], bytes[33] != 0);
         _generation = BinaryPrimitives.ReadUInt16LittleEndian(bytes[GenerationAt..]);
+        _applied = _writtenApplied = ReadApplied(file);
+    }
+
+    private static LogPosition ReadApplied(IDiskFile file)
+    {
+        Span<byte> bytes = stackalloc byte[AppliedBytes];
+        if (file.Read(Bytes, bytes) < AppliedBytes) return default;
+        uint checksum = BinaryPrimitives.ReadUInt32LittleEndian(bytes[PositionBytes..]);
+        if (checksum != Checksums.Extend(uint.MaxValue, bytes[..PositionBytes])) return default;
+        return new LogPosition(new LogIndex(U64(bytes, 0)), new Term(U64(bytes, 8)));
+    }
+
+    private void EncodeApplied(Span<byte> bytes)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, _applied.Index.Value);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[8..], _applied.Term.Value);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[PositionBytes..], Checksums.Extend(uint.MaxValue, bytes[..PositionBytes]));
+        _writtenApplied = _applied;
     }
 
     private DiskStatus Store(MemberMemory memory, bool isCondemned)
     {
         if (_file is null)
         {
-            if (_disk.Replace(_path, Encode(new byte[Bytes], memory, isCondemned)) != DiskStatus.Ok) return DiskStatus.NoSpace;
+            if (_disk.Replace(_path, Encode(new byte[Bytes + AppliedBytes], memory, isCondemned)) != DiskStatus.Ok) return DiskStatus.NoSpace;
             _file = _disk.Open(_path, writable: true);
         }
         else
@@ -157,7 +194,7 @@ public sealed class EndMark : IDisposable
     }
 
     private DiskStatus Write(IDiskFile file, MemberMemory memory, bool isCondemned) =>
-        file.Write(0, Encode(stackalloc byte[Bytes], memory, isCondemned));
+        file.Write(0, Encode(stackalloc byte[Bytes + AppliedBytes], memory, isCondemned));
 
     private Span<byte> Encode(Span<byte> bytes, MemberMemory memory, bool isCondemned)
     {
@@ -168,6 +205,7 @@ public sealed class EndMark : IDisposable
         (bytes[32], bytes[33]) = ((byte)memory, isCondemned ? (byte)1 : (byte)0);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes[GenerationAt..], _generation);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumAt..], Checksums.Extend(uint.MaxValue, bytes[..ChecksumAt]));
+        EncodeApplied(bytes[Bytes..]);
         return bytes;
     }
 

@@ -58,9 +58,6 @@ public sealed record QueenMember(
 
     /// <summary><inheritdoc cref="MemberAttributes.Quota"/></summary>
     public long Quota { get; init; }
-
-    /// <summary><inheritdoc cref="MemberAttributes.FormerPeer"/></summary>
-    public string FormerPeer { get; init; } = "";
 }
 
 /// <summary>What a member knows about itself and its group at one moment.</summary>
@@ -70,11 +67,16 @@ public sealed record QueenStatus(
 {
     public bool IsLeader => !Leader.IsNone && Leader == Self;
 
-    /// <summary>Starts each of the <see cref="Copies"/>.</summary>
+    /// <summary>Starts each of the <see cref="Warnings"/> that names a copy.</summary>
     public const string CopyPrefix = "two machines claim to be ";
 
-    /// <summary>A sentence for each copy of another member that calls this one. This member works in spite of them.</summary>
-    public ImmutableArray<string> Copies { get; init; } = [];
+    /// <summary>The warning of a member that keeps files with a history which the cluster has replaced.</summary>
+    public const string KeepsDivergedFiles =
+        "acknowledged writes may be lost: the history of this queen differed from that of the cluster, and it keeps its own in "
+        + "diverged/ in its data folder. Check your data, and then move that folder elsewhere to accept the cluster's state";
+
+    /// <summary>What an operator must know about copies, moves and kept files. Unlike errors, these fail no health check.</summary>
+    public ImmutableArray<string> Warnings { get; init; } = [];
 
     /// <summary>Elections that this member has observed.</summary>
     public ElectionCounts Elections { get; init; }

@@ -42,11 +42,13 @@ public sealed record QueenLimits
     /// </summary>
     public int StallTicks => (int)Math.Max(300, RequestTimeout.Ticks * 3 / 7 / Tick.Ticks);
 
-    /// <summary>A copy of a member is reported for this long after its last call. Many times <see cref="PeerRetryLongest"/>.</summary>
-    public TimeSpan CopyReported { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>How often a member checks that the membership still has its name, level and client addresses.</summary>
+    public TimeSpan PublicationCheck { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>A member's former machine counts again when its present one has been silent for this long.</summary>
-    public TimeSpan HolderLapse => CopyReported * 2;
+    /// <summary>A link to an address that the membership does not have closes after this time without a message.</summary>
+    public TimeSpan TemporaryLinkIdle { get; init; } = TimeSpan.FromSeconds(10);
+
+    public Moves.MoveLimits Moves { get; init; } = new();
 
     /// <summary>Maximum number of read confirmations in progress. Further reads join the next one.</summary>
     public int ReadRounds { get; init; } = 8;

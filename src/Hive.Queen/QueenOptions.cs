@@ -43,8 +43,8 @@ public sealed record QueenOptions
     public ImmutableArray<string> PeerUrls { get; init; }
 
     /// <summary>
-    /// Where the members listen according to this machine's configuration. If this is set, members may move: one that does not answer at
-    /// its address in the membership is also called at this address, and at the one that it named when it last connected to this member.
+    /// Where the members listen according to this machine's configuration. If this is set, the membership follows members
+    /// that move (<see cref="Moves.MoveWatch"/>). Otherwise only an operator changes their addresses.
     /// </summary>
     public ImmutableDictionary<MemberId, string>? PeerAddresses { get; init; }
 

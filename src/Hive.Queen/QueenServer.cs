@@ -8,6 +8,7 @@ using Hive.Journal;
 using Hive.Platform;
 using Hive.Queen.Archive;
 using Hive.Queen.Core;
+using Hive.Queen.Moves;
 using Hive.Queen.Peers;
 using Hive.Queen.Shell;
 using Hive.Queen.Storage;
@@ -72,7 +73,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         var jitter = new SeededJitter(BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)));
         Journal.HardState hard = storage.Journal.HardState;
         var raft = new RaftNode(RaftOptions(), new Raft.HardState(hard.Term, hard.Vote), log, jitter);
-        var core = new QueenCore(raft, log, options.Limits, _incarnation, storage.Store.NextDeadline, jitter);
+        var core = new QueenCore(raft, log, options.Limits, _incarnation, storage.Store.NextDeadline, jitter, options.PeerAddresses);
         _loop = new LoopWorker(core, storage.Journal, options, _peers, _journal, _apply, _snapshots, _callers, _leadership, _watchdog);
     }
 
@@ -136,7 +137,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 _options.Self, _options.Cluster, view.Leader, view.Term, view.Committed, store.AppliedIndex, store.Revision,
                 view.Membership.IsLearner(_options.Self), store.Bytes.TotalBytes, members, errors.ToImmutable())
             {
-                Copies = _peers.Claims.Describe(members),
+                Warnings = MoveText.Describe(view.Moves, members).AddRange(_comparison.Warnings),
                 Elections = view.Elections,
                 LeaseReads = view.LeaseReads,
                 Digest = _comparison.Agreement,
@@ -296,6 +297,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         VoterLeaseBefore = _options.Limits.VoterLease,
         FoundingWaitTicks = _options.Limits.FoundingWaitTicks,
         Limits = _options.RaftLimits,
+        Addresses = PeerAddressCodec.Instance,
     });
 
     private void Run()
@@ -305,7 +307,6 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         Start("hive-queen-apply", _apply.Run);
         Start("hive-queen-watch", () => _watches.Run(_watchdog.Period, () => _watchdog.Look(_loop.View)));
         Start("hive-queen-loop", _loop.Run);
-        _peers.Leads = () => _loop.View.Role == RaftRole.Leader;
         _publication = Publication.RunAsync(this, _options, _stopping.Token);
         _comparing = _comparison.RunAsync(_stopping.Token);
         _spaceKeeping = _space.RunAsync(_stopping.Token);
@@ -326,6 +327,10 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
             catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
             {
                 _options.Log(QueenLogLevel.Information, $"the stop interrupted {name}");
+            }
+            catch (StateDivergedException difference)
+            {
+                Condemn(difference);
             }
             catch (Exception error)
             {
@@ -430,7 +435,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         }
         catch (IOException error)
         {
-            _options.Log(QueenLogLevel.Error, $"the mark cannot be written ({error.Message}): empty this member's folder before it starts");
+            _options.Log(QueenLogLevel.Error,
+                $"the mark cannot be written ({error.Message}): move this member's folder elsewhere before it starts, and keep it");
         }
         Fail(difference);
     }

@@ -5,7 +5,7 @@ namespace Hive.Raft;
 /// <summary>
 /// Messages for the next Ready. Only this class decides whether a message must wait for the disk.
 /// </summary>
-internal sealed class Outbox
+internal sealed class Outbox(Router router)
 {
     private readonly List<RaftMessage> _now = [];
     private readonly List<RaftMessage> _afterPersist = [];
@@ -30,7 +30,7 @@ internal sealed class Outbox
     {
         bool waits = message is AppendResponse or VoteRequest or VoteResponse
             || (MayFound && message is PreVoteRequest { Term.Value: 1 } or PreVoteResponse { Granted: true, Term.Value: 1 });
-        (waits ? _afterPersist : _now).Add(message);
+        router.Route(message, waits ? _afterPersist : _now);
     }
 
     public void Answer(ReadState read) => _reads.Add(read);

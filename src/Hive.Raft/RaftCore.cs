@@ -1,8 +1,12 @@
+using System.Collections.Immutable;
+
 namespace Hive.Raft;
 
 /// <summary>State and transitions that all roles share: term, vote, log, timer and outbox.</summary>
 internal sealed class RaftCore
 {
+    private AddressBook _addresses;
+
     public RaftCore(RaftOptions options, HardState hardState, ILogView log, IElectionJitter jitter)
     {
         Options = options;
@@ -10,6 +14,10 @@ internal sealed class RaftCore
         Vote = hardState.Vote;
         DurableHardState = hardState;
         Log = new RaftLog(log, options.Limits);
+        Moves = new MoveRules(options.Addresses);
+        _addresses = new AddressBook(this, relocation: null);
+        Router = new Router(this);
+        Outbox = new Outbox(Router);
         Timer = new ElectionTimer(jitter, options.ElectionTimeoutTicks);
         Clock.Anchor(Log.LastStamp);
         Promise = new VoterLease(options);
@@ -26,7 +34,9 @@ internal sealed class RaftCore
     public ElectionTimer Timer { get; }
     public LogClock Clock { get; } = new();
     public VoterLease Promise { get; }
-    public Outbox Outbox { get; } = new();
+    public MoveRules Moves { get; }
+    public Router Router { get; }
+    public Outbox Outbox { get; }
     public InflightWrites Writes { get; } = new();
 
     public MemberId Self => Options.Self;
@@ -42,11 +52,40 @@ internal sealed class RaftCore
     public MemberId Leader { get; private set; }
     public Role Role { get; private set; }
 
+    /// <summary>The address to which the vote went. Null after a restart.</summary>
+    public string? VoteAddress { get; private set; }
+
     /// <summary>Term and vote as they are stored on disk.</summary>
     public HardState DurableHardState { get; set; }
 
     /// <summary>The membership in force: that of the newest membership entry in the log, committed or not.</summary>
     public Membership Membership => Log.Memberships.Current;
+
+    /// <summary>The addresses of <see cref="Membership"/>. Each change of the membership ends a relocation.</summary>
+    public AddressBook Addresses
+    {
+        get
+        {
+            if (!ReferenceEquals(_addresses.Membership, Membership)) _addresses = new AddressBook(this, relocation: null);
+            return _addresses;
+        }
+    }
+
+    /// <inheritdoc cref="AddressBook.Quorum"/>
+    public JointQuorum Quorum => Addresses.Quorum;
+
+    /// <inheritdoc cref="RaftNode.IsWhole"/>
+    public bool IsWhole => Rebuild is null && !IsIncomplete;
+
+    /// <inheritdoc cref="RaftNode.Reach"/>
+    public ImmutableArray<Member> Reach
+    {
+        get
+        {
+            ImmutableArray<Member> own = IsIncomplete ? Repair!.Known : Membership.Members;
+            return Rebuild is { } rebuild ? [.. rebuild.Known.UnionBy(own, member => member.Id).OrderBy(member => member.Id)] : own;
+        }
+    }
 
     /// <summary>Repairs a log with missing entries. Null if no entry was missing at start.</summary>
     public LogRepair? Repair { get; }
@@ -68,7 +107,7 @@ internal sealed class RaftCore
     /// follow. It must then lead until its removal is committed, without counting itself (thesis
     /// §4.2.2).
     /// </summary>
-    public bool Promotable => Log.Memberships.IsVoterSince(Log.Commit, Self) && !Log.IsInstalling && Rebuild is null && !IsIncomplete;
+    public bool Promotable => Log.Memberships.IsVoterSince(Log.Commit, Self) && !Log.IsInstalling && IsWhole && !Addresses.IsSuspended(Self);
 
     /// <summary>
     /// True while the leader is believed to be alive. Voters then refuse to depose it (thesis
@@ -130,6 +169,15 @@ internal sealed class RaftCore
         Log.EvictOld(Clock.Now.Log);
     }
 
+    /// <inheritdoc cref="RaftNode.Relocate"/>
+    public void Relocate(IReadOnlyDictionary<MemberId, string>? addresses)
+    {
+        // Answers must be counted by the quorum of the addresses at which they were requested.
+        if (Role is CandidateRole or LeaderRole || Addresses.HasRelocation(addresses)) return;
+        if (Role is PreCandidateRole) BecomeFollower(Term, MemberId.None);
+        _addresses = new AddressBook(this, addresses);
+    }
+
     /// <summary>Makes this a full member again. The only voter need not wait for an election time-out.</summary>
     public void EndRebuild()
     {
@@ -182,11 +230,12 @@ internal sealed class RaftCore
     }
 
     /// <summary>Votes for a candidate in this term.</summary>
-    public void VoteFor(MemberId candidate)
+    public void VoteFor(MemberId candidate, string? address = null)
     {
         Invariant.Check(Vote.IsNone || Vote == candidate || Is(RaftMutant.VoteTwice),
             $"second vote in term {Term}: {Vote} and {candidate}");
         Vote = candidate;
+        VoteAddress = address;
         if (Role is BallotRole) BecomeFollower(Term, MemberId.None);
         if (Role is FollowerRole follower) follower.HasVoted = true;
         Timer.Reset();

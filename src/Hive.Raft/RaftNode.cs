@@ -11,6 +11,7 @@ namespace Hive.Raft;
 public sealed class RaftNode
 {
     private readonly RaftCore _core;
+    private readonly ConflictWatch _conflicts;
     private HardState _handedHardState;
     private SoftState _toldSoftState;
     private Membership _toldMembership;
@@ -25,6 +26,7 @@ public sealed class RaftNode
         Invariant.Check(!options.Self.IsNone && options.HeartbeatTicks > 0 && options.ElectionTimeoutTicks > options.HeartbeatTicks);
         Invariant.Check(options.Memory == MemberMemory.Intact || !options.Marker.IsEmpty);
         _core = new RaftCore(options, hardState, log, jitter);
+        _conflicts = new ConflictWatch(_core);
         _handedHardState = hardState;
         _toldSoftState = CurrentSoftState;
         _toldMembership = _core.Membership;
@@ -70,20 +72,19 @@ public sealed class RaftNode
     /// leader's log. The shell may then mark the damage as repaired
     /// (<see cref="RaftOptions.PromisedEnd"/>, <see cref="RaftOptions.Memory"/>).
     /// </summary>
-    public bool IsWhole => _core.Rebuild is null && !_core.IsIncomplete;
+    public bool IsWhole => _core.IsWhole;
 
     /// <summary>
     /// The members to which the shell must keep connections. During a repair, this includes others
     /// that may have copies of missing entries (<see cref="RaftOptions.Acquaintances"/>).
     /// </summary>
-    public ImmutableArray<Member> Reach
-    {
-        get
-        {
-            ImmutableArray<Member> own = _core.IsIncomplete ? _core.Repair!.Known : _core.Membership.Members;
-            return _core.Rebuild is { } rebuild ? [.. rebuild.Known.UnionBy(own, member => member.Id).OrderBy(member => member.Id)] : own;
-        }
-    }
+    public ImmutableArray<Member> Reach => _core.Reach;
+
+    /// <inheritdoc cref="AddressBook.IsMovePending"/>
+    public bool IsMovePending => _core.Addresses.IsMovePending;
+
+    /// <inheritdoc cref="ConflictWatch.Contradicted"/>
+    public EntryId? Contradicted => _conflicts.Contradicted;
 
     /// <summary>
     /// The stamp that a leader would give now. On other members an estimate: the last entry's stamp
@@ -110,11 +111,13 @@ public sealed class RaftNode
     public void Tick() => _core.Tick();
 
     /// <summary>Takes a message from another member. Drops it if it is addressed to someone else.</summary>
-    public void Step(RaftMessage message)
+    /// <param name="origin">Where the sender says that it listens. No vote depends on it.</param>
+    public void Step(RaftMessage message, string? origin = null)
     {
         if (message.To != Self || message.From == Self) return;
+        _core.Router.Hear(message, origin);
         _core.Rebuild?.Hear(message);
-        if (!TermRules.Admit(_core, message)) return;
+        if (!TermRules.Admit(_core, message) || !_conflicts.Admit(message)) return;
         switch (message)
         {
             case AppendRequest m: _core.Role.OnAppend(m); break;
@@ -161,6 +164,20 @@ public sealed class RaftNode
     /// ends the joint membership is applied.
     /// </summary>
     public ProposeResult ProposeMembership(MembershipChange change) => _core.Role.ProposeMembership(change);
+
+    /// <summary>
+    /// Calls the members at other addresses than the log has; null ends that. Meanwhile only all voters
+    /// together are a quorum, and a leader appends these addresses first. This is safe unless a
+    /// majority still runs at the old addresses. A candidate or a leader ignores the call.
+    /// </summary>
+    public void Relocate(IReadOnlyDictionary<MemberId, string>? addresses) => _core.Relocate(addresses);
+
+    /// <summary>Sends a message that belongs to no term to any address.</summary>
+    public void SendTo(string address, RaftMessage message)
+    {
+        Invariant.Check(message.Term == Term.Zero, $"{message}");
+        _core.Outbox.Send(message with { Destination = address });
+    }
 
     /// <summary>
     /// Asks for a read index. The answer is a <see cref="ReadState"/>; there is none if a message

@@ -94,6 +94,12 @@ public sealed record RaftOptions
     /// </summary>
     public int FoundingWaitTicks { get; init; } = 60;
 
+    /// <summary>An entry of the log that an earlier start of this member has applied. Zero if none is known.</summary>
+    public EntryId AppliedBefore { get; init; }
+
+    /// <summary>Finds the addresses in the members' attributes.</summary>
+    public IAddressCodec Addresses { get; init; } = new NoAddresses();
+
     /// <summary>The limits of the core.</summary>
     public RaftLimits Limits { get; init; } = new();
 

@@ -74,10 +74,13 @@ internal static class VoteRules
 {
     public static void Answer(RaftCore core, VoteRequest request)
     {
-        if (Abstains(core)) return;
-        bool free = core.Vote == request.From || (core.Vote.IsNone && core.Leader.IsNone) || core.Is(RaftMutant.VoteTwice);
+        if (Abstains(core) || HasNoSafeAddress(core, request)) return;
+        // Two machines with one id are two candidates.
+        string? address = request.ReturnAddress ?? core.Router.AddressOf(request.From);
+        bool isRepeated = core.Vote == request.From && core.VoteAddress == address;
+        bool free = isRepeated || (core.Vote.IsNone && core.Leader.IsNone) || core.Is(RaftMutant.VoteTwice);
         bool granted = free && IsComplete(core, new EntryId(request.LastIndex, request.LastTerm));
-        if (granted) core.VoteFor(request.From);
+        if (granted) core.VoteFor(request.From, address);
         core.Outbox.Send(new VoteResponse(core.Self, request.From, core.Term, granted));
     }
 
@@ -87,7 +90,7 @@ internal static class VoteRules
     /// </summary>
     public static void Answer(RaftCore core, PreVoteRequest request)
     {
-        if (Abstains(core) || core.ProtectsVote) return;
+        if (Abstains(core) || HasNoSafeAddress(core, request) || core.ProtectsVote) return;
         bool free = request.Term > core.Term || core.Vote == request.From || (core.Vote.IsNone && core.Leader.IsNone);
         bool granted = free && IsComplete(core, new EntryId(request.LastIndex, request.LastTerm));
         if (granted && core.Role is PreCandidateRole rival) rival.YieldTo(request);
@@ -104,6 +107,10 @@ internal static class VoteRules
         bool reachesFloor = core.Rebuild?.Floor is not { } floor || !floor.IsBeyond(end);
         return (core.Log.IsUpToDate(end.Index, end.Term) || core.Is(RaftMutant.VoteForShorterLog)) && keepsPromise && reachesFloor;
     }
+
+    /// <summary>Without a return address, a vote for a moving member could reach a machine that its own log does not name.</summary>
+    private static bool HasNoSafeAddress(RaftCore core, RaftMessage request) =>
+        request.ReturnAddress is null && core.Addresses.IsSuspended(request.From);
 
     /// <summary>A member that is out of all quorums does not answer, so that the candidate asks it again.</summary>
     private static bool Abstains(RaftCore core) => core.IsOutOfQuorums && !core.Is(RaftMutant.RebuildingMemberVotes);

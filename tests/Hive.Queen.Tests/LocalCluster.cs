@@ -63,6 +63,17 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     public string DirectoryOf(int at) => Path.Combine(_directory, $"member-{at + 1}");
 
+    /// <summary>Copies the files of a stopped member to the directory of another place.</summary>
+    public void CopyDirectory(int from, int to)
+    {
+        foreach (string file in Directory.GetFiles(DirectoryOf(from), "*", SearchOption.AllDirectories))
+        {
+            string copy = Path.Combine(DirectoryOf(to), Path.GetRelativePath(DirectoryOf(from), file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+    }
+
     public string[] SegmentsOf(int at) =>
         [.. Journal.Journal.Files(new LinuxDisk(DirectoryOf(at))).Select(file => Path.Combine(DirectoryOf(at), file))];
 

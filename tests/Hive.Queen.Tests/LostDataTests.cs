@@ -211,7 +211,7 @@ public sealed class LostDataTests
         await cluster.KillAsync(2);
         await cluster.StartMemberAsync(2);
         await AllKeysAreThere(cluster);
-        Assert.NotEmpty(Directory.GetFiles(Path.Combine(cluster.DirectoryOf(2), "set-aside")));
+        Assert.NotEmpty(Directory.GetFiles(Path.Combine(cluster.DirectoryOf(2), "diverged", "1", "journal")));
         await cluster.Eventually(() => cluster.Running.All(member => member.Status.DifferingMembers == 0), "equal states");
     }
 

@@ -4,6 +4,7 @@ using Hive.Queen.Core;
 using Hive.Raft;
 using Hive.Simulation.Checkers;
 using Hive.Simulation.Machines;
+using Hive.Simulation.Moves;
 using Hive.Simulation.World;
 using Hive.Store;
 
@@ -26,11 +27,17 @@ internal sealed class Cluster : IMemberWatcher
     {
         (_random, _plan, _committed) = (random, plan, committed);
         _consensus = new ConsensusChecker(committed);
-        Network = new SimNetwork(timeline, trace, random.Fork(), Find) { Encodes = plan.Encodes, Faults = plan.Network, Mutant = mutant };
+        Network = new SimNetwork(timeline, trace, random.Fork(), Find, FindAt)
+        {
+            Encodes = plan.Encodes,
+            Faults = plan.Network,
+            Mutant = mutant,
+        };
         var limits = new QueenLimits
         {
             SnapshotEntries = plan.SnapshotEntries,
             TrailingEntries = plan.TrailingEntries,
+            Moves = MovesPlan.Limits,
             Mutant = Mutations.InQueen(mutant),
         };
         var journal = new JournalLimits { SegmentBytes = 16 * 1024, SnapshotChunkBytes = 4 * 1024, Mutant = Mutations.InJournal(mutant) };
@@ -47,7 +54,7 @@ internal sealed class Cluster : IMemberWatcher
 
     public SimNetwork Network { get; }
 
-    /// <summary>All machines that ever existed, by id.</summary>
+    /// <summary>All machines that ever existed, the oldest first.</summary>
     public IReadOnlyList<SimMember> Members => _members;
 
     /// <summary>The member with the highest term that believes that it is the leader.</summary>
@@ -73,7 +80,36 @@ internal sealed class Cluster : IMemberWatcher
 
     public int Elections => _consensus.Elections;
 
+    /// <summary>The number of addresses that leaders have changed.</summary>
+    public int Moves { get; private set; }
+
+    /// <summary>Called when a leader changes the address of a member, with the member as it was before.</summary>
+    public event Action<SimMember, Member>? MoveBegan;
+
+    /// <summary>The first machine of a member.</summary>
     public SimMember? Find(MemberId id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>The machine that runs a member at its address.</summary>
+    public SimMember? FindAt(Member member) => FindAt(member.Id, PeerAddressCodec.AddressOf(member));
+
+    private SimMember? FindAt(MemberId id, string? address)
+    {
+        foreach (SimMember machine in _members)
+        {
+            if (machine.Id == id && machine.Address.Reached == address) return machine;
+        }
+        return null;
+    }
+
+    /// <summary>Creates a machine with the disk and the addresses of another one, and leaves it off.</summary>
+    public SimMember AddCopy(SimMember source)
+    {
+        SimMember copy = Create(source.Id, source.Genesis, isKnownToBeNew: false);
+        foreach (string name in source.Disk.Files) copy.Disk.Put(name, source.Disk[name]);
+        (copy.Address.Reached, copy.Address.Claimed) = (source.Address.Reached, source.Address.Claimed);
+        copy.Address.ClusterFile = source.Address.ClusterFile is { } file ? new(file) : null;
+        return copy;
+    }
 
     /// <summary>Creates a machine for a new member, which has no data yet.</summary>
     /// <param name="isKnownToBeNew">The machine need not find out whether it has had data before.</param>
@@ -122,21 +158,45 @@ internal sealed class Cluster : IMemberWatcher
         }
     }
 
-    private static readonly ReadOnlyMemory<byte> Current =
-        (MemberAttributes.None with { Entries = MemberAttributes.NewestEntries }).Encode();
+    private static string FirstAddressOf(ulong id) => $"first-{id}:2380";
+
+    private static ReadOnlyMemory<byte> Current(QueensPlan plan, int id) => (MemberAttributes.None with
+    {
+        PeerUrls = plan.Addressing == Addressing.None ? [] : [FirstAddressOf((ulong)id)],
+        Entries = MemberAttributes.NewestEntries,
+    }).Encode();
 
     private static Membership Genesis(QueensPlan plan)
     {
         var members = new List<Member>();
         for (int i = 1; i <= plan.Members + plan.Learners; i++)
             members.Add(new Member(new MemberId((ulong)i), i <= plan.Members ? MemberKind.Voter : MemberKind.Learner, false,
-                plan.Versions == Versions.New ? Current : default));
+                plan.Versions == Versions.New ? Current(plan, i) : default));
         return Membership.TryCreate(members, out var genesis) ? genesis : throw Invariant.Fail($"{plan} is no membership");
     }
 
     private SimMember Add(Membership genesis, bool isKnownToBeNew)
     {
-        var id = new MemberId((ulong)_members.Count + 1);
+        SimMember member = Create(new MemberId((ulong)_byId.Count + 1), genesis, isKnownToBeNew);
+        _byId.Add(member.Id, member);
+        if (_plan.Addressing != Addressing.None) GiveFirstAddress(member);
+        member.Start();
+        return member;
+    }
+
+    private void GiveFirstAddress(SimMember member)
+    {
+        string address = FirstAddressOf(member.Id.Value);
+        (member.Address.Reached, member.Address.Claimed) = (address, address);
+        if (_plan.Addressing != Addressing.ClusterFiles) return;
+        member.Address.ClusterFile = new(CommittedMembership().Members.ToDictionary(m => m.Id, m => PeerAddressCodec.AddressOf(m)!))
+        {
+            [member.Id] = address,
+        };
+    }
+
+    private SimMember Create(MemberId id, Membership genesis, bool isKnownToBeNew)
+    {
         int clock = _plan.Faults.HasFlag(Faults.Drift) ? _random.Between(MemberClock.Slowest, MemberClock.Fastest + 1) : MemberClock.Right;
         var member = new SimMember(_world, id, genesis, _random.Fork(), clock)
         {
@@ -152,9 +212,7 @@ internal sealed class Cluster : IMemberWatcher
             },
             IsUpgraded = _plan.Versions == Versions.Mixed,
         };
-        _byId.Add(id, member);
         _members.Add(member);
-        member.Start();
         return member;
     }
 
@@ -165,6 +223,17 @@ internal sealed class Cluster : IMemberWatcher
     }
 
     void IMemberWatcher.Crashed(SimMember member) => Network.Dropped(member.Id, _members);
+
+    void IMemberWatcher.MembershipChanges(SimMember member, Membership next)
+    {
+        if (!member.IsLeader) return;
+        foreach (Member before in member.Membership.Members)
+        {
+            if (next.Find(before.Id) is not { } after || PeerAddressCodec.AddressOf(after) == PeerAddressCodec.AddressOf(before)) continue;
+            Moves++;
+            MoveBegan?.Invoke(member, before);
+        }
+    }
 
     void IMemberWatcher.Ready(SimMember member, Ready ready)
     {

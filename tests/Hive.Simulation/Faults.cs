@@ -194,6 +194,8 @@ internal sealed record QueensPlan(
         typeof(TimeoutNow), typeof(ProposeRequest),
     ];
 
+    public Moves.Addressing Addressing { get; init; }
+
     public static QueensPlan Draw(SimRandom random, Faults without, TimeSpan? length)
     {
         var faults = Faults.None;

@@ -67,6 +67,11 @@ internal enum Mutant
     RequestTimeoutIgnoresDisks,
     LateReadAnswerDropped,
 
+    // In the addresses of members.
+    FirstCallerIsMember,
+    MoveInOneEntry,
+    RelocationByMajority,
+
     // In read leases.
     LeaseKeptThroughTransfer,
     LeaseFromReceipt,
@@ -133,6 +138,7 @@ internal static class Mutations
     public static Scenario ScenarioOf(Mutant mutant) => mutant switch
     {
         >= Mutant.ElectionIgnoresDisks and <= Mutant.LateReadAnswerDropped => Scenario.Slow,
+        >= Mutant.FirstCallerIsMember and <= Mutant.RelocationByMajority => Scenario.Moves,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.ScopeOpensBeforeOwnTerm => Scenario.Pods,
         _ => Scenario.Queens,

@@ -3,6 +3,7 @@ using Hive.Raft;
 using Hive.Simulation.Checkers;
 using Hive.Simulation.Clients;
 using Hive.Simulation.Machines;
+using Hive.Simulation.Moves;
 using Hive.Simulation.World;
 using Hive.Store;
 
@@ -36,6 +37,7 @@ internal sealed class QueensRun : IRun
     private readonly LeaseModel _leases = new();
     private readonly Cluster _cluster;
     private readonly Nemesis _nemesis;
+    private readonly MoveNemesis? _moves;
     private readonly List<RegisterClient> _registers = [];
     private readonly List<LockClient> _lockers = [];
     private SuspiciousReader? _suspicious;
@@ -46,7 +48,9 @@ internal sealed class QueensRun : IRun
         _options = options;
         var random = new SimRandom(options.Seed);
         _trace = new Trace(_timeline, options.Trace);
-        _plan = QueensPlan.Draw(random.Fork(), options.Without, options.Length);
+        _plan = options.Scenario == Scenario.Moves
+            ? MovesPlan.Draw(random.Fork(), options.Without, options.Length)
+            : QueensPlan.Draw(random.Fork(), options.Without, options.Length);
         _committed = new CommittedLog(_model);
         _history = new HistoryChecker(_committed, _model);
         _locks = new LockChecker(_timeline);
@@ -54,6 +58,7 @@ internal sealed class QueensRun : IRun
         _cluster = new Cluster(_timeline, _trace, random.Fork(), _plan, options.Mutant, _committed);
         _nemesis = new Nemesis(_timeline, _trace, random.Fork(), _plan, _cluster);
         AddClients(random.Fork());
+        if (options.Scenario == Scenario.Moves) _moves = new MoveNemesis(_timeline, _trace, random.Fork(), _plan, _cluster);
     }
 
     public void Go()
@@ -62,8 +67,10 @@ internal sealed class QueensRun : IRun
         foreach (var client in _lockers) client.Start();
         foreach (var client in _watches) client.Start();
         _nemesis.Start();
+        _moves?.Start();
         _timeline.RunUntil(_plan.Length);
         _nemesis.Heal();
+        _moves?.Heal();
         RetireRemoved();
         RunUntil(Recovery, () => _timeline.Now > _plan.Length + Retirement && HasProgress && HasAgreement);
         CheckProgress();
@@ -92,7 +99,7 @@ internal sealed class QueensRun : IRun
 
     private bool HasAgreement =>
         _cluster.CommittedMembership() is { IsJoint: false } membership && membership.Members.All(m =>
-            _cluster.Find(m.Id) is { IsUp: true, HasDamage: false } machine && machine.Store!.AppliedIndex == _committed.LastIndex);
+            _cluster.FindAt(m) is { IsUp: true, HasDamage: false } machine && machine.Store!.AppliedIndex == _committed.LastIndex);
 
     private void AddClients(SimRandom random)
     {
@@ -110,6 +117,8 @@ internal sealed class QueensRun : IRun
         // Clients ask only members that are running. After many membership changes most machines are switched off, and clients
         // would waste their time with them.
         SimMember[] serving = [.. _cluster.Members.Where(m => m.IsUp && m.Core!.Raft.Membership.Find(m.Id) is not null)];
+        // The same goes for copies, unless they have found a leader.
+        if (_moves is not null) serving = [.. serving.Where(m => m.Core!.Stall.Cause == default && !m.Core.Raft.Leader.IsNone)];
         return serving.Length == 0 ? null : random.Pick(serving);
     }
 
@@ -148,8 +157,9 @@ internal sealed class QueensRun : IRun
         var membership = _cluster.CommittedMembership();
         foreach (var member in membership.Members)
         {
-            var machine = _cluster.Find(member.Id)!;
-            if (machine.IsRetired) continue;
+            var machine = _cluster.FindAt(member);
+            Violation.Unless(machine is not null, "moved-member-returns", () => $"no machine is member {member.Id}\n{Describe()}");
+            if (machine!.IsRetired) continue;
             bool caughtUp = machine.IsUp && machine.Store!.AppliedIndex == _committed.LastIndex;
             Violation.Unless(caughtUp, "everyone-catches-up",
                 () => $"member {member.Id} is at {machine.Store?.AppliedIndex}, the log ends at {_committed.LastIndex}\n{Describe()}");
@@ -169,16 +179,26 @@ internal sealed class QueensRun : IRun
     }
 
     private string Describe() => string.Join('\n', _cluster.Members.Select(m => m.Core is not { } core ? $"{m.Id}: down {m.BrokenBecause}" :
-        $"{m.Id}: {core.Raft.Role} term {core.Raft.Term} leader {core.Raft.Leader} last {core.Raft.LastIndex} persisted {core.Raft.PersistedIndex} " +
+        $"{m.Id}{DescribeAddresses(m)}: {core.Raft.Role} term {core.Raft.Term} leader {core.Raft.Leader} last {core.Raft.LastIndex} persisted {core.Raft.PersistedIndex} " +
         $"commit {core.Raft.CommitIndex} applied {m.Store!.AppliedIndex} {core.Raft.Membership}" +
         (core.Raft.RebuildProgress is { } rebuild ? $" {rebuild} silent {string.Join(' ', rebuild.Silent)}" : "") +
         $"{m.Damage} [{string.Join(' ', core.Raft.Peers)}]"));
+
+    private static string DescribeAddresses(SimMember machine) => machine.Address.Reached is { } own
+        ? $" at {own} of ({string.Join(' ', machine.Membership.Members.Select(DescribePlace))})"
+        : "";
+
+    private static string DescribePlace(Member member) =>
+        Queen.PeerAddressCodec.Instance.Read(member) is var place && place.IsMoving ? $"to {place.Address}" : $"{place.Address}";
+
+    private (string, long)[] MoveCounts =>
+        _moves is null ? [] : [("copies", _moves.Copies), ("moves", _cluster.Moves), ("relocations", _moves.Relocations)];
 
     public RunResult Result(string? broken, string? detail) => new(
         _options with { Trace = null }, _plan, broken, detail, _trace.Digest, _timeline.Now, _timeline.Steps,
         [
             ("entries", (long)_committed.LastIndex.Value), ("elections", _cluster.Elections), ("faults", _nemesis.Strikes),
             ("writes", _history.Writes), ("reads", _history.Reads),
-            ("watch events", _watches.Sum(w => w.Events)), ("locks", _locks.Acquisitions),
+            ("watch events", _watches.Sum(w => w.Events)), ("locks", _locks.Acquisitions), .. MoveCounts,
         ]);
 }

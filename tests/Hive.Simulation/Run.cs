@@ -19,6 +19,9 @@ internal enum Scenario
 
     /// <summary>One member at a time half works for long, and the others must serve its clients.</summary>
     Stalls,
+
+    /// <summary>The machines of <see cref="Queens"/> have addresses, and are copied and moved.</summary>
+    Moves,
 }
 
 /// <summary>The options of a run.</summary>

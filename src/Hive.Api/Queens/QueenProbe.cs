@@ -70,7 +70,7 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
     }
 
     private static ProbedQueen Self(QueenMember member, QueenStatus own) =>
-        Answered(member, own.Leader.Value, (long)own.Applied.Value, own.Errors.IsDefault ? [] : [.. own.Errors, .. own.Copies],
+        Answered(member, own.Leader.Value, (long)own.Applied.Value, own.Errors.IsDefault ? [] : [.. own.Errors, .. own.Warnings],
             own.IsRebuilding);
 
     private async Task<ProbedQueen> AskAsync(HttpClient client, QueenMember member)

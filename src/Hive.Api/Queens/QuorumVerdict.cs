@@ -17,6 +17,8 @@ public sealed record QueenSighting(string Name, string State, bool IsLearner = f
 
     public bool SeesCopy => Errors.Any(error => error.StartsWith(QueenStatus.CopyPrefix, StringComparison.Ordinal));
 
+    public bool KeepsDivergedFiles => Errors.Contains(QueenStatus.KeepsDivergedFiles);
+
     /// <summary>The state of a member that has answered.</summary>
     public static string StateOf(bool hasLeader, bool leads, bool isLearner, IEnumerable<string> errors, bool isRebuilding = false)
     {
@@ -68,6 +70,7 @@ public sealed record QuorumVerdict(string Level, string Text)
         };
         if (statesDiffer) return new(Failing, $"The states of the queens differ. {text}");
         if (isStoreFull) return new(Failing, $"The store is full and refuses writes that need more space. {text}");
+        if (members.Any(member => member.KeepsDivergedFiles)) return new(Degraded, $"{text} Acknowledged writes may be lost.");
         if (members.Any(member => member.SeesCopy)) return new(Degraded, $"{text} Two machines claim to be the same queen.");
         if (working < all) return new(Degraded, text);
         return members.All(member => member.Answers) ? new(Healthy, text) : new(Degraded, $"{text} A joining queen does not answer.");

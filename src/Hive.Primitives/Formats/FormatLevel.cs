@@ -21,6 +21,6 @@ public enum FormatLevel : byte
     /// <summary>Objects may have the kinds and fields of Kubernetes 1.34.</summary>
     Kubernetes34 = 5,
 
-    /// <summary>Version 0.3.0: the leader keeps the renewals of sessions in memory.</summary>
+    /// <summary>Version 0.3.0: the leader keeps the renewals of sessions in memory, and votes have a return address.</summary>
     Sessions = 6,
 }

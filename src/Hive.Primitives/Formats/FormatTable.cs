@@ -36,7 +36,7 @@ public static class FormatTable
             "ProposeRefused", "ReadIndexRequest", "ReadIndexResponse", "TransferRequest", "LineageRequest", "LineageResponse",
             "CopyRequest", "CopyResponse", "HeartbeatPromise"),
         .. Of(FormatFamily.Message, FormatLevel.Rebuild, 21, "RecallRequest", "RecallResponse"),
-        .. Of(FormatFamily.Message, FormatLevel.Sessions, 23, "LagReport"),
+        .. Of(FormatFamily.Message, FormatLevel.Sessions, 23, "LagReport", "AddressedPreVoteRequest", "AddressedVoteRequest"),
         .. Of(FormatFamily.PeerFrame, FormatLevel.First, 1, "Hello", "Welcome", "Message", "SnapshotBegin", "SnapshotChunk",
             "SnapshotEnd", "Request", "Response", "Digest"),
     ];

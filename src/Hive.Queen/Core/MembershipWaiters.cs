@@ -59,7 +59,7 @@ internal sealed class MembershipWaiters(RaftNode raft, QueenLimits limits, Actio
             // A leader that removes itself soon hears of the next term. The change took effect nevertheless.
             bool isCommitted = index <= raft.CommitIndex && raft.TermAt(index) == term;
             bool isLost = !isCommitted && raft.Term != term;
-            if (!isLost && (raft.AppliedIndex < index || raft.Membership.IsJoint)) continue;
+            if (!isLost && (raft.AppliedIndex < index || raft.Membership.IsJoint || raft.IsMovePending)) continue;
             answer(new CoreAnswer(number, isLost ? QueenCode.LeaderChanged : QueenCode.Ok));
             _waiting.RemoveAt(i);
         }

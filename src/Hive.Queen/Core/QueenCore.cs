@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using Hive.Queen.Moves;
 using Hive.Raft;
 using Hive.Store;
 
@@ -27,6 +28,7 @@ public sealed class QueenCore
     private readonly ReadBarrier _reads;
     private readonly LeaseRenewals _renewals;
     private readonly MembershipWaiters _membership;
+    private readonly MoveWatch _moves;
     private readonly List<CoreAnswer> _answers = [];
     private readonly List<ScopeChange> _scopes = [];
     private readonly List<(ulong Number, MemberId Target, TimeSpan Deadline)> _transfers = [];
@@ -45,7 +47,10 @@ public sealed class QueenCore
     /// <param name="incarnation">See <see cref="RaftOptions.Incarnation"/>.</param>
     /// <param name="nextDeadline">When the loaded store next has something due.</param>
     /// <param name="jitter">Random delays, so that members do not act at the same moment.</param>
-    public QueenCore(RaftNode raft, LogView log, QueenLimits limits, ulong incarnation, LogTime? nextDeadline, IElectionJitter jitter)
+    /// <param name="addresses"><see cref="QueenOptions.PeerAddresses"/>.</param>
+    public QueenCore(
+        RaftNode raft, LogView log, QueenLimits limits, ulong incarnation, LogTime? nextDeadline, IElectionJitter jitter,
+        IReadOnlyDictionary<MemberId, string>? addresses = null)
     {
         _timeout = new AdaptiveElectionTimeout(raft, limits);
         _deadLeader = new FastFailover(raft, limits, jitter);
@@ -62,9 +67,12 @@ public sealed class QueenCore
             (number, command, now) => ProposeOwn(number, command, now, leaderOnly: false), _answers.Add);
         _membership = new MembershipWaiters(raft, limits, _answers.Add);
         _snapshots = new SnapshotPolicy(limits, log);
+        _moves = new MoveWatch(raft, limits.Moves, addresses);
     }
 
     public RaftNode Raft => _raft;
+
+    internal MoveReport Moves => _moves.Report;
 
     /// <summary>The lowest format level that the members have announced.</summary>
     public FormatLevel Level => _cluster.Level;
@@ -127,6 +135,7 @@ public sealed class QueenCore
         _reads.Repeat(_now);
         _reads.Expire(expired);
         _membership.Expire(expired);
+        _moves.Tick();
         _transfers.RemoveAll(transfer =>
         {
             if (transfer.Deadline > expired) return false;
@@ -143,6 +152,7 @@ public sealed class QueenCore
                 _progress.Peers.Take(report);
                 break;
             case QueenInput.Message message:
+                if (_moves.TryTake(message.Content, message.Origin)) break;
                 _deadLeader.Heard(message.Content.From);
                 // The sender does not know yet that a member has joined. The leader's own membership decides, because the entry will
                 // come after it in the log.
@@ -150,7 +160,7 @@ public sealed class QueenCore
                 {
                     _raft.Refuse(request);
                 }
-                else _raft.Step(message.Content);
+                else _raft.Step(message.Content, message.Origin);
                 _timeout.Heard(message.Content.From, _now);
                 break;
             case QueenInput.Propose propose:

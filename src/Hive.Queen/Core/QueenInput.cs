@@ -8,7 +8,8 @@ namespace Hive.Queen.Core;
 public abstract record QueenInput
 {
     /// <summary>A message arrived from another member.</summary>
-    public sealed record Message(RaftMessage Content) : QueenInput;
+    /// <param name="Origin">Where the sender says that it listens.</param>
+    public sealed record Message(RaftMessage Content, string? Origin = null) : QueenInput;
 
     /// <summary>
     /// A caller proposes a command. <paramref name="Payload"/> begins with the

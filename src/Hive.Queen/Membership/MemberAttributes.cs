@@ -7,12 +7,12 @@ using Hive.Raft;
 namespace Hive.Queen;
 
 /// <summary>
-/// Name and addresses of a member. They are stored in membership entries. Consensus does not read
-/// them.
+/// Name and addresses of a member. They are stored in membership entries.
 /// </summary>
 public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUrls, ImmutableArray<string> ClientUrls)
 {
     private const byte Form = 1;
+    private const byte Moving = 1;
     private const int TextBytes = 4096;
     private const int UrlCount = 64;
 
@@ -34,8 +34,11 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
     /// </summary>
     public long Quota { get; init; }
 
-    /// <summary>The peer address before the member's last move, or empty. It follows <see cref="Quota"/>.</summary>
-    public string FormerPeer { get; init; } = "";
+    /// <summary>
+    /// <see cref="MemberPlace.IsMoving"/>. It follows <see cref="Quota"/> and an unused text, in which
+    /// release e58f03fe kept a former address.
+    /// </summary>
+    public bool IsMoving { get; init; }
 
     /// <summary>The cluster's level: the lowest that its members have announced.</summary>
     public static FormatLevel LevelOf(Raft.Membership membership) =>
@@ -51,14 +54,18 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
         WriteText(output, Name);
         WriteAll(output, PeerUrls);
         WriteAll(output, ClientUrls);
-        bool hasQuota = Quota > 0 || FormerPeer.Length > 0;
+        bool hasQuota = Quota > 0 || IsMoving;
         if (Entries > 0 || hasQuota) output.Write([Entries]);
         if (hasQuota)
         {
             BinaryPrimitives.WriteInt64LittleEndian(output.GetSpan(sizeof(long)), Quota);
             output.Advance(sizeof(long));
         }
-        if (FormerPeer.Length > 0) WriteText(output, FormerPeer);
+        if (IsMoving)
+        {
+            WriteText(output, "");
+            output.Write([Moving]);
+        }
         return output.WrittenMemory;
     }
 
@@ -76,7 +83,7 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
             {
                 Entries = bytes is [var entries, ..] ? entries : (byte)0,
                 Quota = bytes.Length > sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(bytes[1..]) : 0,
-                FormerPeer = bytes.Length > sizeof(long) ? TextOrEmpty(bytes[(1 + sizeof(long))..]) : "",
+                IsMoving = bytes.Length > sizeof(long) && ReadMoving(bytes[(1 + sizeof(long))..]),
             }
             : None;
     }
@@ -92,7 +99,6 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
             {
                 Entries = attributes.Entries,
                 Quota = attributes.Quota,
-                FormerPeer = attributes.FormerPeer,
             });
         }
         return members.MoveToImmutable();
@@ -114,7 +120,7 @@ public sealed record MemberAttributes(string Name, ImmutableArray<string> PeerUr
         output.Write(bytes);
     }
 
-    private static string TextOrEmpty(ReadOnlySpan<byte> bytes) => TryReadText(ref bytes, out string text) ? text : "";
+    private static bool ReadMoving(ReadOnlySpan<byte> bytes) => TryReadText(ref bytes, out _) && bytes is [Moving, ..];
 
     private static bool TryReadAll(ref ReadOnlySpan<byte> bytes, out ImmutableArray<string> texts)
     {

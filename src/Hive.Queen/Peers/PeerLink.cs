@@ -27,20 +27,19 @@ internal sealed class PeerLink : IAsyncDisposable
 {
     private readonly PeerTransport _transport;
     private readonly PeerHello _hello;
-    private readonly Func<string[]> _addresses;
+    private readonly string _address;
     private readonly QueenOptions _options;
     private readonly PeerTraffic _traffic;
     private readonly IPeerEvents _events;
     private readonly PeerQueue _queue;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
-    private readonly Dictionary<string, string> _lastErrors = [];
+    private string? _lastError;
 
-    /// <param name="addresses">Where the member may be. After an attempt fails, the next address is tried.</param>
     public PeerLink(
-        PeerTransport transport, PeerHello hello, Func<string[]> addresses, QueenOptions options, PeerTraffic traffic, IPeerEvents events)
+        PeerTransport transport, PeerHello hello, string address, QueenOptions options, PeerTraffic traffic, IPeerEvents events)
     {
-        (_transport, _hello, _addresses, _options, _traffic, _events) = (transport, hello, addresses, options, traffic, events);
+        (_transport, _hello, _address, _options, _traffic, _events) = (transport, hello, address, options, traffic, events);
         _queue = new PeerQueue(options.Limits.PeerQueueMessages, options.Limits.PeerQueueBytes);
         _running = Task.Run(RunAsync);
     }
@@ -70,12 +69,9 @@ internal sealed class PeerLink : IAsyncDisposable
     private async Task RunAsync()
     {
         TimeSpan pause = _options.Limits.PeerRetryFirst;
-        int turn = 0;
         while (!_stopping.IsCancellationRequested)
         {
-            string[] addresses = _addresses();
-            bool connected = await TryOnceAsync(addresses[turn % addresses.Length]);
-            if (!connected) turn = (turn + 1) % addresses.Length;
+            bool connected = await TryOnceAsync(_address);
             _queue.Clear(snapshot => _events.SnapshotSent(snapshot.To, delivered: false));
             if (_stopping.IsCancellationRequested) return;
             _traffic.Failed(_hello.To);
@@ -103,7 +99,7 @@ internal sealed class PeerLink : IAsyncDisposable
             await using Stream stream = await _transport.CallAsync(host, port, handshake.Token);
             await GreetAsync(stream, _hello, handshake.Token);
             connected = IsConnected = true;
-            _lastErrors.Clear();
+            _lastError = null;
             using var broken = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
             Task watch = WatchForEndAsync(stream, broken);
             try
@@ -136,27 +132,10 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Logs each new reason once, not every attempt.</summary>
     private void Say(string address, Exception error)
     {
-        if (_stopping.IsCancellationRequested || error.Message == _lastErrors.GetValueOrDefault(address)) return;
-        _lastErrors[address] = error.Message;
+        if (_stopping.IsCancellationRequested || error.Message == _lastError) return;
+        _lastError = error.Message;
         string reason = error is OperationCanceledException ? "no answer, or the connection ended" : error.Message;
         _options.Log(QueenLogLevel.Information, $"no connection to member {_hello.To} at {address} ({_hello.Lane}): {reason}");
-    }
-
-    /// <summary>Whether the member runs at an address. Null if a process accepts the connection there but is silent.</summary>
-    public static async Task<bool?> ProbeAsync(PeerTransport transport, PeerHello hello, string address, TimeSpan patience)
-    {
-        using var limit = new CancellationTokenSource(patience);
-        (string host, int port) = PeerWhereabouts.HostAndPort(address);
-        try
-        {
-            await using Stream stream = await transport.CallAsync(host, port, limit.Token);
-            await GreetAsync(stream, hello, limit.Token);
-            return true;
-        }
-        catch (Exception error) when (error is IOException or SocketException or OperationCanceledException or AuthenticationException)
-        {
-            return limit.IsCancellationRequested ? null : false;
-        }
     }
 
     private static async Task GreetAsync(Stream stream, PeerHello hello, CancellationToken cancellation)

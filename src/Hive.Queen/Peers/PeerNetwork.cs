@@ -18,7 +18,14 @@ namespace Hive.Queen.Peers;
 /// </summary>
 internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
 {
-    private sealed record Peer(PeerLink Urgent, PeerLink Bulk);
+    private sealed record Peer(string Address, PeerLink Urgent, PeerLink Bulk)
+    {
+        public void Flush()
+        {
+            Bulk.Flush();
+            Urgent.Flush();
+        }
+    }
 
     private readonly QueenOptions _options;
     private readonly PeerTraffic _traffic;
@@ -30,12 +37,11 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     private readonly PeerTransport _transport;
     private readonly PeerListener? _listener;
     private readonly PeerTable<Peer> _peers;
-    private readonly PeerWhereabouts _whereabouts;
+    private readonly TemporaryLinks<Peer> _temporary;
     private readonly ConcurrentDictionary<LogPosition, ReceivedSnapshot> _received = new();
     private readonly ConcurrentDictionary<MemberId, bool> _leaving = new();
     private readonly ConcurrentBag<Task> _closing = [];
     private readonly CancellationTokenSource _stopping = new();
-    private volatile FormerMachines _former = new([]);
     private volatile bool _stopped;
 
     private readonly ConcurrentDictionary<ulong, TaskCompletionSource<(QueenCode, MembershipOutcome)>> _calls = new();
@@ -60,38 +66,26 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     {
         (_options, _traffic, _snapshots, _fileOf, _report, _arrived, _turn) = (options, traffic, snapshots, fileOf, report, arrived, turn);
         _transport = new PeerTransport(options.Tls, options.Limits);
-        _whereabouts = new PeerWhereabouts(options.PeerAddresses);
-        _peers = new PeerTable<Peer>(
-            (member, address) => new Peer(Link(member, PeerLane.Urgent, address), Link(member, PeerLane.Bulk, address)), Close);
-        Claims = new MemberClaims(
-            options.Limits, RunsAt, _peers.AddressOf, hello => Leads() && _former.Contains(hello.From, hello.Address));
+        _peers = new PeerTable<Peer>(Open, Close);
+        _temporary = new TemporaryLinks<Peer>(Open, Close, options.Limits.TemporaryLinkIdle, TimeProvider.System);
         if (options.PeerListen is { } endPoint)
         {
             _listener = new PeerListener(endPoint, _transport, options, traffic, hello => new Receiver(this, hello));
         }
     }
 
-    public MemberClaims Claims { get; }
-
-    /// <summary>Tells whether this member is the leader.</summary>
-    public Func<bool> Leads { get; set; } = () => false;
-
     public IPEndPoint? EndPoint => _listener?.EndPoint;
 
     private string OwnAddress => (_ownAddress ??= _options.PeerAdvertise ?? _listener?.EndPoint.ToString()) ?? "";
 
     /// <summary>Connects to exactly these members, at their current addresses.</summary>
-    /// <param name="onlyAdds">Keeps all open links, and opens those that are missing.</param>
+    /// <param name="onlyAdds">Also keeps the links to other members.</param>
     public void Update(ImmutableArray<Member> members, bool onlyAdds = false)
     {
         if (_stopped) return;
-        _former = new FormerMachines(members);
         foreach (Member member in members)
         {
-            MemberAttributes attributes = MemberAttributes.Decode(member.Attributes);
-            if (member.Id == _options.Self || attributes.PeerUrls.IsEmpty) continue;
-            if (onlyAdds) _peers.ConnectIfUnknown(member.Id, attributes.PeerUrls[0]);
-            else _peers.Connect(member.Id, attributes.PeerUrls[0]);
+            if (member.Id != _options.Self && PeerAddressCodec.AddressOf(member) is { } address) _peers.Connect(member.Id, address);
         }
         if (members.IsEmpty || onlyAdds) return;
         foreach (MemberId known in _peers.Members())
@@ -107,11 +101,9 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     /// </summary>
     public void Flush()
     {
-        foreach (Peer peer in _peers.All)
-        {
-            peer.Bulk.Flush();
-            peer.Urgent.Flush();
-        }
+        foreach (Peer peer in _peers.All) peer.Flush();
+        foreach (Peer peer in _temporary.All) peer.Flush();
+        _temporary.CloseIdle();
     }
 
     /// <summary>
@@ -120,7 +112,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     /// </summary>
     public void Send(RaftMessage message)
     {
-        if (_peers.Find(message.To) is not { } peer)
+        if (FindLinks(message) is not { } peer)
         {
             if (message is InstallSnapshot) SnapshotSent(message.To, delivered: false);
             return;
@@ -266,6 +258,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         _stopped = true;
         await _stopping.CancelAsync();
         _peers.CloseAll();
+        _temporary.CloseAll();
         if (_listener is not null) await _listener.DisposeAsync();
         await Task.WhenAll(_closing);
         foreach (ReceivedSnapshot received in _received.Values) received.Dispose();
@@ -289,14 +282,16 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     private PeerLink Link(MemberId member, PeerLane lane, string address)
     {
         var hello = new PeerHello(_options.Cluster, _options.Self, member, lane, OwnAddress);
-        return new PeerLink(_transport, hello, () => _whereabouts.Of(member, address), _options, _traffic, this);
+        return new PeerLink(_transport, hello, address, _options, _traffic, this);
     }
 
-    /// <summary>Blocks the thread of an incoming connection. The greeting names no address, so it causes no call in return.</summary>
-    private bool? RunsAt(MemberId member, string address)
+    private Peer Open(MemberId member, string address) =>
+        new(address, Link(member, PeerLane.Urgent, address), Link(member, PeerLane.Bulk, address));
+
+    private Peer? FindLinks(RaftMessage message)
     {
-        var hello = new PeerHello(_options.Cluster, _options.Self, member, PeerLane.Urgent, "");
-        return PeerLink.ProbeAsync(_transport, hello, address, _options.Limits.PeerConnect * 2).GetAwaiter().GetResult();
+        Peer? usual = _peers.Find(message.To);
+        return message.Destination is { } address && address != usual?.Address ? _temporary.Use(message.To, address) : usual;
     }
 
     private void Close(Peer peer)
@@ -311,28 +306,26 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         private readonly PeerNetwork _network;
         private readonly MemberId _from;
         private readonly PeerHello _hello;
+        private readonly string? _origin;
         private SnapshotWriter? _writer;
         private InstallSnapshot? _install;
 
         public Receiver(PeerNetwork network, PeerHello hello)
         {
             (_network, _from, _hello) = (network, hello.From, hello);
-            if (network.Claims.Admit(hello) is { } refusal) throw new PeerProtocolException(refusal);
-            network._whereabouts.Hear(hello.From, hello.Address);
+            _origin = PeerAddressCodec.OriginOf(hello.Address);
             // A new member learns from this address where to send its answers.
-            if (hello.Address.Length > 0) network._peers.ConnectIfUnknown(hello.From, hello.Address);
+            if (hello.Address.Length > 0) network._peers.ConnectIfUnknown(hello.From, PeerAddressCodec.Normalize(hello.Address));
         }
 
         public void Receive(PeerFrameKind kind, byte[] payload)
         {
-            if (_network.Claims.IsCopy(_hello)) throw new PeerProtocolException($"it is a copy of member {_from}");
             switch (kind)
             {
                 case PeerFrameKind.Message:
                     RaftMessage message = Decode(payload);
                     if (message is InstallSnapshot) throw new PeerProtocolException("a snapshot's message without the snapshot");
-                    if (_network._former.Distrusts(message, _hello.Address, _network.OwnAddress)) break;
-                    _network._arrived(new QueenInput.Message(message));
+                    _network._arrived(new QueenInput.Message(message, _origin));
                     break;
                 case PeerFrameKind.SnapshotBegin:
                     Begin(payload);
@@ -375,11 +368,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         /// </summary>
         public void EndOfArrived() => _network._turn(_hello.Lane == PeerLane.Bulk ? LoopRunner.BulkPeer : LoopRunner.UrgentPeer);
 
-        public void Dispose()
-        {
-            _network.Claims.Closed(_hello);
-            _writer?.Dispose();
-        }
+        public void Dispose() => _writer?.Dispose();
 
         private RaftMessage Decode(byte[] payload)
         {
@@ -418,7 +407,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
             if (file is null) return;
             var received = new ReceivedSnapshot(file, install.Snapshot);
             _network._received.TryAdd(file.Position, received);
-            _network._arrived(new QueenInput.Message(install));
+            _network._arrived(new QueenInput.Message(install, _origin));
         }
     }
 }

@@ -28,12 +28,6 @@ internal sealed class PeerTable<T>(Func<MemberId, string, T> open, Action<T> clo
         lock (_gate) return _open.TryGetValue(member, out var found) ? found.Links : null;
     }
 
-    /// <summary>The address for which the links to a member were opened, or null.</summary>
-    public string? AddressOf(MemberId member)
-    {
-        lock (_gate) return _open.TryGetValue(member, out var found) ? found.Address : null;
-    }
-
     /// <summary>The members with open links.</summary>
     public MemberId[] Members()
     {

@@ -44,6 +44,7 @@ internal sealed class JournalWorker(
         {
             if (orders.Count == 0 && Stopwatch.GetElapsedTime(_lastWrite) >= _sealDelay.Current)
             {
+                storage.NoteApplied();
                 _journal.Seal();
                 _sealDelay.Sealed();
             }
@@ -167,6 +168,7 @@ internal sealed class JournalWorker(
         {
             if (storage.Prepare(orders[i].Ready, orders[i].Repaired) != DiskStatus.Ok) return DiskStatus.NoSpace;
         }
+        storage.NoteApplied();
         long start = Stopwatch.GetTimestamp();
         DiskStatus status = _journal.Write(_batch);
         _lastWrite = Stopwatch.GetTimestamp();

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Hive.Journal;
 using Hive.Queen.Core;
+using Hive.Queen.Moves;
 using Hive.Queen.Peers;
 using Hive.Raft;
 
@@ -9,7 +10,8 @@ namespace Hive.Queen.Shell;
 /// <summary>State of the loop for readers on other threads, as last published.</summary>
 internal sealed record LoopView(
     MemberId Leader, Term Term, RaftRole Role, LogIndex Committed, Stamp Now, Raft.Membership Membership,
-    ElectionCounts Elections, long LeaseReads, FormatLevel Level, RebuildProgress? Rebuild, long Turns = 0, TimeSpan SlowWrite = default);
+    ElectionCounts Elections, long LeaseReads, FormatLevel Level, RebuildProgress? Rebuild, MoveReport Moves,
+    long Turns = 0, TimeSpan SlowWrite = default);
 
 /// <summary>
 /// The kind of thread that runs the loop. It determines what that thread may do afterwards.
@@ -51,7 +53,8 @@ internal sealed class LoopWorker(
     private bool _wasMember = core.Raft.Membership.Find(options.Self) is not null;
     private LogIndex? _removedAt;
     private LoopView _view = new(default, core.Raft.Term, core.Raft.Role, core.Raft.CommitIndex, core.Raft.Now,
-        core.Raft.Membership, default, 0, core.Level, core.Raft.RebuildProgress);
+        core.Raft.Membership, default, 0, core.Level, core.Raft.RebuildProgress, core.Moves);
+    private readonly MoveLog _moves = new(options, core.Raft.Membership);
     private readonly RebuildWatch _rebuild = new(core.Raft, options);
     private (MemberId Leader, Term Term) _lastLeader;
     private ElectionCounts _elections;
@@ -121,10 +124,12 @@ internal sealed class LoopWorker(
         // Process messages before time. So a member that was suspended sees its leader's messages before it concludes that the
         // leader is silent.
         foreach (QueenInput input in inputs) core.Take(input);
+        if (core.Raft.Contradicted is { } entry) throw new StateDivergedException(Storage.RebuildText.Contradicted(entry));
         PassTime();
         // The mark must be durable before anything that this member does as a full member.
         OrderRepairMark();
         while (core.TakeReady() is { } ready) CarryOut(ready);
+        _moves.Look(core.Raft.Membership, core.Moves);
         if (_rebuild.Look(Stopwatch.GetElapsedTime(_started))) UpdatePeers();
         TellRemoval();
         SayHandOver();
@@ -216,7 +221,7 @@ internal sealed class LoopWorker(
         if (ready.SoftState is { } soft) Say(soft);
     }
 
-    /// <summary>The memberships in the log of a rebuilding member are old, so it only adds links.</summary>
+    /// <summary>The memberships in the log of a rebuilding member are old, so it keeps the links to members that they lack.</summary>
     private void UpdatePeers() => peers.Update(core.Raft.Reach, onlyAdds: core.Raft.IsRebuilding);
 
     private void TakeMembership(Raft.Membership membership)
@@ -281,6 +286,6 @@ internal sealed class LoopWorker(
         RaftNode raft = core.Raft;
         Volatile.Write(ref _view, new LoopView(raft.Leader, raft.Term, raft.Role, raft.CommitIndex, raft.Now, raft.Membership, _elections
             with
-        { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads, core.Level, _rebuild.Progress, core.Turns, core.SlowWrite));
+        { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads, core.Level, _rebuild.Progress, core.Moves, core.Turns, core.SlowWrite));
     }
 }

@@ -10,7 +10,7 @@ namespace Hive.Queen.Shell;
 /// </summary>
 internal static class Publication
 {
-    /// <summary>Tries until the membership contains the current values, and again after a copy has published its own.</summary>
+    /// <summary>Tries until the membership contains the current values, and again if a copy was the member in between.</summary>
     public static async Task RunAsync(QueenServer queen, QueenOptions options, CancellationToken stopping)
     {
         if (options.Name.Length == 0) return;
@@ -20,8 +20,7 @@ internal static class Publication
             {
                 while (!await TryAsync(queen, options, stopping)) await Task.Delay(options.Limits.PublicationRetry, stopping);
                 if (options.ClientUrls.IsDefault) return;
-                do await Task.Delay(options.Limits.CopyReported, stopping);
-                while (Own(queen.Status, options) is not { } known || !HasMoved(known.ClientUrls, options.ClientUrls));
+                await Task.Delay(options.Limits.PublicationCheck, stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -56,18 +55,16 @@ internal static class Publication
     {
         ImmutableArray<string> clients = options.ClientUrls.IsDefault ? known.ClientUrls : options.ClientUrls;
         ImmutableArray<string> peers = options.PeerUrls.IsDefaultOrEmpty ? known.PeerUrls : options.PeerUrls;
-        string former = known.FormerPeer;
         // A peer address may have been set on purpose, for instance behind NAT. It is only replaced if the machine has another address.
+        // This moves the only voter, and a member whose leader is of an older version. Otherwise the leader has already done it.
         if (HasMoved(known.ClientUrls, clients) && options.PeerAddresses?.GetValueOrDefault(options.Self) is { } own)
         {
             peers = ["https://" + own];
-            if (known.PeerUrls is [var old, ..] && !PeerWhereabouts.AreSame(old, own)) former = old;
         }
         return new MemberAttributes(options.Name, peers, clients)
         {
             Entries = MemberAttributes.NewestEntries,
             Quota = options.Quota,
-            FormerPeer = former,
         };
     }
 

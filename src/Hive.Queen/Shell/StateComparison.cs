@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Hive.Queen.Core;
+using Hive.Queen.Storage;
 using Hive.Store;
 
 namespace Hive.Queen.Shell;
@@ -21,6 +23,10 @@ internal sealed class StateComparison(
     private readonly Lock _gate = new();
     private readonly DigestWatch _watch = new(options.Self);
     private readonly Dictionary<MemberId, long> _nextAnswer = [];
+    private volatile bool _keepsDivergedFiles = DivergedFiles.Exist(options.Disk);
+
+    /// <summary>Reports an earlier difference until an administrator has moved its files away.</summary>
+    public ImmutableArray<string> Warnings => _keepsDivergedFiles ? [QueenStatus.KeepsDivergedFiles] : [];
 
     /// <summary>Describes each member whose state differed from this member's at the latest comparison.</summary>
     public string[] Differences
@@ -57,6 +63,7 @@ internal sealed class StateComparison(
         {
             await Platform.Beat.NextAsync(options.Limits.FirstComparison, TimeProvider.System, stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_keepsDivergedFiles) LookForDivergedFiles();
             int voters = membership()?.Voters.Length ?? 0;
             lock (_gate)
             {
@@ -85,6 +92,18 @@ internal sealed class StateComparison(
             if (now < _nextAnswer.GetValueOrDefault(member)) return false;
             _nextAnswer[member] = now + (long)options.Limits.FirstComparison.TotalMilliseconds;
             return true;
+        }
+    }
+
+    private void LookForDivergedFiles()
+    {
+        try
+        {
+            _keepsDivergedFiles = DivergedFiles.Exist(options.Disk);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The folder is being moved, or cannot be read. The warning stays.
         }
     }
 

@@ -18,12 +18,17 @@ internal sealed class QueenStorage : IDisposable
     private const string OwnMark = "mark";
 
     private readonly FolderLevel _level;
+    private readonly EntryId _appliedBefore;
     private KnownMembers? _remembered;
 
     private QueenStorage(FoundFiles files, SnapshotFiles snapshots, EndMark mark, Roster roster, FolderLevel level, MemberMemory memory)
     {
         (Journal, Newest, Metadata, Store) = (files.Journal, files.Newest!, files.Metadata!, files.Store);
         (Snapshots, Mark, Roster, _level, Memory) = (snapshots, mark, roster, level, memory);
+        LogPosition applied = mark.Applied;
+        bool isOfThisLog = memory == MemberMemory.Intact && Journal.TermAt(applied.Index) == applied.Term;
+        _appliedBefore = isOfThisLog ? new EntryId(applied.Index, applied.Term) : default;
+        if (!isOfThisLog) mark.Applied = default;
     }
 
     public Journal.Journal Journal { get; }
@@ -55,7 +60,7 @@ internal sealed class QueenStorage : IDisposable
     public RaftOptions WithDamage(RaftOptions options)
     {
         byte[] marker = new ProposalHeader(options.Self, options.Incarnation, Number: 0).Encode(new TickCommand());
-        options = options with { Memory = Memory, Marker = marker, Remembered = _remembered };
+        options = options with { Memory = Memory, Marker = marker, Remembered = _remembered, AppliedBefore = _appliedBefore };
         return Journal.Damage is { Promise: { IsKnown: true, End: var end } }
             ? options with { PromisedEnd = new EntryId(end.Index, end.Term), Acquaintances = FindAcquaintances() }
             : options;
@@ -80,6 +85,15 @@ internal sealed class QueenStorage : IDisposable
             if (Allow(members, entry.Index, entry.Term) != DiskStatus.Ok) return DiskStatus.NoSpace;
         }
         return DiskStatus.Ok;
+    }
+
+    /// <summary>Lets the mark's next write state how far this member has applied its log.</summary>
+    public void NoteApplied()
+    {
+        LogIndex applied = Store.AppliedIndex;
+        // An entry of an older term is safe from every later leader only with an entry of the term that committed it.
+        Term term = Journal.HardState.Term;
+        if (applied > Mark.Applied.Index && Journal.TermAt(applied) == term) Mark.Applied = new LogPosition(applied, term);
     }
 
     private EntryId LogEnd => new(Journal.LastIndex, Journal.TermAt(Journal.LastIndex) ?? Metadata.Term);
@@ -157,7 +171,8 @@ internal sealed class QueenStorage : IDisposable
     /// <summary>The mark comes first. Otherwise a crash would leave files that seem to hold the member's whole past.</summary>
     private static void Begin(QueenOptions options, Raft.Membership genesis, StartDecision decision, SnapshotFiles snapshots, EndMark mark)
     {
-        if (decision.Action == StartAction.Discard) Need(SetAside.Move(options.Disk, snapshots, mark));
+        if (decision.Action == StartAction.Discard && mark.IsCondemned) Need(DivergedFiles.Keep(options.Disk, snapshots, mark));
+        else if (decision.Action == StartAction.Discard) Need(SetAside.Move(options.Disk, snapshots, mark));
         else if (decision.Memory == MemberMemory.Lost) Need(mark.SetCondemned(false));
         else Need(mark.Set(MemberMemory.Blank));
         WriteBirth(snapshots, genesis);

@@ -24,6 +24,10 @@ internal static class RebuildText
         $"{problem.TrimEnd('.')}. Put the right files there, or correct their owner. "
         + "If they are lost, start the queen with an empty folder: it then rebuilds itself from the other queens";
 
+    public static string Contradicted(EntryId entry) =>
+        $"the leader lacks entry {entry.Index} of term {entry.Term}, which was committed. Another queen may have been restored to an "
+        + $"earlier time. This member stops. At its next start it keeps its files in {DivergedFiles.Directory}/, and rebuilds itself";
+
     public static void Start(in StartFacts facts, StartDecision decision, QueenOptions options)
     {
         if (decision.Memory == MemberMemory.Blank)
@@ -31,8 +35,9 @@ internal static class RebuildText
             options.Log(QueenLogLevel.Information, "this member has no data yet: it asks the other members whether the cluster is new");
             return;
         }
+        string folder = facts.IsCondemned ? DivergedFiles.Directory : SetAside.Directory;
         string moved = decision.Action == StartAction.Discard
-            ? $"; its files are now in {SetAside.Directory}/ and can be deleted later"
+            ? $"; its files are now in {folder}/, and may have writes that no other queen has"
             : "";
         options.Log(decision.Memory == MemberMemory.Lost ? QueenLogLevel.Error : QueenLogLevel.Warning,
             $"{Cause(facts)}{moved}. It rebuilds itself from the other members, and counts in no majority until then");
@@ -68,7 +73,7 @@ internal static class RebuildText
     }
 
     private static string Empty(QueenOptions options) =>
-        $"To begin an empty cluster instead, delete on every queen its folder, its mark ({options.MarkPath}) and {Rosters("it")}";
+        $"To begin an empty cluster instead, move away on every queen its folder, its mark ({options.MarkPath}) and {Rosters("it")}";
 
     private static string Rosters(string mark) => $"the files *{Roster.Extension} beside {mark}";
 

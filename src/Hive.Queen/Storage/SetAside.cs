@@ -15,7 +15,7 @@ internal static class SetAside
     public static DiskStatus Move(IDisk disk, SnapshotFiles snapshots, EndMark mark)
     {
         string prefix = string.Create(CultureInfo.InvariantCulture, $"{mark.Batch:x16}.");
-        bool wasRebuilt = mark.Memory != MemberMemory.Lost || mark.IsCondemned;
+        bool wasRebuilt = mark.Memory != MemberMemory.Lost;
         if (disk.CreateDirectory(Directory) != DiskStatus.Ok || mark.SetCondemned(true) != DiskStatus.Ok) return DiskStatus.NoSpace;
         foreach (string name in disk.List(Directory))
         {

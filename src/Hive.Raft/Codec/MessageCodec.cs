@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text;
+using System.Text.Unicode;
 
 namespace Hive.Raft;
 
@@ -19,6 +21,9 @@ internal static class MessageCodec
         HeartbeatPromise,
         RecallRequest, RecallResponse,
         LagReport,
+
+        // Requests for votes that end with a return address.
+        AddressedPreVoteRequest, AddressedVoteRequest,
     }
 
     public static void Write(RaftMessage message, ByteWriter writer)
@@ -83,6 +88,7 @@ internal static class MessageCodec
             case RecallRequest m: writer.Number(m.Incarnation); break;
             case RecallResponse m: WriteRecall(m, writer); break;
         }
+        if (message.ReturnAddress is { } address) writer.Bytes(Encoding.UTF8.GetBytes(address));
     }
 
     /// <summary>
@@ -100,6 +106,10 @@ internal static class MessageCodec
         return kind switch
         {
             Kind.PreVoteRequest => new PreVoteRequest(from, to, term, reader.Index(), reader.Term()),
+            Kind.AddressedPreVoteRequest =>
+                ReadReturnAddress(new PreVoteRequest(from, to, term, reader.Index(), reader.Term()), ref reader),
+            Kind.AddressedVoteRequest =>
+                ReadReturnAddress(new VoteRequest(from, to, term, reader.Index(), reader.Term(), reader.Flag()), ref reader),
             Kind.PreVoteResponse => new PreVoteResponse(from, to, term, reader.Flag()),
             Kind.VoteRequest => new VoteRequest(from, to, term, reader.Index(), reader.Term(), reader.Flag()),
             Kind.VoteResponse => new VoteResponse(from, to, term, reader.Flag()),
@@ -127,6 +137,13 @@ internal static class MessageCodec
         };
     }
 
+    private static RaftMessage ReadReturnAddress(RaftMessage request, ref ByteReader reader)
+    {
+        ReadOnlySpan<byte> address = reader.Bytes().Span;
+        if (!Utf8.IsValid(address)) reader.Fail();
+        return request with { ReturnAddress = Encoding.UTF8.GetString(address) };
+    }
+
     private static TimeSpan ReadPromise(ref ByteReader reader)
     {
         var promise = new TimeSpan((long)reader.Ordinal());
@@ -139,6 +156,8 @@ internal static class MessageCodec
 
     private static Kind KindOf(RaftMessage message) => message switch
     {
+        PreVoteRequest { ReturnAddress: not null } => Kind.AddressedPreVoteRequest,
+        VoteRequest { ReturnAddress: not null } => Kind.AddressedVoteRequest,
         PreVoteRequest => Kind.PreVoteRequest,
         PreVoteResponse => Kind.PreVoteResponse,
         VoteRequest => Kind.VoteRequest,

@@ -26,7 +26,7 @@ public enum MemberKind : byte
 /// <param name="Kind">Its role in the incoming half.</param>
 /// <param name="Outgoing">True if it votes in the outgoing half of a joint membership.</param>
 /// <param name="Attributes">What other members must know about it, such as name and addresses.
-/// Consensus does not read this.</param>
+/// Consensus reads only the address (<see cref="IAddressCodec"/>).</param>
 public sealed record Member(MemberId Id, MemberKind Kind, bool Outgoing, ReadOnlyMemory<byte> Attributes)
 {
     /// <summary>True if it votes in at least one half.</summary>
@@ -69,7 +69,7 @@ public sealed class Membership
     /// <summary>True if both halves must agree.</summary>
     public bool IsJoint => OutgoingVoters.Length > 0;
 
-    /// <summary>The quorum that commits entries, elects leaders and confirms reads.</summary>
+    /// <summary>The majorities of the voters. While one moves, <see cref="AddressBook.Quorum"/> needs more.</summary>
     public JointQuorum Quorum { get; }
 
     /// <summary>Makes a simple membership of voters without attributes.</summary>

@@ -1,7 +1,7 @@
 namespace Hive.Raft;
 
 /// <summary>
-/// Membership work that a leader does by itself: it ends joint memberships, promotes learners that
+/// Membership work that a leader does by itself: it ends joint memberships and moves, promotes learners that
 /// have caught up, and notices its own removal.
 /// </summary>
 internal sealed class MembershipDriver(RaftCore core, Replicator replicator)
@@ -9,11 +9,25 @@ internal sealed class MembershipDriver(RaftCore core, Replicator replicator)
     private readonly SortedDictionary<MemberId, CatchUp> _rounds = [];
     private long _ticks;
 
-    /// <summary>True if the newest membership entry is not committed, or if it is a joint one.</summary>
-    public bool ChangePending => core.Log.Memberships.CurrentIndex > core.Log.Commit || core.Membership.IsJoint;
+    /// <summary>True if the newest membership entry is not committed, or if it begins a joint change or a move.</summary>
+    public bool ChangePending => !IsCommitted || core.Membership.IsJoint || core.Addresses.IsMovePending;
 
-    /// <summary>True if a committed, simple membership gives this leader no vote.</summary>
-    public bool IsRemoved => !ChangePending && !core.Membership.IsVoter(core.Self);
+    /// <summary>
+    /// True if a committed membership gives this leader no vote. A leader that is moved steps down
+    /// too, because it may not be the machine at the new address.
+    /// </summary>
+    public bool IsRemoved => IsCommitted
+        && (core.Addresses.IsSuspended(core.Self) || (!ChangePending && !core.Membership.IsVoter(core.Self)));
+
+    private bool IsCommitted => core.Log.Memberships.CurrentIndex <= core.Log.Commit;
+
+    /// <summary>True if the membership moves a voter, and too few of the others answer to commit anything without it.</summary>
+    public bool WouldBlock(Membership next)
+    {
+        if (!next.Members.Any(core.Moves.IsMoving) || core.Moves.QuorumOfStaying(next) is not { } staying) return false;
+        bool Answers(MemberId id) => id == core.Self || replicator.Find(id) is { RecentlyActive: true, IsRebuilding: false };
+        return staying.Tally(id => Answers(id)) != VoteOutcome.Won;
+    }
 
     /// <summary>Counts ticks, to measure the length of catch-up rounds.</summary>
     public void Tick() => _ticks++;
@@ -24,7 +38,9 @@ internal sealed class MembershipDriver(RaftCore core, Replicator replicator)
     /// </summary>
     public Membership? NextStep()
     {
-        if (core.Log.Memberships.CurrentIndex > core.Log.Commit) return null;
+        if (!IsCommitted || core.Addresses.IsSuspended(core.Self)) return null;
+        if (core.Addresses.Relocation is { } addresses) return core.Moves.Relocate(core.Membership, addresses);
+        if (core.Addresses.IsMovePending) return core.Moves.Finish(core.Membership);
         if (core.Membership.IsJoint) return core.Membership.LeaveJoint();
         foreach (var member in core.Membership.Members)
         {

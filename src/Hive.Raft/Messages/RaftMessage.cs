@@ -6,7 +6,17 @@ namespace Hive.Raft;
 /// A message between members. <see cref="Term"/> is the sender's term. It is zero for messages that
 /// belong to no term, such as forwarded requests.
 /// </summary>
-public abstract record RaftMessage(MemberId From, MemberId To, Term Term);
+public abstract record RaftMessage(MemberId From, MemberId To, Term Term)
+{
+    /// <summary>
+    /// The only address to which the shell may send this. Null: the receiver's address in
+    /// <see cref="RaftNode.Reach"/>. It is not encoded.
+    /// </summary>
+    public string? Destination { get; init; }
+
+    /// <summary>In a request for a vote or a pre-vote: the candidate's address in its own log. The answer goes there.</summary>
+    public string? ReturnAddress { get; init; }
+}
 
 /// <summary>
 /// Asks whether the receiver would vote for the sender in <c>Term</c>, which is one above the

@@ -14,8 +14,8 @@ public sealed class MajorityQuorum(ImmutableArray<MemberId> voters)
     /// <summary>The voters, in id order.</summary>
     public ImmutableArray<MemberId> Voters => voters;
 
-    /// <summary>The number of voters that form a majority.</summary>
-    public int Size => voters.Length / 2 + 1;
+    /// <summary>The number of voters that form a quorum. It is larger than their majority while voters move.</summary>
+    public int Size { get; internal init; } = voters.Length / 2 + 1;
 
     /// <summary>
     /// The highest value that a majority has reached. <see cref="ulong.MaxValue"/> for an empty

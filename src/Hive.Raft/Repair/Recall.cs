@@ -29,7 +29,7 @@ internal sealed class Recall(RaftCore core)
     /// The members whose answer is missing. Learners count, because one may have become a voter.
     /// A leader counts also if it is being removed.
     /// </summary>
-    public ImmutableArray<MemberId> Silent => [.. Needed.Where(id => !_answers.ContainsKey(id))];
+    public ImmutableArray<MemberId> Silent => [.. Needed.Where(id => !HasAnswered(id))];
 
     /// <summary>True if no other member is known.</summary>
     public bool IsAlone => !Needed.Any() && _heard.Count == 0;
@@ -86,7 +86,7 @@ internal sealed class Recall(RaftCore core)
     {
         // The first pre-vote of a new cluster asks for term 1, and shows no history.
         _sawHistory |= message.Term.Value > (message is PreVoteRequest ? 1UL : 0UL);
-        if (message is RecallResponse answer && answer.Incarnation == core.Options.Incarnation) _answers[answer.From] = answer;
+        if (message is RecallResponse answer && answer.Incarnation == QuestionFor(answer.From)) _answers[answer.From] = answer;
         bool isBlank = _answers.GetValueOrDefault(message.From)?.Memory == MemberMemory.Blank;
         if (isBlank || message is RecallRequest) _undecided.Add(message.From);
         return _heard.Add(message.From);
@@ -95,7 +95,22 @@ internal sealed class Recall(RaftCore core)
     /// <summary>Asks all known members, also those that have answered, because their leader may have changed.</summary>
     public void Ask()
     {
-        foreach (MemberId member in Needed.Union(_heard)) core.Outbox.Send(new RecallRequest(core.Self, member, core.Options.Incarnation));
+        foreach (MemberId member in Needed.Union(_heard))
+        {
+            core.Outbox.Send(new RecallRequest(core.Self, member, QuestionFor(member)) { Destination = core.Router.AddressOf(member) });
+        }
+    }
+
+    /// <summary>The number that an answer repeats. It depends on the address, so an answer from a former address does not count.</summary>
+    private ulong QuestionFor(MemberId member) => core.Options.Incarnation ^ AddressDigest.Of(core.Router.AddressOf(member));
+
+    /// <summary>A voter that the others are moving counts as silent, because its old machine may have acknowledged more.</summary>
+    private bool HasAnswered(MemberId member)
+    {
+        if (_answers.GetValueOrDefault(member)?.Incarnation != QuestionFor(member)) return false;
+        Membership newest = Newest;
+        bool isMoving = newest.Find(member) is { } known && core.Moves.IsMoving(known);
+        return !isMoving || core.Moves.QuorumOfStaying(newest) is null;
     }
 
     private IEnumerable<RecallResponse> All => _answers.Values.Prepend(Describe(core, core.Self, core.Options.Incarnation));

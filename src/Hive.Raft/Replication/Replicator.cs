@@ -56,7 +56,7 @@ internal sealed class Replicator
     /// </summary>
     public LogIndex QuorumMatch()
     {
-        var quorum = _core.Membership.Quorum;
+        var quorum = _core.Quorum;
         if (_core.Is(RaftMutant.JointNeedsOneHalfOnly)) return new(quorum.Incoming.Reached(MatchOf));
         if (_core.Is(RaftMutant.LearnerCounts))
         {
@@ -68,7 +68,7 @@ internal sealed class Replicator
     /// <summary>True if a quorum has answered since the last call. Clears the marks.</summary>
     public bool QuorumActive()
     {
-        var outcome = _core.Membership.Quorum.Tally(id => id == _core.Self || Find(id) is { RecentlyActive: true });
+        var outcome = _core.Quorum.Tally(id => id == _core.Self || Find(id) is { RecentlyActive: true });
         foreach (var peer in _peers.Values) peer.RecentlyActive = false;
         return outcome == VoteOutcome.Won;
     }

@@ -31,7 +31,7 @@ internal abstract class BallotRole(RaftCore core) : Role(core)
     {
         _answers.TryAdd(voter, granted);
         bool? AnswerOf(MemberId id) => _answers.TryGetValue(id, out bool answer) ? answer : null;
-        var quorum = Core.Membership.Quorum;
+        var quorum = Core.Quorum;
         return Core.Is(RaftMutant.JointNeedsOneHalfOnly) ? quorum.Incoming.Tally(AnswerOf) : quorum.Tally(AnswerOf);
     }
 

@@ -79,7 +79,7 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
     public override bool ReadIndex(ulong number)
     {
         // The request itself confirms the leader.
-        if (Core.Leader.IsNone || !ConfirmsReads) return false;
+        if (Core.Leader.IsNone || !ConfirmsReads || Core.Router.DoubtsLeaderAddress) return false;
         Core.Outbox.Send(new ReadIndexRequest(Core.Self, Core.Leader, new ReadContext(Core.Options.Incarnation, number)));
         return true;
     }

@@ -110,6 +110,8 @@ internal sealed class LeaderRole : Role
         }
         var error = change.Apply(Core.Membership, out var next);
         if (error != MembershipError.None) return new ProposeResult(ProposeOutcome.InvalidChange, Error: error);
+        if (!Core.Is(RaftMutant.MoveInOneEntry)) next = Core.Moves.Begin(Core.Membership, next);
+        if (_membership.WouldBlock(next)) return new ProposeResult(ProposeOutcome.ChangePending);
         var entry = AppendMembership(next);
         return new ProposeResult(ProposeOutcome.Appended, entry.Term, entry.Index);
     }
@@ -272,7 +274,7 @@ internal sealed class LeaderRole : Role
     /// </summary>
     private void ConfirmLeadership()
     {
-        bool suffice = Core.Membership.Quorum.Tally(id => id == Core.Self || _first.Exists(peer => peer.Member == id)) == VoteOutcome.Won;
+        bool suffice = Core.Quorum.Tally(id => id == Core.Self || _first.Exists(peer => peer.Member == id)) == VoteOutcome.Won;
         if (!suffice)
         {
             BroadcastHeartbeat();
@@ -297,7 +299,7 @@ internal sealed class LeaderRole : Role
 
     private void ConfirmReads()
     {
-        var quorum = Core.Membership.Quorum;
+        var quorum = Core.Quorum;
         if (_lease.InUse)
         {
             _lease.Promised(quorum.Reached(id => id == Core.Self ? _reads.Newest : _replicator.Find(id)?.PromisedRound ?? 0), LeaseClock);
@@ -329,7 +331,7 @@ internal sealed class LeaderRole : Role
     /// </summary>
     private bool ConfirmsItself(PendingRead read) =>
         read.From != Core.Self && KnowsCommit
-        && (Core.Membership.Quorum.Tally(id => id == Core.Self || id == read.From) == VoteOutcome.Won
+        && (Core.Quorum.Tally(id => id == Core.Self || id == read.From) == VoteOutcome.Won
             || Core.Is(RaftMutant.FollowerAloneConfirmsRead));
 
     private void AnswerRead(PendingRead read, LogIndex index, bool refused)

@@ -18,7 +18,7 @@ internal readonly record struct Place(LogIndex Index, int Position);
 internal sealed class CommittedLog(KeyModel model)
 {
     private readonly List<(Entry Entry, ulong Digest, long Revision)> _entries = [];
-    private readonly SortedDictionary<MemberId, LogIndex> _applied = [];
+    private readonly Dictionary<SimMember, LogIndex> _applied = [];
     private readonly HashSet<ProposalHeader> _seen = [];
     private readonly HashSet<ProposalHeader> _refused = [];
     private readonly Dictionary<ProposalHeader, (Place Place, ApplyResult Result)> _places = [];
@@ -31,21 +31,21 @@ internal sealed class CommittedLog(KeyModel model)
     /// <summary>Called once for each command, when the first member applies it.</summary>
     public event Action<Entry, Command?, ApplyResult>? Committed;
 
-    public void Started(SimMember member) => _applied[member.Id] = member.Store!.AppliedIndex;
+    public void Started(SimMember member) => _applied[member] = member.Store!.AppliedIndex;
 
     public void Installed(SimMember member, LogIndex index)
     {
-        _applied[member.Id] = index;
+        _applied[member] = index;
         CompareDigest(member, index);
     }
 
     public void Applied(SimMember member, Entry entry, ProposalHeader header, ReadOnlyMemory<byte> command, ApplyResult result)
     {
-        Violation.Unless(entry.Index == _applied[member.Id].Next, "applied-in-order",
-            () => $"member {member.Id} applied {entry} after {_applied[member.Id]}");
+        Violation.Unless(entry.Index == _applied[member].Next, "applied-in-order",
+            () => $"member {member.Id} applied {entry} after {_applied[member]}");
         Violation.Unless(member.HoldsDurably(entry), "applied-is-durable",
             () => $"member {member.Id} applied {entry}, which its disk does not hold");
-        _applied[member.Id] = entry.Index;
+        _applied[member] = entry.Index;
         if (entry.Index > LastIndex) Append(member, entry, header, command, result);
         var known = _entries[(int)entry.Index.Value - 1].Entry;
         Violation.Unless(known.SameAs(entry), "state-machine-safety",

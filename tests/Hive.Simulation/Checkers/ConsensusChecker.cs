@@ -10,7 +10,7 @@ namespace Hive.Simulation.Checkers;
 /// </summary>
 internal sealed class ConsensusChecker(CommittedLog committed)
 {
-    private readonly Dictionary<Term, MemberId> _leaders = [];
+    private readonly Dictionary<Term, SimMember> _leaders = [];
     private readonly Dictionary<(LogIndex, Term), (Entry Entry, Term? Previous)> _written = [];
 
     // The term in which each entry was committed: the term of the first member that knew of the commit.
@@ -27,8 +27,8 @@ internal sealed class ConsensusChecker(CommittedLog committed)
 
     private void Elected(SimMember member, Term term)
     {
-        bool only = _leaders.TryAdd(term, member.Id) || _leaders[term] == member.Id;
-        Violation.Unless(only, "election-safety", () => $"{_leaders[term]} and {member.Id} lead term {term}");
+        bool only = _leaders.TryAdd(term, member) || _leaders[term] == member;
+        Violation.Unless(only, "election-safety", () => $"{_leaders[term].Id} and {member.Id} lead term {term}");
         var log = member.Core!.Raft.Core.Log;
         for (var index = committed.LastIndex; index >= log.FirstIndex && index.Value > 0; index = index.Previous)
         {

@@ -71,6 +71,7 @@ internal sealed class JournalPart(SimMember member, QueenStorage storage)
             Encode(order);
             compacts |= order.Compact is not null || order.Received is not null;
         }
+        storage.NoteApplied();
         if (orders.Any(order => storage.Prepare(order.Ready, order.Repaired) != DiskStatus.Ok) || _journal.Write(_batch) != DiskStatus.Ok)
         {
             member.World.Trace.Event("disk-full", member.Id.Value, 0, 0);
@@ -89,6 +90,7 @@ internal sealed class JournalPart(SimMember member, QueenStorage storage)
         {
             if (writes != _writes || _busy) return;
             long syncs = member.Disk.Syncs;
+            storage.NoteApplied();
             _journal.Seal();
             for (_sealEnd = Now; syncs < member.Disk.Syncs; syncs++) _sealEnd += member.Disk.DrawSyncTime();
             _sealDelay.Sealed();

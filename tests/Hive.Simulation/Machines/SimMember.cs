@@ -10,14 +10,15 @@ namespace Hive.Simulation.Machines;
 
 /// <summary>The parts of the simulated world that a member uses.</summary>
 internal sealed record MemberWorld(
-    Timeline Timeline, Trace Trace, Action<RaftMessage> Send, IMemberWatcher Watcher, QueenLimits Limits, JournalLimits JournalLimits,
-    RaftLimits RaftLimits, Mutant Mutant);
+    Timeline Timeline, Trace Trace, Action<SimMember, RaftMessage> Send, IMemberWatcher Watcher, QueenLimits Limits,
+    JournalLimits JournalLimits, RaftLimits RaftLimits, Mutant Mutant);
 
 /// <summary>Observes everything that a member does, without changing it.</summary>
 internal interface IMemberWatcher
 {
     void Started(SimMember member);
     void Crashed(SimMember member);
+    void MembershipChanges(SimMember member, Membership next);
     void Ready(SimMember member, Ready ready);
     void Applied(SimMember member, Entry entry, ProposalHeader header, ReadOnlyMemory<byte> command, ApplyResult result);
     void Installed(SimMember member, LogIndex index);
@@ -67,6 +68,8 @@ internal sealed class SimMember : IFaultPoints
     }
 
     public MemberId Id { get; }
+    public SimAddress Address { get; } = new();
+    public Membership Genesis => _genesis;
     public SimDisk Disk { get; }
     public MemberClock Clock { get; }
     public bool IsUp { get; private set; }
@@ -136,6 +139,7 @@ internal sealed class SimMember : IFaultPoints
     public ReadOnlyMemory<byte> Attributes =>
         (MemberAttributes.None with
         {
+            PeerUrls = Address.Reached is { } address ? [address] : [],
             Entries = _world.Mutant == Mutant.OldMembersClaimBatches ? MemberAttributes.NewestEntries
                 : Level == FormatLevel.First ? (byte)0 : (byte)Level,
         }).Encode();
@@ -191,7 +195,11 @@ internal sealed class SimMember : IFaultPoints
         PlanWake();
     }
 
-    public void Receive(RaftMessage message) => Put(new QueenInput.Message(message));
+    public void Receive(RaftMessage message, string? origin)
+    {
+        Address.LinkIfUnknown(message.From, origin);
+        Put(new QueenInput.Message(message, origin));
+    }
 
     /// <summary>Runs <paramref name="act"/> after a delay, unless the member has restarted.</summary>
     public void Later(TimeSpan delay, Action act)
@@ -228,10 +236,11 @@ internal sealed class SimMember : IFaultPoints
 
     public List<byte[]>? ReadSnapshot(InstallSnapshot install) => _snapshots?.Read(install);
 
-    public bool ReceiveSnapshot(InstallSnapshot install, List<byte[]> chunks)
+    public bool ReceiveSnapshot(InstallSnapshot install, List<byte[]> chunks, string? origin)
     {
         bool written = false;
         Guarded(() => written = _snapshots!.Receive(install, chunks));
+        if (written) Receive(install, origin);
         return written;
     }
 
@@ -241,7 +250,7 @@ internal sealed class SimMember : IFaultPoints
 
     private TimeSpan Until(TimeSpan moment) => moment > _world.Timeline.Now ? moment - _world.Timeline.Now : TimeSpan.Zero;
 
-    public void Send(RaftMessage message) => _world.Send(message);
+    public void Send(RaftMessage message) => _world.Send(this, message);
 
     public MemberWorld World => _world;
 
@@ -291,6 +300,7 @@ internal sealed class SimMember : IFaultPoints
             HeartbeatTicks = _world.Limits.HeartbeatTicks,
             FoundingWaitTicks = _world.Limits.FoundingWaitTicks,
             Limits = _world.RaftLimits,
+            Addresses = PeerAddressCodec.Instance,
             VoterLease = readsByLease ? _world.Limits.VoterLease : TimeSpan.Zero,
             VoterLeaseBefore = _world.Limits.VoterLease,
             Mutant = Mutations.InConsensus(_world.Mutant),
@@ -298,7 +308,9 @@ internal sealed class SimMember : IFaultPoints
         var jitter = new SeededJitter(_random.Next());
         if (_world.Mutant != Mutant.VoteAfterLosingLog) raftOptions = _storage.WithDamage(raftOptions);
         var raft = new RaftNode(raftOptions, hard, log, jitter);
-        Core = new QueenCore(raft, log, _world.Limits, Incarnation, _storage.Store.NextDeadline, jitter);
+        Core = new QueenCore(raft, log, _world.Limits, Incarnation, _storage.Store.NextDeadline, jitter, Address.ClusterFile);
+        Address.CloseLinks();
+        Address.UpdateLinks(raft);
         Core.Batches.Made = (batch, numbers) =>
             _world.Watcher.Batched(new ProposalHeader(Id, Incarnation, batch),
                 [.. numbers.Select(number => new ProposalHeader(Id, Incarnation, number))]);
@@ -399,7 +411,9 @@ internal sealed class SimMember : IFaultPoints
         var core = Core!;
         foreach (var input in _turn) core.Take(input);
         _turn.Clear();
+        if (core.Raft.Contradicted is not null) ReportContradiction();
         PassTime(core);
+        if (!_repairOrdered) Address.UpdateLinks(core.Raft);
         if (_world.Mutant == Mutant.DeposedLeaderRevokesLeases) RevokeWhatSeemsOver(core);
         OrderRepairMark(core);
         while (core.TakeReady() is { } ready) CarryOut(ready);
@@ -425,6 +439,9 @@ internal sealed class SimMember : IFaultPoints
             core.Take(new QueenInput.Propose(number, payload.WrittenMemory, false));
         }
     }
+
+    private void ReportContradiction() =>
+        Violation.Unless(false, "leader-completeness", () => $"the leader of member {Id} lacks {Core!.Raft.Contradicted}");
 
     private void PassTime(QueenCore core)
     {
@@ -453,7 +470,12 @@ internal sealed class SimMember : IFaultPoints
 
     private void CarryOut(Ready ready)
     {
-        if (ready.Membership is { } membership) Membership = membership;
+        if (ready.Membership is { } membership)
+        {
+            _world.Watcher.MembershipChanges(this, membership);
+            Membership = membership;
+            Address.UpdateLinks(Core!.Raft);
+        }
         _world.Watcher.Ready(this, ready);
         foreach (var message in ready.SendNow) Send(message);
         var received = ready.Snapshot is { } snapshot ? _snapshots!.TakeReceived(snapshot) : null;

@@ -20,7 +20,8 @@ internal sealed record NetworkFaults(
 /// connection. Consensus must tolerate everything else: loss, duplication, reordering, and breaks
 /// in one or both directions.
 /// </summary>
-internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom random, Func<MemberId, SimMember?> find)
+internal sealed class SimNetwork(
+    Timeline timeline, Trace trace, SimRandom random, Func<MemberId, SimMember?> find, Func<MemberId, string?, SimMember?> findAt)
 {
     private static readonly TimeSpan Straggling = TimeSpan.FromSeconds(2);
 
@@ -61,13 +62,14 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
     /// <summary>Repairs all broken connections. Stalled ones stay stalled until their time.</summary>
     public void Heal() => _cut.Clear();
 
-    public void Send(RaftMessage message)
+    public void Send(SimMember from, RaftMessage message)
     {
+        var route = new Route(from, from.Address.Claimed, from.Address.DestinationOf(message));
         Sent++;
         if (message.To == Starved && message is AppendRequest) return;
         if (message is InstallSnapshot install)
         {
-            SendSnapshot(install);
+            SendSnapshot(route, install);
             return;
         }
         trace.Event(message.GetType().Name, message.To.Value, message.From.Value, message.Term.Value);
@@ -75,18 +77,18 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
         if (_cut.Contains((message.From, message.To)) || random.PerMille(Faults.LossPerMille))
         {
             trace.Event("lost", message.To.Value, message.From.Value, message.Term.Value);
-            if (random.OneIn(4)) find(message.From)?.Put(new QueenInput.PeerLost(message.To));
+            if (random.OneIn(4)) from.Put(new QueenInput.PeerLost(message.To));
             return;
         }
         if (Encodes) message = ThroughCodec(message);
         bool twice = message is not ProposeRequest || Mutant == Mutant.ProposalDeliveredTwice;
         if (Faults.Late is { } late && Array.IndexOf(late, message.GetType()) >= 0 && random.PerMille(Faults.LatePerMille))
         {
-            DeliverLate(message);
+            DeliverLate(route, message);
             if (!twice || random.OneIn(2)) return;
         }
-        Deliver(message);
-        if (twice && random.PerMille(Faults.DuplicatesPerMille)) Deliver(message);
+        Deliver(route, message);
+        if (twice && random.PerMille(Faults.DuplicatesPerMille)) Deliver(route, message);
     }
 
     /// <summary>
@@ -105,7 +107,7 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
         }
     }
 
-    private void Deliver(RaftMessage message)
+    private void Deliver(Route route, RaftMessage message)
     {
         var link = (message.From, message.To);
         var sent = _stalled.TryGetValue(link, out var until) && until > timeline.Now ? until : timeline.Now;
@@ -119,29 +121,29 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
         timeline.After(at - timeline.Now, () =>
         {
             if (_cut.Contains((message.From, message.To))) return;
-            find(message.To)?.Receive(message);
+            ReceiverOf(route, message)?.Receive(message, route.Origin);
         });
     }
 
     /// <summary>The message has already passed all partitions, and arrives after its delay.</summary>
-    private void DeliverLate(RaftMessage message) =>
-        timeline.After(random.Between(Faults.Shortest, Faults.LateBy), () => find(message.To)?.Receive(message));
+    private void DeliverLate(Route route, RaftMessage message) =>
+        timeline.After(random.Between(Faults.Shortest, Faults.LateBy), () => ReceiverOf(route, message)?.Receive(message, route.Origin));
 
     /// <summary>
     /// The file is sent together with the message. Either both arrive or none, and the sender is
     /// told.
     /// </summary>
-    private void SendSnapshot(InstallSnapshot install)
+    private void SendSnapshot(Route route, InstallSnapshot install)
     {
-        var chunks = find(install.From)!.ReadSnapshot(install);
+        var chunks = route.From.ReadSnapshot(install);
         timeline.After(random.Between(Faults.Longest, Faults.Longest * 20), () =>
         {
-            var to = find(install.To);
+            var to = ReceiverOf(route, install);
             bool arrives = chunks is not null && !_cut.Contains((install.From, install.To)) && !random.PerMille(Faults.LossPerMille * 4)
                 && to is { IsUp: true } && install.To != Starved;
-            bool delivered = arrives && to!.ReceiveSnapshot(install, chunks!);
+            bool delivered = arrives && to!.ReceiveSnapshot(install, chunks!, route.Origin);
             trace.Event("snapshot-sent", install.To.Value, install.Snapshot.Index.Value, delivered ? 1u : 0);
-            find(install.From)?.Put(new QueenInput.SnapshotSent(install.To, delivered));
+            route.From.Put(new QueenInput.SnapshotSent(install.To, delivered));
         });
     }
 
@@ -153,4 +155,12 @@ internal sealed class SimNetwork(Timeline timeline, Trace trace, SimRandom rando
         Violation.Unless(RaftCodec.TryRead(bytes, out var read), "codec", () => $"{message} cannot be read back");
         return read!;
     }
+
+    private SimMember? ReceiverOf(Route route, RaftMessage message)
+    {
+        SimMember? receiver = findAt(message.To, route.Destination);
+        return receiver?.Address.Segment == route.From.Address.Segment ? receiver : null;
+    }
+
+    private readonly record struct Route(SimMember From, string? Origin, string? Destination);
 }

@@ -57,7 +57,6 @@ internal sealed class SnapshotPart(SimMember member, SnapshotFiles files)
             if (writer.Write(chunk) != DiskStatus.Ok) return false;
         if (writer.Finish() is not { } file) return false;
         _received[position] = new ReceivedFile(file, install.Snapshot);
-        member.Put(new QueenInput.Message(install));
         return true;
     }
 

@@ -47,7 +47,7 @@ internal sealed class MaintenanceService(QueenGate gate, AuthGate auth, AlarmBoo
             RaftAppliedIndex = status.Applied.Value,
             IsLearner = status.IsLearner,
             DowngradeInfo = new DowngradeInfo(),
-            Errors = { status.Errors, status.Copies },
+            Errors = { status.Errors, status.Warnings },
         };
         if (status.Leader.IsNone) response.Errors.Add(EtcdErrors.NoLeader.Message);
         foreach (var alarm in alarms.Raised) response.Errors.Add($"memberID:{alarm.MemberID} alarm:{AlarmName(alarm.Alarm)}");
