@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
@@ -38,6 +39,7 @@ public sealed class Cluster : IAsyncDisposable
     private readonly MemberNeeds _needs;
     private readonly QueenSlot[] _queens;
     private readonly Hosted[] _drones;
+    private readonly ConcurrentBag<Hosted> _copies = [];
     private readonly Engine[] _engines = [];
     private readonly FalseClock[] _clocks = [];
     private readonly SmallDisk[] _disks = [];
@@ -82,7 +84,8 @@ public sealed class Cluster : IAsyncDisposable
 
     private QueenSlot[] Founders => IsGrown ? _queens[..1] : _queens;
 
-    private IEnumerable<Hosted> Processes => _queens.Select(q => q.Process).Concat(_drones).Concat(_engines.Select(e => e.Process));
+    private IEnumerable<Hosted> Processes =>
+        _queens.Select(q => q.Process).Concat(_copies).Concat(_drones).Concat(_engines.Select(e => e.Process));
 
     /// <summary>A container image with a shell. The drones have it.</summary>
     public string PodImage => _engines.Length > 0 ? Engine.Image : "hive.io/host:1";
@@ -137,6 +140,16 @@ public sealed class Cluster : IAsyncDisposable
     }
 
     public QueenFiles Files(int member) => QueenFiles.Of(_folder, _queens[member].Name);
+
+    /// <summary>Copies a stopped member to the node of another one. The returned process is not started yet.</summary>
+    internal async Task<Hosted> CopyAsync(int member, int host)
+    {
+        string name = string.Create(CultureInfo.InvariantCulture, $"copy-{_copies.Count + 1}");
+        QueenStart start = await QueenCopy.WriteAsync(_queens[member].Start, _folder, File(name), _queens[host].Next().Addresses);
+        var copy = new Hosted(name, Path.GetDirectoryName(_queens[member].Process.Log)!, QueenCommand(host, start));
+        _copies.Add(copy);
+        return copy;
+    }
 
     /// <summary>True if a member still has the older release.</summary>
     public bool IsOlder(int member) => _queens[member].Start.Program != _hive;

@@ -26,6 +26,7 @@ public static class NemesisCatalog
         new UpgradeNemesis(),
         new DataLossNemesis(),
         new ChurnNemesis(),
+        new CopyNemesis(),
         .. DroneNemesis.All,
     ];
 
