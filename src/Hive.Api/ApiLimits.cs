@@ -92,7 +92,7 @@ public sealed record ApiLimits
     public LevelShare SystemShare { get; init; } = new("system", Requests: 256, Streams: 32_000) { StreamsPerCaller = 2_500 };
 
     /// <summary>
-    /// For the renewals of drones' sessions. They do no work while they wait for the log, so there may be many. A drone whose renewals had
+    /// For the renewals of drones' sessions. They do no work while they wait for the leader, so there may be many. A drone whose renewals had
     /// to wait behind other requests would lose its session.
     /// </summary>
     public LevelShare SessionShare { get; init; } = new("sessions", Requests: 16_384, Streams: 0);
@@ -212,11 +212,6 @@ public sealed record ApiLimits
 
     /// <summary>Maximum number of pods in one status batch of a drone.</summary>
     public int StatusBatch { get; init; } = 512;
-
-    /// <summary>
-    /// A renewal that has waited this long for a leader is refused. Otherwise the drone would think that the queen hangs.
-    /// </summary>
-    public TimeSpan RenewalTimeout { get; init; } = TimeSpan.FromMilliseconds(700);
 
     /// <summary>How long a drone's request for changed network policies waits if nothing changes.</summary>
     public TimeSpan PolicyTimeout { get; init; } = TimeSpan.FromSeconds(30);

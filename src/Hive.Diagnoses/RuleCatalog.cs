@@ -24,6 +24,7 @@ internal static class RuleCatalog
         RejectedPodRule.Examine,
         ImageRule.Examine,
         ContainerStartRule.Examine,
+        FencingRule.Examine,
         OutOfMemoryRule.Examine,
         ProbeRule.Examine,
         CrashRule.Examine,

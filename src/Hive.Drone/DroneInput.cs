@@ -96,7 +96,6 @@ public sealed record StatusBatch(long Number, LeaseId Session, ImmutableArray<Po
 /// starts.</param>
 /// <param name="Orders">Carried out in parallel.</param>
 /// <param name="Report">Sent when no other batch is in progress. Null if there is nothing to report.</param>
-/// <param name="Renew">A renewal to send now.</param>
 /// <param name="Mirrors">Changes of the mirrors that show this node's manifest pods in the API.</param>
 /// <param name="Notices">Lines for the drone's log.</param>
 /// <param name="WakeAt">A Tick is needed at this time at the latest.</param>
@@ -105,7 +104,6 @@ public sealed record DroneReady(
     ImmutableArray<Order> Orders,
     ImmutableArray<PodEvent> Events,
     StatusBatch? Report,
-    RenewRequest? Renew,
     ImmutableArray<MirrorOrder> Mirrors,
     ImmutableArray<string> Notices,
     HostTime? WakeAt);

@@ -147,6 +147,9 @@ public static class DroneLimits
     /// <summary>How often a session is renewed while no renewal is confirmed, and if the session is short.</summary>
     public static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1);
 
+    /// <summary>A drone whose loop hangs for this long stops renewing its session, so that its pods are replaced.</summary>
+    public static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(15);
+
     /// <summary>The longest pause after a confirmed renewal. A kubelet renews its Lease as often.</summary>
     public static readonly TimeSpan LongestRenewalPause = TimeSpan.FromSeconds(10);
 

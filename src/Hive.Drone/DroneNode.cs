@@ -126,10 +126,22 @@ public sealed class DroneNode
         }
     }
 
+    /// <summary>When the next renewal is due. Null without a session.</summary>
+    public HostTime? RenewAt => _renewAt;
+
+    /// <summary>Returns the renewal to send now, or null. It is not part of a Ready, because it must not wait for the journal.</summary>
+    public RenewRequest? TakeRenewal()
+    {
+        if (_renewAt is not { } at || at > _now.Host) return null;
+        _renewal = _clock.Send(_now.Host);
+        _renewAt = _now.Host + DroneLimits.RenewEvery;
+        return _renewal;
+    }
+
     /// <summary>Plans all pods with changes, and returns the resulting work.</summary>
     public DroneReady TakeReady()
     {
-        HostTime? wake = null;
+        HostTime? wake = _clock.Passed(_now.Host) ? null : _clock.Deadline;
         FollowManifests();
         foreach (PodState state in _pods.Values.ToArray())
         {
@@ -149,27 +161,16 @@ public sealed class DroneNode
                 state.Memory = state.Memory with { Halted = true };
                 state.Dirty = true;
             }
-            if (state.Desired is { Unique: true })
-            {
-                wake = HostTime.Earlier(wake, _clock.Deadline is { } deadline && deadline > _now.Host ? deadline : null);
-            }
             if (state.WakeAt is { } due && due <= _now.Host) state.Dirty = true;
             bool runs = state.Observed?.Containers.Any(container => container.Phase == ContainerPhase.Running) == true;
             if (_standing == NameStanding.Asking && !runs && !_halted) continue;
             if (state.Dirty) Plan(state);
             wake = HostTime.Earlier(wake, state.WakeAt);
         }
-        RenewRequest? renew = null;
-        if (_renewAt is { } at && at <= _now.Host)
-        {
-            renew = _renewal = _clock.Send(_now.Host);
-            _renewAt = _now.Host + DroneLimits.RenewEvery;
-        }
-        wake = HostTime.Earlier(wake, _renewAt);
         // The existing mirrors are known only after a complete set was received.
         ImmutableArray<MirrorOrder> mirrors = _completed && _standing == NameStanding.Acting ? _static.Plan(_now.Host, ref wake) : [];
         if (_standing == NameStanding.Refused) _events.Clear();
-        var ready = new DroneReady([.. _persist], [.. _orders], [.. _events], NextReport(), renew, mirrors, [.. _notices], wake);
+        var ready = new DroneReady([.. _persist], [.. _orders], [.. _events], NextReport(), mirrors, [.. _notices], wake);
         _persist.Clear();
         _orders.Clear();
         _events.Clear();

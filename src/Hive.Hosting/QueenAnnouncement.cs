@@ -22,7 +22,7 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
     private const long TimeToLiveSeconds = 10;
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(2);
 
-    /// <summary>Each renewal is a write to the disks of all queens. A failed one is repeated sooner.</summary>
+    /// <summary>A failed renewal is repeated sooner.</summary>
     private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(4), RenewAgainAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -48,14 +48,14 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
     private async Task<LeaseId?> AnnounceAsync(CancellationToken cancellation)
     {
         var lease = new LeaseId(Random.Shared.NextInt64(1, long.MaxValue));
-        ProposalResult granted = await queen.ProposeAsync(
-            new LeaseGrantCommand(lease, TimeToLiveSeconds) { IsEssential = true }, cancellation);
-        if (granted.Applied is not { Error: StoreError.None }) return null;
         IPEndPoint address = IPEndPoint.Parse(self.Home);
         var record = new JsonObject { ["address"] = address.Address.ToString(), ["port"] = address.Port };
-        ProposalResult written = await queen.ProposeAsync(
-            Put(HiveKeys.Queen(self.Id), Encoding.UTF8.GetBytes(record.ToJsonString()), lease), cancellation);
-        if (written.Applied is not { Error: StoreError.None }) return null;
+        var put = new PutOperation(Encoding.UTF8.GetBytes(HiveKeys.Queen(self.Id)), Encoding.UTF8.GetBytes(record.ToJsonString()), lease);
+        foreach (Command command in SessionOpening.Commands(queen.OpensSessions, lease, TimeToLiveSeconds, put))
+        {
+            ProposalResult result = await queen.ProposeAsync(command, cancellation);
+            if (result.Applied is not { Error: StoreError.None }) return null;
+        }
         await LeaveAuthorityAsync(cancellation);
         await InheritSettingsAsync(cancellation);
         log.ApiAnnounced(self.Name, self.Home);
@@ -88,17 +88,17 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
 
     private async Task KeepAsync(LeaseId lease, CancellationToken cancellation)
     {
-        TimeSpan pause = RenewEvery;
+        TimeSpan pause = TimeSpan.Zero;
         while (true)
         {
             await Task.Delay(pause, TimeProvider.System, cancellation);
-            (QueenCode code, long timeToLive) = await queen.RenewLeaseAsync(lease, cancellation);
+            pause = RenewAgainAfter;
+            // A queen that refuses calls must leave the Service.
+            if (queen.Alarm.Stall.RefusesCalls) continue;
+            (QueenCode code, long timeToLive) = await queen.RenewSessionAsync(lease, cancellation);
             if (code == QueenCode.Ok && timeToLive == 0) return;
-            pause = code == QueenCode.Ok ? RenewEvery : RenewAgainAfter;
+            if (code == QueenCode.Ok) pause = RenewEvery;
             await InheritSettingsAsync(cancellation);
         }
     }
-
-    private static MutateCommand Put(string key, byte[] value, LeaseId lease) =>
-        new(new PutOperation(Encoding.UTF8.GetBytes(key), value, lease)) { IsEssential = true };
 }

@@ -180,6 +180,16 @@ public interface IQueen
     /// </summary>
     ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewLeaseAsync(LeaseId lease, CancellationToken cancellation);
 
+    /// <summary>True if a <see cref="SessionOpenCommand"/> may be proposed now.</summary>
+    bool OpensSessions => false;
+
+    /// <summary>
+    /// Renews the lease of a drone or a queen, and makes a session of it if the format level allows. The
+    /// renewal of a session waits for no disk. A stalled member passes it on too.
+    /// </summary>
+    ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewSessionAsync(LeaseId lease, CancellationToken cancellation) =>
+        RenewLeaseAsync(lease, cancellation);
+
     /// <summary>
     /// Proposes a control batch. It is never forwarded: if this member does not lead, the result is
     /// NoLeader at once.

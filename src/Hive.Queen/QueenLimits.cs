@@ -272,8 +272,8 @@ public sealed record QueenLimits
     /// <summary>The journal's last write is confirmed after this time without a write.</summary>
     public TimeSpan JournalIdle { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The same if only leases were renewed: twice the time between the renewals of a drone.</summary>
-    public TimeSpan JournalIdleAfterRenewals { get; init; } = TimeSpan.FromSeconds(2);
+    /// <summary>The same if only leases were renewed: longer than the pauses of a log with sessions.</summary>
+    public TimeSpan JournalIdleAfterRenewals { get; init; } = TimeSpan.FromSeconds(4);
 
     /// <summary>How long an orderly stop waits for another member to become leader.</summary>
     public TimeSpan HandOver { get; init; } = TimeSpan.FromSeconds(1);

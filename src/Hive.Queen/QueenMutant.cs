@@ -29,6 +29,18 @@ internal enum QueenMutant : byte
     /// <summary>The answer to a read no longer counts once the read has been repeated.</summary>
     LateReadAnswerDropped,
 
+    /// <summary>Counts the leader's own pauses, and its time without a majority, against sessions.</summary>
+    PausesCountAgainstSessions,
+
+    /// <summary>Answers a renewal without confirming the leadership.</summary>
+    DeposedLeaderRenewsSessions,
+
+    /// <summary>Answers a renewal although the session's revocation is proposed.</summary>
+    ExpiredSessionIsRenewed,
+
+    /// <summary>Gives the sessions of the last leader half of their time.</summary>
+    NewLeaderShortensSessions,
+
     /// <summary>Takes a member that answers for one that advances.</summary>
     StallGoesUnnoticed,
 }

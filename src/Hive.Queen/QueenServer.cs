@@ -172,9 +172,17 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         return answer.Code == QueenCode.Ok ? new ReadResult(QueenCode.Ok, _storage.Store.Snapshot()) : new ReadResult(answer.Code, null);
     }
 
-    public async ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewLeaseAsync(LeaseId lease, CancellationToken cancellation)
+    public bool OpensSessions => _loop.View.Level >= FormatLevel.Sessions;
+
+    public ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewLeaseAsync(LeaseId lease, CancellationToken cancellation) =>
+        RenewAsync(lease, isSession: false, cancellation);
+
+    public ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewSessionAsync(LeaseId lease, CancellationToken cancellation) =>
+        RenewAsync(lease, isSession: true, cancellation);
+
+    private async ValueTask<(QueenCode, long)> RenewAsync(LeaseId lease, bool isSession, CancellationToken cancellation)
     {
-        var renew = new QueenInput.Renew(_callers.NextNumber(), lease);
+        var renew = new QueenInput.Renew(_callers.NextNumber(), lease, isSession);
         if (Alarm.Stall.Refuses(renew)) return (QueenCode.NoLeader, 0);
         CoreAnswer answer = await _callers.Ask(renew.Number, renew, isBrief: false, cancellation);
         return (answer.Code, answer.TimeToLiveSeconds);

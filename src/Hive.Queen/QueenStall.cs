@@ -18,9 +18,8 @@ public readonly record struct QueenStall(StallCause Cause, bool IsOutdated)
     public bool RefusesCalls => IsOutdated && IsFault;
 
     /// <summary>True if the member answers this call with <see cref="QueenCode.NoLeader"/>, without giving it to its loop.</summary>
-    /// <remarks>A renewal might still reach the leader. Then this member's own lease would keep it in the Service "kubernetes".</remarks>
-    public bool Refuses(Core.QueenInput call) =>
-        RefusesCalls && call is Core.QueenInput.Read or Core.QueenInput.Renew or Core.QueenInput.Propose { LeaderOnly: false };
+    public bool Refuses(Core.QueenInput call) => RefusesCalls
+        && call is Core.QueenInput.Read or Core.QueenInput.Renew { IsSession: false } or Core.QueenInput.Propose { LeaderOnly: false };
 
     public string Text => Prefix + Cause switch
     {

@@ -138,7 +138,7 @@ public sealed class RaftNode
             case LineageRequest m: RepairAnswers.Answer(_core, m); break;
             case CopyRequest m: RepairAnswers.Answer(_core, m); break;
             case RecallRequest m: _core.Outbox.Send(Recall.Describe(_core, m.From, m.Incarnation)); break;
-            case RecallResponse or LagReport: break;
+            case RecallResponse or LagReport or RenewalMessage: break;
             case LineageResponse m: _core.Repair?.OnLineage(m); break;
             case CopyResponse m: _core.Repair?.OnCopies(m); break;
             case TransferRequest m: if (_core.Role is LeaderRole) _core.Role.TransferLeadership(m.Target); break;
@@ -153,6 +153,9 @@ public sealed class RaftNode
     /// forwarded.
     /// </summary>
     public ProposeResult Propose(ReadOnlyMemory<byte> payload, ulong tag) => _core.Role.Propose(payload, tag);
+
+    /// <summary>Sends a message about sessions with the next Ready. It does not wait for the disk.</summary>
+    public void Send(RenewalMessage message) => _core.Outbox.Send(message);
 
     /// <summary>Refuses a proposal that a peer forwarded, instead of stepping its message: its proposer learns that nothing was appended.</summary>
     public void Refuse(ProposeRequest request) =>

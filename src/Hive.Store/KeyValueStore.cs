@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Hive.Store.Apply;
 using Hive.Store.Reads;
 using Hive.Store.State;
@@ -102,6 +103,9 @@ public sealed class KeyValueStore
     /// there are no leases.
     /// </summary>
     public LogTime? NextLeaseEnd => Latest.NextLeaseEnd;
+
+    /// <summary>The TTL in seconds of each session. The instance stays the same until a session begins or ends.</summary>
+    public ImmutableSortedDictionary<LeaseId, long> Sessions => Latest.Roots.Sessions ?? ImmutableSortedDictionary<LeaseId, long>.Empty;
 
     /// <summary>
     /// Called on the apply thread after each entry that changed something, before its result is

@@ -276,4 +276,8 @@ public sealed class StoreSnapshot
 /// <summary>A lease in a snapshot.</summary>
 /// <param name="Deadline">Log time at which it ends unless it is renewed.</param>
 /// <param name="Keys">Keys attached to it, in key order.</param>
-public sealed record LeaseView(LeaseId Lease, long GrantedSeconds, LogTime Deadline, ImmutableArray<ReadOnlyMemory<byte>> Keys);
+public sealed record LeaseView(LeaseId Lease, long GrantedSeconds, LogTime Deadline, ImmutableArray<ReadOnlyMemory<byte>> Keys)
+{
+    /// <summary>True if only the leader knows when the lease ends. See <see cref="SessionOpenCommand"/>.</summary>
+    public bool IsSession => Deadline == State.Lease.Never;
+}

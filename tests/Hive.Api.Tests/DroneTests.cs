@@ -55,22 +55,24 @@ public sealed class DroneTests(ApiFixture api) : IClassFixture<ApiFixture>
         Assert.NotEqual((string?)first["lease"], (string?)second["lease"]);
     }
 
-    /// <summary>Its drone would otherwise think that the queen hangs.</summary>
     [Fact]
-    public async Task Renewal_that_waits_for_a_leader_is_refused_in_time()
+    public async Task Renewal_at_an_outdated_queen_is_refused_and_still_keeps_the_session()
     {
         (HttpClient drone, string lease) = await RegisterAsync("waits");
-        api.Queen.WithholdAnswers = true;
+        Task<JsonNode> RenewAsync(HttpStatusCode expected) => ApiFixture.SendAsync(
+            drone, HttpMethod.Post, "/hive/v1/drones/waits/renew", $$"""{"lease":"{{lease}}","sequence":1}""", expected);
+        api.Queen.Advance(TimeSpan.FromSeconds(3));
+        api.Queen.Alarm.Report(new Queen.QueenStall(Queen.StallCause.Disk, IsOutdated: true));
         try
         {
-            JsonNode refused = await ApiFixture.SendAsync(drone, HttpMethod.Post, "/hive/v1/drones/waits/renew",
-                $$"""{"lease":"{{lease}}","sequence":1}""", HttpStatusCode.ServiceUnavailable);
-            Assert.Contains("may have no leader", (string?)refused["message"], StringComparison.Ordinal);
+            await RenewAsync(HttpStatusCode.ServiceUnavailable);
         }
         finally
         {
-            api.Queen.WithholdAnswers = false;
+            api.Queen.Alarm.Report(default);
         }
+        api.Queen.Advance(TimeSpan.FromSeconds(3));
+        Assert.Equal(4, (int?)(await RenewAsync(HttpStatusCode.OK))["ttlSeconds"]);
     }
 
     [Fact]

@@ -248,6 +248,29 @@ public sealed class SilentNodeTests
     }
 
     [Fact]
+    public void First_node_that_returns_takes_neither_traffic_nor_addresses_from_the_others()
+    {
+        _cluster.Put(Samples.Deployment("web", 3));
+        _cluster.Run(20, _drones.Work);
+        (int ReadyPods, string Outline) Traffic()
+        {
+            Node node = _cluster.Get<Node>("", "n3");
+            node = node with { Status = node.Status with { Addresses = [new() { Type = "InternalIP", Address = "192.0.2.3" }] } };
+            return (_cluster.LivingPods.Count(PodRules.IsReady), NodeTaints.ReadyStatus(Objects.Contracts.NodeOutline.Of(node)));
+        }
+        foreach (string node in (string[])["n1", "n2", "n3"]) _drones.Lose(node);
+        _cluster.Run(20);
+
+        _drones.Return("n1");
+        _cluster.Run(3, _drones.Work);
+        Assert.Equal((3, "True"), Traffic());
+
+        _drones.Return("n2");
+        _cluster.Run(4, _drones.Work);
+        Assert.Equal((2, "Unknown"), Traffic());
+    }
+
+    [Fact]
     public void Machine_that_came_back_after_a_power_cut_and_then_dies_gets_stand_ins_at_once()
     {
         _cluster.Put(Samples.Deployment("web", 3));

@@ -31,6 +31,7 @@ public sealed class WorkloadRuleTests
     [InlineData("mount", "no folder", Waits + "ContainerCreating}}}]}}", Told + "FailedMount, message: no folder}")]
     [InlineData("sandbox", "no address", Waits + "ContainerCreating}}}]}}", Told + "FailedCreatePodSandBox, message: no address}")]
     [InlineData("init-crash", "code 4", Pod + "initContainers: [{name: main}]}, status: {initContainerStatuses: " + Ended + "4}}}]}}")]
+    [InlineData("fenced", "fencing stops", Pod + "}, status: {containerStatuses: " + Ended + "143, reason: Fenced}}}]}}")]
     [InlineData("out-of-memory", "out of memory", Pod + "}, status: {containerStatuses: " + Ended + "137, reason: OOMKilled}}}]}}")]
     [InlineData("readiness-probe", "refused", Probed + "[{name: main, state: {running: {startedAt: " + Long + "}}}]}}",
         Told + "Unhealthy, message: 'Readiness probe failed: refused'}")]

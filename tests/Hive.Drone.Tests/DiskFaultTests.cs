@@ -16,7 +16,7 @@ public sealed class DiskFaultTests
         string data = disks.Folder("data");
         MountFolder.Run("mkfs.ext4", "-q", "-m0", disks.Write("image", ""), "16M");
         MountFolder.Run("mount", "-o", "loop", disks["image"], data);
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: data);
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: data, hasShortSession: true);
         Task ReportsAsync(string reason) =>
             drone.UntilAsync(reason, () => drone.Queens.Node?.Status.Conditions.Find(DroneConditions.CannotStartPods)?.Reason == reason);
 
@@ -30,6 +30,8 @@ public sealed class DiskFaultTests
             // The drone's loop now hangs in its journal.
             drone.Queens.Put(TestPods.Shell("patient", "exec sleep 600"));
             await ReportsAsync(NodeFault.DiskStalled);
+            long renewal = drone.Queens.LastRenewal;
+            await drone.UntilAsync("a further renewal", () => drone.Queens.LastRenewal > renewal);
         }
         finally
         {

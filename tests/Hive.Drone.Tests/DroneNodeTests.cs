@@ -130,12 +130,12 @@ public sealed class DroneNodeTests
     {
         DroneNode node = New();
         node.Step(new DroneInput.SessionOpened(new LeaseId(7)), Now);
-        node.Step(new DroneInput.Renewed(node.TakeReady().Renew!.Value.Sequence, TimeSpan.FromSeconds(life)), Now);
+        node.Step(new DroneInput.Renewed(node.TakeRenewal()!.Value.Sequence, TimeSpan.FromSeconds(life)), Now);
 
         IEnumerable<int> renewals = Enumerable.Range(1, pause + 2).Where(second =>
         {
             node.Step(new DroneInput.Tick(), After(TimeSpan.FromSeconds(second)));
-            return node.TakeReady().Renew is not null;
+            return node.TakeRenewal() is not null;
         });
 
         Assert.Equal([pause, pause + 1, pause + 2], renewals.ToArray());
@@ -146,12 +146,12 @@ public sealed class DroneNodeTests
     {
         DroneNode node = New();
         node.Step(new DroneInput.SessionOpened(new LeaseId(7)), Now);
-        long old = node.TakeReady().Renew!.Value.Sequence;
+        long old = node.TakeRenewal()!.Value.Sequence;
 
         node.Step(new DroneInput.SessionOpened(new LeaseId(8)), Now);
         node.Step(new DroneInput.Renewed(old, TimeSpan.FromMinutes(5)), Now);
 
-        Assert.NotNull(node.TakeReady().Renew);
+        Assert.NotNull(node.TakeRenewal());
     }
 
     /// <summary>A node with the unique pod "u" and the pod "v", and a session of four seconds.</summary>
@@ -164,8 +164,7 @@ public sealed class DroneNodeTests
             Pod = unique.Pod with { Metadata = unique.Pod.Metadata with { Annotations = StringMap.Of(("hive.io/unique", "true")) } },
         };
         node.Step(new DroneInput.SessionOpened(new LeaseId(7)), Now);
-        DroneReady first = node.TakeReady();
-        node.Step(new DroneInput.Renewed(first.Renew!.Value.Sequence, TimeSpan.FromSeconds(4)), Now);
+        node.Step(new DroneInput.Renewed(node.TakeRenewal()!.Value.Sequence, TimeSpan.FromSeconds(4)), Now);
         node.Step(new DroneInput.Wanted(new DesiredMessage.Complete(new Revision(5), [unique, Pod("v")])), Now);
         return node;
     }

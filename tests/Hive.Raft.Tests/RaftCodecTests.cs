@@ -46,6 +46,8 @@ public class RaftCodecTests
         yield return new ProposeRequest(One, Two, 4, 5, new byte[] { 6 });
         yield return new LagReport(One, Two, 300, true);
         yield return new ProposeRefused(One, Two, 4, 5);
+        yield return new RenewalRequest(One, Two, new ReadContext(1, 2), [new LeaseId(7), new LeaseId(-7)]);
+        yield return new RenewalResponse(One, Two, new ReadContext(1, 2), [new LeaseId(7)]);
         yield return new ReadIndexRequest(One, Two, new ReadContext(1, 2));
         yield return new ReadIndexResponse(One, Two, new ReadContext(1, 2), index, true);
         yield return new TransferRequest(One, Two, Two);

@@ -130,6 +130,14 @@ internal enum Mutant
     RemovalIsToldTooEarly,
     OldListIsBelieved,
     EndedSessionGoesOn,
+
+    // In sessions.
+    SessionsExpireByLogTime,
+    PausesCountAgainstSessions,
+    LateRenewalIsRefused,
+    DeposedLeaderRenewsSessions,
+    ExpiredSessionIsRenewed,
+    NewLeaderShortensSessions,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>
@@ -140,6 +148,7 @@ internal static class Mutations
         >= Mutant.ElectionIgnoresDisks and <= Mutant.LateReadAnswerDropped => Scenario.Slow,
         >= Mutant.FirstCallerIsMember and <= Mutant.RelocationByMajority => Scenario.Moves,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
+        >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
         >= Mutant.ScopeOpensBeforeOwnTerm => Scenario.Pods,
         _ => Scenario.Queens,
     };

@@ -12,7 +12,7 @@ internal static class Program
         if (arguments is null)
         {
             Console.Error.WriteLine(
-                "usage: [--scenario queens|moves|pods|slow|stalls] [--seed N] [--seeds COUNT] [--minutes M] [--seconds S] [--mutant NAME|NAME,NAME|all [--trials N]] [--without FAULT,..] [--threads N] [--trace]");
+                "usage: [--scenario queens|moves|pods|sessions|slow|stalls] [--seed N] [--seeds COUNT] [--minutes M] [--seconds S] [--mutant NAME|NAME,NAME|all [--trials N]] [--without FAULT,..] [--threads N] [--trace]");
             return 2;
         }
         if (arguments.Mutants.Count > 0) return MutantTable.Run(arguments);

@@ -17,6 +17,9 @@ internal enum Scenario
     /// <summary>All members are equally slow, and must keep a leader and their clients.</summary>
     Slow,
 
+    /// <summary>Drones renew their sessions while all members are slow, or while leaders are deposed.</summary>
+    Sessions,
+
     /// <summary>One member at a time half works for long, and the others must serve its clients.</summary>
     Stalls,
 
@@ -66,6 +69,7 @@ internal static class Run
         IRun run = options.Scenario switch
         {
             Scenario.Slow => new SlowRun(options),
+            Scenario.Sessions => new Renewals.SessionsRun(options),
             Scenario.Pods => new PodsRun(options),
             Scenario.Stalls => new StallsRun(options),
             _ => new QueensRun(options),

@@ -96,14 +96,13 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         return new StatusError(409, NodeDispute.Type, dispute.Message);
     }
 
-    private ValueTask<Outcome<ApplyResult>> PutAsync(string node, SessionRecord session, Revision expected, CancellationToken cancellation)
-    {
-        byte[] key = Key(node);
-        var put = new TxnOperation(
-            [new Comparison(CompareTarget.Mod, CompareResult.Equal, key, Number: expected.Value)],
-            [new PutOperation(key, EndpointJson.Write(session), session.LeaseId)], []);
-        return store.MutateAsync(new MutateCommand(put) { IsEssential = true }, cancellation);
-    }
+    private ValueTask<Outcome<ApplyResult>> PutAsync(
+        string node, SessionRecord record, Revision expected, CancellationToken cancellation) =>
+        store.MutateAsync(new MutateCommand(Put(node, record, expected)) { IsEssential = true }, cancellation);
+
+    private static TxnOperation Put(string node, SessionRecord session, Revision expected) => new(
+        [new Comparison(CompareTarget.Mod, CompareResult.Equal, Key(node), Number: expected.Value)],
+        [new PutOperation(Key(node), EndpointJson.Write(session), session.LeaseId)], []);
 
     private bool HasVolumes(StoreSnapshot at, string node) =>
         storage.Scan<PersistentVolume>(at, "").Any(volume => LocalStorage.NodeOf(volume) == node);
@@ -115,21 +114,25 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         string node, SessionRequest request, Revision expected, long seconds, CancellationToken cancellation)
     {
         LeaseId lease = store.Identifiers.Lease();
-        Outcome<ApplyResult> granted = await store.GrantAsync(
-            new LeaseGrantCommand(lease, seconds) { IsEssential = true }, cancellation);
-        if (!granted.TryGet(out _, out StatusError? error)) return error;
         var session = new SessionRecord(request.NodeUid!, request.BootId!, lease.ToString())
         {
             Address = request.Address,
             Hardware = request.Hardware,
         };
-        Outcome<ApplyResult> applied = await PutAsync(node, session, expected, cancellation);
-        if (!applied.TryGet(out ApplyResult? result, out error)) return error;
-        if (result.Result is TxnResult { Succeeded: true }) return new SessionAnswer(lease.ToString(), seconds);
-        // The lease is not needed after the conflict. It would expire by itself, but ending it now saves space.
-        await store.ProposeAsync(new LeaseRevokeCommand(lease), repeatable: false, cancellation);
-        return new Outcome<SessionAnswer?>((SessionAnswer?)null);
+        foreach (Command command in SessionOpening.Commands(queen.OpensSessions, lease, seconds, Put(node, session, expected)))
+        {
+            Outcome<ApplyResult> applied = command is MutateCommand mutate
+                ? await store.MutateAsync(mutate, cancellation)
+                : await store.ProposeAsync(command, repeatable: true, cancellation);
+            if (!applied.TryGet(out ApplyResult? result, out StatusError? error)) return error;
+            if (result.Result is TxnResult { Succeeded: false }) return new Outcome<SessionAnswer?>((SessionAnswer?)null);
+            // The first renewal ends the additional time that the leader allows for an opening.
+            if (command is SessionOpenCommand) RenewUnawaited(lease);
+        }
+        return new SessionAnswer(lease.ToString(), seconds);
     }
+
+    private void RenewUnawaited(LeaseId lease) => _ = queen.RenewSessionAsync(lease, CancellationToken.None).AsTask();
 
     /// <summary>Renews a session. Zero seconds mean that the session has ended.</summary>
     /// <param name="spread">The advice for <see cref="RenewAnswer.SpreadMilliseconds"/>.</param>
@@ -148,26 +151,24 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
             held = FindHeld(at, node, lease);
         }
         if (held is not var (session, writtenAt)) return new RenewAnswer(request.Sequence, 0);
-        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        waiting.CancelAfter(limits.RenewalTimeout);
-        try
+        if (StatusErrors.Outdated(queen.Alarm.Stall) is { } refusal)
         {
-            (QueenCode code, long seconds) = await queen.RenewLeaseAsync(lease, waiting.Token);
-            if (code == QueenCode.Ok && seconds > 0 && session.Claims?.Count != session.Outlived)
-            {
-                await PutAsync(node, session with { Outlived = session.Claims?.Count }, writtenAt, waiting.Token);
-            }
-            return code switch
-            {
-                QueenCode.Ok => new RenewAnswer(request.Sequence, seconds) { SpreadMilliseconds = (int)spread.TotalMilliseconds },
-                QueenCode.TooManyRequests => StatusErrors.Overloaded,
-                _ => StatusErrors.Unavailable($"the lease could not be renewed: {code}"),
-            };
+            // The drone should take its watches to another queen. The leader still learns that it has called.
+            RenewUnawaited(lease);
+            return refusal;
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        (QueenCode code, long seconds) = await queen.RenewSessionAsync(lease, cancellation);
+        if (code == QueenCode.Ok && seconds > 0 && session.Claims?.Count != session.Outlived)
         {
-            return StatusErrors.Unavailable("the lease could not be renewed in time; the cluster may have no leader");
+            // The answer does not wait for this write. If the write fails, the next renewal repeats it.
+            _ = PutAsync(node, session with { Outlived = session.Claims?.Count }, writtenAt, CancellationToken.None).AsTask();
         }
+        return code switch
+        {
+            QueenCode.Ok => new RenewAnswer(request.Sequence, seconds) { SpreadMilliseconds = (int)spread.TotalMilliseconds },
+            QueenCode.TooManyRequests => StatusErrors.Overloaded,
+            _ => StatusErrors.Unavailable($"the lease could not be renewed: {code}"),
+        };
     }
 
     /// <summary>

@@ -66,7 +66,6 @@ public sealed partial class QueenPool : IDisposable
     private readonly TimeSpan _absence = Absence * (1 + Random.Shared.NextDouble());
     private Uri _preferred;
     private long _leftFirst;
-    private int _refusals;
 
     /// <param name="timeout">How long to try. With zero, each request is tried once. Default:
     /// <see cref="Timeout"/>.</param>
@@ -123,19 +122,17 @@ public sealed partial class QueenPool : IDisposable
     /// <param name="make">Creates the request for a queen's base address. Called once for each
     /// attempt.</param>
     /// <param name="repeatable">True for reads, and for writes that may safely happen twice.</param>
-    /// <param name="patience">A queen that has not answered after this time is given up. Null: wait for it. With
-    /// patience, the caller repeats the request soon, so a queen that refuses it is asked once more before the next
-    /// one.</param>
+    /// <param name="patience">If a queen has not answered a repeatable request after this time, the next one is
+    /// asked too. Any other request is given up. Null: wait for the queen. With patience, the caller repeats the
+    /// request soon, so a queen that refuses it is asked once more before the next one.</param>
     public async Task<PoolResult> SendAsync(
         Func<Uri, HttpRequestMessage> make, bool repeatable, CancellationToken cancellation, TimeSpan? patience = null)
     {
-        // Only a request that does not wait long for a queen finds out whether the first one has returned.
-        Uri begin = patience is not null && IsReturnDue() ? _first : Preferred;
         Task<Attempt<HttpResponseMessage>> At(Uri queen) =>
             repeatable && patience is null ? ReadAsync(queen, make, cancellation) : AttemptAsync(queen, make, patience, cancellation);
-        Attempt<HttpResponseMessage> last = _choice is not null && patience is null
-            ? await TryCheckedAsync(_choice, At, repeatable, cancellation)
-            : await TryQueensAsync(begin, At, repeatable, cancellation, isRepeated: patience is not null);
+        Attempt<HttpResponseMessage> last = repeatable && patience is { } headStart ? await RepeatAsync(make, headStart, cancellation)
+            : _choice is not null && patience is null ? await TryCheckedAsync(_choice, At, repeatable, cancellation)
+            : await TryQueensAsync(Preferred, At, repeatable, cancellation);
         return ResultOf(await LacksSpaceAsync(last, cancellation) ? await FindSpaceAsync(last, At, cancellation) : last);
     }
 
@@ -219,7 +216,7 @@ public sealed partial class QueenPool : IDisposable
     /// <param name="since">The start of the time-out. Default: now.</param>
     /// <param name="evenPause">The pause after all queens have failed. Default: a short one that grows.</param>
     private async Task<Attempt<T>> TryQueensAsync<T>(
-        Uri queen, Func<Uri, Task<Attempt<T>>> attempt, bool repeatable, CancellationToken cancellation, bool isRepeated = false,
+        Uri queen, Func<Uri, Task<Attempt<T>>> attempt, bool repeatable, CancellationToken cancellation,
         long? since = null, TimeSpan? evenPause = null)
         where T : class
     {
@@ -232,23 +229,11 @@ public sealed partial class QueenPool : IDisposable
             Attempt<T> one = await attempt(queen);
             if (one.Answer is not null)
             {
-                if (isRepeated) Volatile.Write(ref _refusals, 0);
                 Prefer(queen, preferred);
-                if (isRepeated && queen == Preferred) _session.RenewedAt(queen);
                 return one;
             }
-            // A queen without a leader refuses requests, and usually has a new leader soon. If all drones connected to other queens
-            // meanwhile, the handshakes would delay the election.
-            if (isRepeated && one.IsRefusal && Interlocked.Increment(ref _refusals) == 1) return one;
             problems[queen.Authority] = one.Problem;
-            // The caller may cancel the next attempt. Its next request must not begin at the unreachable queen again.
-            bool leaves = isRepeated && queen == preferred && one is { Fate: Fate.NotDone, IsRefusal: false };
             queen = _addresses.After(queen);
-            if (leaves)
-            {
-                Prefer(queen, preferred);
-                preferred = queen;
-            }
             bool tired = _clock.GetElapsedTime(start) >= _timeout;
             if (tired || (one.Fate == Fate.Unknown && !repeatable))
             {

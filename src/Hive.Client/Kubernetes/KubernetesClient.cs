@@ -68,13 +68,22 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     }
 
     /// <summary>
-    /// Sends a POST that may safely happen twice. If a queen does not answer within the time, the next one is tried.
+    /// Sends a POST that may safely happen twice. If a queen does not answer within the time, the next one is asked too.
     /// </summary>
     public async Task<ApiAnswer> RepeatAsync(string path, JsonNode body, TimeSpan patience, CancellationToken cancellation)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(body.ToJsonString());
         PoolResult result = await pool.SendAsync(queen => Request(queen, HttpMethod.Post, prefix + path, bytes, Json, Json),
             repeatable: true, cancellation, patience);
+        return await ReadAsync(result, HttpMethod.Post, cancellation);
+    }
+
+    /// <summary>Like <see cref="RepeatAsync"/>, but asks each queen at most once.</summary>
+    internal async Task<ApiAnswer> RenewAsync(string path, JsonNode body, TimeSpan patience, CancellationToken cancellation)
+    {
+        byte[] bytes = Encoding.UTF8.GetBytes(body.ToJsonString());
+        PoolResult result = await pool.RenewAsync(
+            queen => Request(queen, HttpMethod.Post, prefix + path, bytes, Json, Json), patience, cancellation);
         return await ReadAsync(result, HttpMethod.Post, cancellation);
     }
 

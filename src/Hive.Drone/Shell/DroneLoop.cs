@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Threading.Channels;
 using Hive.Drone.Desired;
-using Hive.Drone.Fence;
 using Hive.Drone.Manifests;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
@@ -16,7 +15,7 @@ namespace Hive.Drone.Shell;
 internal sealed record PodView(PodUid Uid, DesiredPod? Desired, PodMemory Memory, ObservedPod? Observed);
 
 /// <summary>
-/// The only owner of <see cref="DroneNode"/>. Collects inputs and carries out the resulting work in
+/// The owner of <see cref="DroneNode"/>. Collects inputs and carries out the resulting work in
 /// the required order: journal, orders, reports. Everything that takes time runs in parallel, and
 /// its result becomes an input.
 /// </summary>
@@ -25,6 +24,8 @@ internal sealed class DroneLoop
     private static readonly TimeSpan LongestNap = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan SessionRetry = TimeSpan.FromMilliseconds(500);
     private readonly DroneNode _node;
+    private readonly Lock _gate = new();
+    private readonly SessionRenewer _renewer;
     private readonly DroneJournal _journal;
     private readonly IContainerRuntime _runtime;
     private readonly PodSandboxes _sandboxes;
@@ -61,6 +62,8 @@ internal sealed class DroneLoop
     {
         (_node, _journal, _runtime, _sandboxes, _carrier, _link, _events, _deadline, _options, _figures, Claim) =
             (node, journal, runtime, sandboxes, carrier, link, events, deadline, options, figures, claim);
+        _renewer = new SessionRenewer(
+            node, _gate, link, deadline, options.NodeName, Now, () => _inputs.Writer.TryWrite(new DroneInput.Tick()));
     }
 
     /// <summary>The state after the last iteration. Thread-safe.</summary>
@@ -131,6 +134,7 @@ internal sealed class DroneLoop
     public async Task RunAsync(CancellationToken cancellation)
     {
         await using var alarm = new Timer(_ => _inputs.Writer.TryWrite(new DroneInput.Tick()));
+        Task renewing = OwnAsync(_renewer.RunAsync(cancellation), cancellation);
         Task looking = OwnAsync(LookAsync(cancellation), cancellation);
         Task following = OwnAsync(FollowAsync(cancellation), cancellation);
         Task sources = OwnAsync(FollowSourcesAsync(cancellation), cancellation);
@@ -139,15 +143,18 @@ internal sealed class DroneLoop
         {
             while (await _inputs.Reader.WaitToReadAsync(cancellation))
             {
-                while (_inputs.Reader.TryRead(out DroneInput? input)) _node.Step(input, Now());
+                while (_inputs.Reader.TryRead(out DroneInput? input)) Step(input);
                 NameStanding standing = Claim.Standing;
-                _node.Step(new DroneInput.Named(standing), Now());
+                Step(new DroneInput.Named(standing));
                 if (standing == NameStanding.Asking && _decision is null or { IsCompleted: true })
                 {
                     _running.Add(_decision = OwnAsync(WaitForDecisionAsync(cancellation), cancellation));
                 }
-                DroneReady ready = _node.TakeReady();
+                DroneReady ready;
+                lock (_gate) ready = _node.TakeReady();
+                _renewer.BeginTurn();
                 Carry(ready, cancellation);
+                _renewer.EndTurn();
                 TimeSpan nap = ready.WakeAt is { } at ? GracePeriod.Left(at, HostClock.Now()) : LongestNap;
                 alarm.Change(nap < LongestNap ? nap + TimeSpan.FromMilliseconds(1) : LongestNap, Timeout.InfiniteTimeSpan);
             }
@@ -157,19 +164,19 @@ internal sealed class DroneLoop
             // The drone is stopping. Its containers continue to run.
             HasSession = false;
         }
-        await Task.WhenAll([looking, following, sources, manifests, _session ?? Task.CompletedTask, .. _running])
+        await Task.WhenAll([renewing, looking, following, sources, manifests, _session ?? Task.CompletedTask, .. _running])
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private void Step(DroneInput input)
+    {
+        lock (_gate) _node.Step(input, Now());
     }
 
     private void Carry(DroneReady ready, CancellationToken cancellation)
     {
         _journal.Append(ready.PersistFirst);
-        if (_node.SessionDeadline is { } deadline)
-        {
-            if (_node.MayHaveUniquePods) _deadline.Write(deadline);
-            else _deadline.Shorten(deadline);
-        }
-        IsRenewed = _node.IsRenewed;
+        IsRenewed = _renewer.StoreDeadline();
         _running.RemoveAll(t => t.IsCompleted);
         foreach (string notice in ready.Notices) _options.Log.Notice(notice);
         foreach (Order order in ready.Orders) _running.Add(OwnAsync(CarryAsync(order, cancellation), cancellation));
@@ -177,16 +184,17 @@ internal sealed class DroneLoop
         // A client may ask for a container's log as soon as the report has arrived.
         _view = [.. _node.Pods.Select(p => new PodView(p.Uid, p.Desired, p.Memory, p.Observed))];
         if (ready.Report is { } report) _running.Add(OwnAsync(ReportAsync(report, cancellation), cancellation));
-        if (ready.Renew is { } renew) _running.Add(OwnAsync(RenewAsync(renew, _node.Session, cancellation), cancellation));
         foreach (MirrorOrder mirror in ready.Mirrors) _running.Add(OwnAsync(MirrorAsync(mirror, cancellation), cancellation));
-        if (_node.IsHalted) _halted.TrySetResult();
-        bool wasGranted = IsGranted;
-        IsGranted = !_node.Session.IsNone;
+        bool wasGranted = IsGranted, had = HasSession;
+        lock (_gate)
+        {
+            if (_node.IsHalted) _halted.TrySetResult();
+            IsGranted = !_node.Session.IsNone;
+            HasSession = IsGranted && _node.SessionDeadline is { } until && until > HostClock.Now();
+        }
         if (IsGranted && !wasGranted) NodeChanged?.Invoke();
-        bool had = HasSession;
-        HasSession = !_node.Session.IsNone && _node.SessionDeadline is { } until && until > HostClock.Now();
         if (had && !HasSession) _options.Log.SessionOver(_options.NodeName);
-        if (_node.Session.IsNone && Volatile.Read(ref _nodeUid) is { } uid && _session is null or { IsCompleted: true })
+        if (!IsGranted && Volatile.Read(ref _nodeUid) is { } uid && _session is null or { IsCompleted: true })
         {
             _session = OwnAsync(OpenSessionAsync(uid, cancellation), cancellation);
         }
@@ -261,18 +269,6 @@ internal sealed class DroneLoop
         await _inputs.Writer.WriteAsync(new DroneInput.Reported(batch.Number, answer.Ok ? answer.Value : []), cancellation);
     }
 
-    private async Task RenewAsync(RenewRequest request, LeaseId lease, CancellationToken cancellation)
-    {
-        LinkAnswer<TimeSpan> answer = await _link.RenewAsync(_options.NodeName, lease, request.Sequence, cancellation);
-        if (answer.Ok)
-        {
-            DroneInput input = answer.Value > TimeSpan.Zero
-                ? new DroneInput.Renewed(request.Sequence, answer.Value)
-                : new DroneInput.SessionLost();
-            await _inputs.Writer.WriteAsync(input, cancellation);
-        }
-    }
-
     private async Task WaitForDecisionAsync(CancellationToken cancellation)
     {
         await Claim.WaitForDecisionAsync(cancellation);
@@ -286,7 +282,7 @@ internal sealed class DroneLoop
         if (answer.Ok)
         {
             _sessionProblem = "";
-            await _inputs.Writer.WriteAsync(new DroneInput.SessionOpened(answer.Value.Lease), cancellation);
+            _renewer.Opened(answer.Value.Lease);
             return;
         }
         if (answer.Problem != _sessionProblem) _options.Log.NoSession(_options.NodeName, answer.Problem);

@@ -81,7 +81,7 @@ internal sealed class LeaseService(QueenGate gate, AuthGate auth)
         if (auth.Identify(context, out _) is { IsOk: false } refused) return refused;
         var response = new LeaseTimeToLiveResponse { Header = gate.Header(snapshot), ID = request.ID, TTL = -1 };
         if (snapshot.FindLease(new(request.ID)) is not { } lease) return response;
-        var left = lease.Deadline - gate.Queen.Now.Log;
+        var left = lease.IsSession ? TimeSpan.FromSeconds(lease.GrantedSeconds) : lease.Deadline - gate.Queen.Now.Log;
         if (left <= TimeSpan.Zero) return response;
         response.TTL = (long)left.TotalSeconds;
         response.GrantedTTL = lease.GrantedSeconds;

@@ -33,13 +33,19 @@ public static class NodeOutline
             Conditions =
             [
                 .. node.Status.Conditions.Where(condition => condition.Type == "Ready")
-                    .Select(ready => new NodeCondition { Type = ready.Type, Status = ready.Status }),
+                    .Select(ready => new NodeCondition { Type = ready.Type, Status = StatusOf(node, ready) }),
             ],
         },
     };
 
     /// <summary>True if the outlines differ in nothing but their resourceVersion.</summary>
     public static bool AreSame(Node left, Node right) => Content(left).AsSpan().SequenceEqual(Content(right));
+
+    /// <summary>
+    /// A silent node stays ready here until it is lost. So it keeps the addresses of load balancers as long as
+    /// its pods keep their traffic, and drones of all releases agree on that.
+    /// </summary>
+    private static string StatusOf(Node node, NodeCondition ready) => NodeLoss.IsOnlySilent(node) ? ConditionStatus.True : ready.Status;
 
     private static byte[] Content(Node node) => HiveJson.Write(Of(node with { Metadata = node.Metadata with { ResourceVersion = "" } }));
 

@@ -11,7 +11,7 @@ namespace Hive.Queen.Core;
 /// progress is sent at once.
 /// </summary>
 internal sealed class LeaseRenewals(
-    QueenLimits limits, Func<ulong> nextNumber, Action<ulong, LeaseRenewCommand, TimeSpan> propose, Action<CoreAnswer> answer)
+    QueenLimits limits, OwnProposals own, Func<ImmutableArray<LeaseId>, Command> command, Action<LeaseId, CoreAnswer> answer)
 {
     private readonly List<(ulong Number, LeaseId Lease)> _gathered = [];
     private List<(ulong Number, LeaseId Lease)> _underWay = [];
@@ -23,7 +23,7 @@ internal sealed class LeaseRenewals(
     {
         if (_gathered.Count >= limits.Waiters)
         {
-            answer(new CoreAnswer(number, QueenCode.TooManyRequests));
+            answer(lease, new CoreAnswer(number, QueenCode.TooManyRequests));
             return;
         }
         _gathered.Add((number, lease));
@@ -41,8 +41,8 @@ internal sealed class LeaseRenewals(
         ImmutableArray<LeaseId> leases = [.. _places.Keys];
         for (int i = 0; i < leases.Length; i++) _places[leases[i]] = i;
         _next = now + limits.RenewalInterval;
-        _proposal = nextNumber();
-        propose(_proposal, new LeaseRenewCommand(leases), now);
+        _proposal = own.NextNumber();
+        own.Propose(_proposal, command(leases));
     }
 
     /// <summary>Handles an answer. False if its number does not belong to a renewal.</summary>
@@ -54,7 +54,7 @@ internal sealed class LeaseRenewals(
         foreach (var (number, lease) in _underWay)
         {
             long seconds = granted.IsDefault ? 0 : granted[_places[lease]];
-            answer(new CoreAnswer(number, of.Code, null, seconds));
+            answer(lease, new CoreAnswer(number, of.Code, null, seconds));
         }
         _underWay = [];
         return true;

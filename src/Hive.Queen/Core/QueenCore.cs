@@ -26,7 +26,7 @@ public sealed class QueenCore
     private readonly PendingProposals _proposals;
     private readonly ProposalBatches _batches;
     private readonly ReadBarrier _reads;
-    private readonly LeaseRenewals _renewals;
+    private readonly RenewalRouter _renewals;
     private readonly MembershipWaiters _membership;
     private readonly MoveWatch _moves;
     private readonly List<CoreAnswer> _answers = [];
@@ -63,8 +63,10 @@ public sealed class QueenCore
         _proposals = new PendingProposals(raft, limits, _cluster, Answered);
         _batches = new ProposalBatches(_cluster, limits, _self, incarnation, _proposals, () => ++_lastOwnNumber, _answers.Add);
         _reads = new ReadBarrier(raft, limits, _answers.Add);
-        _renewals = new LeaseRenewals(limits, () => ++_lastOwnNumber,
-            (number, command, now) => ProposeOwn(number, command, now, leaderOnly: false), _answers.Add);
+        var own = new OwnProposals(() => ++_lastOwnNumber,
+            (number, command) => ProposeOwn(number, command, _now, leaderOnly: false),
+            (number, command) => ProposeOwn(number, command, _now, leaderOnly: true));
+        _renewals = new RenewalRouter(raft, limits, incarnation, own, _answers.Add);
         _membership = new MembershipWaiters(raft, limits, _answers.Add);
         _snapshots = new SnapshotPolicy(limits, log);
         _moves = new MoveWatch(raft, limits.Moves, addresses);
@@ -109,6 +111,7 @@ public sealed class QueenCore
         _now = now.Monotonic;
         Turns++;
         _raft.Observe(now);
+        _renewals.Observe(_now);
     }
 
     /// <summary>
@@ -161,6 +164,7 @@ public sealed class QueenCore
                     _raft.Refuse(request);
                 }
                 else _raft.Step(message.Content, message.Origin);
+                _renewals.Take(message.Content);
                 _timeout.Heard(message.Content.From, _now);
                 break;
             case QueenInput.Propose propose:
@@ -173,7 +177,7 @@ public sealed class QueenCore
                 _reads.Read(read.Number, _now);
                 break;
             case QueenInput.Renew renew:
-                _renewals.Renew(renew.Number, renew.Lease);
+                _renewals.Renew(renew, Level);
                 break;
             case QueenInput.Persisted persisted:
                 _raft.Persisted(persisted.Ticket);
@@ -198,7 +202,7 @@ public sealed class QueenCore
     public CoreReady? TakeReady()
     {
         _batches.Flush(_now);
-        _renewals.Flush(_now);
+        _renewals.Flush();
         _reads.Ask(_now);
         ProposeTickWhenDue();
         Ready? ready = _raft.HasReady ? _raft.TakeReady() : null;
@@ -224,6 +228,7 @@ public sealed class QueenCore
         {
             case QueenInput.Installed installed:
                 _nextDeadline = installed.NextDeadline;
+                _renewals.Follow(installed.Sessions);
                 _proposals.Installed();
                 _raft.Applied(installed.Snapshot.Index);
                 _reads.Applied(installed.Snapshot.Index);
@@ -253,7 +258,7 @@ public sealed class QueenCore
         foreach (ReadState state in ready.ReadStates)
         {
             if (state.Number == ProgressJudge.Question) _progress.Answered(state);
-            else _reads.Confirmed(state);
+            else if (!_renewals.TryTake(state)) _reads.Confirmed(state);
         }
         if (ready.Ticket is { } write) _progress.Ordered(write);
         if (ready.SoftState is { } soft) TakeSoftState(soft);
@@ -284,12 +289,14 @@ public sealed class QueenCore
     private void TakeApplied(AppliedBatch batch)
     {
         _nextDeadline = batch.NextDeadline;
+        _renewals.Follow(batch.Sessions);
         foreach (var (number, result) in batch.Own) _proposals.Applied(number, result);
         foreach (var (term, revision) in batch.FirstsOfTerm)
         {
             _proposals.FirstOfTermApplied(term);
             if (term != _raft.Term || _raft.Role != RaftRole.Leader) continue;
             _scope = term;
+            _renewals.Lead();
             _scopes.Add(new ScopeChange(term, revision));
         }
         _raft.Applied(batch.Index);
@@ -335,6 +342,7 @@ public sealed class QueenCore
     private void Answered(CoreAnswer answer)
     {
         if (answer.Number < FirstOwnNumber) _answers.Add(answer);
-        else if (!_batches.TryTake(answer) && !_renewals.TryTake(answer)) _tickProposal = 0;
+        else if (answer.Number == _tickProposal) _tickProposal = 0;
+        else if (!_batches.TryTake(answer)) _renewals.Take(answer);
     }
 }

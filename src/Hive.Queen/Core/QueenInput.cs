@@ -23,7 +23,8 @@ public abstract record QueenInput
     public sealed record Read(ulong Number) : QueenInput;
 
     /// <summary>A caller renews a lease.</summary>
-    public sealed record Renew(ulong Number, LeaseId Lease) : QueenInput;
+    /// <param name="IsSession">The lease becomes a session if the format level allows.</param>
+    public sealed record Renew(ulong Number, LeaseId Lease, bool IsSession = false) : QueenInput;
 
     /// <summary>
     /// A caller requests a leadership transfer. Without a target, the voter with the most complete
@@ -38,7 +39,8 @@ public abstract record QueenInput
     public sealed record Persisted(PersistTicket Ticket) : QueenInput;
 
     /// <summary>A received snapshot is durable and installed in the state machine.</summary>
-    public sealed record Installed(SnapshotMetadata Snapshot, LogTime? NextDeadline) : QueenInput;
+    public sealed record Installed(
+        SnapshotMetadata Snapshot, LogTime? NextDeadline, ImmutableSortedDictionary<LeaseId, long> Sessions) : QueenInput;
 
     /// <summary>Entries were applied.</summary>
     public sealed record Applied(AppliedBatch Batch) : QueenInput;
@@ -71,7 +73,11 @@ public abstract record QueenInput
 /// <param name="NextDeadline">When the store next has something due.</param>
 public sealed record AppliedBatch(
     LogIndex Index, long Bytes, ImmutableArray<(ulong Number, ApplyResult Result)> Own,
-    ImmutableArray<(Term Term, Revision Revision)> FirstsOfTerm, LogTime? NextDeadline);
+    ImmutableArray<(Term Term, Revision Revision)> FirstsOfTerm, LogTime? NextDeadline)
+{
+    /// <inheritdoc cref="KeyValueStore.Sessions"/>
+    public ImmutableSortedDictionary<LeaseId, long> Sessions { get; init; } = ImmutableSortedDictionary<LeaseId, long>.Empty;
+}
 
 /// <summary>The core's answer to the caller with this number.</summary>
 /// <param name="Applied">Set for proposals that were applied, otherwise null.</param>

@@ -5,7 +5,7 @@ namespace Hive.Queen.Core;
 
 /// <summary>
 /// Decides how long the journal must be idle before it is sealed. A seal costs two more writes to
-/// the disk. Renewals of leases come every second, so each is confirmed by the next one instead.
+/// the disk. Renewals of leases come regularly, so each is confirmed by the next one instead.
 /// </summary>
 public sealed class SealDelay(QueenLimits limits)
 {

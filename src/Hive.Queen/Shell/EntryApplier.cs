@@ -25,6 +25,9 @@ internal sealed class EntryApplier(KeyValueStore store, MemberId self, ulong inc
             if (entry.Kind == EntryKind.Empty) firsts.Add((entry.Term, result.Revision));
             if (isOwn) own.Add((header.Number, result));
         }
-        return new AppliedBatch(entries[^1].Index, bytes, own.DrainToImmutable(), firsts.DrainToImmutable(), store.NextDeadline);
+        return new AppliedBatch(entries[^1].Index, bytes, own.DrainToImmutable(), firsts.DrainToImmutable(), store.NextDeadline)
+        {
+            Sessions = store.Sessions,
+        };
     }
 }

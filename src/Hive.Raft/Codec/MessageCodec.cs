@@ -24,6 +24,8 @@ internal static class MessageCodec
 
         // Requests for votes that end with a return address.
         AddressedPreVoteRequest, AddressedVoteRequest,
+
+        RenewalRequest, RenewalResponse,
     }
 
     public static void Write(RaftMessage message, ByteWriter writer)
@@ -87,6 +89,7 @@ internal static class MessageCodec
             case CopyResponse m: WriteCopies(m, writer); break;
             case RecallRequest m: writer.Number(m.Incarnation); break;
             case RecallResponse m: WriteRecall(m, writer); break;
+            case RenewalMessage m: WriteRenewal(m, writer); break;
         }
         if (message.ReturnAddress is { } address) writer.Bytes(Encoding.UTF8.GetBytes(address));
     }
@@ -133,6 +136,8 @@ internal static class MessageCodec
             Kind.CopyResponse => ReadCopies(ref reader, from, to),
             Kind.RecallRequest => new RecallRequest(from, to, reader.Number()),
             Kind.RecallResponse => ReadRecall(ref reader, from, to),
+            Kind.RenewalRequest => new RenewalRequest(from, to, ReadContext(ref reader), ReadSessions(ref reader)),
+            Kind.RenewalResponse => new RenewalResponse(from, to, ReadContext(ref reader), ReadSessions(ref reader)),
             _ => null,
         };
     }
@@ -152,7 +157,8 @@ internal static class MessageCodec
     }
 
     private static bool IsTermless(Kind kind) =>
-        kind is (>= Kind.ProposeRequest and <= Kind.CopyResponse) or Kind.RecallRequest or Kind.RecallResponse or Kind.LagReport;
+        kind is (>= Kind.ProposeRequest and <= Kind.CopyResponse) or Kind.RecallRequest or Kind.RecallResponse or Kind.LagReport
+            or Kind.RenewalRequest or Kind.RenewalResponse;
 
     private static Kind KindOf(RaftMessage message) => message switch
     {
@@ -181,6 +187,8 @@ internal static class MessageCodec
         CopyResponse => Kind.CopyResponse,
         RecallRequest => Kind.RecallRequest,
         RecallResponse => Kind.RecallResponse,
+        RenewalRequest => Kind.RenewalRequest,
+        RenewalResponse => Kind.RenewalResponse,
         _ => throw Invariant.Fail($"no wire format for message: {message}"),
     };
 
@@ -305,6 +313,21 @@ internal static class MessageCodec
             ReadId(ref reader), ReadId(ref reader), RaftCodec.ReadMembership(ref reader));
         if (response.Memory > MemberMemory.Blank) reader.Fail();
         return response with { MayLead = reader.Flag() };
+    }
+
+    private static void WriteRenewal(RenewalMessage message, ByteWriter writer)
+    {
+        WriteContext(message.Batch, writer);
+        writer.Number((ulong)message.Sessions.Length);
+        foreach (var session in message.Sessions) writer.Number(unchecked((ulong)session.Value));
+    }
+
+    private static ImmutableArray<LeaseId> ReadSessions(ref ByteReader reader)
+    {
+        ulong count = reader.Number();
+        var sessions = ImmutableArray.CreateBuilder<LeaseId>();
+        for (ulong i = 0; i < count && !reader.Failed; i++) sessions.Add(new LeaseId(unchecked((long)reader.Number())));
+        return sessions.ToImmutable();
     }
 
     private static void WriteContext(ReadContext context, ByteWriter writer)

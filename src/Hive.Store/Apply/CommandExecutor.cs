@@ -40,7 +40,9 @@ internal sealed class CommandExecutor(StateWriter writer)
         CompactCommand compact => Compact(compact),
         LeaseGrantCommand grant => Grant(grant),
         LeaseRevokeCommand revoke => Revoke(revoke),
-        LeaseRenewCommand renew => Renew(renew),
+        LeaseRenewCommand renew => Renew(renew.Leases, adopts: false),
+        SessionOpenCommand open => OpenSession(open),
+        SessionAdoptCommand adopt => Renew(adopt.Leases, adopts: true),
         ControlBatchCommand batch => Batch(batch),
         SetRetentionCommand set => SetRetention(set),
         SetRecordCommand set => SetRecord(set),
@@ -138,16 +140,29 @@ internal sealed class CommandExecutor(StateWriter writer)
         return new Outcome(StoreError.None, new LeaseResult(revoke.Lease, lease.Seconds));
     }
 
-    private Outcome Renew(LeaseRenewCommand renew)
+    private Outcome OpenSession(SessionOpenCommand open)
     {
-        var granted = ImmutableArray.CreateBuilder<long>(renew.Leases.Length);
-        foreach (var id in renew.Leases)
-        {
-            var lives = writer.TryFindLease(id.Value, out var lease);
-            if (lives) writer.SetLease(lease with { Deadline = Deadline(lease.Seconds) });
-            granted.Add(lives ? lease.Seconds : 0);
-        }
+        var granted = Grant(new LeaseGrantCommand(open.Lease, open.TimeToLiveSeconds));
+        if (granted.Error != StoreError.None) return granted;
+        Renew(open.Lease, adopts: true);
+        var written = Mutate(new MutateCommand(open.Operation));
+        if (!writer.HoldsKeys(open.Lease.Value)) writer.EndLease(open.Lease.Value);
+        return written;
+    }
+
+    private Outcome Renew(ImmutableArray<LeaseId> leases, bool adopts)
+    {
+        var granted = ImmutableArray.CreateBuilder<long>(leases.Length);
+        foreach (var id in leases) granted.Add(Renew(id, adopts));
         return new Outcome(StoreError.None, new LeaseRenewResult(granted.MoveToImmutable()));
+    }
+
+    private long Renew(LeaseId id, bool adopts)
+    {
+        if (!writer.TryFindLease(id.Value, out var lease)) return 0;
+        if (lease.IsSession) return LeaseRenewResult.AskLeader;
+        writer.SetLease(lease with { Deadline = adopts ? Lease.Never : Deadline(lease.Seconds) });
+        return adopts ? LeaseRenewResult.AskLeader : lease.Seconds;
     }
 
     private Outcome SetRecord(SetRecordCommand set)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Hive.Store.Memory;
 using Hive.Store.Reads;
 using Hive.Store.State;
@@ -161,6 +162,12 @@ internal sealed class StateWriter
     {
         if (_roots.Leases.Upsert(Edit, new LeaseOrder(), lease.Id, lease, out var before)) Forget(before);
         _roots.LeaseDigest += lease.Digest;
+        if (lease.IsSession)
+        {
+            _roots.Sessions ??= ImmutableSortedDictionary<LeaseId, long>.Empty;
+            _roots.Sessions = _roots.Sessions.Add(new LeaseId(lease.Id), lease.Seconds);
+            return;
+        }
         var deadline = new LeaseDeadline(lease.Deadline, lease.Id);
         _roots.Deadlines.Upsert(Edit, new LeaseDeadlineOrder(), deadline, deadline, out _);
     }
@@ -206,7 +213,8 @@ internal sealed class StateWriter
     private void Forget(Lease lease)
     {
         _roots.LeaseDigest -= lease.Digest;
-        _roots.Deadlines.Remove(Edit, new LeaseDeadlineOrder(), new LeaseDeadline(lease.Deadline, lease.Id), out _);
+        if (lease.IsSession) _roots.Sessions = _roots.Sessions!.Remove(new LeaseId(lease.Id));
+        else _roots.Deadlines.Remove(Edit, new LeaseDeadlineOrder(), new LeaseDeadline(lease.Deadline, lease.Id), out _);
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ public static class CommandCodec
     // Kinds are part of the log's format: never change the meaning of one, only add.
     private const byte Mutate = 1, Compact = 2, LeaseGrant = 3, LeaseRevoke = 4, LeaseRenew = 5, Tick = 6, ControlBatch = 7,
         SetRetention = 8, SetRecord = 9, Restore = 10, AdvanceRevision = 11, Guarded = 12, SetBoundedRetention = 13, Batch = 14,
-        AuthoredMutate = 15;
+        AuthoredMutate = 15, SessionOpen = 16, SessionAdopt = 17;
     private const byte GuardUnchanged = 1, GuardIncarnation = 2, GuardHidden = 3, GuardLease = 4, GuardRecord = 5, GuardComparison = 6;
 
     public static void Encode(Command command, IBufferWriter<byte> output)
@@ -52,8 +52,17 @@ public static class CommandCodec
                 break;
             case LeaseRenewCommand renew:
                 writer.Byte(LeaseRenew);
-                writer.Unsigned((ulong)renew.Leases.Length);
-                foreach (var lease in renew.Leases) writer.Signed(lease.Value);
+                WriteLeases(writer, renew.Leases);
+                break;
+            case SessionOpenCommand open:
+                writer.Byte(SessionOpen);
+                writer.Signed(open.Lease.Value);
+                writer.Signed(open.TimeToLiveSeconds);
+                OperationCodec.Write(writer, open.Operation);
+                break;
+            case SessionAdoptCommand adopt:
+                writer.Byte(SessionAdopt);
+                WriteLeases(writer, adopt.Leases);
                 break;
             case TickCommand:
                 writer.Byte(Tick);
@@ -222,7 +231,9 @@ public static class CommandCodec
             Compact => new CompactCommand(new Revision(reader.Signed())),
             LeaseGrant => new LeaseGrantCommand(new LeaseId(reader.Signed()), reader.Signed()),
             LeaseRevoke => new LeaseRevokeCommand(new LeaseId(reader.Signed())),
-            LeaseRenew => ReadRenew(ref reader),
+            LeaseRenew => new LeaseRenewCommand(ReadLeases(ref reader)),
+            SessionOpen => ReadSessionOpen(ref reader),
+            SessionAdopt => new SessionAdoptCommand(ReadLeases(ref reader)),
             Tick => TickOnly,
             ControlBatch => ReadBatch(ref reader),
             SetRetention => ReadRetention(ref reader, isBounded: false),
@@ -258,12 +269,26 @@ public static class CommandCodec
         return OperationCodec.Read(ref reader, 0) is { } operation ? new MutateCommand(operation, id, bumps) { Author = author } : null;
     }
 
-    private static LeaseRenewCommand ReadRenew(ref WireReader reader)
+    private static SessionOpenCommand? ReadSessionOpen(ref WireReader reader)
+    {
+        var lease = new LeaseId(reader.Signed());
+        var seconds = reader.Signed();
+        var operation = OperationCodec.Read(ref reader, 0);
+        return operation is null ? null : new SessionOpenCommand(lease, seconds, operation);
+    }
+
+    private static void WriteLeases(WireWriter writer, ImmutableArray<LeaseId> leases)
+    {
+        writer.Unsigned((ulong)leases.Length);
+        foreach (var lease in leases) writer.Signed(lease.Value);
+    }
+
+    private static ImmutableArray<LeaseId> ReadLeases(ref WireReader reader)
     {
         var count = reader.Count();
         var leases = ImmutableArray.CreateBuilder<LeaseId>(count);
         for (var i = 0; i < count; i++) leases.Add(new LeaseId(reader.Signed()));
-        return new LeaseRenewCommand(leases.MoveToImmutable());
+        return leases.MoveToImmutable();
     }
 
     private static SetRetentionCommand? ReadRetention(ref WireReader reader, bool isBounded)

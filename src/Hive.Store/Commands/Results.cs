@@ -70,7 +70,11 @@ public sealed record LeaseResult(LeaseId Lease, long TimeToLiveSeconds) : Operat
 /// The result of a renewal: for each lease, in order, its granted TTL in seconds, or 0 if it is
 /// unknown or has ended.
 /// </summary>
-public sealed record LeaseRenewResult(ImmutableArray<long> TimeToLiveSeconds) : OperationResult;
+public sealed record LeaseRenewResult(ImmutableArray<long> TimeToLiveSeconds) : OperationResult
+{
+    /// <summary>Stands in place of the TTL of a session. Only the leader can renew a session.</summary>
+    public const long AskLeader = -1;
+}
 
 /// <summary>The result of <see cref="SetRecordCommand"/>.</summary>
 /// <param name="Taken">False if the record had another version; then nothing changed.</param>

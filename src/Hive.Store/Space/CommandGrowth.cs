@@ -21,6 +21,7 @@ public static class CommandGrowth
     {
         MutateCommand mutate => AtMost(mutate.Operation, meter),
         LeaseGrantCommand => StoreFootprint.LeaseBytes,
+        SessionOpenCommand open => StoreFootprint.LeaseBytes + AtMost(open.Operation, meter),
         _ => StoreLimits.RestoreBytes,
     };
 

@@ -50,6 +50,11 @@ internal readonly struct WallTimeOrder : IOrder<WallTime, RevisionStamp, Revisio
 /// <param name="Deadline">Log time at which the lease ends unless it is renewed.</param>
 internal readonly record struct Lease(long Id, long Seconds, LogTime Deadline)
 {
+    /// <summary>The deadline of a session.</summary>
+    public static LogTime Never => new(long.MaxValue);
+
+    public bool IsSession => Deadline == Never;
+
     public ulong Digest => StableHash.Mix(StableHash.Mix((ulong)Id, (ulong)Seconds), (ulong)Deadline.Ticks);
 }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Hive.Store.Memory;
 using Hive.Store.Trees;
 
@@ -28,6 +29,9 @@ internal struct StoreRoots
 
     public Tree<Lease, long> Leases;
     public Tree<LeaseDeadline, LeaseDeadline> Deadlines;
+
+    /// <summary>The TTL in seconds of each lease that is a session. Null before the first one.</summary>
+    public ImmutableSortedDictionary<LeaseId, long>? Sessions;
     public Tree<Attachment, Attachment> Attachments;
     public Tree<HiddenCounter, byte[]> Hidden;
     public Tree<SideRecord, byte[]> Records;

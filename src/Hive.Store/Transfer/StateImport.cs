@@ -75,9 +75,10 @@ public sealed class StateImport
             case StateFormat.Nothing:
                 _changes.Add(new ChangePosition(reader.Signed(), (int)reader.Signed()), 0, 0);
                 return true;
-            case StateFormat.Lease:
+            case StateFormat.Lease or StateFormat.Session:
                 var lease = new Lease(reader.Signed(), reader.Signed(), new LogTime(reader.Signed()));
                 if (reader.Failed || _writer.Roots.Leases.TryFind(new LeaseOrder(), lease.Id, out _)) return false;
+                if (lease.IsSession != (tag == StateFormat.Session)) return false;
                 _writer.SetLease(lease);
                 return true;
             case StateFormat.Hidden: return AddHidden(ref reader);

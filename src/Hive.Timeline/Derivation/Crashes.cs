@@ -36,7 +36,8 @@ public static class Crashes
             new Incident(RecordType.Crashed, Describe(ended.Run, ended.End)) { Lines = LastLines(ended.End.Message), Run = ended.Run })];
     }
 
-    private static bool IsCrash(ContainerStateTerminated end) => end.ExitCode != 0 && end.Reason != NodeShutdown.ExitReason;
+    private static bool IsCrash(ContainerStateTerminated end) =>
+        end.ExitCode != 0 && end.Reason is not (NodeShutdown.ExitReason or Fencing.ExitReason);
 
     private static string Describe(ContainerRun run, ContainerStateTerminated end) =>
         $"container {run.Container} ended with exit code {end.ExitCode}{(end.Reason is "" or "Error" ? "" : $" ({end.Reason})")}";

@@ -9,7 +9,7 @@ public static class Elections
 {
     /// <summary>
     /// A pause of the log of this length is a time without a majority. A working cluster writes every
-    /// 2 s, because the queens renew their leases.
+    /// 3 s, because its leader records the time.
     /// </summary>
     public static readonly TimeSpan Outage = TimeSpan.FromSeconds(5);
 

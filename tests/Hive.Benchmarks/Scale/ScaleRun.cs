@@ -22,10 +22,11 @@ internal static class ScaleRun
     public const string Usage =
         """
         usage: Hive.Benchmarks scale [--hive PROGRAM] [--nodes 2500] [--pods 75000] [--services 20] [--seconds 30] [--rounds 1]
-                 [--rest 0] [--timeout 4s]
+                 [--rest 0] [--timeout 4s] [--queen-cores LIST] [--drone-cores LIST] [--within SECONDS]
                  three queens with simulated drones that follow pods, nodes and Services of 100 pods: times of API calls, memory,
                  processor time, and what happens when the leader is killed, once a round. --rest is the seconds between its return
-                 and the next round, in which its drones return too. The last option is the setting nodeTimeout
+                 and the next round, in which its drones return too. --timeout is the setting nodeTimeout. The lists of cores are
+                 those of taskset. With --within, the run fails if a session is lost or a pod takes longer to be placed
         """;
 
     private const int PodsOfOneOwner = 100, Together = 64, Loaders = 8;
@@ -40,8 +41,8 @@ internal static class ScaleRun
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds", "--rounds", "--rest", "--timeout")
-            is not { } options)
+        if (BenchmarkOptions.Read(args, "--hive", "--nodes", "--pods", "--services", "--seconds", "--rounds", "--rest", "--timeout",
+            "--queen-cores", "--drone-cores", "--within") is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
@@ -50,10 +51,13 @@ internal static class ScaleRun
         await using TestCluster cluster = await TestCluster.CreateAsync(
             options.Hive, new JsonObject { ["podRange"] = PodRange }, queens: 3, drones: 0);
         await cluster.StartAllAsync();
+        Task PinQueenAsync(string queen) => PinAsync(cluster.ProcessId(queen), options.Text("--queen-cores"), cancellation);
+        foreach (string queen in cluster.Queens) await PinQueenAsync(queen);
         if (options.Text("--timeout") is { } timeout) (await cluster.HiveAsync("config", "set", "nodeTimeout", timeout)).Must();
         long begun = Stopwatch.GetTimestamp();
         await LoadAsync(cluster, Enumerable.Range(0, nodes).Select(SimulatedCluster.Node), cancellation);
         await using DroneProcess drones = DroneProcess.Start(cluster, nodes);
+        await PinAsync(drones.Id, options.Text("--drone-cores"), cancellation);
         void Tell(string what, DroneCounts counts) => Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{what} after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s; {counts.Lost} sessions were lost"));
         Tell($"{nodes} drones have sessions", await drones.CountAsync(cancellation));
@@ -67,6 +71,7 @@ internal static class ScaleRun
         Task ObserveAsync(string when) => MeasureAsync(
             cluster, drones, (row, value) => table.Add($"{when}: {row}", 0, value), TimeSpan.FromSeconds(seconds), pods, cancellation);
         await ObserveAsync("steady");
+        double slowest = 0;
         for (int round = 1; round <= options.Number("--rounds", 1); round++)
         {
             long lost = (await drones.CountAsync(cancellation)).Lost;
@@ -86,14 +91,35 @@ internal static class ScaleRun
             double took = placed.IsCompleted ? Stopwatch.GetElapsedTime(killed, await placed).TotalSeconds : double.PositiveInfinity;
             Console.WriteLine($"  its pod is placed after {took:0.0} s");
             table.Add("leader killed: a new pod is placed, s", 0, took);
+            slowest = Math.Max(slowest, took);
             cluster.Start(leader);
+            await PinQueenAsync(leader);
             await cluster.UntilServingAsync(leader);
             DroneCounts after = await drones.CountAsync(cancellation);
             table.Add("leader killed: sessions lost", 0, after.Lost - lost);
             Tell($"round {round}: {leader} was killed, and serves again", after);
         }
         table.Print();
-        return 0;
+        if (options.Text("--within") is null) return 0;
+        long allLost = (await drones.CountAsync(cancellation)).Lost;
+        bool passes = allLost == 0 && slowest <= options.Number("--within", 0);
+        Console.WriteLine($"{(passes ? "passed" : "FAILED")}: {allLost} sessions were lost, and the slowest pod took {slowest:0.0} s");
+        return passes ? 0 : 1;
+    }
+
+    /// <summary>Confines all threads of a process to some cores. It takes two passes, because threads begin and end meanwhile.</summary>
+    private static async Task PinAsync(int process, string? cores, CancellationToken cancellation)
+    {
+        if (cores is null) return;
+        bool isPinned = false;
+        for (int pass = 0; pass < 2; pass++)
+        {
+            using Process taskset = Tool.Start("taskset", ["--all-tasks", "--cpu-list", "--pid", cores, $"{process}"]);
+            await taskset.StandardOutput.ReadToEndAsync(cancellation);
+            await taskset.WaitForExitAsync(cancellation);
+            isPinned |= taskset.ExitCode == 0;
+        }
+        if (!isPinned) throw new InvalidOperationException($"taskset cannot confine a process to the cores {cores}");
     }
 
     private static async Task ReturnDronesAsync(DroneProcess drones, TimeSpan rest, CancellationToken cancellation)

@@ -66,7 +66,7 @@ internal sealed class ApplyPart(SimMember member, QueenStorage storage)
         storage.Store.Install(import);
         storage.Snapshots.DeleteOld(received.File.Position);
         member.World.Watcher.Installed(member, received.Metadata.Index);
-        member.Put(new QueenInput.Installed(received.Metadata, storage.Store.NextDeadline));
+        member.Put(new QueenInput.Installed(received.Metadata, storage.Store.NextDeadline, storage.Store.Sessions));
     }
 
     private void Apply(ImmutableArray<Entry> entries)
@@ -107,6 +107,9 @@ internal sealed class ApplyPart(SimMember member, QueenStorage storage)
             }
         }
         member.Put(new QueenInput.Applied(new AppliedBatch(
-            entries[^1].Index, bytes, own.DrainToImmutable(), firsts.DrainToImmutable(), storage.Store.NextDeadline)));
+            entries[^1].Index, bytes, own.DrainToImmutable(), firsts.DrainToImmutable(), storage.Store.NextDeadline)
+        {
+            Sessions = storage.Store.Sessions,
+        }));
     }
 }

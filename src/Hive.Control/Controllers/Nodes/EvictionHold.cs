@@ -5,9 +5,9 @@ namespace Hive.Control.Controllers;
 /// <summary>The condition of a node without a session whose pods are neither replaced nor evicted yet. It tells users why.</summary>
 public sealed record EvictionHold(string Reason, string Message)
 {
-    public const string ConditionType = "EvictionHeld";
+    public const string ConditionType = NodeLoss.HoldType;
 
-    public static readonly EvictionHold NoReadyNode = new("NoReadyNode", "No node is ready to take the pods.");
+    public static readonly EvictionHold NoReadyNode = new(NodeLoss.NoReadyNode, "No node is ready to take the pods.");
     public static readonly EvictionHold ColdStart = new("ColdStart", "All nodes were away. This one has coldStartGrace to come back.");
     public static readonly EvictionHold NewLeader = new("NewLeader", "The new leader does not know yet which other nodes are alive.");
     public static readonly EvictionHold ZoneDown = new("ZoneDown", "Most nodes of the zone are not ready.");

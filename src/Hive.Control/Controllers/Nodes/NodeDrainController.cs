@@ -71,7 +71,9 @@ public sealed class NodeDrainController : IController
 
         /// <summary>The sessions from before a power cut look alive for at most these seconds of a leadership.</summary>
         private readonly long _oldSessions = view.Settings.Get(SettingTable.NodeTimeout) + 1;
-        private bool _someReady;
+
+        /// <summary>The node that has been ready for the longest time.</summary>
+        private Stored<Node>? _firstReady;
 
         /// <summary>A session is older than this leadership. So not all machines have restarted together with the queens.</summary>
         private bool _someSurvived;
@@ -103,7 +105,7 @@ public sealed class NodeDrainController : IController
                 || (isAlive && view.Find(NodeLivenessController.SessionOf(stored.Key.Name))!.CreatedAt <= view.Tenure.FirstOfTerm);
             if (isAlive && status == ConditionStatus.True)
             {
-                _someReady = true;
+                if (_firstReady is null || ReadySince(stored).UnixSeconds < ReadySince(_firstReady).UnixSeconds) _firstReady = stored;
                 return;
             }
             zone.Unready++;
@@ -117,7 +119,10 @@ public sealed class NodeDrainController : IController
         /// <summary>Null if the node's pods may be replaced.</summary>
         private EvictionHold? HoldOf(Stored<Node> node, Zone zone)
         {
-            if (!_someReady) return EvictionHold.NoReadyNode;
+            if (_firstReady is null) return EvictionHold.NoReadyNode;
+            // Nodes that were lost together return at about the same time. The first one must not take the traffic from the others.
+            bool wereAllAway = EvictionHold.NoReadyNode.IsOn(node.Value);
+            if (wereAllAway && !plan.Timers.HasWaited(_firstReady, ReadySince(_firstReady), _oldSessions)) return EvictionHold.NoReadyNode;
             if (IsInColdStart(node)) return EvictionHold.ColdStart;
             if (zone.IsAtFault) return EvictionHold.ZoneDown;
             if (IsDraining(node)) return null;
@@ -182,6 +187,9 @@ public sealed class NodeDrainController : IController
             plan.Pin(NodeLivenessController.SessionOf(node.Name));
             if (!ReferenceEquals(node.Spec, stored.Value.Spec)) plan.Bump(HiddenKeys.NodeEpoch(node.Name));
         }
+
+        private static Time ReadySince(Stored<Node> node) =>
+            node.Value.Status.Conditions.Find(NodeConditionType.Ready)?.LastTransitionTime ?? default;
 
         private static bool IsDraining(Stored<Node> node) => node.Value.Spec.Taints.Any(NodeTaints.IsDraining);
     }

@@ -13,7 +13,7 @@ namespace Hive.Control.Controllers;
 public sealed class NodeLivenessController : IController
 {
     private const string RolePrefix = "node-role.kubernetes.io/";
-    private const string LostReason = "NodeStatusUnknown";
+    private const string LostReason = NodeLoss.SilentReason;
     private const string LostMessage = "Drone stopped renewing its session.";
     private const string ShutdownMessage = "The machine was shut down.";
 

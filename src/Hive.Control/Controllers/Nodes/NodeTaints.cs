@@ -30,19 +30,8 @@ public static class NodeTaints
     /// <summary>True if the taint evicts the pods of an unready node.</summary>
     public static bool IsDraining(Taint taint) => taint is { Effect: TaintEffect.NoExecute, Key: NotReady or Unreachable };
 
-    /// <summary>
-    /// True if the node's session has ended or the node is isolated, and its pods get no traffic. Not during
-    /// an announced absence, nor while no node is ready: pods probably run on then.
-    /// </summary>
-    public static bool IsLost(Node node)
-    {
-        if (NodeIsolation.IsIsolated(node)) return true;
-        foreach (var taint in node.Spec.Taints)
-        {
-            if (taint is { Key: Unreachable, Effect: TaintEffect.NoExecute }) return true;
-        }
-        return EvictionHold.Of(node) is { } hold && hold.Reason != EvictionHold.NoReadyNode.Reason;
-    }
+    /// <inheritdoc cref="NodeLoss.IsLost"/>
+    public static bool IsLost(Node node) => NodeLoss.IsLost(node);
 
     /// <summary>False for a change of a node that does not matter for its pods, such as a heartbeat.</summary>
     public static bool IsStateChange(in Change change) =>

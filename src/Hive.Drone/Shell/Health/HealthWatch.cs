@@ -40,7 +40,7 @@ internal sealed class HealthWatch(
 
     private NodeFault? FindFault(DiskProbe probe)
     {
-        // A loop that hangs renews no session. So the stall is reported after half of the session's time.
+        // A loop that hangs starts no pod. So the stall is reported sooner than a silent node would be.
         long patience = (long)(TimeSpan.FromSeconds(options.Settings().Get(SettingTable.NodeTimeout)) / 2 / Every);
         NodeFault? ofProbe = probe.Activity.Look(patience), ofJournal = journal.Activity.Look(patience);
         if ((ofProbe ?? ofJournal) is not { } ofDisk) return sandboxes.FaultAt(HostClock.Now());

@@ -19,8 +19,6 @@ namespace Hive.Drone.Shell;
 /// <param name="ownsClient">Whether the client is disposed with the link. False if others share its connection.</param>
 public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider clock, bool ownsClient = true) : IQueenLink
 {
-    private static readonly TimeSpan RenewTimeout = TimeSpan.FromSeconds(3);
-
     /// <summary>The lease of the newest session. Null before the first one.</summary>
     private volatile string? _lease;
 
@@ -75,27 +73,14 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
 
     public async Task<LinkAnswer<TimeSpan>> RenewAsync(string node, LeaseId lease, long sequence, CancellationToken cancellation)
     {
-        // A slower renewal is useless, because the next one is already due.
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(RenewTimeout);
         long sent = clock.GetTimestamp();
-        try
-        {
-            ApiAnswer answer = await client.RepeatAsync($"/hive/v1/drones/{node}/renew",
-                LinkJson.Write(new RenewRequest(lease.ToString(), sequence)), Patience.Limit, limit.Token);
-            if (!answer.Ok) return Fail<TimeSpan>(answer);
-            RenewAnswer? renewed = LinkJson.Read<RenewAnswer>(answer);
-            client.Pool.WatchSpread = TimeSpan.FromMilliseconds(renewed?.SpreadMilliseconds ?? 0);
-            return LinkAnswer<TimeSpan>.Of(TimeSpan.FromSeconds(renewed?.TtlSeconds ?? 0));
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return LinkAnswer<TimeSpan>.Failed(LinkFate.Unreachable, "no answer in time");
-        }
-        finally
-        {
-            Patience.Observe(clock.GetElapsedTime(sent));
-        }
+        ApiAnswer answer = await client.RenewAsync($"/hive/v1/drones/{node}/renew",
+            LinkJson.Write(new RenewRequest(lease.ToString(), sequence)), Patience.Limit, cancellation);
+        Patience.Observe(clock.GetElapsedTime(sent));
+        if (!answer.Ok) return Fail<TimeSpan>(answer);
+        RenewAnswer? renewed = LinkJson.Read<RenewAnswer>(answer);
+        client.Pool.WatchSpread = TimeSpan.FromMilliseconds(renewed?.SpreadMilliseconds ?? 0);
+        return LinkAnswer<TimeSpan>.Of(TimeSpan.FromSeconds(renewed?.TtlSeconds ?? 0));
     }
 
     public async IAsyncEnumerable<DesiredUpdate> FollowPodsAsync(

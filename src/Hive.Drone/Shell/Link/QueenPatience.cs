@@ -3,7 +3,7 @@ using DotNext.Diagnostics;
 namespace Hive.Drone.Shell;
 
 /// <summary>
-/// How long a drone waits for a queen's answer to a renewal before it asks the next queen. The limit
+/// How long a drone waits for a queen's answer to a renewal before it asks the next one too. The limit
 /// grows while answers are slow or irregular, because new connections would add to the load of busy
 /// queens. It only chooses a queen, and never decides about sessions or fencing.
 /// </summary>
@@ -17,7 +17,7 @@ public sealed class QueenPatience(TimeSpan? longest = null)
     /// <summary>Leaves the next queen one second to answer before the session ends.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
-    /// <summary>A queen is left when a silence that long has a probability below 10^-8.</summary>
+    /// <summary>The next queen is asked when a silence that long has a probability below 10^-8.</summary>
     private const double Suspicion = 8;
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(25);

@@ -1,0 +1,114 @@
+using System.Threading.Channels;
+using Hive.Drone.Fence;
+
+namespace Hive.Drone.Shell;
+
+/// <summary>
+/// Renews the session and stores its deadline beside the drone's loop, which may wait for its disk.
+/// </summary>
+/// <param name="gate">Guards <paramref name="node"/>. It is never held during I/O.</param>
+/// <param name="changed">Wakes the loop.</param>
+internal sealed class SessionRenewer(
+    DroneNode node, Lock gate, IQueenLink link, DeadlineFile file, string nodeName, Func<DroneNow> now, Action changed)
+{
+    private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(1);
+    private readonly Lock _fileGate = new();
+    private HostTime? _turnBegan;
+
+    public void Opened(LeaseId lease)
+    {
+        lock (gate) node.Step(new DroneInput.SessionOpened(lease), now());
+        _wake.Writer.TryWrite(true);
+        changed();
+    }
+
+    /// <summary>The loop begins work that may hang. See <see cref="DroneLimits.LongestTurn"/>.</summary>
+    public void BeginTurn()
+    {
+        lock (gate) _turnBegan = now().Host;
+    }
+
+    public void EndTurn()
+    {
+        lock (gate) _turnBegan = null;
+    }
+
+    /// <summary>Writes the deadline for the shims. Returns true if a renewal of this process has set it.</summary>
+    public bool StoreDeadline()
+    {
+        lock (_fileGate)
+        {
+            HostTime? deadline;
+            bool isNeeded, isRenewed;
+            lock (gate) (deadline, isNeeded, isRenewed) = (node.SessionDeadline, node.MayHaveUniquePods, node.IsRenewed);
+            if (deadline is null) return false;
+            if (isNeeded) file.Write(deadline.Value);
+            else file.Shorten(deadline.Value);
+            return isRenewed;
+        }
+    }
+
+    /// <summary>Runs until cancelled. Renewals overlap, so a slow one delays no other.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        await using var alarm = new Timer(_ => _wake.Writer.TryWrite(true));
+        List<Task> renewals = [];
+        try
+        {
+            while (await _wake.Reader.ReadAsync(cancellation))
+            {
+                renewals.RemoveAll(renewal => renewal.IsCompletedSuccessfully);
+                if (renewals.Find(renewal => renewal.IsFaulted) is { } failed) await failed;
+                (RenewRequest? due, LeaseId lease, TimeSpan pause) = Plan();
+                alarm.Change(pause, Timeout.InfiniteTimeSpan);
+                if (due is { } request) renewals.Add(RenewAsync(request, lease, cancellation));
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(renewals).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private (RenewRequest? Due, LeaseId Lease, TimeSpan Pause) Plan()
+    {
+        lock (gate)
+        {
+            DroneNow time = now();
+            bool hangs = _turnBegan is { } began && time.Host - began > DroneLimits.LongestTurn;
+            if (hangs) return (null, node.Session, DroneLimits.RenewEvery);
+            node.Step(new DroneInput.Tick(), time);
+            RenewRequest? due = node.TakeRenewal();
+            if (node.RenewAt is not { } next) return (null, node.Session, Timeout.InfiniteTimeSpan);
+            Invariant.Check(next > time.Host);
+            return (due, node.Session, next - time.Host + TimeSpan.FromMilliseconds(1));
+        }
+    }
+
+    private async Task RenewAsync(RenewRequest request, LeaseId lease, CancellationToken cancellation)
+    {
+        LinkAnswer<TimeSpan> answer = await link.RenewAsync(nodeName, lease, request.Sequence, cancellation);
+        if (!answer.Ok) return;
+        Take(request, lease, answer.Value);
+        changed();
+    }
+
+    private void Take(RenewRequest request, LeaseId lease, TimeSpan life)
+    {
+        lock (gate)
+        {
+            if (node.Session != lease) return;
+            node.Step(life > TimeSpan.Zero ? new DroneInput.Renewed(request.Sequence, life) : new DroneInput.SessionLost(), now());
+        }
+        // At most one thread waits for a stalled disk. The loop or the next renewal stores a deadline that is skipped here.
+        if (!_fileGate.TryEnter()) return;
+        try
+        {
+            StoreDeadline();
+        }
+        finally
+        {
+            _fileGate.Exit();
+        }
+    }
+}

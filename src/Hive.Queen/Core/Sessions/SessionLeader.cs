@@ -1,0 +1,99 @@
+using System.Collections.Immutable;
+using Hive.Raft;
+using Hive.Store;
+
+namespace Hive.Queen.Core;
+
+/// <summary>
+/// Renews and ends sessions during one term, once the term's first entry is applied. An answer promises
+/// that the session lasts for its full time from the arrival of the request. This leader keeps the
+/// promise by its table. A later leader keeps it because it starts its own table after that arrival,
+/// which a read round proves before the answer is sent.
+/// </summary>
+internal sealed class SessionLeader(
+    RaftNode raft, QueenLimits limits, TimeSpan start, OwnProposals own, Action<RenewalMessage> send)
+{
+    private readonly Term _term = raft.Term;
+    private readonly SessionClock _clock = new(raft, limits, start);
+    private readonly SessionTable _table = new(limits.Mutant);
+    private readonly Dictionary<ulong, RenewalResponse> _unconfirmed = [];
+    private readonly Dictionary<ulong, LeaseId> _revocations = [];
+    private readonly List<LeaseId> _unrevoked = [];
+    private (LogIndex Index, TimeSpan Since) _logEnd;
+    private TimeSpan _nextSweep;
+
+    public bool Leads => raft.Role == RaftRole.Leader && raft.Term == _term;
+
+    public void Follow(ImmutableSortedDictionary<LeaseId, long> stored) => _table.Follow(stored, _clock.Elapsed);
+
+    public void Heard(MemberId member) => _clock.Heard(member);
+
+    public void Observe(TimeSpan now)
+    {
+        bool wasInterrupted = _clock.IsInterrupted;
+        _clock.Observe(now);
+        if (_clock.IsInterrupted && !wasInterrupted) _table.Extend(_clock.Elapsed);
+    }
+
+    public void Renew(RenewalRequest request)
+    {
+        Invariant.Check(Leads);
+        var renewed = ImmutableArray.CreateBuilder<LeaseId>();
+        foreach (LeaseId lease in request.Sessions)
+        {
+            if (_table.TryRenew(lease, _clock.Elapsed)) renewed.Add(lease);
+        }
+        if (renewed.Count == 0) return;
+        var response = new RenewalResponse(raft.Self, request.From, request.Batch, renewed.DrainToImmutable());
+        if (limits.Mutant == QueenMutant.DeposedLeaderRenewsSessions)
+        {
+            send(response);
+            return;
+        }
+        ulong round = own.NextNumber();
+        _unconfirmed.Add(round, response);
+        raft.ReadIndex(round);
+    }
+
+    /// <summary>Takes the result of a read round. Returns false if the round is not one of this class.</summary>
+    public bool TryTake(ReadState round)
+    {
+        if (!_unconfirmed.Remove(round.Number, out RenewalResponse? response)) return false;
+        if (!round.Refused) send(response);
+        return true;
+    }
+
+    /// <summary>Takes the result of a proposal. A revocation that may have failed is repeated.</summary>
+    public void Take(CoreAnswer answer)
+    {
+        if (!_revocations.Remove(answer.Number, out LeaseId lease)) return;
+        if (answer.Code != QueenCode.Ok) _unrevoked.Add(lease);
+    }
+
+    public void Sweep(TimeSpan now)
+    {
+        Invariant.Check(Leads);
+        if (_table.IsEmpty || now < _nextSweep) return;
+        _nextSweep = now + SessionLimits.SweepEvery;
+        _clock.CheckContact();
+        List<LeaseId> expired = _table.Expire(_clock.Elapsed);
+        expired.AddRange(_unrevoked.Where(_table.HasExpired));
+        _unrevoked.Clear();
+        foreach (LeaseId lease in expired)
+        {
+            ulong number = own.NextNumber();
+            _revocations.Add(number, lease);
+            own.ProposeAsLeader(number, new LeaseRevokeCommand(lease));
+        }
+        RecordTime(now);
+    }
+
+    /// <summary>Ends a long pause of the log by a renewal of nothing, which the journal does not seal.</summary>
+    private void RecordTime(TimeSpan now)
+    {
+        if (_logEnd.Index != raft.LastIndex) _logEnd = (raft.LastIndex, now);
+        if (now - _logEnd.Since < SessionLimits.LongestLogPause) return;
+        if (raft.CommitIndex < raft.LastIndex) return;
+        own.ProposeAsLeader(own.NextNumber(), new LeaseRenewCommand([]));
+    }
+}
