@@ -31,6 +31,21 @@ public sealed class MachineTests
         Expect("no-majority", Failure, new() { NoMajority = "1 of 3", Queens = [new("q", "", "no leader", [])] });
 
     [Fact]
+    public void Slow_disk_is_named_with_its_delay() => Assert.Equal(
+        "the disk of q is slow: writes wait up to 2.5 s", Expect("queen-slow-disk", Warning, new() { SlowDisks = [new("q", 2500)] }).Cause);
+
+    [Theory]
+    [InlineData("no leader", "slow disks")]
+    [InlineData("not answering", "start the missing queens")]
+    public void Slow_disks_explain_a_missing_leader_only_if_a_majority_answers(string second, string advice)
+    {
+        QueenFacts[] queens = [new("q1", "", "no leader", []), new("q2", "", second, []), new("q3", "", "not answering", [])];
+        var facts = new ClusterFacts { NoMajority = "No leader.", Queens = queens, SlowDisks = [new("q1", 8000)] };
+
+        Assert.Contains(advice, Vitals.OfMajority(facts)!.Advice, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Backups_fail_only_when_no_recent_one_can_be_trusted()
     {
         var good = new BackupHealth(Interval: 100, Age: 200);

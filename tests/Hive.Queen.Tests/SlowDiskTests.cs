@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Hive.Queen.Tests;
 
-/// <summary>A leader whose disk is much slower than the others, but never stops.</summary>
+/// <summary>Disks that are slow, but never stop.</summary>
 public class SlowDiskTests
 {
     [Fact]
@@ -34,6 +34,27 @@ public class SlowDiskTests
         await cluster.Eventually(() => cluster.Running.Any(m => m.Status.IsLeader) && !cluster[slow].Status.IsLeader, "another leads");
         await stop.CancelAsync();
         await writes;
+    }
+
+    [Fact]
+    public async Task Slow_majority_replaces_its_leader_and_reports_its_disks()
+    {
+        var slowness = new Slowness();
+        // The fixture would lengthen the default, and with it the time until a disk is called slow.
+        var limits = new QueenLimits { RequestTimeout = TimeSpan.FromSeconds(6) };
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, limits, start: false);
+        cluster.DiskOf = at => new SyncDisk(new LinuxDisk(cluster.DirectoryOf(at)), () => Thread.Sleep(slowness.Sync));
+        for (int at = 0; at < 3; at++) await cluster.StartMemberAsync(at);
+        await cluster.Eventually(() => !cluster.Running.Any(member => member.IsRebuilding), "a founded cluster");
+        int leader = await cluster.LeaderAsync();
+        QueenServer survivor = cluster[(leader + 1) % 3];
+
+        slowness.Sync = TimeSpan.FromSeconds(1);
+        await cluster[leader].KillAsync();
+
+        await cluster.Eventually(async () => (await survivor.ProposeAsync(LocalCluster.Put("k", "v"), default)).Code == QueenCode.Ok
+            && survivor.Status.SlowWrite > TimeSpan.Zero, "a write succeeds, and the disk is called slow");
+        slowness.Sync = TimeSpan.Zero;
     }
 
     private static async Task WriteAsync(LocalCluster cluster, int at, CancellationToken stop)

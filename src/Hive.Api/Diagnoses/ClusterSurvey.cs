@@ -56,6 +56,7 @@ internal sealed class ClusterSurvey(
                 : null,
             Snapshots = [.. readings.Select(SnapshotsOf).OfType<SnapshotFacts>()],
             Disks = [.. readings.Select(DiskOf).OfType<DiskFacts>()],
+            SlowDisks = [.. FindSlowDisks(readings)],
             Certificates = [Authority, .. readings.Select(CertificateOf).OfType<CertificateFacts>()],
             FailingReceivers = [.. AlertRecords.LedgerOf(state).Failing.Select(one => (one.Name, one.Problem))],
             Busiest = FindBusiest(state),
@@ -78,6 +79,17 @@ internal sealed class ClusterSurvey(
         {
             IsExcused = member.IsLearner || (probed.IsLate && current?.Get(KeySpace.Bytes(HiveKeys.Queen(member.Id))) is not null),
         };
+    }
+
+    private IEnumerable<SlowDiskFacts> FindSlowDisks(MachineReading[] readings)
+    {
+        QueenStatus own = queen.Status;
+        foreach (QueenMember member in own.Members)
+        {
+            MachineReading? reading = readings.FirstOrDefault(one => one.IsCurrent && one.Owner == ClusterFacts.Queen(member.Name));
+            long? wait = member.Id == own.Self ? (long)own.SlowWrite.TotalMilliseconds : reading?.Page[SlowDiskFacts.Metric];
+            if (wait > 0) yield return new SlowDiskFacts(member.Name, wait.Value);
+        }
     }
 
     private static SnapshotFacts? SnapshotsOf(MachineReading one) =>

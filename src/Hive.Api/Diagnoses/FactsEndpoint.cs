@@ -33,6 +33,7 @@ internal sealed class FactsEndpoint(ClusterSurvey survey) : IEndpoint
             ["problem"] = facts.Backups?.Problem ?? facts.Backups?.Damage?.Found ?? facts.Backups?.FailedVerification,
         },
         ["disks"] = new JsonArray([.. facts.Disks.Select(Describe)]),
+        ["slowDisks"] = new JsonArray([.. facts.SlowDisks.Select(Describe)]),
         ["certificates"] = new JsonArray([.. facts.Certificates.Select(Describe)]),
     };
 
@@ -48,6 +49,8 @@ internal sealed class FactsEndpoint(ClusterSurvey survey) : IEndpoint
 
     private static JsonObject Describe(DiskFacts disk) =>
         new() { ["kind"] = KindOf(disk.Owner), ["name"] = disk.Owner.Name, ["capacity"] = disk.Capacity, ["available"] = disk.Available };
+
+    private static JsonObject Describe(SlowDiskFacts disk) => new() { ["queen"] = disk.Queen, ["milliseconds"] = disk.Milliseconds };
 
     private static JsonObject Describe(CertificateFacts one) =>
         new() { ["kind"] = KindOf(one.Owner), ["name"] = one.Owner.Name, ["notAfter"] = Time.From(one.End).ToString() };

@@ -29,6 +29,8 @@ public sealed record ClusterFacts
 
     public IReadOnlyList<DiskFacts> Disks { get; init; } = [];
 
+    public IReadOnlyList<SlowDiskFacts> SlowDisks { get; init; } = [];
+
     public IReadOnlyList<CertificateFacts> Certificates { get; init; } = [];
 
     public IReadOnlyList<(string Name, string Problem)> FailingReceivers { get; init; } = [];

@@ -21,7 +21,9 @@ public static class Vitals
     public static Vital? OfMajority(ClusterFacts facts) => facts.NoMajority is not { } verdict ? null
         : new("no-majority", Severity.Failure, "have no majority",
             $"{verdict} {string.Join("; ", facts.Queens.Select(queen => $"{queen.Name}: {queen.State}"))}",
-            "start the missing queens, or repair the network between them. Running pods go on");
+            facts.SlowDisks.Count > 0 && facts.Queens.Count(queen => queen.State != QueenFacts.NotAnswering) > facts.Queens.Count / 2
+                ? $"the queens wait for slow disks: {SlowDiskFacts.Advice}. Running pods go on"
+                : "start the missing queens, or repair the network between them. Running pods go on");
 
     /// <summary>Returns null for a queen that works.</summary>
     public static Vital? OfQueen(QueenFacts queen)

@@ -50,6 +50,8 @@ internal sealed class MetricsPage(
             status.IsRebuilding ? 1 : 0);
         text.Gauge("hive_member_stalled", "1 while this member answers but does not advance. Its log names the cause.",
             status.Errors.Any(error => error.StartsWith(QueenStall.Prefix, StringComparison.Ordinal)) ? 1 : 0);
+        text.Gauge("hive_disk_slow_write_milliseconds", "The longest recent wait for a write while the disk is slow, otherwise 0.",
+            (long)status.SlowWrite.TotalMilliseconds);
         text.Gauge("hive_format_level", "The lowest format level that the members have announced.", (int)status.Level);
         text.Counter("etcd_server_proposals_committed_total", "Index of the last committed entry.", status.Committed.Value);
         text.Counter("etcd_server_proposals_applied_total", "Index of the last applied entry.", status.Applied.Value);

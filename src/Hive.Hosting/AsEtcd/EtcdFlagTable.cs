@@ -16,6 +16,8 @@ internal static class EtcdFlagTable
         .. Of(Honoured, "these addresses and those of `--listen-client-urls` all serve both gRPC and HTTP", "listen-client-http-urls"),
         .. Of(Honoured, "one address is used: the first that is not on loopback. All members need the same scheme",
             "listen-peer-urls=http://localhost:2380", "initial-advertise-peer-urls"),
+        .. Of(Honoured, "250 to 50000 ms. Without the flag, Hive adapts it between 250 and 1000 ms. A broken connection to the leader "
+            + "starts an election at once", "election-timeout=1000"),
         .. Of(Honoured, "at least 100", "snapshot-count=100000"),
         .. Of(Honoured, "the store's quota in memory, at least 8 MiB. By default it is almost a quarter of the memory",
             "quota-backend-bytes=0"),
@@ -34,7 +36,7 @@ internal static class EtcdFlagTable
         .. Of(Honoured, "`default`, `stderr`, `stdout` and `systemd/journal` all mean standard error. Files are refused",
             "log-outputs=default"),
 
-        .. Of(Unused, "Hive adapts its election time-out to the delays that it observes", "heartbeat-interval=100", "election-timeout=1000",
+        .. Of(Unused, "Hive sends a heartbeat every 50 ms, and has its own limits for connections", "heartbeat-interval=100",
             "initial-election-tick-advance=true", "raft-read-timeout=5s", "raft-write-timeout=5s"),
         .. Of(Unused, "Hive has no bbolt database", "backend-batch-interval", "backend-batch-limit=0", "backend-bbolt-freelist-type=map",
             "experimental-backend-bbolt-freelist-type", "experimental-bootstrap-defrag-threshold-megabytes=0",

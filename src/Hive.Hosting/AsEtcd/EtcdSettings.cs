@@ -68,6 +68,7 @@ internal static class EtcdSettings
         EtcdUrl[] peers = EtcdUrl.ListOf(flags, "initial-advertise-peer-urls");
         QueenLimits limits = ClusterFile.LimitsWith(
             (int)flags.Number("snapshot-count", ClusterFileRules.FewestSnapshotEntries, int.MaxValue));
+        limits = ElectionFlag.Apply(flags, limits);
         var memory = MemoryBudget.OfProcess();
         long? quota = Quota(flags);
         if (quota > memory.StoreQuota)

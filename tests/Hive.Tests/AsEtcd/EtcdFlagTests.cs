@@ -75,6 +75,22 @@ public sealed class EtcdFlagTests : IDisposable
         Assert.Contains(problem, refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", 25, 7, 0)]
+    [InlineData("--election-timeout=1000", 100, 7, 0)]
+    [InlineData("--election-timeout=5000", 500, 15, 0)]
+    [InlineData("--election-timeout=100", 25, 7, 1)]
+    [InlineData("--election-timeout=soon", 25, 7, 1)]
+    public void Election_timeout_is_used_or_causes_a_warning(string words, int ticks, int requestSeconds, int warnings)
+    {
+        EtcdFlags flags = Read(words);
+
+        Queen.QueenLimits limits = EtcdSettings.Member(flags)(new() { Disk = null!, Cluster = default, Self = default }).Limits;
+
+        Assert.Equal((ticks, TimeSpan.FromSeconds(requestSeconds)), (limits.ElectionTicks, limits.RequestTimeout));
+        Assert.Equal(warnings, flags.Warnings.Count);
+    }
+
     [Fact]
     public void Limits_tokens_and_history_follow_their_flags()
     {

@@ -26,7 +26,7 @@ internal static class StatusCommand
     /// <summary>The time that the other queens have after a majority has answered.</summary>
     private static readonly TimeSpan Straggling = TimeSpan.FromSeconds(3);
 
-    private const string Differs = "DIFFERS";
+    private const string Differs = "DIFFERS", SlowWrite = "slowWriteMilliseconds";
 
     public static Command Create()
     {
@@ -125,6 +125,8 @@ internal static class StatusCommand
             {
                 Console.WriteLine($"{queen!["name"]} {queen["address"]}: {problem}".TrimStart());
             }
+            if (queen is null || (long?)queen[SlowWrite] is not (> 0 and var wait)) continue;
+            Console.WriteLine(new Diagnoses.SlowDiskFacts($"{queen["name"] ?? queen["address"]}", wait).Judge().Found);
         }
     }
 
@@ -234,6 +236,7 @@ internal static class StatusCommand
                 ["size"] = $"{status["dbSize"] ?? status["db_size"]}",
                 ["version"] = $"{await client.ReleaseAsync(limit.Token)}",
                 ["digest"] = Digest(metrics),
+                [SlowWrite] = (long)metrics.GetValueOrDefault(Diagnoses.SlowDiskFacts.Metric),
                 ["store"] = StoreReport.FiguresOf(metrics),
                 ["backups"] = BackupReport.FiguresOf(metrics),
                 ["problems"] = new JsonArray([.. errors.Select(e => (JsonNode)e)]),
