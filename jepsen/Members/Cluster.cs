@@ -49,6 +49,7 @@ public sealed class Cluster : IAsyncDisposable
     {
         (_hive, _first, _fault) = (programs.UnderTest, programs.First(needs), programs.Fault);
         (_folder, _needs, Network, Size) = (folder, needs, network, members);
+        Syncs = new SlowSyncs(folder);
         if (needs.HasFlag(MemberNeeds.FalseClocks))
         {
             _clocks = [.. Enumerable.Range(0, members).Select(m => new FalseClock(File(Name(m) + ".clock")))];
@@ -76,6 +77,8 @@ public sealed class Cluster : IAsyncDisposable
     public int Drones => _needs.HasFlag(MemberNeeds.Drones) ? DroneCount : 0;
 
     public MemberNetwork Network { get; }
+
+    public SlowSyncs Syncs { get; }
 
     /// <summary>Changes the membership, as an operator would.</summary>
     public Membership Membership { get; }
@@ -298,6 +301,7 @@ public sealed class Cluster : IAsyncDisposable
         (string program, string[] arguments) = (start.Program, ["queen", "--cluster", start.ClusterFile, "--name", start.Name]);
         if (_fault is not null) (program, arguments) = ("env", [$"HIVE_FAULT={_fault}", program, .. arguments]);
         if (node < _clocks.Length) (program, arguments) = _clocks[node].Wrap(program, arguments);
+        if (_needs.HasFlag(MemberNeeds.SlowSyncs)) (program, arguments) = Syncs.Wrap(program, arguments);
         return Network.Command(node, program, arguments);
     }
 

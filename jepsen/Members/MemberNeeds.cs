@@ -15,6 +15,9 @@ public enum MemberNeeds
     /// <summary>Each data directory needs its own small file system.</summary>
     SmallDisks = 4,
 
+    /// <summary>Members need a wrapper that can delay their syncs.</summary>
+    SlowSyncs = 1024,
+
     /// <summary>Drones are needed in addition to queens.</summary>
     Drones = 8,
 

@@ -29,6 +29,7 @@ public static class Preconditions
         (MemberNeeds.Namespaces, new("faults of the network", true, [("nft", "nftables"), ("tc", Iproute)])),
         (MemberNeeds.FalseClocks, new("false clocks", false, [(FalseClock.Library, "libfaketime")])),
         (MemberNeeds.SmallDisks, new("small file systems that can be filled", true, [("fallocate", UtilLinux)])),
+        (MemberNeeds.SlowSyncs, new("slow disks", false, [(SlowSyncs.Compiler, "gcc")])),
         (MemberNeeds.Drones, new("drones, whose pods are plain processes with roots of their own,", true, [])),
         (MemberNeeds.Engines, new("container engines of the run's own", true,
             [("dockerd", Docker), ("docker", Docker), (Engine.Busybox, "busybox-static")])),

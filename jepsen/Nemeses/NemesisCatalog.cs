@@ -18,6 +18,7 @@ public static class NemesisCatalog
         .. PartitionShapes.All.Select(shape => new PartitionNemesis("partition-" + shape.Name, [shape])),
         .. ClockNemesis.All,
         new SlowNemesis(),
+        new SlowDisksNemesis(),
         new LossNemesis(),
         new DiskFullNemesis(),
         .. DamageNemesis.All,

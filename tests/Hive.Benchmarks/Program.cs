@@ -34,6 +34,7 @@ try
         ["consensus", .. var rest] => await ConsensusComparison.RunAsync(rest, stop.Token),
         [MemberProgram.Name, .. var rest] => await MemberProgram.RunAsync(rest),
         ["failover", .. var rest] => await FailoverRun.RunAsync(rest, stop.Token),
+        ["elections", .. var rest] => await ElectionComparison.RunAsync(rest, stop.Token),
         ["kubernetes", .. var rest] => await ApiComparison.RunAsync(rest, stop.Token),
         ["scheduler", .. var rest] => await SchedulerRates.RunAsync(rest, stop.Token),
         ["pods", .. var rest] => await PodStarts.RunAsync(rest, stop.Token),
@@ -78,6 +79,7 @@ static int Usage()
         {GoClientComparison.Usage}
         {ConsensusComparison.Usage}
         {FailoverRun.Usage}
+        {ElectionComparison.Usage}
         {ApiComparison.Usage}
         {SchedulerRates.Usage}
         {PodStarts.Usage}

@@ -17,6 +17,7 @@ public sealed class PreconditionsTests
     [InlineData("slow", "tc", "iproute2")]
     [InlineData("clock-jump", "faketime/libfaketimeMT.so.1", "libfaketime")]
     [InlineData("disk-full", "fallocate", "util-linux")]
+    [InlineData("slow-disks", "gcc", "gcc")]
     [InlineData("drone-cut", "nft", "nftables")]
     [InlineData("engine-kill", "dockerd", "docker.io")]
     [InlineData("engine-kill", "/bin/busybox", "busybox-static")]

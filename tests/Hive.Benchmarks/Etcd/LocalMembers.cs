@@ -31,7 +31,7 @@ internal sealed class LocalMembers : IAsyncDisposable
     public static Task<LocalMembers> StartHiveAsync(string name, string program, CancellationToken cancellation, int count = Usual) =>
         StartAsync(name, folder => HiveMembers.DescribeAsync(program, folder, count), cancellation);
 
-    private static async Task<LocalMembers> StartAsync(
+    public static async Task<LocalMembers> StartAsync(
         string name, Func<string, Task<MemberStarts>> describe, CancellationToken cancellation)
     {
         var cluster = new LocalMembers();
@@ -77,6 +77,8 @@ internal sealed class LocalMembers : IAsyncDisposable
         await Target.WaitUntilServingAsync(cancellation).WaitAsync(StartTimeout, cancellation);
         return Stopwatch.GetElapsedTime(began);
     }
+
+    public int ProcessIdOf(int member) => _processes[member].Id;
 
     public async ValueTask DisposeAsync()
     {

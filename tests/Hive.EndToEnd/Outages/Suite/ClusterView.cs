@@ -68,6 +68,19 @@ public sealed class ClusterView : IDisposable
         await Wait.UntilAsync(async () => Problem(await AskAsync(path, null, HttpMethod.Delete), "NotFound"), cancellation);
     }
 
+    /// <summary>Puts a key, and ignores the outcome.</summary>
+    public Task TryWriteAsync() => AskStoreAsync(1, "kv/put", new JsonObject { ["key"] = "aw==" }.ToJsonString());
+
+    /// <summary>The leases of the drones' sessions. Null if the first queen does not answer.</summary>
+    public async Task<string[]?> SessionsAsync()
+    {
+        byte[] prefix = System.Text.Encoding.UTF8.GetBytes(Objects.HiveKeys.Sessions);
+        byte[] end = [.. prefix, byte.MaxValue];
+        var range = new JsonObject { ["key"] = Convert.ToBase64String(prefix), ["range_end"] = Convert.ToBase64String(end) };
+        (bool ok, string text) = await AskStoreAsync(1, "kv/range", range.ToJsonString());
+        return ok ? [.. (JsonNode.Parse(text)!["kvs"] as JsonArray ?? []).Select(pair => $"{pair!["lease"]}")] : null;
+    }
+
     /// <summary>Null if this machine's queen leads. Otherwise it asks the leader to hand over.</summary>
     public async Task<string?> MoveLeaderAsync(int machine)
     {

@@ -23,6 +23,12 @@ public enum Trouble
     /// <summary>Each write waits until the trouble ends.</summary>
     DiskStalled,
 
+    /// <summary>Each sync of the queen and the drone takes 0.3 to 8 s. It excuses no harm.</summary>
+    SyncsSlow,
+
+    /// <summary>The queen and the drone are stopped, together with those of all other machines.</summary>
+    PausedWithAll,
+
     /// <summary>The file system refuses writes, as after an I/O error. It stays so until the machine starts again.</summary>
     DiskReadOnly,
 

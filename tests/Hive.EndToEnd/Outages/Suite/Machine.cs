@@ -36,6 +36,9 @@ public sealed class Machine : IAsyncDisposable
 
     public int Number { get; }
 
+    /// <summary>Null if the machine cannot have <see cref="Trouble.SyncsSlow"/>.</summary>
+    public SlowSyncs? Syncs { get; set; }
+
     public string Node => SiteCluster.Drone(Number);
 
     /// <summary>The disk of the drone, the engine and the volumes.</summary>
@@ -60,6 +63,7 @@ public sealed class Machine : IAsyncDisposable
     public void Install(string service, params string[] command)
     {
         (string program, string[] arguments) = service == Engine ? (command[0], command[1..]) : _clock.Wrap(command[0], command[1..]);
+        if (service != Engine && Syncs is not null) (program, arguments) = Syncs.Wrap(program, arguments);
         IEnumerable<string> words = arguments.Prepend(program).Select(word => $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'");
         File.WriteAllText(Path.Combine(_folder, "services", service), $"exec {string.Join(' ', words)}\n");
     }
@@ -186,7 +190,11 @@ public sealed class Machine : IAsyncDisposable
             case Trouble.InboundCut or Trouble.OutboundCut or Trouble.PortCut:
                 await _site.RunAsync(Number, CutLinks.Command(HasAt));
                 break;
-            case Trouble.Paused:
+            case Trouble.SyncsSlow:
+                if (Has(trouble)) Syncs!.Set(300, 8000);
+                else Syncs!.End();
+                break;
+            case Trouble.Paused or Trouble.PausedWithAll:
                 await SignalAsync(Queen, HasAt(trouble, Parts.Queen) ? "STOP" : "CONT");
                 await SignalAsync(Drone, HasAt(trouble, Parts.Drone) ? "STOP" : "CONT");
                 break;

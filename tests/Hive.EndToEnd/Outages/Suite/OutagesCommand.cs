@@ -51,8 +51,12 @@ internal sealed class OutagesCommand(Invocation call, string logs)
         using IEnumerator<(Act[] Acts, string Repeat)> rounds = call.Rounds.TakeWhile(_ => Period.Now - start < call.Limit).GetEnumerator();
         while (rounds.MoveNext())
         {
-            await using var cluster = new Rounds(
-                new RackOptions(call.Runtime, call.Program, Path.Combine(logs, $"cluster-{_failed.Count + 1}")), line => Say($"   {line}"));
+            var options = new RackOptions(call.Runtime, call.Program, Path.Combine(logs, $"cluster-{_failed.Count + 1}"))
+            {
+                // Random rounds have no end, and may draw any situation.
+                CanSlowSyncs = call.Seed is not null || call.Rounds.Any(round => round.Acts[0].Situation is Situations.AllDisksSlow),
+            };
+            await using var cluster = new Rounds(options, line => Say($"   {line}"));
             while (await PassesAsync(cluster, rounds.Current.Acts, rounds.Current.Repeat, cancellation))
             {
                 if (!rounds.MoveNext()) break;

@@ -75,6 +75,7 @@ public sealed class Promises(IReadOnlyList<Fault> suffered, Runtime runtime)
     /// <summary>Each drone answers DNS for its own pods.</summary>
     private bool MayFailOrder(Harm harm) =>
         Has(harm, Application.DatabaseMachine, [.. CutOff, .. NoEngine, DroneKilled, DiskFull])
+        || _faults.Any(fault => fault.Trouble == PausedWithAll && fault.During.Overlaps(harm.During))
         || Recent(harm, FirewallFlushed, DroneStopped).Any()
         || Recent(harm, DroneKilled).Any(fault => IsStillUsed(fault, harm));
 

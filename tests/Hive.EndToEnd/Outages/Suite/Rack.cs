@@ -7,7 +7,11 @@ namespace Hive.EndToEnd.Outages.Suite;
 /// <param name="Program">The <c>hive</c> under test.</param>
 /// <param name="Logs">The folder for the logs of all services.</param>
 /// <param name="Settings">Settings of the cluster that differ from the defaults.</param>
-public sealed record RackOptions(Runtime Runtime, string Program, string Logs, params (string Name, string Value)[] Settings);
+public sealed record RackOptions(Runtime Runtime, string Program, string Logs, params (string Name, string Value)[] Settings)
+{
+    /// <summary>True if queens and drones run under <see cref="SlowSyncs"/>, which needs a compiler and a recent kernel.</summary>
+    public bool CanSlowSyncs { get; init; }
+}
 
 /// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
 public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDisposable
@@ -40,6 +44,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     public async Task StartAsync(CancellationToken cancellation)
     {
         Needs.Installed("/bin/busybox", "kubectl", "nft", "mkfs.ext4", FalseClock.FindLibrary() ?? "libfaketime");
+        if (options.CanSlowSyncs) Needs.Installed(SlowSyncs.Compiler);
         Site = await Site.StartAsync(machines: Spare);
         Directory.CreateDirectory(options.Logs);
         string first = Directory.CreateDirectory(Path.GetDirectoryName(Profile)!).FullName;
@@ -147,6 +152,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
             if (during is null) return;
             lock (_faults) _faults.Add(new Fault(trouble, number, during.Value, parts));
         });
+        if (options.CanSlowSyncs) machine.Syncs = new SlowSyncs(Path.Combine(_folder, $"machine-{number}"));
         _machines.Add(machine);
         await machine.MountDisksAsync();
         foreach ((string service, string disk) in new[] { (Machine.Queen, machine.QueenDisk), (Machine.Drone, machine.Disk) })

@@ -1,0 +1,9 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Outages.Situations;
+
+internal sealed class AllPaused() : CommonDelay(
+    "all-paused", 10, "all queens and drones are stopped together, while their clocks run on")
+{
+    protected override Task DelayAsync(Scene scene) => scene.Rack.AllSufferAsync(Trouble.PausedWithAll, scene.LastAsync);
+}
