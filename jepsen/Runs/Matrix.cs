@@ -86,7 +86,7 @@ public static class Matrix
 
     /// <summary>
     /// Combines every workload with every suitable kind of fault. In each round, each workload runs
-    /// once, and its kind of fault is three positions after that of the previous workload.
+    /// once, and its kind of fault is four positions after that of the previous workload.
     /// </summary>
     private static IEnumerable<(string Workload, string Nemesis)> Diagonals()
     {
@@ -97,7 +97,7 @@ public static class Matrix
             for (int row = 0; row < rows.Length; row++)
             {
                 string[] kinds = rows[row].Kinds;
-                if (round < kinds.Length) yield return (rows[row].Workload, kinds[(3 * row + round) % kinds.Length]);
+                if (round < kinds.Length) yield return (rows[row].Workload, kinds[(4 * row + round) % kinds.Length]);
             }
         }
     }

@@ -53,7 +53,7 @@ public sealed class MatrixTests : IDisposable
     [Fact]
     public void First_rounds_of_the_long_matrix_contain_every_workload_and_queen_fault()
     {
-        RunOptions[] first = [.. Matrix.Cells("long", Options).Take(3 * WorkloadCatalog.Names.Count)];
+        RunOptions[] first = [.. Matrix.Cells("long", Options).Take(4 * WorkloadCatalog.Names.Count)];
         Assert.Equal(WorkloadCatalog.Names.Order(), first.Select(c => c.Workload).Distinct().Order());
         Assert.Empty(NemesisCatalog.Names.Where(n => n != NemesisCatalog.None && !NeedsDrones(n))
             .Except(first.SelectMany(c => c.Nemeses).SelectMany(track => track)));
