@@ -12,7 +12,7 @@ public static class SettingTable
 {
     public static readonly Setting<long> NodeTimeout = Seconds("nodeTimeout", "4s", "3s", "5m",
         "How long a drone may be silent until its node is NotReady and its pods get no traffic. "
-        + "It reports after a quarter of this time, but between 1 and 10 s, so a longer time means less work and fewer writes for queens. "
+        + "It reports after a quarter of this time, but between 1 and 10 s, so a longer time means less work for queens. "
         + "A drone uses a new value from its next session on.");
 
     public static readonly Setting<long> StandInAfter = Seconds("standInAfter", "0s", "0s", "1d",

@@ -9,7 +9,7 @@ public static class Elections
 {
     /// <summary>
     /// A pause of the log of this length is a time without a majority. A working cluster writes every
-    /// 3 s, because its leader records the time.
+    /// 3.5 s, because its leader records the time.
     /// </summary>
     public static readonly TimeSpan Outage = TimeSpan.FromSeconds(5);
 

@@ -117,7 +117,10 @@ internal sealed class SimulatedDrones : IAsyncDisposable
             {
                 long begun = Stopwatch.GetTimestamp();
                 LinkAnswer<TimeSpan> answer = await link.RenewAsync(node.Name, lease, sequence, _stop.Token);
-                if (!answer.Ok)
+                // A real drone would have stopped its fenced pods by now.
+                TimeSpan inTime = answer.Value - DroneLimits.RenewalPause(answer.Value);
+                bool isLate = answer.Value > TimeSpan.Zero && Stopwatch.GetElapsedTime(begun) > inTime;
+                if (!answer.Ok || isLate)
                 {
                     Interlocked.Increment(ref _late);
                 }

@@ -26,7 +26,7 @@ internal sealed class SessionNemesis(Timeline timeline, SimRandom random, Cluste
             case SessionFault.LevelChanges: Repeat(ChangeLevel); break;
             case SessionFault.LeaderChanges: Repeat(ChangeLeader); break;
             default:
-                SetDisks(0.001, random.Pick([0.002, 0.1, 0.5]));
+                SetDisks(0.001, random.Pick([0.002, 0.5, 2]));
                 DelayRenewals();
                 Repeat(Depose);
                 foreach (CallingDrone drone in drones) Repeat(() => Silence(drone));

@@ -25,7 +25,7 @@ internal static class SessionLimits
     /// The longest pause of a log with sessions. Only entries carry log time to the next leader, and
     /// the timeline takes a pause of five seconds for a lost majority.
     /// </summary>
-    public static readonly TimeSpan LongestLogPause = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan LongestLogPause = TimeSpan.FromSeconds(3.5);
 
     /// <summary>Late sessions point to overloaded queens if they are at least this number, and this percentage.</summary>
     public const int OverloadSessions = 20, OverloadPercent = 10;
