@@ -75,7 +75,7 @@ public class RaftCodecTests
     [Fact]
     public void Every_message_is_read_back_as_it_was_written()
     {
-        Assert.Equal(typeof(RaftMessage).Assembly.GetTypes().Count(t => t.IsSubclassOf(typeof(RaftMessage))), Messages()
+        Assert.Equal(typeof(RaftMessage).Assembly.GetTypes().Count(t => t.IsSubclassOf(typeof(RaftMessage)) && !t.IsAbstract), Messages()
             .Select(m => m.GetType()).Distinct().Count());
         foreach (var message in Messages())
         {

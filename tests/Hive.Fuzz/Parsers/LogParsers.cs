@@ -19,6 +19,8 @@ internal static class LogParsers
     [
         Encode(new MutateCommand(new PutOperation("a"u8.ToArray(), "b"u8.ToArray()))),
         Encode(new LeaseGrantCommand(new LeaseId(7), 10)),
+        Encode(new SessionOpenCommand(new LeaseId(8), 4, new PutOperation("s"u8.ToArray(), "v"u8.ToArray(), new LeaseId(8)))),
+        Encode(new SessionAdoptCommand([new LeaseId(7)])),
         Encode(new CompactCommand(new Revision(1))),
         Encode(new TickCommand()),
     ];
