@@ -108,7 +108,7 @@ public static class EnvironmentRules
     /// exceeded.
     /// </summary>
     private static bool TryAddNamed(VariableSet values, string name, string value) =>
-        name.Length == 0 || name.Contains('=', StringComparison.Ordinal) || char.IsAsciiDigit(name[0]) || values.TrySet(name, value);
+        name.Length == 0 || name.Contains('=', StringComparison.Ordinal) || values.TrySet(name, value);
 
     private static string? TryResolve(Pod pod, Container container, EnvVarSource source, VariableSources sources, out string? value)
     {

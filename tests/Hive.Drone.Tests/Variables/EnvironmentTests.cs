@@ -77,6 +77,18 @@ public sealed class EnvironmentTests
         Assert.Equal("# Kubernetes-managed hosts file (host network).\n127.0.0.1 me\n", shared);
     }
 
+    [Fact]
+    public void Key_that_begins_with_a_digit_becomes_a_variable()
+    {
+        var container = new Container { Name = "a", EnvFrom = [new() { ConfigMapRef = new() { Name = "login" } }] };
+        VariableSources sources = VariableSources.Empty(Nothing.Facts);
+        sources.ConfigMaps["login"] = new ConfigMap { Data = StringMap.Of(("2FA_REQUIRED", "true")) };
+
+        EnvironmentResult result = EnvironmentRules.Build(TestPods.Of("p", [container]), container, sources);
+
+        Assert.Equal("true", result.Variables.Values["2FA_REQUIRED"]);
+    }
+
     private static EnvironmentResult Build(Container container) =>
         EnvironmentRules.Build(TestPods.Of("p", [container]), container, Nothing);
 }
