@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Hive.Images.Layers;
 using Hive.Platform;
 
 namespace Hive.Drone.Runtimes;
@@ -96,8 +97,9 @@ internal static class LogFiles
         }
     }
 
+    /// <summary>The kernel names an open file without links, and the data folder may be one.</summary>
     private static bool IsAt(FileStream file, string path) =>
-        File.ResolveLinkTarget($"/proc/self/fd/{file.SafeFileHandle.DangerousGetHandle()}", false)?.FullName == path;
+        File.ResolveLinkTarget($"/proc/self/fd/{file.SafeFileHandle.DangerousGetHandle()}", false)?.FullName == RootedPath.Resolve("", path);
 
     /// <summary>The file is missing for a moment during a rotation. Null if the container ends without it.</summary>
     private static async Task<FileStream?> AwaitAsync(string path, Func<bool> hasEnded, CancellationToken cancellation)

@@ -19,6 +19,19 @@ public sealed class LogRotationTests : IDisposable
         Assert.Equal((false, "full log", 1), (File.Exists(Log), File.ReadAllText(LogFiles.Older(Log)), Directory.GetFiles(_folder).Length));
     }
 
+    [Fact]
+    public async Task Both_logs_are_read_in_a_folder_that_is_a_link()
+    {
+        File.WriteAllText(LogFiles.Older(Log), "2026-01-01T00:00:00.000000000Z stdout F one\n");
+        File.WriteAllText(Log, "2026-01-01T00:00:01.000000000Z stdout F two\n");
+        string linked = Path.Combine(Directory.CreateSymbolicLink(Path.Combine(_folder, "link"), _folder).FullName, "0.log");
+
+        List<string> lines = await LogFiles.ReadAsync(linked, follow: true, null, () => true, CancellationToken.None)
+            .Select(line => System.Text.Encoding.UTF8.GetString(line.Text.Span)).Take(3).ToListAsync();
+
+        Assert.Equal(["one", "two"], lines);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Hive.Drone.Tests.Runtimes.Isolated;
 
-/// <summary>The process runtime with an image of <c>hive image push</c>, without a drone.</summary>
+/// <summary>The process runtime with an image of <c>hive image push</c>, without a drone. Its data folder is a link.</summary>
 public sealed class PushedImageTests : IAsyncLifetime, IDisposable
 {
     private const string Image = "local/pushed:1", Main = "u_main_0";
@@ -19,7 +19,9 @@ public sealed class PushedImageTests : IAsyncLifetime, IDisposable
     {
         Needs.Installed("runc", "/bin/busybox");
         string node = Path.GetFileName(_folder.Folder);
-        _runtime = await ProcessRuntime.OpenAsync(Path.Combine(_folder.Folder, "process"), node, "boot", default);
+        string data = Path.Combine(_folder.Folder, "data");
+        Directory.CreateSymbolicLink(data, Directory.CreateDirectory(Path.Combine(_folder.Folder, "disk")).FullName);
+        _runtime = await ProcessRuntime.OpenAsync(Path.Combine(data, "process"), node, "boot", default);
         Assert.Null(await _runtime.ImportImageAsync(TestLayers.Archive(Image, [], BuiltInEngine.Busybox()), default));
         _spec = new ContainerSpec
         {

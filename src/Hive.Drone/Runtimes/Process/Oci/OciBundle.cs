@@ -30,7 +30,8 @@ internal static class OciBundle
         foreach (MountSpec mount in spec.Mounts.Where(mount => mount.Propagation is not null)) CheckPropagation(mount);
         if (spec.HostNetwork) spec = spec with { Hostname = System.Net.Dns.GetHostName() };
         Overlay.Mount(bundle, image.Layers);
-        string root = Overlay.Merged(bundle);
+        // runc refuses a root whose path has a link, and the data folder may be one.
+        string root = RootedPath.Resolve("", Overlay.Merged(bundle));
         var user = ContainerUser.Of(spec, image.Defaults.User, ReadIn(root, "/etc/passwd"), ReadIn(root, "/etc/group"));
         ContainerPlace place = join(new ContainerPlace(root, controlGroup, user)
         {
