@@ -35,6 +35,23 @@ public sealed class SchedulerTests
     }
 
     [Fact]
+    public void Resize_lets_waiting_and_new_pods_onto_the_node_at_once()
+    {
+        _cluster.Put(Samples.Node("n1", cpu: "3"));
+        _cluster.Put(Samples.Pod("resized", Samples.Spec(cpu: "3")));
+        _cluster.Settle();
+        _cluster.Put(Samples.Pod("waiting", Samples.Spec(cpu: "1")));
+        _cluster.Settle();
+        Pod pod = _cluster.Get<Pod>("default", "resized");
+
+        _cluster.Resize(pod with { Spec = pod.Spec with { Containers = Samples.Spec(cpu: "1").Containers } });
+        _cluster.Put(Samples.Pod("new", Samples.Spec(cpu: "1")));
+        _cluster.Settle();
+
+        Assert.Equal(("n1", "n1"), (NodeOf("waiting"), NodeOf("new")));
+    }
+
+    [Fact]
     public void Pod_with_its_own_resources_waits_for_the_upgrade_of_a_drone()
     {
         static Node With(Node node, string version) =>

@@ -170,6 +170,7 @@ internal sealed class SchedulerCache
     {
         var pod = change.Is<Pod>();
         FollowNomination(change.Key, pod);
+        if (change.After is Stored<Pod> written) FollowEpoch(written, hidden);
         if (pod is not null && PodRules.HoldsResources(pod))
         {
             ObservePlaced(change, pod, hidden);
@@ -179,6 +180,18 @@ internal sealed class SchedulerCache
             Unplace(change.Key);
             Parked.Remove(change.Key);
         }
+    }
+
+    /// <summary>Any write of a pod may raise its node's epoch, as a resize does. A binding with an older epoch is refused.</summary>
+    private void FollowEpoch(Stored<Pod> pod, IHiddenCounters hidden)
+    {
+        string node = pod.Value.Spec.NodeName;
+        if (!Columns.TryFindSlot(node, out int slot)) return;
+        Revision epoch = hidden.Of(HiddenKeys.NodeEpoch(node));
+        // A later epoch belongs to a change that the view lacks. It is taken with that change.
+        if (epoch != pod.ModifiedAt) return;
+        Columns.At(slot)!.Epoch = epoch;
+        _roomier.Add(node);
     }
 
     private void ObservePlaced(in Change change, Pod pod, IHiddenCounters hidden)

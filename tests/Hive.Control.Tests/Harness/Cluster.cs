@@ -191,6 +191,14 @@ internal sealed class Cluster
         return value;
     }
 
+    /// <summary>Writes a pod as the sub-resource <c>resize</c> does.</summary>
+    public void Resize(Pod pod)
+    {
+        var put = new PutOperation(new ObjectKey(Resources.Pods, pod.Namespace, pod.Name).ToStoreKey(), HiveJson.Write(pod));
+        Apply(new MutateCommand(put, Bumps: [Encoding.UTF8.GetBytes(HiddenKeys.NodeEpoch(pod.Spec.NodeName))]));
+        Feed();
+    }
+
     public void PutRaw(string key, string json)
     {
         Apply(new MutateCommand(new PutOperation(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(json))));
