@@ -60,6 +60,20 @@ public sealed class PolicyKernelTests
         Assert.True(nodes.Reaches("b", "c"));
     }
 
+    [Fact]
+    public async Task Block_with_hundreds_of_overlapping_exceptions_holds()
+    {
+        await using TwoNodes nodes = await TwoNodes.StartAsync();
+        IEnumerable<string> many = Enumerable.Range(0, 250).Select(i => $"10.9.{i}.0/30");
+        var block = new IPBlock { Cidr = "0.0.0.0/0", Except = [.. many, "10.9.0.0/22", "10.9.4.4/30", "10.42.0.3/32", "10.42.0.3/32"] };
+        NetworkPolicy policy = Deny("c", PolicyType.Ingress);
+
+        await nodes.ApplyAsync(policy with { Spec = policy.Spec with { Ingress = [new() { From = [new() { IpBlock = block }] }] } });
+
+        Assert.True(nodes.Reaches("a", "c"));
+        Assert.True(nodes.IsCutOff("b", "c"));
+    }
+
     private static NetworkPolicy Deny(string app, string type) => new()
     {
         Metadata = new ObjectMeta { Namespace = "default", Name = "deny" },

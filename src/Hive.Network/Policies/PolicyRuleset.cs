@@ -143,8 +143,24 @@ public static class PolicyRuleset
     private static string? WriteBlock(AddressBlock block, string peer, NftFamily family) =>
         block.Read() is var (range, except) && range.BaseAddress.AddressFamily == family.Family
             ? (range.PrefixLength == 0 ? "" : $"{peer} {range} ")
-                + string.Concat(except.Where(part => part.BaseAddress.AddressFamily == family.Family).Select(part => $"{peer} != {part} "))
+                + WriteExceptions(except.Where(part => part.BaseAddress.AddressFamily == family.Family), peer)
             : null;
+
+    /// <summary>Writes one set, because the kernel limits the comparisons of a rule. nft refuses ranges that overlap in it.</summary>
+    private static string WriteExceptions(IEnumerable<IPNetwork> ranges, string peer)
+    {
+        var widest = new List<IPNetwork>();
+        foreach (IPNetwork range in ranges.OrderBy(one => Pods.AddressRange.OrderOf(one.BaseAddress)).ThenBy(one => one.PrefixLength))
+        {
+            if (widest.Count == 0 || !widest[^1].Contains(range.BaseAddress)) widest.Add(range);
+        }
+        return widest switch
+        {
+            [] => "",
+            [var only] => $"{peer} != {only} ",
+            _ => $"{peer} != {{ {string.Join(", ", widest)} }} ",
+        };
+    }
 
     /// <summary>One condition for each transport. If all ports are allowed, one empty condition.</summary>
     private static IEnumerable<string> WritePorts(ImmutableArray<PortSpan> spans)
