@@ -144,6 +144,23 @@ public sealed class HalfWorkingNodeTests
         Assert.Empty(Third.Spec.Taints);
     }
 
+    [Theory]
+    [InlineData("n2")]
+    [InlineData("n3")]
+    public void Reports_from_a_gap_isolate_a_node_only_if_they_last(string returning)
+    {
+        _drones.Lose(returning);
+        Report("n1", "n3");
+        Report("n2", "n3");
+
+        _drones.Return(returning);
+        _cluster.Run(NodeIsolationController.FreshReportSeconds - 1, _drones.Work);
+        Assert.Equal(ConditionStatus.True, NodeTaints.ReadyStatus(Third));
+
+        _cluster.Run(2, _drones.Work);
+        Assert.Equal(ConditionStatus.False, NodeTaints.ReadyStatus(Third));
+    }
+
     [Fact]
     public void Network_in_which_all_paths_break_isolates_no_node()
     {

@@ -29,6 +29,7 @@ public sealed class NodeTests
         _cluster.Run(4, _drones.Work);
 
         Assert.Equal(3, _cluster.LivingPods.Count(PodRules.IsReady));
+        _cluster.Run(StandIns.ReturnSeconds, _drones.Work);
         Assert.DoesNotContain(_cluster.LivingPods, pod => pod.Spec.NodeName == "n2");
         Assert.Contains(_cluster.All<Event>(), said => said is { Reason: "NodeNotReady", InvolvedObject.Name: "n2" });
         // The grace period (30 s) and the kill budget are over, and only the controller can remove the old pods.
@@ -226,8 +227,8 @@ public sealed class NodeTests
         _cluster.Run(2);
         _drones.Lose("n1");
         _cluster.Run(10, _drones.Work);
-        Assert.DoesNotContain(_cluster.LivingPods,
-            pod => pod.Name.StartsWith("hasty", StringComparison.Ordinal) && pod.Spec.NodeName == "n1");
+        Assert.Contains(_cluster.LivingPods.Where(PodRules.IsReady),
+            pod => pod.Name.StartsWith("hasty", StringComparison.Ordinal) && pod.Spec.NodeName == "n2");
         Assert.Null(_cluster.Get<Pod>("default", "patient").Metadata.DeletionTimestamp);
         _cluster.Run(15);
         Assert.NotNull(_cluster.Get<Pod>("default", "patient").Metadata.DeletionTimestamp);
@@ -270,7 +271,7 @@ public sealed class NodeTests
         _cluster.Run(kept - 5, _drones.Work);
         Assert.Equal(there, _cluster.LivingPods.Count(pod => pod.Spec.NodeName == "n1"));
         Assert.Equal(["node.kubernetes.io/unreachable:NoSchedule"], Taints("n1"));
-        _cluster.Run(15, _drones.Work);
+        _cluster.Run(15 + StandIns.ReturnSeconds, _drones.Work);
         Assert.DoesNotContain(_cluster.LivingPods, pod => pod.Spec.NodeName == "n1");
     }
 
@@ -302,7 +303,7 @@ public sealed class NodeTests
         _cluster.Run(10);
         Assert.Equal(["node.kubernetes.io/not-ready:NoSchedule", "node.kubernetes.io/not-ready:NoExecute"], Taints("n1"));
         Assert.Null(_cluster.Get<Pod>("default", name).Metadata.DeletionTimestamp);
-        _cluster.Run(10, _drones.Work);
+        _cluster.Run(10 + StandIns.ReturnSeconds, _drones.Work);
         Assert.Equal("n2", Assert.Single(_cluster.LivingPods).Spec.NodeName);
     }
 

@@ -33,16 +33,66 @@ public sealed class SilentNodeTests
     [Fact]
     public void Old_pod_is_deleted_only_when_its_stand_in_is_available()
     {
-        var old = Strand(Web with { Spec = Web.Spec with { MinReadySeconds = 10 } });
+        var old = Strand(Web with { Spec = Web.Spec with { MinReadySeconds = 70 } });
 
         var standIn = Assert.Single(_cluster.LivingPods, pod => pod.Name != old.Name);
         Assert.Equal(old.Name, standIn.Metadata.Annotations.Get(StandIns.Annotation));
         Assert.NotEqual(old.Spec.NodeName, standIn.Spec.NodeName);
         var status = _cluster.Get<Deployment>("default", "web").Status;
         Assert.Equal((1, 0), (status.Replicas, status.ReadyReplicas));
-        _cluster.Run(8, _drones.Work);
+        _cluster.Run(68, _drones.Work);
         Assert.Equal(2, _cluster.LivingPods.Count);
         _cluster.Run(5, _drones.Work);
+        Assert.Equal(standIn.Name, Assert.Single(_cluster.LivingPods).Name);
+    }
+
+    [Fact]
+    public void Old_pod_is_kept_for_a_minute_beside_its_available_stand_in()
+    {
+        var old = Strand(Web);
+
+        _cluster.Run(StandIns.ReturnSeconds - 2, _drones.Work);
+        var status = _cluster.Get<Deployment>("default", "web").Status;
+        Assert.Equal((2, 1, 1), (_cluster.LivingPods.Count, status.Replicas, status.AvailableReplicas));
+
+        _cluster.Run(4, _drones.Work);
+        Assert.NotEqual(old.Name, Assert.Single(_cluster.LivingPods).Name);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(55)]
+    public void Gap_of_each_node_in_turn_moves_no_pod(int seconds)
+    {
+        _cluster.Put(Samples.Deployment("web", 3));
+        _cluster.Run(10, _drones.Work);
+        string[] before = _cluster.PodIds();
+
+        foreach (string node in (string[])["n1", "n2", "n3"])
+        {
+            _drones.Lose(node);
+            _cluster.Run(seconds, _drones.Work);
+            Assert.Equal(3, _cluster.Get<Deployment>("default", "web").Status.AvailableReplicas);
+            _drones.Return(node);
+            _cluster.Run(2, _drones.Work);
+        }
+        _cluster.Run(StandIns.SteadySeconds + 2, _drones.Work);
+
+        Assert.Equal(before, _cluster.PodIds());
+    }
+
+    [Fact]
+    public void Node_that_fails_again_soon_loses_its_pod_to_the_first_stand_in()
+    {
+        var old = Strand(Web);
+        _cluster.Run(3, _drones.Work);
+        var standIn = _cluster.LivingPods.Single(PodRules.IsReady);
+        _drones.Return(old.Spec.NodeName);
+        _cluster.Run(6, _drones.Work);
+
+        _drones.Lose(old.Spec.NodeName);
+        _cluster.Run(1, _drones.Work);
+
         Assert.Equal(standIn.Name, Assert.Single(_cluster.LivingPods).Name);
     }
 
@@ -68,7 +118,7 @@ public sealed class SilentNodeTests
         _cluster.Settle();
         Assert.Equal(3, _cluster.LivingPods.Count);
 
-        _cluster.Run(2, _drones.Work);
+        _cluster.Run(StandIns.ReturnSeconds + 2, _drones.Work);
 
         Assert.True(PodRules.IsReady(Assert.Single(_cluster.LivingPods)));
     }
@@ -85,7 +135,7 @@ public sealed class SilentNodeTests
         _cluster.Settle();
 
         Assert.Equal(new[] { old.Name, standIn.Name }.Order(), _cluster.LivingPods.Select(pod => pod.Name).Order());
-        _cluster.Run(3, _drones.Work);
+        _cluster.Run(StandIns.ReturnSeconds + 2, _drones.Work);
         Assert.Equal(standIn.Name, Assert.Single(_cluster.LivingPods).Name);
     }
 

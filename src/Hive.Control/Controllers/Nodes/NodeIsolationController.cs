@@ -8,6 +8,9 @@ namespace Hive.Control.Controllers;
 /// </summary>
 public sealed class NodeIsolationController : IController
 {
+    /// <summary>The time after the begin of a session in which the nodes probe again, and replace their old reports.</summary>
+    public const int FreshReportSeconds = 5;
+
     private static readonly ObjectKey AllNodes = new(Resources.Nodes, "", "");
 
     public string Name => "node-isolation-controller";
@@ -28,10 +31,12 @@ public sealed class NodeIsolationController : IController
     {
         var plan = new PlanBuilder(view, now, Name) { IsFact = true };
         Node[] live = [.. view.All<Node>().Where(node => NodeLivenessController.IsAlive(view, node)).Select(node => node.Value)];
-        HashSet<string> isolated = FindIsolated(live);
+        HashSet<string> isolated = FindIsolated(live, _ => true);
+        // Reports by and about a node that has just returned may describe its gap. They begin no isolation.
+        HashSet<string> confirmed = isolated.Count == 0 ? [] : FindIsolated(live, node => HasSettled(view, plan, node));
         foreach (var stored in view.All<Node>().TakeWhile(_ => !plan.IsFull))
         {
-            bool isIsolated = isolated.Contains(stored.Key.Name);
+            bool isIsolated = (NodeIsolation.IsIsolated(stored.Value) ? isolated : confirmed).Contains(stored.Key.Name);
             if (isIsolated == NodeIsolation.IsIsolated(stored.Value)) continue;
             StringMap notes = stored.Metadata.Annotations;
             notes = isIsolated ? notes.With(NodeIsolation.Annotation, "true") : notes.Without(NodeIsolation.Annotation);
@@ -40,7 +45,11 @@ public sealed class NodeIsolationController : IController
         return plan.Build();
     }
 
-    private static HashSet<string> FindIsolated(Node[] live)
+    private static bool HasSettled(IView view, PlanBuilder plan, Node node) =>
+        view.Find(NodeLivenessController.SessionOf(node.Name)) is { } session
+        && plan.Timers.HasCertainlyPassed(session.UnchangedSince, FreshReportSeconds);
+
+    private static HashSet<string> FindIsolated(Node[] live, Func<Node, bool> counts)
     {
         int needed = Math.Max(NodeIsolation.FewestWitnesses, (live.Length / 2) + 1);
         HashSet<string> suspects = [.. NamedBy(live, needed)];
@@ -48,7 +57,7 @@ public sealed class NodeIsolationController : IController
         Node[] others = [.. live.Where(node => !suspects.Contains(node.Name))];
         HashSet<string> doubted = [.. NamedBy(others, 1)];
         IEnumerable<Node> witnesses = others.Where(node => !doubted.Contains(node.Name));
-        return [.. NamedBy(witnesses, needed).Intersect(live.Select(node => node.Name))];
+        return [.. NamedBy(witnesses.Where(counts), needed).Intersect(live.Where(counts).Select(node => node.Name))];
     }
 
     private static IEnumerable<string> NamedBy(IEnumerable<Node> witnesses, int atLeast) => witnesses

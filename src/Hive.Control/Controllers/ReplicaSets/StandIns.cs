@@ -4,12 +4,19 @@ namespace Hive.Control.Controllers;
 
 /// <summary>
 /// The stand-ins of one owner during a reconcile. A stand-in is a second pod for a replica whose node
-/// is not ready. Both count as one replica, until the stand-in is available or the node is back.
+/// is not ready. Both count as one replica, until the node is back, or until the stand-in is available
+/// and a minute old. So a short gap moves no pod for good.
 /// </summary>
 public sealed class StandIns
 {
     /// <summary>On a stand-in: the name of the pod that it replaces.</summary>
     public const string Annotation = "hive.io/stands-in-for";
+
+    /// <summary>How long after the creation of its stand-in a pod may still return.</summary>
+    public const int ReturnSeconds = 60;
+
+    /// <summary>How long a returned pod must be ready until its available stand-in is deleted.</summary>
+    public const int SteadySeconds = 10;
 
     /// <summary>The pods of a node that has a session but is not ready may still work, for example while its engine restarts.</summary>
     private const int NotReadySeconds = 15;
@@ -46,12 +53,16 @@ public sealed class StandIns
         {
             var newest = replica[^1];
             bool isReplaced = standIns.IsOnReadyNode(newest) && PodRules.IsAvailable(newest, minReadySeconds, plan);
+            bool isAwaited = standIns.AwaitsReturn(replica, newest);
+            // An available stand-in gives way only to a pod whose node has stayed for a while.
+            int steadySeconds = isAwaited ? Math.Max(minReadySeconds, SteadySeconds) : 0;
             var returned = replica.Find(
-                pod => pod != newest && standIns.IsOnReadyNode(pod) && (!isReplaced || PodRules.IsReady(pod.Value)));
+                pod => pod != newest && standIns.IsOnReadyNode(pod) && (!isReplaced || PodRules.IsAvailable(pod, steadySeconds, plan)));
             var kept = returned ?? newest;
             // A returned pod can be a stand-in itself. The pods before it stay until it is available.
             bool isAvailable = returned is null ? isReplaced : PodRules.IsAvailable(returned, minReadySeconds, plan);
-            var covered = standIns._covered[kept.Key] = isAvailable ? [] : replica[..replica.IndexOf(kept)];
+            bool isFinal = isAvailable && !standIns.AwaitsReturn(replica, kept);
+            var covered = standIns._covered[kept.Key] = isFinal ? [] : replica[..replica.IndexOf(kept)];
             if (returned is not null || isReplaced) plan.Pin(kept.Key);
             foreach (var pod in replica.Where(pod => pod != kept))
             {
@@ -84,7 +95,8 @@ public sealed class StandIns
             _pods.Living.Remove(pod);
             _plan.Pin(new ObjectKey(Resources.Nodes, "", pod.Value.Spec.NodeName));
             _plan.Tell(pod, EventWriting.Normal, "StandInCreated",
-                $"Node {pod.Value.Spec.NodeName} is not ready. This pod is deleted when stand-in {_pods.Created[^1].Name} is available");
+                $"Node {pod.Value.Spec.NodeName} is not ready. Unless it returns within a minute, "
+                + $"this pod is deleted when stand-in {_pods.Created[^1].Name} is available");
         }
     }
 
@@ -99,6 +111,17 @@ public sealed class StandIns
             && StrandedPods.CanRunElsewhere(_view, pod.Value);
         if (!needs) _plan.LookAgain(StrandedPods.AskAgainAfter);
         return needs;
+    }
+
+    /// <summary>True while the pod that a stand-in replaces may still return. A node that fails again loses that chance.</summary>
+    private bool AwaitsReturn(List<Stored<Pod>> replica, Stored<Pod> standIn)
+    {
+        int place = replica.IndexOf(standIn);
+        if (place == 0 || _view.Find<Node>("", replica[place - 1].Value.Spec.NodeName) is not { } node) return false;
+        Time created = standIn.Metadata.CreationTimestamp ?? default;
+        Time? failed = node.Value.Spec.Taints.FirstOrDefault(NodeTaints.IsDraining)?.TimeAdded;
+        bool hasFailedAgain = failed?.UnixSeconds > created.UnixSeconds;
+        return !hasFailedAgain && !_plan.Timers.HasWaited(standIn, created, ReturnSeconds);
     }
 
     private bool IsOnReadyNode(Stored<Pod> pod) =>
