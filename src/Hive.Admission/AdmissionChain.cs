@@ -42,6 +42,8 @@ public sealed class AdmissionChain(
         new DeviceAdminAccess(),
         new AdmissionPolicies(),
         new CustomFinalizers(),
+        new RolloutOverlapWarning(),
+        new MemberPortWarning(),
     ],
     [
         new ServiceAddresses(services),

@@ -57,6 +57,7 @@ internal static class RuleCatalog
         FailingRouteRule.Examine,
         AutoscalerRule.Examine,
         BudgetRule.Examine,
+        RolloutOverlapRule.Examine,
         FinalizerRule.Examine,
         ConditionRule.Examine,
     ];

@@ -66,6 +66,10 @@ public sealed class WorkloadRuleTests
     [InlineData("scaled-to-zero", "scaled to 0",
         "{kind: Deployment, metadata: {name: d}, spec: {replicas: 0, template: {metadata: {labels: {app: d}}}}}",
         "{kind: Service, metadata: {name: d}, spec: {selector: {app: d}}}")]
+    [InlineData("rollout-overlap", "both write the claim c",
+        "{kind: Deployment, metadata: {name: d}, spec: {template: {spec: {containers: [{volumeMounts: [{name: v}]}], "
+            + "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]}}}, status: {readyReplicas: 1}}",
+        "{kind: PersistentVolumeClaim, metadata: {name: c}, spec: {accessModes: [ReadWriteOnce]}, status: {phase: Bound}}")]
     [InlineData("claim-pending", "no room", "{kind: PersistentVolumeClaim, metadata: {name: p}}", Told + "Failed, message: no room}")]
     [InlineData("autoscaler-target", "Deployment d does not exist",
         "{kind: HorizontalPodAutoscaler, metadata: {name: h}, spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: d}}}")]

@@ -19,8 +19,6 @@ internal sealed class BalancerPorts
     private const int MostAddresses = 32;
 
     private const string UseRange = "or set a range of addresses with the setting loadBalancers";
-    private static readonly string[] Usual =
-        ["22/TCP", "2379/TCP", "2380/TCP", "6443/TCP", "10250/TCP", "4789/UDP", "10053/TCP", "10053/UDP", "51872/UDP"];
 
     private readonly IView _view;
     private readonly Node[] _nodes;
@@ -35,7 +33,7 @@ internal sealed class BalancerPorts
         _nodes = [.. all.Where(IsCandidate)];
         foreach (string port in all.SelectMany(node => IngressPortsOf(node).Split(','))) _reserved[$"{port}/TCP"] = "Hive's Ingress";
         IEnumerable<int> ofHive = machines.Ports.Concat(view.All<QueenRecord>().Select(queen => queen.Value.Port));
-        foreach (string key in Usual.Concat(ofHive.Select(port => $"{port}/TCP"))) _reserved[key] = "the machines";
+        foreach (string key in NodeBalancing.MemberPorts.Concat(ofHive.Select(port => $"{port}/TCP"))) _reserved[key] = "the machines";
         var addresses = new SortedSet<string>(all.SelectMany(AddressesOf), StringComparer.Ordinal);
         _otherUsers = view.All<Service>().SelectMany(one => PortsOnNodes(one.Value.Spec, addresses), (one, key) => (one.Value, Key: key))
             .ToLookup(use => use.Key, use => use.Value, StringComparer.Ordinal);

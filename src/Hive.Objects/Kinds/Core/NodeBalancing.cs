@@ -11,6 +11,10 @@ public static class NodeBalancing
     /// <summary>The condition that explains why a Service, or one of its ports, has no address.</summary>
     public const string Pending = "LoadBalancerPending";
 
+    /// <summary>The default ports of SSH and of Hive. No Service or pod gets them on a member's address.</summary>
+    public static IReadOnlyList<string> MemberPorts { get; } =
+        ["22/TCP", "2379/TCP", "2380/TCP", "6443/TCP", "10250/TCP", "4789/UDP", "10053/TCP", "10053/UDP", "51872/UDP"];
+
     /// <summary>False once another controller has replaced the addresses.</summary>
     public static bool IsOn(Service service) => service.Status.Conditions.Any(one => one.Type == Condition)
         && service.Status.LoadBalancer.Ingress.All(entry => entry is { IpMode: LoadBalancerIPMode.Proxy, Ports.Count: > 0 });

@@ -1,0 +1,22 @@
+using Hive.Objects;
+
+namespace Hive.Admission;
+
+/// <summary>Warns the writer of a Deployment about a <see cref="RolloutOverlap"/>.</summary>
+public sealed class RolloutOverlapWarning : IAdmissionRule
+{
+    public Status? Admit(AdmissionCall call)
+    {
+        if (call is not { New: Deployment deployment, Subresource: "", IsDelete: false }) return null;
+        if (ControllerWrites.IsController(call.Writer)) return null;
+        foreach (string name in RolloutOverlap.ClaimsOf(deployment))
+        {
+            // A missing claim may come later in the same file, and most claims are for one node.
+            PersistentVolumeClaim? claim = call.Cluster.Find<PersistentVolumeClaim>(deployment.Namespace, name);
+            if (claim is not null && !RolloutOverlap.IsForOneNode(claim)) continue;
+            call.Warnings.Add($"deployment/{deployment.Name}: {RolloutOverlap.Describe(name)}. {RolloutOverlap.Remedy}");
+            break;
+        }
+        return null;
+    }
+}
