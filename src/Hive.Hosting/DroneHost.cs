@@ -90,6 +90,7 @@ internal sealed class DroneHost : IAsyncDisposable
                 KnownServices = network.ServicesOf
             }, new HttpQueenLink(client, options.Clock, ownsClient: false), cancellation);
             network.HasSession = () => drone.IsReady;
+            network.HasQueens = () => drone.HasSession;
             var renewal = new CertificateRenewal(options.Certificate,
                 new DroneCertificate(ClusterCertificates.FolderOf(cluster), self.Name, client), TimeProvider.System,
                 options.Log.CertificateNotRenewed);
@@ -153,6 +154,8 @@ internal sealed class DroneHost : IAsyncDisposable
         Queens = () => options.Queens.Known,
         DronePort = options.Listen.Port,
         MemberPorts = [options.Listen.Port, .. cluster.Queens.SelectMany(queen => queen.Listens).Select(at => IPEndPoint.Parse(at).Port)],
+        MemberAddresses = [.. cluster.Queens.SelectMany(queen => queen.Listens).Append(cluster.ApiAddress ?? "")
+            .Select(at => IPEndPoint.TryParse(at, out IPEndPoint? parsed) ? parsed.Address : null).OfType<IPAddress>()],
         Ingress = cluster.Ingress,
         Settings = options.Settings,
         Log = log,

@@ -69,6 +69,10 @@ internal static partial class LogMessages
     public static partial void PoliciesRefused(this ILogger log, string problem);
 
     [LoggerMessage(Level = LogLevel.Warning,
+        Message = "Nodes that get no traffic from here, because they fell silent while no queen answered: {Nodes}")]
+    public static partial void DeadNodesChanged(this ILogger log, string nodes);
+
+    [LoggerMessage(Level = LogLevel.Warning,
         Message = "Network policies: they are in force, but cannot be kept for the drone's next start: {Problem}")]
     public static partial void PoliciesNotKept(this ILogger log, string problem);
 

@@ -75,6 +75,9 @@ public sealed record NodeNetworkOptions
     /// <summary>All ports of queens and drones.</summary>
     public IReadOnlyList<int> MemberPorts { get; init; } = [];
 
+    /// <summary>The queens' addresses in the cluster file, and their shared one.</summary>
+    public IReadOnlyList<IPAddress> MemberAddresses { get; init; } = [];
+
     internal EncryptionState Encryption { get; } = new();
 
     /// <summary>Holds until <see cref="NodeNetwork.StandingChanged"/> is called.</summary>
@@ -138,6 +141,8 @@ public sealed class NodeNetwork : IAsyncDisposable
     private bool _isRemoved;
     private int _publishedKeys;
     private volatile NameStanding _standing;
+    private volatile IReadOnlySet<string> _deadNodes = ImmutableHashSet<string>.Empty;
+    private volatile IPAddress[] _takenOver = [];
 
     /// <summary>Why there is no pod network although this process may make one. Empty otherwise.</summary>
     private string _lack = "";
@@ -165,6 +170,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         _healthChecks = new HealthCheckServer(options.AnyAddress);
         _ingress = new IngressNode(client, options, _events);
         var ports = new PortWatch(options.Node, options.Address, address => pods?.NamespaceOf(address), options.Clock);
+        PathWatch? paths = pods is null ? null : new(pods, _nodes.All, () => HasQueens(), options.Clock);
         _work = Task.WhenAll(
             RepeatAsync(LookEvery, cancellation => LookAsync(ports, cancellation)),
             _ingress.RunAsync(Wake, _stop.Token),
@@ -175,9 +181,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             _events.RunAsync(_stop.Token),
             RepeatAsync(RepairEvery, RepairAsync),
             RepeatAsync(KeyPublisher.RoundEvery, cancellation => PublishAsync(keys, cancellation)),
-            pods is null
-                ? Task.CompletedTask
-                : RepeatAsync(PathWatch.RoundEvery, new PathWatch(pods, _nodes.All, options.Clock).ProbeAsync),
+            paths is null ? Task.CompletedTask : RepeatAsync(PathWatch.RoundEvery, cancellation => ProbeAsync(paths, cancellation)),
             pods is null ? Task.CompletedTask : RepeatAsync(FlowGuard.RoundEvery, new FlowGuard(pods, _events, options.Log).LookAsync),
             RunAsync());
     }
@@ -193,6 +197,9 @@ public sealed class NodeNetwork : IAsyncDisposable
 
     /// <summary>Returns true while the queens count this node as alive.</summary>
     public Func<bool> HasSession { get; set; } = () => false;
+
+    /// <summary>Returns true while the queens renew the session, also if the node is not ready. They then decide who is dead.</summary>
+    public Func<bool> HasQueens { get; set; } = () => false;
 
     /// <summary>
     /// The DNS server address for pods: that of the Service <c>kube-dns</c>. Null if pods cannot
@@ -371,6 +378,23 @@ public sealed class NodeNetwork : IAsyncDisposable
         };
     }
 
+    /// <summary>Probes the other nodes, and takes the traffic and the addresses from those that are dead.</summary>
+    private async Task ProbeAsync(PathWatch paths, CancellationToken cancellation)
+    {
+        IReadOnlySet<string> dead = await paths.ProbeAsync(cancellation);
+        if (!dead.SetEquals(_deadNodes))
+        {
+            _deadNodes = dead;
+            _options.Log.DeadNodesChanged(dead.Count == 0 ? "none" : string.Join(", ", dead.Order(StringComparer.Ordinal)));
+            Wake();
+        }
+        IPAddress[] orphaned = TakeoverRule.Of(_options.Node, _services.All(), _slices.All(), _nodes.All(), dead);
+        IPAddress[] unanswered = await _announcer!.FindUnansweredAsync(orphaned, _options.Clock, cancellation);
+        if (unanswered.SequenceEqual(_takenOver)) return;
+        _takenOver = unanswered;
+        Wake();
+    }
+
     private Task PublishAsync(KeyPublisher keys, CancellationToken cancellation) =>
         _options.AreSettingsHeard() && HasSession() && OwnNode is { } own ? keys.KeepAsync(own, cancellation) : Task.CompletedTask;
 
@@ -451,7 +475,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             _options.Log.ProxyRefused(proxy.Name, problem);
         }
         all &= await BalanceAsync();
-        return await _ingress.ApplyAsync(_services.All(), _slices.All(), ReachableNodes, _stop.Token) && all;
+        return await _ingress.ApplyAsync(_services.All(), _slices.All(), ReachableNodes, _deadNodes, _stop.Token) && all;
     }
 
     /// <summary>
@@ -460,9 +484,10 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// </summary>
     private async Task<bool> BalanceAsync()
     {
+        ImmutableArray<IPAddress> own = AnnouncementRule.Of(_options.Node, _services.All(), _slices.All(), _nodes.All());
         string? refused = _standing switch
         {
-            NameStanding.Acting => _announcer?.Apply(AnnouncementRule.Of(_options.Node, _services.All(), _slices.All(), _nodes.All())),
+            NameStanding.Acting => _announcer?.Apply([.. own.Union(_takenOver)]),
             NameStanding.Refused => _announcer?.Apply([]),
             _ => null,
         };
@@ -472,9 +497,13 @@ public sealed class NodeNetwork : IAsyncDisposable
         return refused is null && closed is null;
     }
 
-    private ServiceTable TableWith(ImmutableArray<Backend> dns, AddressFamily family) => ServiceTable.Build(
-        _services.All(), _slices.All(), new EndpointReach(_options.Node, ReachableNodes) { FreePorts = _machinePorts.Free },
-        new SortedDictionary<string, ImmutableArray<Backend>>(StringComparer.Ordinal) { [DnsService] = dns }, family);
+    private ServiceTable TableWith(ImmutableArray<Backend> dns, AddressFamily family)
+    {
+        var own = new SortedDictionary<string, ImmutableArray<Backend>>(StringComparer.Ordinal) { [DnsService] = dns };
+        var reach = new EndpointReach(_options.Node, ReachableNodes) { FreePorts = _machinePorts.Free, DeadNodes = _deadNodes };
+        ServiceTable table = ServiceTable.Build(_services.All(), _slices.All(), reach, own, family);
+        return ReservedPorts.Of(_options, _nodes.All().SelectMany(NodeRange.AddressesOf)).Restrict(table);
+    }
 
     /// <summary>
     /// Lets other nodes answer the pods' DNS queries while this drone is stopped, because its pods

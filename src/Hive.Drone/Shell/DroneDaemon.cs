@@ -89,6 +89,9 @@ public sealed class DroneDaemon : IAsyncDisposable
     /// <summary>True if the drone has a session, is registered, and its runtime answers.</summary>
     public bool IsReady => _server.IsReady();
 
+    /// <inheritdoc cref="DroneLoop.HasSession"/>
+    public bool HasSession => _loop.HasSession;
+
     /// <summary>Adds the drone's own observations. Returns null without a session, because another machine may have the name.</summary>
     public NodeSight? Complete(NodeSight sight) => _loop.IsGranted ? sight with { Manifests = _loop.ManifestProblems } : null;
 

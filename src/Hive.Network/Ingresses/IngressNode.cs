@@ -50,12 +50,13 @@ internal sealed class IngressNode : IAsyncDisposable
 
     /// <summary>Applies the current objects. False if something must be tried again.</summary>
     public async Task<bool> ApplyAsync(
-        IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes, CancellationToken cancellation)
+        IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, IEnumerable<Node> nodes, IReadOnlySet<string> deadNodes,
+        CancellationToken cancellation)
     {
         if (!_ingresses.IsComplete) return true;
         HostHolds holds = await _acme.ApplyAsync(_options.Settings());
-        IngressTable table = _table = IngressTable.Build(
-            _ingresses.All(), services, slices, new EndpointReach(_options.Node, nodes), _options.Settings(), _table, holds);
+        var reach = new EndpointReach(_options.Node, nodes) { DeadNodes = deadNodes };
+        IngressTable table = _table = IngressTable.Build(_ingresses.All(), services, slices, reach, _options.Settings(), _table, holds);
         await _certificates.ApplyAsync(table.Secrets);
         await _passwords.FollowAsync(table.PasswordSecrets);
         string? problem = await _proxy.ApplyAsync(table, cancellation);

@@ -4,6 +4,7 @@ using System.Net.NetworkInformation;
 using Hive.Network.Kernel;
 using Hive.Platform;
 using Hive.Platform.Netlink;
+using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Network.LoadBalancers;
 
@@ -16,6 +17,7 @@ namespace Hive.Network.LoadBalancers;
 internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs? repairs = null) : IDisposable
 {
     private const int LoopbackIndex = 1;
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(300);
     private readonly NetlinkSocket _kernel = NetlinkSocket.Open();
     private readonly Lock _gate = new();
     private readonly AnnouncementRhythm _rhythm = new(firstTurns: 5, turnsBetween: 5);
@@ -62,6 +64,27 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
         }
     }
 
+    /// <summary>
+    /// Returns the addresses for which no other machine answers ARP. A holder that is only cut off from
+    /// this node by a firewall or a route still answers, and must keep its address.
+    /// </summary>
+    /// <exception cref="NetlinkException">The question cannot be sent.</exception>
+    public async Task<IPAddress[]> FindUnansweredAsync(IPAddress[] addresses, TimeProvider clock, CancellationToken cancellation)
+    {
+        if (addresses.Length == 0) return [];
+        var questions = SegmentsOf([.. addresses]).Where(one => one.Card.OperationalStatus != OperationalStatus.Down).ToArray();
+        using SafeFileHandle socket = ArpAnnouncement.Open();
+        foreach ((NetworkInterface card, IPAddress address) in questions)
+        {
+            ArpAnnouncement.Probe(socket, IndexOf(card), card.GetPhysicalAddress(), address);
+        }
+        await Task.Delay(AnswerTimeout, clock, cancellation);
+        // This machine answers itself if it has two interfaces on the segment.
+        HashSet<PhysicalAddress> own = [.. NetworkInterface.GetAllNetworkInterfaces().Select(card => card.GetPhysicalAddress())];
+        var answers = ArpAnnouncement.ReadSenders(socket).Where(sender => !own.Contains(sender.Hardware));
+        return [.. questions.Select(one => one.Address).Except(answers.Select(sender => sender.Address))];
+    }
+
     private string? Write(ImmutableArray<IPAddress> wanted, bool isRepair)
     {
         try
@@ -92,6 +115,16 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
     /// </summary>
     private void Tell(ImmutableArray<IPAddress> addresses)
     {
+        foreach ((NetworkInterface card, IPAddress address) in SegmentsOf(addresses))
+        {
+            ArpAnnouncement.Send(IndexOf(card), card.GetPhysicalAddress(), address);
+        }
+    }
+
+    private static int IndexOf(NetworkInterface card) => card.GetIPProperties().GetIPv4Properties().Index;
+
+    private IEnumerable<(NetworkInterface Card, IPAddress Address)> SegmentsOf(ImmutableArray<IPAddress> addresses)
+    {
         foreach (NetworkInterface card in NetworkInterface.GetAllNetworkInterfaces())
         {
             UnicastIPAddressInformation[] own = [.. card.GetIPProperties().UnicastAddresses.Where(
@@ -99,7 +132,7 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
             if (card.GetPhysicalAddress().GetAddressBytes().Length != 6) continue;
             foreach (IPAddress address in addresses.Where(address => own.Any(a => a.Address.Equals(node) || IsOnSegment(a, address))))
             {
-                ArpAnnouncement.Send(card.GetIPProperties().GetIPv4Properties().Index, card.GetPhysicalAddress(), address);
+                yield return (card, address);
             }
         }
     }

@@ -8,19 +8,20 @@ namespace Hive.Network.Routes;
 /// Probes the paths to the pods of other nodes: a working path every 3 to 10 s, a failing one every second.
 /// Nodes that are not ready for another reason are left out, because their failure is known.
 /// </summary>
-internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, TimeProvider clock)
+internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, Func<bool> hasQueens, TimeProvider clock)
 {
     private const int MostNamed = 5, LossesToReport = 6;
     private const int ShortestPauseSeconds = 3, LongestPauseSeconds = 10;
     public static readonly TimeSpan RoundEvery = TimeSpan.FromSeconds(1);
     private readonly SilentNodes _silent = new();
+    private readonly DeadNodes _dead = new();
     private Dictionary<NodePath, long> _workedAt = [];
 
     /// <summary>The paths whose last probe has lost its large packet, with the number of such probes in a row.</summary>
     private Dictionary<NodePath, int> _losses = [];
 
-    /// <summary>Probes the paths that are due, and tells the pod network the results.</summary>
-    public async Task ProbeAsync(CancellationToken cancellation)
+    /// <summary>Probes the paths that are due, and tells the pod network the results. Returns the <see cref="DeadNodes"/>.</summary>
+    public async Task<IReadOnlySet<string>> ProbeAsync(CancellationToken cancellation)
     {
         ImmutableArray<NodePath> all = pods.Paths;
         HashSet<string> ready = all.IsEmpty ? [] : [.. nodes()
@@ -49,6 +50,7 @@ internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, 
         pods.ReportPaths(Describe(
             [.. paths.Where(pods.IsBroken)], [.. paths.Where(path => losses.GetValueOrDefault(path) == LossesToReport)],
             watched.Count < NodeIsolation.FewestWitnesses ? [] : silent));
+        return _dead.After(watched.Except(answering), hasQueens());
     }
 
     private string Describe(NodePath[] broken, NodePath[] narrow, string[] silent)

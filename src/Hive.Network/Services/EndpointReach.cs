@@ -30,6 +30,9 @@ public sealed class EndpointReach
     /// <summary>The ports of <see cref="OwnAddresses"/> that load balancers may have, such as <c>53/UDP</c>.</summary>
     public IReadOnlySet<string> FreePorts { get; init; } = ImmutableHashSet<string>.Empty;
 
+    /// <summary>Endpoints on these nodes are used only if a Service has no others. See <see cref="Routes.DeadNodes"/>.</summary>
+    public IReadOnlySet<string> DeadNodes { get; init; } = ImmutableHashSet<string>.Empty;
+
     public ImmutableArray<string> OwnAddresses => _nodes.GetValueOrDefault(_self)?.Addresses ?? [];
 
     /// <summary>True if the endpoint runs on this node.</summary>

@@ -122,6 +122,16 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
         IEnumerable<EndpointSlice> slices, ServicePort port, bool alsoUnready, EndpointReach reach,
         AddressFamily family = AddressFamily.InterNetwork)
     {
+        ImmutableArray<Backend> living = BackendsWithout(reach.DeadNodes, slices, port, alsoUnready, reach, family);
+        if (!living.IsEmpty || reach.DeadNodes.Count == 0) return living;
+        // The probes may be wrong, and a refusal would help no caller.
+        return BackendsWithout(ImmutableHashSet<string>.Empty, slices, port, alsoUnready, reach, family);
+    }
+
+    private static ImmutableArray<Backend> BackendsWithout(
+        IReadOnlySet<string> nodes, IEnumerable<EndpointSlice> slices, ServicePort port, bool alsoUnready, EndpointReach reach,
+        AddressFamily family)
+    {
         var ready = new SortedDictionary<(UInt128 Address, int Port), (Backend Backend, EndpointHints? Hints)>();
         var leaving = new SortedDictionary<(UInt128 Address, int Port), (Backend Backend, EndpointHints? Hints)>();
         foreach (EndpointSlice slice in slices)
@@ -135,6 +145,7 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                 }
                 foreach (Endpoint endpoint in slice.Endpoints)
                 {
+                    if (nodes.Contains(endpoint.NodeName ?? "")) continue;
                     bool isReady = alsoUnready || endpoint.Conditions.Ready != false;
                     if (!isReady && endpoint.Conditions is not { Serving: true, Terminating: true }) continue;
                     foreach (string text in endpoint.Addresses)

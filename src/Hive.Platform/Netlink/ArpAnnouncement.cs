@@ -12,7 +12,7 @@ namespace Hive.Platform.Netlink;
 /// </summary>
 internal static partial class ArpAnnouncement
 {
-    private const int PacketFamily = 17, Datagram = 2 | 0x80000;
+    private const int PacketFamily = 17, Datagram = 2 | 0x80000, DoNotWait = 0x40, MostPackets = 4096;
     private const ushort ArpProtocol = 0x0806, Ethernet = 1, IPv4 = 0x0800, Request = 1;
     private const byte HardwareBytes = 6, AddressBytes = 4;
 
@@ -21,10 +21,37 @@ internal static partial class ArpAnnouncement
     /// <exception cref="NetlinkException">The packet cannot be sent.</exception>
     public static void Send(int link, PhysicalAddress hardware, IPAddress address)
     {
-        int opened = Socket(PacketFamily, Datagram, BinaryPrimitives.ReverseEndianness(ArpProtocol));
-        if (opened < 0) throw Failure("socket");
-        using var socket = new SafeFileHandle(opened, ownsHandle: true);
+        using SafeFileHandle socket = Open();
         if (SendTo(socket, Packet(hardware, address), 28, 0, Broadcast(link), 20) < 0) throw Failure("sendto");
+    }
+
+    /// <summary>Opens a socket that receives the ARP packets of all interfaces.</summary>
+    public static SafeFileHandle Open()
+    {
+        int opened = Socket(PacketFamily, Datagram, BinaryPrimitives.ReverseEndianness(ArpProtocol));
+        return opened < 0 ? throw Failure("socket") : new SafeFileHandle(opened, ownsHandle: true);
+    }
+
+    /// <summary>Asks which machine has an address. The request has no sender's address, so it changes no table.</summary>
+    public static void Probe(SafeFileHandle socket, int link, PhysicalAddress hardware, IPAddress address)
+    {
+        byte[] packet = Packet(hardware, address);
+        packet.AsSpan(14, AddressBytes).Clear();
+        if (SendTo(socket, packet, 28, 0, Broadcast(link), 20) < 0) throw Failure("sendto");
+    }
+
+    /// <summary>Returns the senders of the packets that have arrived. Does not wait.</summary>
+    public static List<(PhysicalAddress Hardware, IPAddress Address)> ReadSenders(SafeFileHandle socket)
+    {
+        var senders = new List<(PhysicalAddress, IPAddress)>();
+        byte[] packet = new byte[28];
+        for (int i = 0; i < MostPackets; i++)
+        {
+            nint length = Receive(socket, packet, 28, DoNotWait);
+            if (length < 0) break;
+            if (length == packet.Length) senders.Add((new PhysicalAddress(packet[8..14]), new IPAddress(packet.AsSpan(14, AddressBytes))));
+        }
+        return senders;
     }
 
     /// <summary>
@@ -64,6 +91,9 @@ internal static partial class ArpAnnouncement
 
     [LibraryImport("libc", EntryPoint = "socket", SetLastError = true)]
     private static partial int Socket(int family, int type, int protocol);
+
+    [LibraryImport("libc", EntryPoint = "recv")]
+    private static partial nint Receive(SafeFileHandle socket, Span<byte> bytes, nuint length, int flags);
 
     [LibraryImport("libc", EntryPoint = "sendto", SetLastError = true)]
     private static partial nint SendTo(

@@ -75,7 +75,7 @@ public sealed class IngressNodeTests : IDisposable
         var known = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task running = node.RunAsync(() => known.TrySetResult(), stop.Token);
         await known.Task.WaitAsync(Poll.Limit);
-        Assert.True(await node.ApplyAsync([ServiceOf("shop", Pod)], [SliceOf("shop", Pod)], nodes, stop.Token));
+        Assert.True(await node.ApplyAsync([ServiceOf("shop", Pod)], [SliceOf("shop", Pod)], nodes, new HashSet<string>(), stop.Token));
         await Poll.UntilAsync(isDone, "the expected state of the node");
         await stop.CancelAsync();
         await running;
