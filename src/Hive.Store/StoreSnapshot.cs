@@ -232,7 +232,13 @@ public sealed class StoreSnapshot
     /// any thread while writes continue. The same state gives the same chunks. All chunks share one
     /// buffer, so a chunk is valid only until the next one is requested.
     /// </summary>
-    public IEnumerable<ReadOnlyMemory<byte>> Export() => StateExport.Chunks(_roots);
+    public IEnumerable<ReadOnlyMemory<byte>> Export() => StateExport.Chunks(_roots, isForClient: false);
+
+    /// <summary>
+    /// Like <see cref="Export"/>, but writes sessions as leases without an end. The commands of earlier
+    /// releases read a snapshot while they save it, and would take a session for damage.
+    /// </summary>
+    public IEnumerable<ReadOnlyMemory<byte>> ExportForClient() => StateExport.Chunks(_roots, isForClient: true);
 
     /// <summary>The same state, in which reads of keys show a kept revision. Leases and records stay those of the present.</summary>
     internal StoreSnapshot AsOf(Revision at, IPastKeys? keys = null) => new(_roots, Bytes) { _past = at.Value, _keys = keys, _hold = Held };

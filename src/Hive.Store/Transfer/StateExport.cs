@@ -17,11 +17,11 @@ internal static class StateExport
 
     private delegate bool NextRecord(out ulong reference);
 
-    public static IEnumerable<ReadOnlyMemory<byte>> Chunks(StoreRoots roots)
+    public static IEnumerable<ReadOnlyMemory<byte>> Chunks(StoreRoots roots, bool isForClient)
     {
         var output = new ArrayBufferWriter<byte>();
         long items = 0;
-        foreach (var written in Items(roots, output))
+        foreach (var written in Items(roots, output, isForClient))
         {
             items += written;
             if (output.WrittenCount < StoreLimits.ExportChunkBytes) continue;
@@ -36,7 +36,7 @@ internal static class StateExport
     /// Writes item after item. Returns from time to time, at the latest when a chunk is full, with
     /// the number of items written.
     /// </summary>
-    private static IEnumerable<int> Items(StoreRoots roots, ArrayBufferWriter<byte> output)
+    private static IEnumerable<int> Items(StoreRoots roots, ArrayBufferWriter<byte> output, bool isForClient)
     {
         WriteHeader(new WireWriter(output), roots);
         yield return 1;
@@ -57,7 +57,7 @@ internal static class StateExport
         }
         for (var cursor = roots.Leases.Start(); cursor.TryNext(out var lease);)
         {
-            WriteLease(new WireWriter(output), lease);
+            WriteLease(new WireWriter(output), lease, isForClient);
             yield return 1;
         }
         for (var cursor = roots.Hidden.Start(); cursor.TryNext(out var counter);)
@@ -153,9 +153,9 @@ internal static class StateExport
         writer.Signed(at.Position);
     }
 
-    private static void WriteLease(WireWriter writer, Lease lease)
+    private static void WriteLease(WireWriter writer, Lease lease, bool isForClient)
     {
-        writer.Byte(lease.IsSession ? StateFormat.Session : StateFormat.Lease);
+        writer.Byte(lease.IsSession && !isForClient ? StateFormat.Session : StateFormat.Lease);
         writer.Signed(lease.Id);
         writer.Signed(lease.Seconds);
         writer.Signed(lease.Deadline.Ticks);

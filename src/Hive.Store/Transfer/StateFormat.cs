@@ -23,6 +23,6 @@ internal static class StateFormat
 
     public const byte Header = 1, Live = 2, Past = 3, Stamp = 4, Nothing = 5, Lease = 6, Hidden = 7, Request = 8, Trailer = 9, Record = 10;
 
-    /// <summary>Has the fields of a lease. It is a kind of its own, because an earlier version would never end it.</summary>
+    /// <summary>Has the fields of a lease. It is a kind of its own, because an earlier queen would never end it.</summary>
     public const byte Session = 11;
 }

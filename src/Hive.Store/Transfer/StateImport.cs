@@ -78,7 +78,7 @@ public sealed class StateImport
             case StateFormat.Lease or StateFormat.Session:
                 var lease = new Lease(reader.Signed(), reader.Signed(), new LogTime(reader.Signed()));
                 if (reader.Failed || _writer.Roots.Leases.TryFind(new LeaseOrder(), lease.Id, out _)) return false;
-                if (lease.IsSession != (tag == StateFormat.Session)) return false;
+                if (tag == StateFormat.Session && !lease.IsSession) return false;
                 _writer.SetLease(lease);
                 return true;
             case StateFormat.Hidden: return AddHidden(ref reader);

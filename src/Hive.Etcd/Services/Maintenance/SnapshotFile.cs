@@ -52,7 +52,7 @@ internal sealed class SnapshotFile(StoreSnapshot snapshot, LargeResponseSchedule
     public static IEnumerable<ReadOnlyMemory<byte>> Parts(StoreSnapshot snapshot)
     {
         yield return Name;
-        foreach (var chunk in snapshot.Export())
+        foreach (var chunk in snapshot.ExportForClient())
         {
             yield return Length(chunk.Length);
             yield return chunk;
