@@ -226,6 +226,7 @@ internal sealed class Cluster : IMemberWatcher
 
     void IMemberWatcher.MembershipChanges(SimMember member, Membership next)
     {
+        if (_world.Trace.Prints) _world.Trace.Note(member.Id.Value, $"membership {next}{member.Address.Describe(next)}");
         if (!member.IsLeader) return;
         foreach (Member before in member.Membership.Members)
         {

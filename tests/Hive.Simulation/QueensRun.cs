@@ -179,17 +179,10 @@ internal sealed class QueensRun : IRun
     }
 
     private string Describe() => string.Join('\n', _cluster.Members.Select(m => m.Core is not { } core ? $"{m.Id}: down {m.BrokenBecause}" :
-        $"{m.Id}{DescribeAddresses(m)}: {core.Raft.Role} term {core.Raft.Term} leader {core.Raft.Leader} last {core.Raft.LastIndex} persisted {core.Raft.PersistedIndex} " +
+        $"{m.Id}{m.Address.Describe(m.Membership)}: {core.Raft.Role} term {core.Raft.Term} leader {core.Raft.Leader} last {core.Raft.LastIndex} persisted {core.Raft.PersistedIndex} " +
         $"commit {core.Raft.CommitIndex} applied {m.Store!.AppliedIndex} {core.Raft.Membership}" +
         (core.Raft.RebuildProgress is { } rebuild ? $" {rebuild} silent {string.Join(' ', rebuild.Silent)}" : "") +
         $"{m.Damage} [{string.Join(' ', core.Raft.Peers)}]"));
-
-    private static string DescribeAddresses(SimMember machine) => machine.Address.Reached is { } own
-        ? $" at {own} of ({string.Join(' ', machine.Membership.Members.Select(DescribePlace))})"
-        : "";
-
-    private static string DescribePlace(Member member) =>
-        Queen.PeerAddressCodec.Instance.Read(member) is var place && place.IsMoving ? $"to {place.Address}" : $"{place.Address}";
 
     private (string, long)[] MoveCounts =>
         _moves is null ? [] : [("copies", _moves.Copies), ("moves", _cluster.Moves), ("relocations", _moves.Relocations)];

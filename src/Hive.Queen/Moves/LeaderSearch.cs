@@ -78,10 +78,12 @@ internal sealed class LeaderSearch(
     {
         string recorded = PeerAddressCodec.AddressOf(member)!;
         string? named = configured.GetValueOrDefault(member.Id);
+        // Among several machines, each member must come to choose the same one, and one that consents.
         string? calling = callers.Of(member.Id)
             .Where(caller => now - caller.LastHeard <= limits.RecentTicks)
             .OrderBy(caller => caller.Origin != recorded)
-            .ThenBy(caller => caller.LastObjection)
+            .ThenBy(caller => Math.Max(caller.LastObjection, now - limits.CallerTicks))
+            .ThenBy(caller => caller.Origin, StringComparer.Ordinal)
             .FirstOrDefault()?.Origin;
         return (prefersCaller ? calling ?? named : named ?? calling) ?? recorded;
     }

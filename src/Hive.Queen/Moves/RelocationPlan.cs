@@ -19,12 +19,15 @@ internal sealed class RelocationPlan
 
         int voters = members.Count(member => member.Votes);
         int staying = members.Count(member => member.Votes && Stays(member));
-        IsNeeded = _before != _after && voters > 1 && staying <= voters / 2;
+        IsNeeded = voters > 1 && staying <= voters / 2;
     }
 
     public ImmutableSortedDictionary<MemberId, string> Addresses { get; }
 
-    /// <summary>True if the voters that stay are no majority, so that no leader can move the others.</summary>
+    /// <summary>
+    /// True if the voters that stay are no majority, so that no leader can move the others. A voter
+    /// that a leader has begun to move counts as staying, because its old machine may still vote.
+    /// </summary>
     public bool IsNeeded { get; }
 
     /// <summary>Identifies the members with their old and their new addresses.</summary>
@@ -33,11 +36,7 @@ internal sealed class RelocationPlan
     /// <summary>True if another member's plan is the same, or this member's log already has its result.</summary>
     public bool Matches(ulong digest) => digest == Digest || ((uint)digest == _after && _before == _after);
 
-    private bool Stays(Member member)
-    {
-        MemberPlace place = PeerAddressCodec.Instance.Read(member);
-        return !place.IsMoving && place.Address == Addresses[member.Id];
-    }
+    private bool Stays(Member member) => PeerAddressCodec.AddressOf(member) == Addresses[member.Id];
 
     private static uint DigestOf(ImmutableArray<Member> members, Func<Member, string?> addressOf) =>
         AddressDigest.Of(string.Join(' ', members.Select(member => $"{member.Id} {member.Votes} {addressOf(member)}")));

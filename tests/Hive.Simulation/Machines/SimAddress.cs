@@ -38,4 +38,14 @@ internal sealed class SimAddress
     }
 
     public string? DestinationOf(RaftMessage message) => message.Destination ?? _links.GetValueOrDefault(message.To);
+
+    /// <summary>This machine's address and those of a membership, for traces.</summary>
+    public string Describe(Membership membership) =>
+        Reached is null ? "" : $" at {Reached} of ({string.Join(", ", membership.Members.Select(Describe))})";
+
+    private static string Describe(Member member)
+    {
+        MemberPlace place = PeerAddressCodec.Instance.Read(member);
+        return place.IsMoving ? $"to {place.Address}" : $"{place.Address}";
+    }
 }

@@ -46,7 +46,14 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
     public void Start()
     {
         cluster.MoveBegan += SplitAtMove;
-        Plan();
+        if (random.OneIn(2))
+        {
+            Plan();
+            return;
+        }
+        // Later there are usually copies, which rule this fault out.
+        timeline.After(LongestPause, MoveMost);
+        timeline.After(2 * LongestPause, Plan);
     }
 
     public void Heal()
@@ -112,7 +119,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
     /// <summary>At most one old folder stays, and no other copy exists, so no majority is left at the old addresses.</summary>
     private void MoveMost()
     {
-        if (!HasClusterFiles || !IsSettled || cluster.Members.Count > Holders.Length) return;
+        if (_isOver || !HasClusterFiles || !IsSettled || cluster.Members.Count > Holders.Length) return;
         Relocations++;
         SimMember[] all = Holders;
         SimMember stays = random.Pick(all);

@@ -14,7 +14,14 @@ public sealed class MoveSimulationTests
         }
     }
 
-    [Fact]
-    public void Taking_the_first_caller_for_the_member_is_found() =>
-        Assert.True(MutantTable.IsNoticed(Mutant.FirstCallerIsMember, from: 1, limit: 30));
+    [Theory]
+    [InlineData(nameof(Mutant.FirstCallerIsMember))]
+    [InlineData(nameof(Mutant.MoveInOneEntry))]
+    public void Known_bug_gives_two_histories(string name)
+    {
+        IEnumerable<string?> broken = Enumerable.Range(1, 60)
+            .Select(seed => Run.Execute(new RunOptions((ulong)seed, Enum.Parse<Mutant>(name))).Broken);
+
+        Assert.NotNull(broken.FirstOrDefault(promise => promise is "election-safety" or "leader-completeness" or "state-machine-safety"));
+    }
 }
