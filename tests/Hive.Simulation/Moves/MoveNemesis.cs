@@ -15,6 +15,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2), LongestSplit = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<SimMember, string> _formerAddresses = [];
+    private SimMember? _lastMoved;
     private int _addresses;
     private int _splits;
     private bool _isOver;
@@ -105,6 +106,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
         SimMember machine = random.Pick(Holders);
         if (HasClusterFiles)
         {
+            _lastMoved = machine;
             if (plan.Members > 2 || MayCopy(machine)) Move(machine, leavesFolder: random.OneIn(2));
         }
         else if (cluster.Leader is { } leader && MayCopy(machine) && plan.Members > 2)
@@ -163,8 +165,24 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
             WriteClusterFile(machine, [leader]);
             machine.Start();
         }
+        TakeBackOverlappingMove();
         HelpMovedMachines();
     });
+
+    /// <summary>
+    /// A machine has left while the leader began to move another member, so no majority stays. As the
+    /// manual says, the operator gives it its former address again.
+    /// </summary>
+    private void TakeBackOverlappingMove()
+    {
+        if (cluster.Leader is not null || _lastMoved is not { } machine || Holders.Any(holder => holder.Id == machine.Id)) return;
+        bool SuspendsAnother(SimMember holder) => holder.Core is { Raft: var raft }
+            && raft.Membership.Voters.Any(voter => voter != machine.Id && raft.Core.Addresses.IsSuspended(voter));
+        if (!Holders.Any(SuspendsAnother) || !_formerAddresses.Remove(machine, out string? former)) return;
+        machine.Crash();
+        Place(machine, former);
+        machine.Start();
+    }
 
     /// <summary>A move that begins meanwhile would leave no majority with data, so this needs members that only an operator moves.</summary>
     private void EmptyFolder()
