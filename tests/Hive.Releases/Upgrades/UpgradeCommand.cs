@@ -15,6 +15,7 @@ internal static class UpgradeCommand
     public static IReadOnlyDictionary<string, Scene> Scenes { get; } = Programs.Releases
         .Select(release => (Name: release, Scene: new Scene(release, 0, RollingUpgrade.RunAsync)))
         .Append((Name: "service", Scene: new Scene(Programs.Last, 1, ServiceScene.RunAsync)))
+        .Append((Name: "moves", Scene: new Scene(Programs.Last, 0, MoveScene.RunAsync)))
         .ToDictionary(entry => entry.Name, entry => entry.Scene);
 
     /// <param name="chosen">Names of scenes; none for all.</param>
