@@ -83,6 +83,9 @@ public sealed class RaftNode
     /// <inheritdoc cref="AddressBook.IsMovePending"/>
     public bool IsMovePending => _core.Addresses.IsMovePending;
 
+    /// <summary>True while this member is being moved, and counts in no quorum.</summary>
+    public bool IsSuspended => _core.Addresses.IsSuspended(Self);
+
     /// <inheritdoc cref="ConflictWatch.Contradicted"/>
     public EntryId? Contradicted => _conflicts.Contradicted;
 

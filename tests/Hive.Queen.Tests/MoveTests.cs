@@ -148,6 +148,28 @@ public sealed class MoveTests
         Assert.Equal("value", await cluster.ReadAsync((leader + 1) % 3, "key"));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Member_without_a_cluster_file_starts_at_the_address_that_an_operator_gave_it(int placesAfterLeader)
+    {
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, LocalCluster.SteadyLeader, later: 3);
+        await cluster.UntilAnnouncedAsync();
+        await cluster.MustPutAsync(0, "key", "before");
+        int leader = await cluster.LeaderAsync();
+        int at = (leader + placesAfterLeader) % 3;
+        QueenMember member = cluster[leader].Status.Members[at];
+        var moved = new MemberAttributes(member.Name, [$"tcp://{cluster.EndPointOf(at + 3)}"], []) { Entries = member.Entries };
+
+        MembershipResult update = await cluster[leader].UpdateMemberAsync(member.Id, moved, default);
+        await CopyAsync(cluster, at);
+        cluster.OptionsOf = (_, options) => options with { Self = member.Id };
+        await cluster.StartMemberAsync(at + 3);
+
+        Assert.Equal((QueenCode.Ok, MembershipOutcome.Ok), (update.Code, update.Outcome));
+        Assert.Equal("before", await cluster.ReadAsync(at + 3, "key"));
+    }
+
     [Fact]
     public void Mark_of_a_move_follows_all_that_earlier_releases_read()
     {

@@ -59,7 +59,9 @@ internal sealed class MembershipWaiters(RaftNode raft, QueenLimits limits, Actio
             // A leader that removes itself soon hears of the next term. The change took effect nevertheless.
             bool isCommitted = index <= raft.CommitIndex && raft.TermAt(index) == term;
             bool isLost = !isCommitted && raft.Term != term;
-            if (!isLost && (raft.AppliedIndex < index || raft.Membership.IsJoint || raft.IsMovePending)) continue;
+            // A leader that has moved itself may never get the last entry of the move.
+            bool isUnfinished = raft.Membership.IsJoint || (raft.IsMovePending && !raft.IsSuspended);
+            if (!isLost && (raft.AppliedIndex < index || isUnfinished)) continue;
             answer(new CoreAnswer(number, isLost ? QueenCode.LeaderChanged : QueenCode.Ok));
             _waiting.RemoveAt(i);
         }

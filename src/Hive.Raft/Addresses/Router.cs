@@ -73,6 +73,8 @@ internal sealed class Router(RaftCore core)
     private bool NeedsSecondCopy(RaftMessage message)
     {
         if (message is not (AppendResponse or HeartbeatResponse) || !IsElsewhere(message.To, _origin)) return false;
+        // A leader that has moved itself needs the answers to commit that, and then steps down.
+        if (core.Addresses.IsSuspended(message.To)) return true;
         // A leader can change its own address without a learner, and one of an older version does so at any time.
         bool mayMissMove = !core.Membership.IsVoter(core.Self) || !core.Addresses.PlaceOf(message.To).ReadsReturnAddress;
         return mayMissMove || !HasCommittedInTerm;
