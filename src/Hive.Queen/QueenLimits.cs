@@ -118,8 +118,8 @@ public sealed record QueenLimits
     /// <summary>Another member is better if its lag is this many times shorter. Equal disks differ by less.</summary>
     public int BetterFactor { get; init; } = 4;
 
-    /// <summary>A member reports a slow write for one to two times this many ticks (15 s).</summary>
-    public int LagMemoryTicks { get; init; } = 1500;
+    /// <summary>A member reports a slow write for one to two times this many ticks (30 s), which covers several of them.</summary>
+    public int LagMemoryTicks { get; init; } = 3000;
 
     /// <summary>A leader hands over after another member was better for this many ticks (2 s).</summary>
     public int HandOverTicks { get; init; } = 200;

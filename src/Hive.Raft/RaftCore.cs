@@ -5,6 +5,10 @@ namespace Hive.Raft;
 /// <summary>State and transitions that all roles share: term, vote, log, timer and outbox.</summary>
 internal sealed class RaftCore
 {
+    /// <summary>The longest wait for the disks of other voters, in election time-outs.</summary>
+    private const int MostTimeoutsForVoters = 32;
+
+    private int _ticksForVoters;
     private AddressBook _addresses;
 
     public RaftCore(RaftOptions options, HardState hardState, ILogView log, IElectionJitter jitter)
@@ -21,6 +25,7 @@ internal sealed class RaftCore
         Timer = new ElectionTimer(jitter, options.ElectionTimeoutTicks);
         Clock.Anchor(Log.LastStamp);
         Promise = new VoterLease(options);
+        PreVoteTurns = new PreVoteTurns(this);
         Role = new FollowerRole(this);
         // A snapshot can become durable before the term of the leader that sent it. After a crash in between, the log is ahead
         // of the stored term. This member has not voted in that newer term.
@@ -34,6 +39,7 @@ internal sealed class RaftCore
     public ElectionTimer Timer { get; }
     public LogClock Clock { get; } = new();
     public VoterLease Promise { get; }
+    public PreVoteTurns PreVoteTurns { get; }
     public MoveRules Moves { get; }
     public Router Router { get; }
     public Outbox Outbox { get; }
@@ -124,20 +130,21 @@ internal sealed class RaftCore
         && !Is(RaftMutant.ElectionIgnoresDisks);
 
     /// <summary>
-    /// True while this member's vote may still elect a leader: until it is stored, and for one more
-    /// time-out if it must travel. The member answers no pre-vote meanwhile.
+    /// True while this member's vote may still elect a leader: until it is stored, while the others may
+    /// store theirs, and for one more time-out if it must travel.
+    /// The member answers no pre-vote meanwhile.
     /// </summary>
     public bool ProtectsVote
     {
         get
         {
             bool isOnItsWay = Role is FollowerRole { HasVoted: true } && Leader.IsNone && Timer.WithinMinimum;
-            return IsStoringVote || (isOnItsWay && Options.CheckQuorum && !Is(RaftMutant.ElectionIgnoresDisks));
+            return IsStoringVote || _ticksForVoters > 0 || (isOnItsWay && Options.CheckQuorum && !Is(RaftMutant.ElectionIgnoresDisks));
         }
     }
 
-    /// <summary>The last term for which this member let another pre-candidate go first.</summary>
-    public Term YieldedTerm { get; set; }
+    /// <summary>For each rival, the last term for which this member let it go first.</summary>
+    public SortedDictionary<MemberId, Term> YieldedTerms { get; } = [];
 
     /// <summary>
     /// True while this member must neither start an election nor vote for another candidate
@@ -163,7 +170,8 @@ internal sealed class RaftCore
 
     public void Tick()
     {
-        if (!IsStoringVote) Role.Tick();
+        TickRole();
+        PreVoteTurns.Tick();
         Repair?.Tick();
         Rebuild?.Tick();
         Log.EvictOld(Clock.Now.Log);
@@ -176,6 +184,19 @@ internal sealed class RaftCore
         if (Role is CandidateRole or LeaderRole || Addresses.HasRelocation(addresses)) return;
         if (Role is PreCandidateRole) BecomeFollower(Term, MemberId.None);
         _addresses = new AddressBook(this, addresses);
+    }
+
+    /// <summary>
+    /// The other voters get twice the time that this member needed to store its vote. Otherwise the
+    /// three quickest of five members could begin one term after another.
+    /// </summary>
+    private void TickRole()
+    {
+        if (Role is BallotRole { Candidacy: { } candidacy } && !IsStoringVote) candidacy.WaitedTicks++;
+        if (!Leader.IsNone) _ticksForVoters = 0;
+        if (IsStoringVote) _ticksForVoters = Math.Min(_ticksForVoters + 2, MostTimeoutsForVoters * Options.ElectionTimeoutTicks);
+        else if (_ticksForVoters > 0) _ticksForVoters--;
+        else Role.Tick();
     }
 
     /// <summary>Makes this a full member again. The only voter need not wait for an election time-out.</summary>

@@ -93,6 +93,7 @@ internal static class VoteRules
         if (Abstains(core) || HasNoSafeAddress(core, request) || core.ProtectsVote) return;
         bool free = request.Term > core.Term || core.Vote == request.From || (core.Vote.IsNone && core.Leader.IsNone);
         bool granted = free && IsComplete(core, new EntryId(request.LastIndex, request.LastTerm));
+        if (granted && !core.PreVoteTurns.TryTake(request.From)) return;
         if (granted && core.Role is PreCandidateRole rival) rival.YieldTo(request);
         core.Outbox.Send(new PreVoteResponse(core.Self, request.From, granted ? request.Term : core.Term, granted));
     }

@@ -76,6 +76,12 @@ public sealed class SlowSimulationTests
     }
 
     [Theory]
+    [InlineData(2112)]
+    [InlineData(4057)]
+    public void Four_of_five_slow_members_elect_without_a_series_of_terms(ulong seed) =>
+        Assert.Null(Run.Execute(new RunOptions(seed) { Scenario = Scenario.Slow }).Broken);
+
+    [Theory]
     [InlineData(nameof(Mutant.ElectionIgnoresDisks))]
     [InlineData(nameof(Mutant.HandsOverWithoutComparing))]
     [InlineData(nameof(Mutant.ShedsWithoutComparing))]

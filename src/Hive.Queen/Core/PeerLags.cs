@@ -40,8 +40,9 @@ internal sealed class PeerLags(RaftNode raft, QueenLimits limits, ClusterLevel c
     public void Take(LagReport report)
     {
         if (raft.IsRebuilding || raft.Membership.Find(report.From) is null) return;
-        _reports[report.From] = ((long)Math.Min(report.Ticks, Endless), _now);
+        // Only answers count, because a question may come from a copy of a member.
         if (report.WantsAnswer) raft.ReportLag(report.From, (ulong)_own, wantsAnswer: false);
+        else _reports[report.From] = ((long)Math.Min(report.Ticks, Endless), _now);
     }
 
     /// <summary>

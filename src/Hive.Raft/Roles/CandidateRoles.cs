@@ -20,7 +20,6 @@ internal abstract class BallotRole(RaftCore core) : Role(core)
     public override void Tick()
     {
         Core.Timer.Tick();
-        if (Candidacy is { } candidacy) candidacy.WaitedTicks++;
         if (!Core.Timer.Expired) return;
         if (Core.Promotable) Core.Campaign(transfer: false);
         else Core.BecomeFollower(Core.Term, MemberId.None);
@@ -87,13 +86,13 @@ internal sealed class PreCandidateRole(RaftCore core, CandidateRole? candidacy) 
 
     /// <summary>
     /// Waits two time-outs for a rival with a lower id, because a split vote costs each of them a write.
-    /// It does so once per term, because the rival may be unable to hear the answers.
+    /// It does so once per term and rival, because the rival may be unable to hear the answers.
     /// </summary>
     public void YieldTo(PreVoteRequest rival)
     {
-        if (rival.From.Value > Core.Self.Value || rival.Term <= Core.YieldedTerm || rival.Term <= Core.Term) return;
-        if (Core.Is(RaftMutant.ElectionIgnoresDisks)) return;
-        Core.YieldedTerm = rival.Term;
+        bool isNew = rival.Term > Core.Term && rival.Term > Core.YieldedTerms.GetValueOrDefault(rival.From);
+        if (!isNew || rival.From.Value > Core.Self.Value || Core.Is(RaftMutant.ElectionIgnoresDisks)) return;
+        Core.YieldedTerms[rival.From] = rival.Term;
         Core.Timer.Reset();
         (_hasYielded, _pauseTicks) = (true, Core.Timer.TimeoutTicks);
     }
