@@ -88,7 +88,7 @@ public sealed class SilentNodeTests
         _cluster.Run(3, _drones.Work);
         var standIn = _cluster.LivingPods.Single(PodRules.IsReady);
         _drones.Return(old.Spec.NodeName);
-        _cluster.Run(6, _drones.Work);
+        _cluster.Run(12, _drones.Work);
 
         _drones.Lose(old.Spec.NodeName);
         _cluster.Run(1, _drones.Work);

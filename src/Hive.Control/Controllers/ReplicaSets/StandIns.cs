@@ -15,8 +15,11 @@ public sealed class StandIns
     /// <summary>How long after the creation of its stand-in a pod may still return.</summary>
     public const int ReturnSeconds = 60;
 
-    /// <summary>How long a returned pod must be ready until its available stand-in is deleted.</summary>
-    public const int SteadySeconds = 10;
+    /// <summary>
+    /// How long a returned pod must be ready until its available stand-in is deleted.
+    /// It includes the time to notice a new gap.
+    /// </summary>
+    public const int SteadySeconds = 15;
 
     /// <summary>The pods of a node that has a session but is not ready may still work, for example while its engine restarts.</summary>
     private const int NotReadySeconds = 15;
