@@ -99,7 +99,8 @@ internal static class LogFiles
 
     /// <summary>The kernel names an open file without links, and the data folder may be one.</summary>
     private static bool IsAt(FileStream file, string path) =>
-        File.ResolveLinkTarget($"/proc/self/fd/{file.SafeFileHandle.DangerousGetHandle()}", false)?.FullName == RootedPath.Resolve("", path);
+        File.ResolveLinkTarget($"/proc/self/fd/{file.SafeFileHandle.DangerousGetHandle()}", false)?.FullName
+            == RootedPath.Resolve("", path);
 
     /// <summary>The file is missing for a moment during a rotation. Null if the container ends without it.</summary>
     private static async Task<FileStream?> AwaitAsync(string path, Func<bool> hasEnded, CancellationToken cancellation)
