@@ -15,20 +15,15 @@ public sealed class SealDelay(QueenLimits limits)
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
 
     private bool _hasMoreThanRenewals;
-    private TimeSpan _writeTime;
+    private long _ticksOnSlowDisk;
 
     /// <summary>The time from the last write until the seal.</summary>
-    public TimeSpan Current
-    {
-        get
-        {
-            TimeSpan idle = _hasMoreThanRenewals ? limits.JournalIdle : limits.JournalIdleAfterRenewals;
-            return TimeSpan.FromTicks(Math.Max(idle.Ticks, Math.Min(_writeTime.Ticks * IdleWrites, Longest.Ticks)));
-        }
-    }
+    public TimeSpan Current => TimeSpan.FromTicks(Math.Max(OnFastDisk.Ticks, _ticksOnSlowDisk));
+
+    private TimeSpan OnFastDisk => _hasMoreThanRenewals ? limits.JournalIdle : limits.JournalIdleAfterRenewals;
 
     /// <summary>Notes how long a write took with its sync.</summary>
-    public void Synced(TimeSpan took) => _writeTime = took;
+    public void Synced(TimeSpan took) => _ticksOnSlowDisk = Math.Min(took.Ticks * IdleWrites, Longest.Ticks);
 
     /// <summary>Notes a part of a write.</summary>
     /// <param name="ready">Null for a part that does not come from consensus.</param>
