@@ -235,7 +235,7 @@ public sealed class StoreSnapshot
     public IEnumerable<ReadOnlyMemory<byte>> Export() => StateExport.Chunks(_roots, isForClient: false);
 
     /// <summary>
-    /// Like <see cref="Export"/>, but writes sessions as leases without an end. The commands of earlier
+    /// Like <see cref="Export"/>, but writes sessions as expired leases. The commands of earlier
     /// releases read a snapshot while they save it, and would take a session for damage.
     /// </summary>
     public IEnumerable<ReadOnlyMemory<byte>> ExportForClient() => StateExport.Chunks(_roots, isForClient: true);

@@ -46,7 +46,11 @@ public sealed class SessionTests
         byte[] forQueen = _store.Snapshot().Export().Single().ToArray();
         byte[] forClient = _store.Snapshot().ExportForClient().Single().ToArray();
 
-        Assert.Equal((StateFormat.Session, StateFormat.Lease), Assert.Single(forQueen.Zip(forClient), pair => pair.First != pair.Second));
+        int kindAt = forQueen.AsSpan().CommonPrefixLength(forClient);
+        var item = new Wire.WireReader(forClient.AsMemory(kindAt));
+        Assert.Equal(StateFormat.Session, forQueen[kindAt]);
+        Assert.Equal((StateFormat.Lease, 7L, 4L), (item.Byte(), item.Signed(), item.Signed()));
+        Assert.True(item.Signed() < TimeSpan.TicksPerSecond, "an earlier release must find the lease expired");
         foreach (byte[] chunk in (byte[][])[forQueen, forClient])
         {
             var import = new StateImport();
@@ -54,6 +58,7 @@ public sealed class SessionTests
             var copy = new KeyValueStore();
             copy.Install(import);
             Assert.Equal(4, copy.Sessions[Lease]);
+            Assert.Equal(_store.Digest, copy.Digest);
         }
     }
 

@@ -53,7 +53,15 @@ internal readonly record struct Lease(long Id, long Seconds, LogTime Deadline)
     /// <summary>The deadline of a session.</summary>
     public static LogTime Never => new(long.MaxValue);
 
+    /// <summary>
+    /// The deadline of a session in an export for clients. It lies before that of any granted lease,
+    /// so an earlier release that restores the export ends the session at once.
+    /// </summary>
+    public static LogTime ExportedNever => new(1);
+
     public bool IsSession => Deadline == Never;
+
+    public Lease ForClient() => IsSession ? this with { Deadline = ExportedNever } : this;
 
     public ulong Digest => StableHash.Mix(StableHash.Mix((ulong)Id, (ulong)Seconds), (ulong)Deadline.Ticks);
 }

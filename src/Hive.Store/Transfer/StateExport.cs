@@ -20,6 +20,7 @@ internal static class StateExport
     public static IEnumerable<ReadOnlyMemory<byte>> Chunks(StoreRoots roots, bool isForClient)
     {
         var output = new ArrayBufferWriter<byte>();
+        if (isForClient) roots.LeaseDigest = LeaseDigestForClient(roots);
         long items = 0;
         foreach (var written in Items(roots, output, isForClient))
         {
@@ -57,7 +58,7 @@ internal static class StateExport
         }
         for (var cursor = roots.Leases.Start(); cursor.TryNext(out var lease);)
         {
-            WriteLease(new WireWriter(output), lease, isForClient);
+            WriteLease(new WireWriter(output), isForClient ? lease.ForClient() : lease);
             yield return 1;
         }
         for (var cursor = roots.Hidden.Start(); cursor.TryNext(out var counter);)
@@ -153,9 +154,16 @@ internal static class StateExport
         writer.Signed(at.Position);
     }
 
-    private static void WriteLease(WireWriter writer, Lease lease, bool isForClient)
+    private static ulong LeaseDigestForClient(in StoreRoots roots)
     {
-        writer.Byte(lease.IsSession && !isForClient ? StateFormat.Session : StateFormat.Lease);
+        ulong digest = 0;
+        for (var cursor = roots.Leases.Start(); cursor.TryNext(out var lease);) digest += lease.ForClient().Digest;
+        return digest;
+    }
+
+    private static void WriteLease(WireWriter writer, Lease lease)
+    {
+        writer.Byte(lease.IsSession ? StateFormat.Session : StateFormat.Lease);
         writer.Signed(lease.Id);
         writer.Signed(lease.Seconds);
         writer.Signed(lease.Deadline.Ticks);

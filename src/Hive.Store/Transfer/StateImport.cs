@@ -19,6 +19,7 @@ public sealed class StateImport
     private readonly ImportedPast _past = new();
     private readonly TreeBuilder<RevisionStamp, RevisionStamp, long, RevisionStampOrder> _stamps;
     private readonly ImportedChanges _changes = new();
+    private readonly List<Lease> _exportedSessions = [];
     private long _lastStamp = long.MinValue;
     private long _items;
     private bool _started;
@@ -79,6 +80,7 @@ public sealed class StateImport
                 var lease = new Lease(reader.Signed(), reader.Signed(), new LogTime(reader.Signed()));
                 if (reader.Failed || _writer.Roots.Leases.TryFind(new LeaseOrder(), lease.Id, out _)) return false;
                 if (tag == StateFormat.Session && !lease.IsSession) return false;
+                if (lease.Deadline == Lease.ExportedNever) _exportedSessions.Add(lease);
                 _writer.SetLease(lease);
                 return true;
             case StateFormat.Hidden: return AddHidden(ref reader);
@@ -186,6 +188,7 @@ public sealed class StateImport
             && reader.Signed() == roots.LiveBytes
             && reader.Signed() == roots.HistoryBytes
             && reader.Fixed64() == roots.Digest.Value;
+        foreach (Lease session in _exportedSessions) _writer.SetLease(session with { Deadline = Lease.Never });
         return IsComplete;
     }
 
