@@ -178,6 +178,12 @@ public sealed class RaftNode
     /// </summary>
     public void Relocate(IReadOnlyDictionary<MemberId, string>? addresses) => _core.Relocate(addresses);
 
+    /// <summary>
+    /// The leader answers at the address that it names. Forwarded requests then go there, because a
+    /// leader of an older version may run at an address that it has never written to the log.
+    /// </summary>
+    public void LeaderAnswersAt(string origin) => _core.Router.ConfirmedOrigin = origin;
+
     /// <summary>Sends a message that belongs to no term to any address.</summary>
     public void SendTo(string address, RaftMessage message)
     {

@@ -28,7 +28,7 @@ internal static class MoveText
         }
         string missing = string.Join(", ", wait.Missing.Select(id => NameOf(id, members)));
         return $"half or more of the queens seem to have new addresses, so all must agree. This queen waits for {missing}. "
-            + $"Start every queen with the same addresses in its cluster file. {TakeRisk}";
+            + $"Restart every queen with the same addresses in its cluster file. Host names are resolved only at the start. {TakeRisk}";
     }
 
     private static string NameOf(MemberId id, ImmutableArray<QueenMember> members) =>

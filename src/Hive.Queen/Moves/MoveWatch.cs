@@ -69,7 +69,8 @@ internal sealed class MoveWatch
         _search?.Step(_now, silence: _now - _leaderHeard);
         foreach (Caller caller in _callers.All)
         {
-            if (MayTakeOver(caller)) new AddressProbe(AddressProbe.NoPlan).Send(_raft, caller.Member, caller.Origin);
+            bool needsProof = MayTakeOver(caller) || IsUnrecordedLeader(caller);
+            if (needsProof) new AddressProbe(AddressProbe.NoPlan).Send(_raft, caller.Member, caller.Origin);
         }
         ImmutableArray<CopySighting> copies = [.. _callers.All.Select(FindOriginal).OfType<CopySighting>()];
         Report = copies.IsEmpty && _search?.Wait is null ? MoveReport.None : new MoveReport(copies, _search?.Wait);
@@ -91,6 +92,19 @@ internal sealed class MoveWatch
         {
             Move(caller);
         }
+        else if (IsUnrecordedLeader(caller))
+        {
+            _raft.LeaderAnswersAt(caller.Origin);
+        }
+    }
+
+    /// <summary>True if the caller leads with an older version, at another address than the membership has.</summary>
+    private bool IsUnrecordedLeader(Caller caller)
+    {
+        bool leads = caller.Member == _raft.Leader && _now - caller.LastCounted <= _limits.RecentTicks;
+        if (_search is null || !leads || _raft.Membership.Find(caller.Member) is not { } leader) return false;
+        MemberPlace place = PeerAddressCodec.Instance.Read(leader);
+        return !place.ReadsReturnAddress && place.Address != caller.Origin;
     }
 
     /// <summary>If consensus refuses the change, the next probe tries again.</summary>

@@ -21,6 +21,9 @@ internal sealed class Router(RaftCore core)
     /// <summary>True while the leader may have moved in a part of the log that this member lacks.</summary>
     public bool DoubtsLeaderAddress => IsElsewhere(core.Leader, _leaderOrigin) && !HasCommittedInTerm;
 
+    /// <inheritdoc cref="RaftNode.LeaderAnswersAt"/>
+    public string? ConfirmedOrigin { get; set; }
+
     private bool HasCommittedInTerm => core.Log.TermAt(core.Log.Commit) == core.Term;
 
     /// <summary>Called for every message, before it is handled.</summary>
@@ -61,6 +64,8 @@ internal sealed class Router(RaftCore core)
                 return message with { Destination = AddressOf(message.To), ReturnAddress = own };
             case PreVoteResponse or VoteResponse:
                 return message with { Destination = _returnAddress ?? AddressOf(message.To) };
+            case ProposeRequest or ReadIndexRequest or TransferRequest when ConfirmedOrigin is { } origin && origin == _leaderOrigin:
+                return message with { Destination = origin };
             default:
                 return book.Relocation is null ? message : message with { Destination = AddressOf(message.To) };
         }

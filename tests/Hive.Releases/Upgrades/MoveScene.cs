@@ -25,6 +25,17 @@ internal sealed class MoveScene(TestCluster cluster)
         await scene.MoveAsync(leader: "queen-3", [.. cluster.Queens]);
     }
 
+    /// <summary>Release e58f03fe does not write a new peer address to the log if the client address stays.</summary>
+    public static async Task UpgradeUnrecordedAsync(TestCluster cluster)
+    {
+        var scene = new MoveScene(cluster);
+        await cluster.KillAsync([.. cluster.Queens]);
+        await scene.CorrectClusterFileAsync([.. cluster.Queens], "127.0.7.1", ["peer"]);
+        await cluster.StartAllAsync();
+        foreach (string queen in cluster.Queens) await scene.UpgradeAsync(queen);
+        await Steps.MustAgreeAsync(cluster);
+    }
+
     private Task UpgradeAsync(string queen)
     {
         _programs[queen] = Tool.Hive;
@@ -37,7 +48,7 @@ internal sealed class MoveScene(TestCluster cluster)
         Console.WriteLine($"{leader} leads; {string.Join(", ", queens)} to {host}");
         await Steps.MakeLeaderAsync(cluster, leader);
         await cluster.KillAsync(queens);
-        await CorrectClusterFileAsync(queens, host);
+        await CorrectClusterFileAsync(queens, host, ["peer", "etcd", "api"]);
         foreach (string queen in queens)
         {
             cluster.Program = _programs[queen];
@@ -56,11 +67,11 @@ internal sealed class MoveScene(TestCluster cluster)
         await Steps.MustAgreeAsync(cluster);
     }
 
-    private async Task CorrectClusterFileAsync(string[] queens, string host)
+    private async Task CorrectClusterFileAsync(string[] queens, string host, string[] keys)
     {
         foreach (JsonNode? entry in cluster.Description["queens"]!.AsArray().Where(entry => queens.Contains($"{entry!["name"]}")))
         {
-            foreach (string key in (string[])["peer", "etcd", "api"]) entry![key] = $"{host}:{$"{entry[key]}".Split(':')[1]}";
+            foreach (string key in keys) entry![key] = $"{host}:{$"{entry[key]}".Split(':')[1]}";
         }
         string file = Path.Combine(cluster.Folder, "cluster.json");
         await File.WriteAllTextAsync(file, cluster.Description.ToJsonString());

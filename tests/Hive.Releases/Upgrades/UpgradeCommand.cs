@@ -16,6 +16,7 @@ internal static class UpgradeCommand
         .Select(release => (Name: release, Scene: new Scene(release, 0, RollingUpgrade.RunAsync)))
         .Append((Name: "service", Scene: new Scene(Programs.Last, 1, ServiceScene.RunAsync)))
         .Append((Name: "moves", Scene: new Scene(Programs.Last, 0, MoveScene.RunAsync)))
+        .Append((Name: "unrecorded", Scene: new Scene("e58f03fe", 0, MoveScene.UpgradeUnrecordedAsync)))
         .ToDictionary(entry => entry.Name, entry => entry.Scene);
 
     /// <param name="chosen">Names of scenes; none for all.</param>
