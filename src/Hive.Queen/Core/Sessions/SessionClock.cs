@@ -34,6 +34,8 @@ internal sealed class SessionClock(RaftNode raft, QueenLimits limits, TimeSpan s
         }
         else
         {
+            // A starved leader has only long steps, and must still notice a dead node.
+            if (_hearsMajority) Elapsed += SessionLimits.LongestStep;
             _interrupted += step;
         }
     }
