@@ -4,7 +4,7 @@ namespace Hive.Queen.Core;
 
 /// <summary>
 /// The only rule by which a leader hands over on its own: for seconds, it has taken several times as
-/// long to apply committed entries as another voter needs for its work. The followers would not
+/// long to wake or to apply entries as another voter needs for its work. The followers would not
 /// replace such a leader, because it still sends heartbeats. But the controllers run with it.
 /// </summary>
 internal sealed class HandOverRule(RaftNode raft, QueenLimits limits, ProgressJudge progress)
@@ -19,6 +19,10 @@ internal sealed class HandOverRule(RaftNode raft, QueenLimits limits, ProgressJu
 
     /// <summary>The number of attempts, and the reason for the last one.</summary>
     public (int Times, string Reason) Attempts { get; private set; }
+
+    private long Lag => Math.Max(progress.Lag, progress.Wakes.Lasting);
+
+    private bool LacksCpu => progress.Wakes.Lasting > progress.Lag;
 
     public void Tick(TimeSpan now)
     {
@@ -39,13 +43,14 @@ internal sealed class HandOverRule(RaftNode raft, QueenLimits limits, ProgressJu
     {
         bool isBlind = limits.Mutant == QueenMutant.HandsOverWithoutComparing;
         if (isBlind && raft.PersistedIndex < raft.LastIndex) return raft.Peers.MaxBy(peer => peer.Match).Member;
-        if (progress.Lag < limits.NotableLagTicks) return MemberId.None;
+        if (Lag < limits.NotableLagTicks) return MemberId.None;
         PeerStatus best = default;
         foreach (PeerStatus peer in raft.Peers)
         {
             bool mayLead = !peer.IsRebuilding && raft.Membership.Voters.Contains(peer.Member);
-            bool isAhead = peer.Match > raft.AppliedIndex && peer.Match > best.Match;
-            if (mayLead && isAhead && progress.Peers.IsBetter(peer.Member, progress.Lag)) best = peer;
+            // A leader that lacks CPU delays the entries of the others too.
+            bool isAhead = (LacksCpu || peer.Match > raft.AppliedIndex) && peer.Match > best.Match;
+            if (mayLead && isAhead && progress.Peers.IsBetter(peer.Member, Lag)) best = peer;
         }
         return best.Member;
     }
@@ -58,7 +63,8 @@ internal sealed class HandOverRule(RaftNode raft, QueenLimits limits, ProgressJu
         if (!raft.TransferLeadership(successor, grace)) return;
         (_evidence, _triedIn, _pauseEnd) = (0, raft.Term, now + limits.HandOverPause);
         string part = raft.AppliedIndex < raft.PersistedIndex ? "store" : "disk";
-        long behind = (long)(limits.Tick * progress.Lag).TotalMilliseconds;
+        if (LacksCpu) part = "CPU";
+        long behind = (long)(limits.Tick * Lag).TotalMilliseconds;
         Attempts = (Attempts.Times + 1, $"its {part} is {behind} ms behind the majority, and member {successor} is faster");
     }
 }

@@ -35,6 +35,8 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
 
     public PeerLags Peers { get; } = new(raft, limits, new ClusterLevel(raft));
 
+    public WakeDelay Wakes { get; } = new(limits);
+
     /// <summary>Ticks for which this member's state may have been behind the commit index.</summary>
     public long Lag => Math.Max(_applies.Age, _leaderless);
 
@@ -95,7 +97,9 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
         // After a common delay, such as an election, the first member to catch up must not look better.
         _fadingLag = Math.Max(OldestWork, Math.Min(_fadingLag - 1, limits.LagMemoryTicks));
         long lag = Math.Max(_fadingLag, _diskDelay.Longest + _storeDelay.Longest);
-        Peers.Tick(raft.Leader.IsNone ? PeerLags.Endless : lag, isLate: OldestWork >= limits.NotableLagTicks);
+        lag = Math.Max(lag, Wakes.Longest);
+        bool isLate = Math.Max(OldestWork, Wakes.Lasting) >= limits.NotableLagTicks;
+        Peers.Tick(raft.Leader.IsNone ? PeerLags.Endless : lag, isLate);
     }
 
     private QueenStall Judge()

@@ -110,6 +110,7 @@ public sealed class QueenCore
     {
         _now = now.Monotonic;
         Turns++;
+        _progress.Wakes.Woke(_now);
         _raft.Observe(now);
         _renewals.Observe(_now);
     }
