@@ -295,6 +295,7 @@ public sealed class QueenCore
         foreach (var (term, revision) in batch.FirstsOfTerm)
         {
             _proposals.FirstOfTermApplied(term);
+            _renewals.RepeatSoon();
             if (term != _raft.Term || _raft.Role != RaftRole.Leader) continue;
             _scope = term;
             _renewals.Lead();

@@ -47,6 +47,12 @@ internal sealed class RenewalForwarder(
         }
     }
 
+    /// <summary>Sends the open renewals again with the next flush, because a new leader has begun to answer.</summary>
+    public void RepeatSoon()
+    {
+        foreach (Batch batch in _batches) batch.NextSend = TimeSpan.Zero;
+    }
+
     public void Flush(TimeSpan now)
     {
         if (_waiting == 0 || now < _nextFlush) return;

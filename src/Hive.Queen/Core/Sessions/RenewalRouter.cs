@@ -40,7 +40,7 @@ internal sealed class RenewalRouter
     public void Observe(TimeSpan now)
     {
         _now = now;
-        _leader = Leader;
+        if (_leader is { Leads: false }) _leader = null;
         _leader?.Observe(now);
     }
 
@@ -50,6 +50,9 @@ internal sealed class RenewalRouter
         _leader = new SessionLeader(_raft, _limits, _now, _own, Send);
         _leader.Follow(_sessions);
     }
+
+    /// <inheritdoc cref="RenewalForwarder.RepeatSoon"/>
+    public void RepeatSoon() => _forwarder.RepeatSoon();
 
     /// <summary>Takes the sessions of the store after a change of the state.</summary>
     public void Follow(ImmutableSortedDictionary<LeaseId, long> sessions)

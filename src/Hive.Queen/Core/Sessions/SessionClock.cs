@@ -4,7 +4,8 @@ namespace Hive.Queen.Core;
 
 /// <summary>
 /// Measures the time in which a leader could have received renewals. It stands still while the leader
-/// is paused or hears no majority. It never runs faster than the monotonic clock, and fencing relies on that.
+/// hears no majority, and counts only the beginning of a pause.
+/// It never runs faster than the monotonic clock, and fencing relies on that.
 /// </summary>
 internal sealed class SessionClock(RaftNode raft, QueenLimits limits, TimeSpan start)
 {
