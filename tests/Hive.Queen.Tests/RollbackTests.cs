@@ -31,6 +31,25 @@ public sealed class RollbackTests
         Assert.Equal("acknowledged", await RecoverValueAsync(Path.Combine(cluster.DirectoryOf(Spare), "1")));
     }
 
+    [Theory]
+    [InlineData("1.moving", "1")]
+    [InlineData("1.txt", "2")]
+    public async Task Only_an_interrupted_move_goes_on_in_the_same_folder(string note, string folder)
+    {
+        await using LocalCluster cluster = await LocalCluster.StartAsync(1);
+        await cluster.MustPutAsync(0, "key", "acknowledged");
+        await cluster.KillAsync(0);
+        string diverged = Path.Combine(cluster.DirectoryOf(0), "diverged");
+        Directory.CreateDirectory(Path.Combine(diverged, "1", "journal"));
+        await File.WriteAllTextAsync(Path.Combine(diverged, "1", "journal", "earlier"), "");
+        await File.WriteAllTextAsync(Path.Combine(diverged, note), "");
+        using (var mark = EndMark.Open(cluster.DiskOf(0), "mark", First)) Assert.Equal(DiskStatus.Ok, mark.SetCondemned(true));
+
+        await cluster.StartMemberAsync(0);
+
+        Assert.Equal("acknowledged", await RecoverValueAsync(Path.Combine(diverged, folder)));
+    }
+
     /// <summary>Leaves the first member stopped, with a write that the other two lack.</summary>
     private static async Task LoseWriteAsync(LocalCluster cluster)
     {

@@ -12,8 +12,8 @@ internal static class DivergedFiles
 {
     public const string Directory = "diverged";
 
-    /// <summary>The file <c>N.txt</c> explains the folder <c>N</c>. It is written first.</summary>
-    private const string NoteExtension = ".txt";
+    /// <summary>The file <c>N.txt</c> explains the folder <c>N</c>. It is named <c>N.moving</c> until all files are there.</summary>
+    private const string NoteExtension = ".txt", MovingExtension = ".moving";
 
     private static ReadOnlySpan<byte> Note =>
         "The folder with this number has the files of a queen whose history differed from that of its cluster.\n"u8;
@@ -26,25 +26,31 @@ internal static class DivergedFiles
         Invariant.Check(mark.IsCondemned);
         string[] files = [.. Journal.Journal.Files(disk), .. snapshots.Files];
         string[] sources = [.. files.Select(file => Path.GetDirectoryName(file)!).Distinct()];
-        string folder = FindUnusedFolder(disk, sources);
+        string folder = FindFolder(disk, files);
         string[] targets = [.. sources.Select(source => $"{folder}/{source}")];
         foreach (string directory in (string[])[Directory, folder, .. targets])
         {
             if (disk.CreateDirectory(directory) != DiskStatus.Ok) return DiskStatus.NoSpace;
         }
-        if (disk.Replace(folder + NoteExtension, Note) != DiskStatus.Ok) return DiskStatus.NoSpace;
+        if (disk.Replace(folder + MovingExtension, Note) != DiskStatus.Ok) return DiskStatus.NoSpace;
         foreach (string file in files) disk.Rename(file, $"{folder}/{file}");
         foreach (string directory in targets.Concat(sources)) disk.SyncDirectory(directory);
+        disk.Rename(folder + MovingExtension, folder + NoteExtension);
+        disk.SyncDirectory(Directory);
         return mark.SetCondemned(false);
     }
 
-    /// <summary>Finds the first folder in which no file would be replaced.</summary>
-    private static string FindUnusedFolder(IDisk disk, string[] sources)
+    /// <summary>Finds an unused folder, or that of an interrupted move. No file in it would be replaced.</summary>
+    private static string FindFolder(IDisk disk, string[] files)
     {
         for (int number = 1; ; number++)
         {
             string folder = string.Create(CultureInfo.InvariantCulture, $"{Directory}/{number}");
-            if (sources.All(source => disk.List($"{folder}/{source}").Count == 0)) return folder;
+            IReadOnlyList<string> KeptBeside(string file) => disk.List($"{folder}/{Path.GetDirectoryName(file)}");
+            bool isUnused = files.All(file => KeptBeside(file).Count == 0);
+            bool isInterrupted = disk.List(Directory).Contains(Path.GetFileName(folder) + MovingExtension);
+            bool wouldReplace = files.Any(file => KeptBeside(file).Contains(Path.GetFileName(file)));
+            if (isUnused || (isInterrupted && !wouldReplace)) return folder;
         }
     }
 }
