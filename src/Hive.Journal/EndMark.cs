@@ -154,18 +154,19 @@ public sealed class EndMark : IDisposable
         UnknownFormatException.ThrowIfAbove(bytes[LevelAt] - '0', _path);
         var owner = new JournalIdentity(new ClusterId(U64(bytes, 8)), new MemberId(U64(bytes, 16)));
         Exists = owner == _identity;
-        if (!Exists) return;
+        if (!Exists || ReadApplied(file) is not { } applied) return;
         (Batch, Memory, IsCondemned) = (U64(bytes, 24), (MemberMemory)bytes[32], bytes[33] != 0);
         _generation = BinaryPrimitives.ReadUInt16LittleEndian(bytes[GenerationAt..]);
-        _applied = _writtenApplied = ReadApplied(file);
+        _applied = _writtenApplied = applied;
     }
 
-    private static LogPosition ReadApplied(IDiskFile file)
+    /// <summary>Returns zero for the mark of an earlier release, and null for a damaged one.</summary>
+    private static LogPosition? ReadApplied(IDiskFile file)
     {
         Span<byte> bytes = stackalloc byte[AppliedBytes];
-        if (file.Read(Bytes, bytes) < AppliedBytes) return default;
+        if (file.Read(Bytes, bytes) < AppliedBytes || !bytes.ContainsAnyExcept((byte)0)) return default(LogPosition);
         uint checksum = BinaryPrimitives.ReadUInt32LittleEndian(bytes[PositionBytes..]);
-        if (checksum != Checksums.Extend(uint.MaxValue, bytes[..PositionBytes])) return default;
+        if (checksum != Checksums.Extend(uint.MaxValue, bytes[..PositionBytes])) return null;
         return new LogPosition(new LogIndex(U64(bytes, 0)), new Term(U64(bytes, 8)));
     }
 
