@@ -104,10 +104,24 @@ public sealed class SilentNodeTests
 
         _drones.Return(old.Spec.NodeName);
         _cluster.Settle();
-        _cluster.Run(3, _drones.Work);
+        _cluster.Run(StandIns.SteadySeconds + 5, _drones.Work);
 
         AssertUntouched(old);
         Assert.Equal(1, _cluster.Get<Deployment>("default", "web").Status.AvailableReplicas);
+    }
+
+    [Fact]
+    public void Stand_in_that_was_still_starting_serves_when_the_node_fails_again()
+    {
+        var old = Strand(Web);
+        _drones.Return(old.Spec.NodeName);
+        _cluster.Settle();
+        _cluster.Run(10, _drones.Work);
+
+        _drones.Lose(old.Spec.NodeName);
+        _cluster.Settle();
+
+        Assert.Contains(_cluster.LivingPods, PodRules.IsReady);
     }
 
     [Fact]
@@ -134,7 +148,9 @@ public sealed class SilentNodeTests
         _drones.Return(standIn.Spec.NodeName);
         _cluster.Settle();
 
-        Assert.Equal(new[] { old.Name, standIn.Name }.Order(), _cluster.LivingPods.Select(pod => pod.Name).Order());
+        // The second stand-in stays too, until the first one has been ready for a while.
+        Assert.Equal(3, _cluster.LivingPods.Count);
+        Assert.Contains(_cluster.LivingPods, pod => pod.Name == old.Name);
         _cluster.Run(StandIns.ReturnSeconds + 2, _drones.Work);
         Assert.Equal(standIn.Name, Assert.Single(_cluster.LivingPods).Name);
     }

@@ -16,7 +16,7 @@ public sealed class StandIns
     public const int ReturnSeconds = 60;
 
     /// <summary>
-    /// How long a returned pod must be ready until its available stand-in is deleted.
+    /// How long a returned pod must be ready until its stand-in is deleted.
     /// It includes the time to notice a new gap.
     /// </summary>
     public const int SteadySeconds = 15;
@@ -57,10 +57,11 @@ public sealed class StandIns
             var newest = replica[^1];
             bool isReplaced = standIns.IsOnReadyNode(newest) && PodRules.IsAvailable(newest, minReadySeconds, plan);
             bool isAwaited = standIns.AwaitsReturn(replica, newest);
-            // An available stand-in gives way only to a pod whose node has stayed for a while.
+            // A stand-in that has a node gives way only to a pod whose node has stayed for a while.
+            bool holdsOn = isReplaced || (isAwaited && standIns.IsOnReadyNode(newest));
             int steadySeconds = isAwaited ? Math.Max(minReadySeconds, SteadySeconds) : 0;
             var returned = replica.Find(
-                pod => pod != newest && standIns.IsOnReadyNode(pod) && (!isReplaced || PodRules.IsAvailable(pod, steadySeconds, plan)));
+                pod => pod != newest && standIns.IsOnReadyNode(pod) && (!holdsOn || PodRules.IsAvailable(pod, steadySeconds, plan)));
             var kept = returned ?? newest;
             // A returned pod can be a stand-in itself. The pods before it stay until it is available.
             bool isAvailable = returned is null ? isReplaced : PodRules.IsAvailable(returned, minReadySeconds, plan);
