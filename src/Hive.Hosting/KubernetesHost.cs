@@ -90,6 +90,7 @@ internal sealed class KubernetesHost(
         {
             throw new UsageException($"{self.Name} cannot listen: {refused.Message}");
         }
+        queen.ApiOpened();
         _ownApi = new HttpClient(ClientHandlers.Create(new ClientCredentials(certificates.LoadAuthority(), tls.Own)))
         {
             BaseAddress = new Uri($"https://{self.Api}"),

@@ -141,6 +141,7 @@ internal sealed class QueenHost : IAsyncDisposable
         Tls = tls,
         Tap = _kubernetes?.Timeline.Tap,
         HeldLevel = at => _kubernetes?.HeldLevel(at),
+        AwaitsApi = _kubernetes is not null,
         ReadsByLease = cluster.ReadsByLease,
     };
 }

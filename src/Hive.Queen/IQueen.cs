@@ -183,6 +183,9 @@ public interface IQueen
     /// <summary>True if a <see cref="SessionOpenCommand"/> may be proposed now.</summary>
     bool OpensSessions => false;
 
+    /// <summary>True while <see cref="QueenStatus.SlowWrite"/> is above zero. It is cheaper to read than the status.</summary>
+    bool HasSlowDisk => false;
+
     /// <summary>
     /// Renews the lease of a drone or a queen, and makes a session of it if the format level allows. The
     /// renewal of a session waits for no disk. A stalled member passes it on too.

@@ -93,6 +93,9 @@ public sealed record QueenOptions
     /// <summary>Finds the format level at which an unfinished upgrade holds this member. It returns null without one.</summary>
     public Func<StoreSnapshot, FormatLevel?> HeldLevel { get; init; } = static _ => null;
 
+    /// <summary>If true, this member ends no session before <see cref="QueenServer.ApiOpened"/>, because no drone can call it.</summary>
+    public bool AwaitsApi { get; init; }
+
     public QueenLimits Limits { get; init; } = new();
     public JournalLimits JournalLimits { get; init; } = new();
     public RaftLimits RaftLimits { get; init; } = new();

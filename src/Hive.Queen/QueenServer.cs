@@ -62,6 +62,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         _snapshots = new SnapshotTask(storage.Snapshots, options, Report, Fail, _stopping.Token);
         _peers = new PeerNetwork(options, Metrics.Peers, storage.Snapshots, FileOf, Report, Add, TakeTurns) { Serve = ChangeHereAsync };
         _comparison = new StateComparison(options, storage.Store, MembershipToCompare, _peers.SendDigest, Condemn);
+        _peers.Settled = () => _loop!.View.Settled;
         _peers.TakeDigest = _comparison.Take;
         _space = new SpaceGuard(options, storage.Store, () => _members.Of(_loop!.View.Membership), () => _callers.Count,
             (command, isBrief, cancellation) => ProposeAsync(command, leaderOnly: false, isBrief, cancellation));
@@ -74,6 +75,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         Journal.HardState hard = storage.Journal.HardState;
         var raft = new RaftNode(RaftOptions(), new Raft.HardState(hard.Term, hard.Vote), log, jitter);
         var core = new QueenCore(raft, log, options.Limits, _incarnation, storage.Store.NextDeadline, jitter, options.PeerAddresses);
+        core.Take(new QueenInput.ApiChanged(IsOpen: !options.AwaitsApi));
         _loop = new LoopWorker(core, storage.Journal, options, _peers, _journal, _apply, _snapshots, _callers, _leadership, _watchdog);
     }
 
@@ -111,6 +113,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     public Stamp Now => _loop.View.Now;
 
     public bool IsRebuilding => _loop.View.Rebuild is not null;
+
+    public bool HasSlowDisk => _loop.View.SlowWrite > TimeSpan.Zero;
 
     public StallAlarm Alarm => _watchdog.Alarm;
 
@@ -171,6 +175,9 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         CoreAnswer answer = await _callers.Ask(read.Number, read, isBrief, cancellation);
         return answer.Code == QueenCode.Ok ? new ReadResult(QueenCode.Ok, _storage.Store.Snapshot()) : new ReadResult(answer.Code, null);
     }
+
+    /// <summary>Ends the wait of <see cref="QueenOptions.AwaitsApi"/>.</summary>
+    public void ApiOpened() => Report(new QueenInput.ApiChanged(IsOpen: true));
 
     public bool OpensSessions => _loop.View.Level >= FormatLevel.Sessions;
 

@@ -232,6 +232,10 @@ internal sealed class RaftCore
         Promise.Give(Clock.Monotonic);
     }
 
+    /// <summary>The newest snapshot, in a form that the member can read. Terms came with the same version as return addresses.</summary>
+    public SnapshotMetadata SnapshotFor(MemberId member) =>
+        Addresses.PlaceOf(member).ReadsReturnAddress ? Log.Snapshot : Log.Snapshot with { Terms = null };
+
     /// <summary>
     /// Handles a received snapshot. It contains committed state that this member may not know to be
     /// committed.

@@ -89,6 +89,9 @@ public sealed class RaftNode
     /// <inheritdoc cref="ConflictWatch.Contradicted"/>
     public EntryId? Contradicted => _conflicts.Contradicted;
 
+    /// <inheritdoc cref="ConflictWatch.Settled"/>
+    public EntryId Settled => _conflicts.Settled;
+
     /// <summary>
     /// The stamp that a leader would give now. On other members an estimate: the last entry's stamp
     /// plus the time since it arrived.

@@ -11,11 +11,21 @@ public sealed class RollbackTests
     private const int Spare = 3;
     private static readonly JournalIdentity First = new(new ClusterId(0xBEE), LocalCluster.IdOf(0));
 
-    [Fact]
-    public async Task Member_with_the_lost_write_keeps_it_and_warns_until_its_files_are_moved_away()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Member_with_the_lost_write_keeps_it_and_warns_until_its_files_are_moved_away(bool needsSnapshot)
     {
-        await using LocalCluster cluster = await LocalCluster.StartAsync(3, later: 1);
+        var limits = new QueenLimits { SnapshotEntries = 40, TrailingEntries = 2 };
+        await using LocalCluster cluster = await LocalCluster.StartAsync(3, limits, later: 1);
         await LoseWriteAsync(cluster);
+        // The second snapshot knows the lost entry's place only from the first.
+        for (int round = 0; needsSnapshot && round < 2; round++)
+        {
+            ApplyResult first = await cluster.MustPutAsync(1, "other", "later");
+            for (int i = 0; i < 2 * limits.SnapshotEntries; i++) await cluster.MustPutAsync(1, "other", "later");
+            await cluster.UntilCompactedAsync(first);
+        }
 
         await cluster.StartMemberAsync(0);
         await cluster.Eventually(() => cluster.Lines.Any(line => line.StartsWith("1 FAILED", StringComparison.Ordinal)), "its stop");

@@ -39,7 +39,7 @@ public static class FormatTable
             "CopyRequest", "CopyResponse", "HeartbeatPromise"),
         .. Of(FormatFamily.Message, FormatLevel.Rebuild, 21, "RecallRequest", "RecallResponse"),
         .. Of(FormatFamily.Message, FormatLevel.Sessions, 23, "LagReport", "AddressedPreVoteRequest", "AddressedVoteRequest"),
-        .. Of(FormatFamily.Message, FormatLevel.Sessions, 26, "RenewalRequest", "RenewalResponse"),
+        .. Of(FormatFamily.Message, FormatLevel.Sessions, 26, "RenewalRequest", "RenewalResponse", "InstallSnapshotWithTerms"),
         .. Of(FormatFamily.PeerFrame, FormatLevel.First, 1, "Hello", "Welcome", "Message", "SnapshotBegin", "SnapshotChunk",
             "SnapshotEnd", "Request", "Response", "Digest"),
     ];

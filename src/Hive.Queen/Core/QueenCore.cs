@@ -210,7 +210,7 @@ public sealed class QueenCore
         if (ready is not null) TakeIn(ready);
         LogIndex? compactThrough = _snapshots.TakeCompaction();
         bool capture = _snapshots.TakeOrder();
-        SnapshotMetadata? write = _snapshots.TakeCaptured() is { } at ? _raft.SnapshotMetadataAt(at) : null;
+        SnapshotMetadata? write = _snapshots.TakeCaptured() is { } at ? MetadataAt(at) : null;
         if (compactThrough is { } through)
         {
             _log.DropThrough(through);
@@ -223,10 +223,21 @@ public sealed class QueenCore
         return taken;
     }
 
+    /// <summary>An earlier program must be able to read the snapshot, until all members have once had the level of its terms.</summary>
+    private SnapshotMetadata MetadataAt(LogIndex index)
+    {
+        SnapshotMetadata metadata = _raft.SnapshotMetadataAt(index);
+        bool hasLevel = MemberAttributes.LevelOf(metadata.Membership) >= FormatLevel.Sessions;
+        return hasLevel || _log.Snapshot.Terms is not null ? metadata : metadata with { Terms = null };
+    }
+
     private void TakeRare(QueenInput input)
     {
         switch (input)
         {
+            case QueenInput.ApiChanged api:
+                _renewals.IsApiOpen = api.IsOpen;
+                break;
             case QueenInput.Installed installed:
                 _nextDeadline = installed.NextDeadline;
                 _renewals.Follow(installed.Sessions);

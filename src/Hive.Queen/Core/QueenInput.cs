@@ -32,6 +32,9 @@ public abstract record QueenInput
     /// </summary>
     public sealed record Transfer(ulong Number, MemberId Target) : QueenInput;
 
+    /// <summary>Whether drones can send renewals to this member. Without this input they can.</summary>
+    public sealed record ApiChanged(bool IsOpen) : QueenInput;
+
     /// <summary>A caller changes the membership.</summary>
     public sealed record ChangeMembership(ulong Number, MembershipChange Change) : QueenInput;
 

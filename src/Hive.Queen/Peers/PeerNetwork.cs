@@ -178,6 +178,9 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     /// </summary>
     public Action<MemberId, StateDigest> TakeDigest { get; set; } = (_, _) => { };
 
+    /// <inheritdoc cref="RaftNode.Settled"/>
+    public Func<EntryId> Settled { get; set; } = () => default;
+
     /// <summary>Sends the digest of this member's state to one member, or to all if <paramref name="to"/> is none.</summary>
     public void SendDigest(MemberId to, StateDigest digest)
     {
@@ -401,12 +404,13 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         {
             if (_install is null) throw new PeerProtocolException("the end of a snapshot that did not start");
             InstallSnapshot install = _install;
-            SnapshotInfo? file = _writer?.Finish();
+            // The next start would load a finished file in place of the writes that it lacks. Raft refuses this message.
+            bool contradicts = install.Snapshot.Replaces(_network.Settled());
+            SnapshotInfo? file = contradicts ? null : _writer?.Finish();
             _writer?.Dispose();
             (_writer, _install) = (null, null);
-            if (file is null) return;
-            var received = new ReceivedSnapshot(file, install.Snapshot);
-            _network._received.TryAdd(file.Position, received);
+            if (file is not null) _network._received.TryAdd(file.Position, new ReceivedSnapshot(file, install.Snapshot));
+            else if (!contradicts) return;
             _network._arrived(new QueenInput.Message(install, _origin));
         }
     }

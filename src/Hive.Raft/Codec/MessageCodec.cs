@@ -26,6 +26,7 @@ internal static class MessageCodec
         AddressedPreVoteRequest, AddressedVoteRequest,
 
         RenewalRequest, RenewalResponse,
+        InstallSnapshotWithTerms,
     }
 
     public static void Write(RaftMessage message, ByteWriter writer)
@@ -105,7 +106,8 @@ internal static class MessageCodec
         var to = reader.Member();
         var term = IsTermless(kind) ? Term.Zero : reader.Term();
         if (!FormatTable.Knows(FormatFamily.Message, (byte)kind)) return null;
-        if (from.IsNone || to.IsNone || (term == Term.Zero && !IsTermless(kind) && kind != Kind.InstallSnapshot)) reader.Fail();
+        bool isSnapshot = kind is Kind.InstallSnapshot or Kind.InstallSnapshotWithTerms;
+        if (from.IsNone || to.IsNone || (term == Term.Zero && !IsTermless(kind) && !isSnapshot)) reader.Fail();
         return kind switch
         {
             Kind.PreVoteRequest => new PreVoteRequest(from, to, term, reader.Index(), reader.Term()),
@@ -122,7 +124,7 @@ internal static class MessageCodec
             Kind.Heartbeat => new Heartbeat(from, to, term, reader.Index(), reader.Number()),
             Kind.HeartbeatResponse => new HeartbeatResponse(from, to, term, reader.Number(), TimeSpan.Zero),
             Kind.HeartbeatPromise => new HeartbeatResponse(from, to, term, reader.Number(), ReadPromise(ref reader)),
-            Kind.InstallSnapshot => ReadInstall(ref reader, from, to, term),
+            Kind.InstallSnapshot or Kind.InstallSnapshotWithTerms => ReadInstall(ref reader, kind, from, to, term),
             Kind.TimeoutNow => new TimeoutNow(from, to, term),
             Kind.LagReport => new LagReport(from, to, reader.Number(), reader.Flag()),
             Kind.ProposeRequest => new ProposeRequest(from, to, reader.Number(), reader.Number(), reader.Bytes()),
@@ -173,6 +175,7 @@ internal static class MessageCodec
         Heartbeat => Kind.Heartbeat,
         HeartbeatResponse { Promise.Ticks: > 0 } => Kind.HeartbeatPromise,
         HeartbeatResponse => Kind.HeartbeatResponse,
+        InstallSnapshot { Snapshot.Terms: not null } => Kind.InstallSnapshotWithTerms,
         InstallSnapshot => Kind.InstallSnapshot,
         TimeoutNow => Kind.TimeoutNow,
         LagReport => Kind.LagReport,
@@ -234,9 +237,10 @@ internal static class MessageCodec
         writer.Flag(response.LostLog);
     }
 
-    private static InstallSnapshot ReadInstall(ref ByteReader reader, MemberId from, MemberId to, Term term)
+    private static InstallSnapshot ReadInstall(ref ByteReader reader, Kind kind, MemberId from, MemberId to, Term term)
     {
         var snapshot = RaftCodec.ReadSnapshotMetadata(ref reader);
+        if (kind == Kind.InstallSnapshotWithTerms) snapshot = snapshot with { Terms = TermHistory.Read(ref reader) };
         if (snapshot.Index == LogIndex.Zero || snapshot.Term == Term.Zero || (snapshot.Term > term && term > Term.Zero)) reader.Fail();
         return new InstallSnapshot(from, to, term, snapshot);
     }

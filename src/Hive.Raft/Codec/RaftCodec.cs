@@ -69,6 +69,7 @@ public static class RaftCodec
     {
         var reader = new ByteReader(from);
         metadata = ReadSnapshotMetadata(ref reader);
+        if (reader.Remaining > 0) metadata = metadata with { Terms = TermHistory.Read(ref reader) };
         if (reader.Finished) return true;
         metadata = null;
         return false;
@@ -133,6 +134,7 @@ public static class RaftCodec
         writer.Number(metadata.Term.Value);
         writer.Stamp(metadata.Stamp);
         WriteMembership(metadata.Membership, writer);
+        metadata.Terms?.Write(writer);
     }
 
     internal static SnapshotMetadata ReadSnapshotMetadata(ref ByteReader reader) =>

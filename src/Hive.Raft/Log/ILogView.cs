@@ -12,11 +12,21 @@ namespace Hive.Raft;
 /// existing cluster and has received nothing yet.</param>
 public sealed record SnapshotMetadata(LogIndex Index, Term Term, Stamp Stamp, Membership Membership)
 {
+    /// <summary>Null in the snapshots of format levels below 6.</summary>
+    public TermHistory? Terms { get; init; }
+
     /// <summary>
     /// The state before the first entry. It holds the initial members, which must be the same on
     /// each of them.
     /// </summary>
     public static SnapshotMetadata Genesis(Membership membership) => new(LogIndex.Zero, Term.Zero, default, membership);
+
+    /// <summary>True if this snapshot is known to have another entry at that index.</summary>
+    public bool Replaces(EntryId entry)
+    {
+        if (entry.Index >= Index) return entry.Index == Index && entry.Term != Term;
+        return Terms?.TermAt(entry.Index) is { } term ? term != entry.Term : Term < entry.Term;
+    }
 
     public override string ToString() => $"{Index}/{Term} {Membership}";
 }

@@ -278,7 +278,7 @@ internal sealed class RaftLog
         if (index == _view.Snapshot.Index) return _view.Snapshot;
         var one = new List<Entry>();
         Invariant.Check(TryRead(index, index.Next, 0, one), $"entry {index} is not in the log any more");
-        return new SnapshotMetadata(index, one[0].Term, one[0].Stamp, Memberships.At(index));
+        return new SnapshotMetadata(index, one[0].Term, one[0].Stamp, Memberships.At(index)) { Terms = TermHistory.Through(this, index) };
     }
 
     /// <summary>Called after the view's snapshot has moved forward.</summary>

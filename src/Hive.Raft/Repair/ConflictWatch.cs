@@ -18,17 +18,19 @@ internal sealed class ConflictWatch(RaftCore core)
         bool contradicts = message switch
         {
             AppendRequest append => Contradicts(append, settled),
-            InstallSnapshot { Snapshot: var snapshot } => Contradicts(snapshot.Index, snapshot.Term, settled),
+            InstallSnapshot install => Contradicts(install.Snapshot, settled),
             _ => false,
         };
         if (contradicts) Contradicted = settled;
         return !contradicts;
     }
 
-    private EntryId Settled
+    /// <summary>The newest entry that this member knows to be committed. Zero while its own log is in doubt.</summary>
+    public EntryId Settled
     {
         get
         {
+            if (!core.IsWhole) return default;
             LogIndex commit = core.Log.Commit;
             if (core.Options.AppliedBefore.Index > commit) return core.Options.AppliedBefore;
             return core.Log.TermAt(commit) is { } term ? new EntryId(commit, term) : default;
@@ -45,6 +47,9 @@ internal sealed class ConflictWatch(RaftCore core)
         }
         return false;
     }
+
+    private bool Contradicts(SnapshotMetadata snapshot, EntryId settled) =>
+        snapshot.Replaces(settled) || Contradicts(snapshot.Index, snapshot.Term, settled);
 
     /// <summary>Terms never decrease along a log, so an entry can also contradict a compacted one.</summary>
     private bool Contradicts(LogIndex index, Term term, EntryId settled)

@@ -28,7 +28,7 @@ internal static class RepairAnswers
     {
         var copies = new List<Entry>();
         core.Log.ReadCopies(request.First, request.Last, core.Options.Limits.AppendBytes, copies);
-        var snapshot = core.Log.Snapshot;
+        var snapshot = core.SnapshotFor(request.From);
         if (copies.Count > 0) core.Outbox.Send(new CopyResponse(core.Self, request.From, [.. copies]));
         else if (request.OrSnapshot && snapshot.Index >= request.First.Index)
         {

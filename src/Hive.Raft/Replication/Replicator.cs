@@ -145,7 +145,7 @@ internal sealed class Replicator
 
     private bool TrySendSnapshot(Progress peer)
     {
-        var snapshot = _core.Log.Snapshot;
+        var snapshot = _core.SnapshotFor(peer.Member);
         if (!peer.RecentlyActive) return false;
         Invariant.Check(snapshot.Index.Value > 0 && snapshot.Index > peer.Match, $"snapshot {snapshot} for {peer.Member} at {peer.Match}");
         _core.Outbox.Send(new InstallSnapshot(_core.Self, peer.Member, _core.Term, snapshot));

@@ -35,13 +35,16 @@ internal sealed class RenewalRouter
         _forwarder = new RenewalForwarder(raft, limits, incarnation, Send, answer);
     }
 
+    /// <inheritdoc cref="QueenInput.ApiChanged"/>
+    public bool IsApiOpen { get; set; } = true;
+
     private SessionLeader? Leader => _leader is { Leads: true } ? _leader : null;
 
     public void Observe(TimeSpan now)
     {
         _now = now;
         if (_leader is { Leads: false }) _leader = null;
-        _leader?.Observe(now);
+        _leader?.Observe(now, IsApiOpen);
     }
 
     /// <summary>This member leads, and has applied the first entry of its term.</summary>

@@ -4,7 +4,7 @@ namespace Hive.Queen.Core;
 
 /// <summary>
 /// Measures the time in which a leader could have received renewals. It stands still while the leader
-/// hears no majority, and counts only the beginning of a pause.
+/// hears no majority or has not opened its API, and counts only the beginning of a pause.
 /// It never runs faster than the monotonic clock, and fencing relies on that.
 /// </summary>
 internal sealed class SessionClock(RaftNode raft, QueenLimits limits, TimeSpan start)
@@ -22,12 +22,13 @@ internal sealed class SessionClock(RaftNode raft, QueenLimits limits, TimeSpan s
 
     public void Heard(MemberId member) => _heard[member] = _now;
 
-    public void Observe(TimeSpan now)
+    public void Observe(TimeSpan now, bool isApiOpen)
     {
         if (now <= _now) return;
         TimeSpan step = now - _now;
         _now = now;
-        bool counts = _hearsMajority && step <= SessionLimits.LongestStep;
+        bool isReachable = isApiOpen && _hearsMajority;
+        bool counts = isReachable && step <= SessionLimits.LongestStep;
         if (counts || limits.Mutant == QueenMutant.PausesCountAgainstSessions)
         {
             Elapsed += step;
@@ -36,7 +37,7 @@ internal sealed class SessionClock(RaftNode raft, QueenLimits limits, TimeSpan s
         else
         {
             // A starved leader has only long steps, and must still notice a dead node.
-            if (_hearsMajority) Elapsed += SessionLimits.LongestStep;
+            if (isReachable) Elapsed += SessionLimits.LongestStep;
             _interrupted += step;
         }
     }

@@ -28,10 +28,10 @@ internal sealed class SessionLeader(
 
     public void Heard(MemberId member) => _clock.Heard(member);
 
-    public void Observe(TimeSpan now)
+    public void Observe(TimeSpan now, bool isApiOpen)
     {
         bool wasInterrupted = _clock.IsInterrupted;
-        _clock.Observe(now);
+        _clock.Observe(now, isApiOpen);
         if (_clock.IsInterrupted && !wasInterrupted) _table.Extend(_clock.Elapsed);
     }
 
