@@ -148,7 +148,10 @@ public static class DroneLimits
     public static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1);
 
     /// <summary>A drone whose loop hangs for this long stops renewing its session, so that its pods are replaced.</summary>
-    public static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(4);
+
+    /// <summary>Takes the place of <see cref="LongestTurn"/> while disks are known to be slow.</summary>
+    public static readonly TimeSpan LongestSlowTurn = TimeSpan.FromSeconds(15);
 
     /// <summary>The longest pause after a confirmed renewal. A kubelet renews its Lease as often.</summary>
     public static readonly TimeSpan LongestRenewalPause = TimeSpan.FromSeconds(10);

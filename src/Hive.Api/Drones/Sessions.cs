@@ -165,7 +165,11 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         }
         return code switch
         {
-            QueenCode.Ok => new RenewAnswer(request.Sequence, seconds) { SpreadMilliseconds = (int)spread.TotalMilliseconds },
+            QueenCode.Ok => new RenewAnswer(request.Sequence, seconds)
+            {
+                SpreadMilliseconds = (int)spread.TotalMilliseconds,
+                HasSlowDisk = queen.HasSlowDisk,
+            },
             QueenCode.TooManyRequests => StatusErrors.Overloaded,
             _ => StatusErrors.Unavailable($"the lease could not be renewed: {code}"),
         };

@@ -13,7 +13,7 @@ internal sealed class SessionRenewer(
 {
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(1);
     private readonly Lock _fileGate = new();
-    private HostTime? _turnBegan;
+    private readonly HangRule _turns = new();
 
     public void Opened(LeaseId lease)
     {
@@ -22,15 +22,15 @@ internal sealed class SessionRenewer(
         changed();
     }
 
-    /// <summary>The loop begins work that may hang. See <see cref="DroneLimits.LongestTurn"/>.</summary>
+    /// <summary>The loop begins work that may hang. See <see cref="HangRule"/>.</summary>
     public void BeginTurn()
     {
-        lock (gate) _turnBegan = now().Host;
+        lock (gate) _turns.BeginTurn(now().Host);
     }
 
     public void EndTurn()
     {
-        lock (gate) _turnBegan = null;
+        lock (gate) _turns.EndTurn(now().Host);
     }
 
     /// <summary>Writes the deadline for the shims. Returns true if a renewal of this process has set it.</summary>
@@ -75,8 +75,7 @@ internal sealed class SessionRenewer(
         lock (gate)
         {
             DroneNow time = now();
-            bool hangs = _turnBegan is { } began && time.Host - began > DroneLimits.LongestTurn;
-            if (hangs) return (null, node.Session, DroneLimits.RenewEvery);
+            if (_turns.Hangs(time.Host, link.IsQueenSlow)) return (null, node.Session, DroneLimits.RenewEvery);
             node.Step(new DroneInput.Tick(), time);
             RenewRequest? due = node.TakeRenewal();
             if (node.RenewAt is not { } next) return (null, node.Session, Timeout.InfiniteTimeSpan);

@@ -37,6 +37,10 @@ public sealed record RenewAnswer(long Sequence, long TtlSeconds)
     /// <summary>If this queen fails, the drone opens each of its watches again at a random moment within this time.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int SpreadMilliseconds { get; init; }
+
+    /// <summary>True while this queen's disk is slow. The drone then has more patience with its own.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasSlowDisk { get; init; }
 }
 
 /// <summary>Body of <c>POST /hive/v1/join</c>. The request has a join token as its bearer token.</summary>

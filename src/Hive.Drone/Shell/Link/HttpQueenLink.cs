@@ -71,6 +71,8 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
             : LinkAnswer<SessionGrant>.Failed(LinkFate.Refused, "the queen returned a session without a lease");
     }
 
+    public bool IsQueenSlow { get; private set; }
+
     public async Task<LinkAnswer<TimeSpan>> RenewAsync(string node, LeaseId lease, long sequence, CancellationToken cancellation)
     {
         long sent = clock.GetTimestamp();
@@ -79,6 +81,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         Patience.Observe(clock.GetElapsedTime(sent));
         if (!answer.Ok) return Fail<TimeSpan>(answer);
         RenewAnswer? renewed = LinkJson.Read<RenewAnswer>(answer);
+        IsQueenSlow = renewed is { HasSlowDisk: true };
         client.Pool.WatchSpread = TimeSpan.FromMilliseconds(renewed?.SpreadMilliseconds ?? 0);
         return LinkAnswer<TimeSpan>.Of(TimeSpan.FromSeconds(renewed?.TtlSeconds ?? 0));
     }

@@ -25,6 +25,9 @@ public interface IQueenLink : IStorageLink, IAsyncDisposable
     /// </summary>
     Task<LinkAnswer<TimeSpan>> RenewAsync(string node, LeaseId lease, long sequence, CancellationToken cancellation);
 
+    /// <summary>True if the queen that answered the last renewal has a slow disk.</summary>
+    bool IsQueenSlow => false;
+
     /// <summary>
     /// Follows the pods bound to a node: first a complete set, then all changes. Sends a complete
     /// set again after a gap. A set older than <paramref name="reached"/>, or than an earlier one,
