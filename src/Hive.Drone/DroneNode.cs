@@ -102,9 +102,13 @@ public sealed class DroneNode
     public IEnumerable<(PodUid Uid, DesiredPod? Desired, PodMemory Memory, ObservedPod? Observed)> Pods =>
         _pods.Values.Select(p => (p.Uid, p.Desired, p.Memory, p.Observed));
 
+    /// <summary>Is told each input, for the trace of a simulation.</summary>
+    internal Action<DroneInput>? Tracer { get; init; }
+
     /// <summary>Processes one input. Accepts every input and never fails.</summary>
     public void Step(DroneInput input, DroneNow now)
     {
+        Tracer?.Invoke(input);
         if (now.Host > _now.Host) _now = now;
         switch (input)
         {
@@ -241,6 +245,7 @@ public sealed class DroneNode
         {
             // Without the journal, an observation may have found the pod first.
             bool isNew = _pods.GetValueOrDefault(pod.Uid) is null or { Desired: null, Memory.Record.Stage: < PodStage.Stopping };
+            if (_node.Mutant == DroneMutant.ObservedStaticPodIsUnknown) isNew = !_pods.ContainsKey(pod.Uid);
             if (isNew && _pods.Values.All(d => d.Desired?.FullName != pod.FullName)) Accept(pod);
         }
     }
@@ -267,7 +272,7 @@ public sealed class DroneNode
         if (_finished.Contains(pod.Uid)) return;
         PodState? state = _pods.GetValueOrDefault(pod.Uid);
         // An observation creates a state too, but without a specification.
-        bool isNew = state?.Desired is null;
+        bool isNew = _node.Mutant == DroneMutant.ObservedPodForgetsItsEnd ? state is null : state?.Desired is null;
         state ??= _pods[pod.Uid] = new PodState(pod.Uid)
         {
             // Only orders of this drone create containers. So the last observation holds for a pod that is new to the drone, and the pod

@@ -31,7 +31,8 @@ internal static class ContainerStatuses
         // The ids appear together with the first start, as in Kubernetes. So the steps before it cost no writes of their own.
         ObservedContainer? shown = hasBegun ? current ?? previous : previous;
         string runtimeId = shown?.RuntimeId ?? record.LastExit?.RuntimeId ?? "";
-        bool done = isInit && !RestartRule.IsSidecar(container) && RestartRule.InitHasSucceeded(record);
+        bool done = isInit && !RestartRule.IsSidecar(container) && EndRule.HasFinished(context, container);
+        bool staysEnded = state.Terminated is not null || context.Is(DroneMutant.WaitingInitContainerIsReady);
         // Always shown, even if the container has none: after a resize, a restarted drone reads here what the container had before.
         ResourceRequirements? granted = IsResizable(context.Desired!.Pod, container) ? ResizeRules.Granted(context, container) : null;
         return new ContainerStatus
@@ -41,7 +42,7 @@ internal static class ContainerStatuses
             AllocatedResources = granted?.Requests ?? OrdinalMap<Quantity>.Empty,
             State = state,
             LastState = last,
-            Ready = (done && state.Terminated is not null) || ReadinessRules.IsReady(context, container),
+            Ready = (done && staysEnded) || ReadinessRules.IsReady(context, container),
             Started = ReadinessRules.HasStarted(context, container),
             RestartCount = Math.Max(ShownRestarts(context, container.Name), hasBegun ? record.Attempt : record.Attempt - 1),
             VolumeMounts = runtimeId.Length == 0 ? [] : MountsOf(context, container),

@@ -35,6 +35,7 @@ internal static class StatusRules
         string phase = PhaseRules.Next(before.Phase, PhaseOf(context, initialized));
         AddressPair addresses = AddressesOf(context, before);
         IEnumerable<ContainerStatus> sidecars = inits.Where((_, at) => RestartRule.IsSidecar(pod.Spec.InitContainers[at]));
+        if (context.Is(DroneMutant.SidecarsDoNotCountForReadiness)) sidecars = [];
         List<PodCondition> conditions = Conditions(context, before, phase, initialized, [.. sidecars, .. proper], generation);
         return before with
         {
@@ -81,7 +82,7 @@ internal static class StatusRules
         // A finalizer can keep a deleted pod until a controller has seen how it ended. Jobs count their pods this way.
         if (context.Desired!.Deleting && context.Record.Stage >= PodStage.Stopped)
         {
-            return context.Desired.Pod.Spec.Containers.All(c => context.RecordOf(c.Name) is { LastExit.Code: 0, WasReplaced: false })
+            return context.Desired.Pod.Spec.Containers.All(container => EndRule.HasFinished(context, container))
                 ? PodPhase.Succeeded
                 : PodPhase.Failed;
         }
@@ -154,7 +155,7 @@ internal static class StatusRules
     private static bool InitDone(PlanningContext context, Container container) =>
         RestartRule.IsSidecar(container)
             ? ReadinessRules.HasStarted(context, container)
-            : RestartRule.InitHasSucceeded(context.RecordOf(container.Name));
+            : EndRule.HasFinished(context, container);
 }
 
 /// <summary>Defines the allowed order of phases.</summary>
