@@ -86,7 +86,7 @@ public sealed record DroneOptions
     public Func<string> Obstacle { get; init; } = () => "";
 
     /// <summary>Told whether this machine may act in the node's name. The first call comes during the start.</summary>
-    public Action<NameStanding> StandingChanged { get; init; } = _ => { };
+    public Action<Session.SessionView> SessionChanged { get; init; } = _ => { };
 
     /// <summary>The address that the cluster has for this node, as the node's network has heard it. Null if it is not known.</summary>
     public Func<string?> KnownAddress { get; init; } = () => null;

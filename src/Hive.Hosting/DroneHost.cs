@@ -85,12 +85,10 @@ internal sealed class DroneHost : IAsyncDisposable
                 Network = network.Pods,
                 ClusterDns = network.ClusterDns,
                 Obstacle = network.Obstacle,
-                StandingChanged = network.StandingChanged,
+                SessionChanged = network.SessionChanged,
                 KnownAddress = network.KnownAddress,
                 KnownServices = network.ServicesOf
             }, new HttpQueenLink(client, options.Clock, ownsClient: false), cancellation);
-            network.HasSession = () => drone.IsReady;
-            network.HasQueens = () => drone.HasSession;
             var renewal = new CertificateRenewal(options.Certificate,
                 new DroneCertificate(ClusterCertificates.FolderOf(cluster), self.Name, client), TimeProvider.System,
                 options.Log.CertificateNotRenewed);

@@ -6,6 +6,7 @@ using Hive.Client.Kubernetes;
 using Hive.Drone;
 using Hive.Drone.Shell;
 using Hive.Drone.Runtimes;
+using Hive.Drone.Session;
 using Hive.Network.Dns;
 using Hive.Network.Encryption;
 using Hive.Network.Feed;
@@ -80,7 +81,7 @@ public sealed record NodeNetworkOptions
 
     internal EncryptionState Encryption { get; } = new();
 
-    /// <summary>Holds until <see cref="NodeNetwork.StandingChanged"/> is called.</summary>
+    /// <summary>Holds until <see cref="NodeNetwork.SessionChanged"/> is called.</summary>
     public NameStanding Standing { get; init; }
 
     public required ILogger Log { get; init; }
@@ -140,7 +141,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private IPEndPoint? _dnsAddress;
     private bool _isRemoved;
     private int _publishedKeys;
-    private volatile NameStanding _standing;
+    private volatile SessionView _session;
     private volatile IReadOnlySet<string> _deadNodes = ImmutableHashSet<string>.Empty;
     private volatile IPAddress[] _takenOver = [];
 
@@ -152,7 +153,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         EncryptedNetwork encrypted)
     {
         (_pods, _proxies, _options, _encrypted) = (pods, proxies, options, encrypted);
-        _standing = options.Standing;
+        _session = new SessionView { Standing = options.Standing };
         _events = new NetworkEvents(client, options);
         _nodes = new("/api/v1/nodes", options.StateFile("nodes")) { Accept = NodeOutline.Accept, AreSame = NodeOutline.AreSame };
         _services = new("/api/v1/services", options.StateFile("services"));
@@ -170,7 +171,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         _healthChecks = new HealthCheckServer(options.AnyAddress);
         _ingress = new IngressNode(client, options, _events);
         var ports = new PortWatch(options.Node, options.Address, address => pods?.NamespaceOf(address), options.Clock);
-        PathWatch? paths = pods is null ? null : new(pods, _nodes.All, () => HasQueens(), options.Clock);
+        PathWatch? paths = pods is null ? null : new(pods, _nodes.All, () => _session.HasSession, options.Clock);
         _work = Task.WhenAll(
             RepeatAsync(LookEvery, cancellation => LookAsync(ports, cancellation)),
             _ingress.RunAsync(Wake, _stop.Token),
@@ -195,12 +196,6 @@ public sealed class NodeNetwork : IAsyncDisposable
     /// <summary>What the node has last observed of its routes and of its pods' ports.</summary>
     public NodeSight Sight { get; private set; } = NodeSight.Empty;
 
-    /// <summary>Returns true while the queens count this node as alive.</summary>
-    public Func<bool> HasSession { get; set; } = () => false;
-
-    /// <summary>Returns true while the queens renew the session, also if the node is not ready. They then decide who is dead.</summary>
-    public Func<bool> HasQueens { get; set; } = () => false;
-
     /// <summary>
     /// The DNS server address for pods: that of the Service <c>kube-dns</c>. Null if pods cannot
     /// reach it.
@@ -222,7 +217,8 @@ public sealed class NodeNetwork : IAsyncDisposable
         : "";
 
     /// <summary>True if the queens cannot call this drone, and it has the node's name.</summary>
-    public bool IsBehindNat() => _standing != NameStanding.Refused && OwnNode is { } own && TunnelIdentity.Of(own)?.IsBehindNat == true;
+    public bool IsBehindNat() =>
+        _session.Standing != NameStanding.Refused && OwnNode is { } own && TunnelIdentity.Of(own)?.IsBehindNat == true;
 
     private Node? OwnNode => _nodes.All().FirstOrDefault(node => node.Name == _options.Node);
 
@@ -236,10 +232,11 @@ public sealed class NodeNetwork : IAsyncDisposable
     public void SettingsChanged() => Wake();
 
     /// <summary>Only the machine that has the node's name answers for the addresses of load balancers.</summary>
-    public void StandingChanged(NameStanding standing)
+    public void SessionChanged(SessionView session)
     {
-        _standing = standing;
-        Wake();
+        bool hasNewStanding = session.Standing != _session.Standing;
+        _session = session;
+        if (hasNewStanding) Wake();
     }
 
     /// <summary>The address of this node as last heard. Null if none was heard.</summary>
@@ -396,7 +393,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     }
 
     private Task PublishAsync(KeyPublisher keys, CancellationToken cancellation) =>
-        _options.AreSettingsHeard() && HasSession() && OwnNode is { } own ? keys.KeepAsync(own, cancellation) : Task.CompletedTask;
+        _options.AreSettingsHeard() && _session.IsEstablished && OwnNode is { } own ? keys.KeepAsync(own, cancellation) : Task.CompletedTask;
 
     /// <summary>Queens of an earlier release have no settings. Their refusal means "off" only while no node has a key.</summary>
     private bool KnowsWhetherToEncrypt() => _options.AreSettingsHeard()
@@ -422,7 +419,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             if (await proxy.RepairAsync(cancellation) is { } problem) _options.Log.ProxyRefused(proxy.Name, problem);
         }
         if (_announcer?.Repair() is { } refused) _options.Log.AddressNotAnnounced(refused);
-        string? unsent = _announcer?.Repeat(HasSession(), AnnouncementRule.Candidates(_nodes.All()));
+        string? unsent = _announcer?.Repeat(_session.IsEstablished, AnnouncementRule.Candidates(_nodes.All()));
         if (unsent is not null) _options.Log.AddressNotAnnounced(unsent);
         if (_options.Repairs.Take() is not { } restored) return;
         _options.Log.Repaired(restored);
@@ -485,7 +482,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private async Task<bool> BalanceAsync()
     {
         ImmutableArray<IPAddress> own = AnnouncementRule.Of(_options.Node, _services.All(), _slices.All(), _nodes.All());
-        string? refused = _standing switch
+        string? refused = _session.Standing switch
         {
             NameStanding.Acting => _announcer?.Apply([.. own.Union(_takenOver)]),
             NameStanding.Refused => _announcer?.Apply([]),

@@ -11,12 +11,12 @@ namespace Hive.Drone.Shell;
 /// too. Content: the time of the kill in nanoseconds since boot, the deadline in units of 100 ns
 /// since boot, and the boot's id.
 /// </summary>
-internal sealed class DeadlineFile(string path, string bootId, ILogger log)
+internal sealed class DeadlineFile(string path, string bootId, ILogger log) : IDeadlineFile
 {
     /// <summary>
     /// The shim checks the file four times a second, and must finish within the kill budget.
     /// </summary>
-    private static readonly TimeSpan KillAfter = DroneLimits.KillBudget - TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan KillAfter = DroneLimits.KillBudget - TimeSpan.FromMilliseconds(500);
     private HostTime _written;
     private bool _hasTold;
 

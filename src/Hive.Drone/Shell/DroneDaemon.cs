@@ -4,6 +4,7 @@ using Hive.Client.Kubernetes;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Serving;
+using Hive.Drone.Session;
 using Hive.Drone.Variables;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -25,17 +26,6 @@ public sealed class DroneDaemon : IAsyncDisposable
     /// drone to end.
     /// </summary>
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(12);
-
-    /// <summary>
-    /// Maximum time to inform the queens at the drone's end, because the queens may be stopping,
-    /// too.
-    /// </summary>
-    private static readonly TimeSpan AnnouncementTimeout = TimeSpan.FromSeconds(1);
-
-    /// <summary>
-    /// Maximum time for pods to end when the machine shuts down. systemd gives a service 90 s.
-    /// </summary>
-    private static readonly TimeSpan HaltTimeout = TimeSpan.FromSeconds(45);
 
     /// <summary>The error number of a lock that another process holds.</summary>
     private const int WouldBlock = 11;
@@ -63,7 +53,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         server.Pods = () => loop.View;
         server.Figures = () => meter.Figures;
         _keeper = keeper;
-        server.IsReady = () => keeper is { IsRegistered: true, MayWithdrawAbsence: false } && loop.HasSession && loop.RuntimeWell
+        server.IsReady = () => loop.Session.Current.IsEstablished && loop.RuntimeWell
             && string.IsNullOrEmpty(options.Network?.Problem) && trial.Problem.Length == 0;
         _work =
         [
@@ -89,11 +79,9 @@ public sealed class DroneDaemon : IAsyncDisposable
     /// <summary>True if the drone has a session, is registered, and its runtime answers.</summary>
     public bool IsReady => _server.IsReady();
 
-    /// <inheritdoc cref="DroneLoop.HasSession"/>
-    public bool HasSession => _loop.HasSession;
-
     /// <summary>Adds the drone's own observations. Returns null without a session, because another machine may have the name.</summary>
-    public NodeSight? Complete(NodeSight sight) => _loop.IsGranted ? sight with { Manifests = _loop.ManifestProblems } : null;
+    public NodeSight? Complete(NodeSight sight) =>
+        _loop.Session.Current.IsGranted ? sight with { Manifests = _loop.ManifestProblems } : null;
 
     /// <summary>
     /// Completes when a part of the drone has failed unexpectedly. The exception contains the
@@ -157,8 +145,9 @@ public sealed class DroneDaemon : IAsyncDisposable
         var events = new EventSender(link, options.NodeName, options.Clock);
         var images = new ImageFetcher(runtime, sources, pulled, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
         var carrier = new OrderCarrier(runtime, sandboxes, volumes, specs, images, probes, devices, figures, description.HostAddress);
-        var claim = new NameClaim(options, bootId, description.HostAddress.Primary);
-        var loop = new DroneLoop(node, journal, runtime, sandboxes, carrier, link, events, deadline, options, figures, claim);
+        var identity = new MachineIdentity(bootId, description.HostAddress.Primary, MachineAddress.HardwareOf(MachineAddress.Of(options)));
+        var machine = new LocalMachine(identity, journal, deadline, runtime, sandboxes, carrier, figures, options);
+        var loop = new DroneLoop(node, machine, link, events.Send, options);
         devices.Pods = () => loop.View;
         pulled.Pods = () => loop.View;
         volumes.Holders.Pods = () => loop.View;
@@ -180,12 +169,16 @@ public sealed class DroneDaemon : IAsyncDisposable
         {
             throw new DroneStartException($"the drone cannot listen on {options.Listen}: {failure.Message}", failure);
         }
-        var keeper = new NodeKeeper(link, description, loop, options, server.Port) { TrialProblem = () => trial.Problem };
+        Node Describe(string problem)
+        {
+            Node described = description.Describe(server.Port, health.Current, problem);
+            return described with { Status = plugins.AddTo(described.Status) };
+        }
+
+        var keeper = new NodeKeeper(link, Describe, loop, options) { TrialProblem = () => trial.Problem };
         shared.Changed += keeper.PostAgain;
         plugins.Changed += keeper.PostAgain;
-        keeper.WithDevices = plugins.AddTo;
         server.Probes = figures.Probes;
-        keeper.Health = () => health.Current;
         return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, health,
             new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, own);
     }
@@ -207,12 +200,8 @@ public sealed class DroneDaemon : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         bool isShutdown = !_options.RemovePodsAtExit && await _options.MachineStops();
-        if (isShutdown)
-        {
-            // The node says it first, so that stand-ins start while its pods stop.
-            await _keeper.TellShutdownAsync().WaitAsync(AnnouncementTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await _loop.HaltAsync(HaltTimeout);
-        }
+        var departure = new NodeDeparture(_loop, _keeper, _link, _options);
+        if (isShutdown) await departure.ShutDownAsync();
         await _stop.CancelAsync();
         await Task.WhenAll(_work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_options.RemovePodsAtExit)
@@ -224,9 +213,9 @@ public sealed class DroneDaemon : IAsyncDisposable
                 LogLinker.RemoveAll(_options);
             }
         }
-        else if (!isShutdown && _keeper.IsRegistered && _loop.Claim.Standing == NameStanding.Acting)
+        else
         {
-            await AnnounceAbsenceAsync();
+            await departure.AnnounceAbsenceAsync();
         }
         await _server.DisposeAsync();
         await _runtime.DisposeAsync();
@@ -235,26 +224,6 @@ public sealed class DroneDaemon : IAsyncDisposable
         _journal.Dispose();
         await _lock.DisposeAsync();
         _stop.Dispose();
-    }
-
-    /// <summary>
-    /// Tells the queens that the drone will return, and that its pods continue to run. If no queen
-    /// answers at once, the absence is treated like a failure.
-    /// </summary>
-    private async Task AnnounceAbsenceAsync()
-    {
-        using var timeout = new CancellationTokenSource(AnnouncementTimeout);
-        try
-        {
-            HostTime sentAt = HostClock.Now();
-            DateTimeOffset until = _options.Clock.GetUtcNow().AddSeconds(NodeAbsence.Seconds);
-            LinkAnswer<bool> answer = await _link.AnnounceAbsenceAsync(_options.NodeName, until, timeout.Token);
-            if (answer.Ok && !_keeper.MayWithdrawAbsence) _loop.ExtendDeadline(sentAt);
-        }
-        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
-        {
-            _options.Log.Notice("this drone could not tell a queen that it stops for a short time: its pods may be replaced");
-        }
     }
 
     /// <summary>Does not end by itself, because the drone would take that for a failure.</summary>

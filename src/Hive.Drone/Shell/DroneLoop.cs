@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Threading.Channels;
 using Hive.Drone.Desired;
 using Hive.Drone.Manifests;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
+using Hive.Drone.Session;
 using Hive.Objects;
 using ManifestProblem = Hive.Objects.Contracts.ManifestProblem;
+using SessionRequest = Hive.Objects.Contracts.SessionRequest;
 
 namespace Hive.Drone.Shell;
 
@@ -17,7 +18,8 @@ internal sealed record PodView(PodUid Uid, DesiredPod? Desired, PodMemory Memory
 /// <summary>
 /// The owner of <see cref="DroneNode"/>. Collects inputs and carries out the resulting work in
 /// the required order: journal, orders, reports. Everything that takes time runs in parallel, and
-/// its result becomes an input.
+/// its result becomes an input. The simulator runs this class, so it uses only the given clock and
+/// machine, and never leaves its synchronization context.
 /// </summary>
 internal sealed class DroneLoop
 {
@@ -26,15 +28,9 @@ internal sealed class DroneLoop
     private readonly DroneNode _node;
     private readonly Lock _gate = new();
     private readonly SessionRenewer _renewer;
-    private readonly DroneJournal _journal;
-    private readonly IContainerRuntime _runtime;
-    private readonly PodSandboxes _sandboxes;
-    private readonly OrderCarrier _carrier;
     private readonly IQueenLink _link;
-    private readonly EventSender _events;
-    private readonly DeadlineFile _deadline;
+    private readonly Action<PodEvent> _sendEvent;
     private readonly DroneOptions _options;
-    private readonly RuntimeFigures _figures;
     private readonly Channel<DroneInput> _inputs =
         Channel.CreateBounded<DroneInput>(new BoundedChannelOptions(DroneLimits.InputsWaiting) { SingleReader = true });
     private readonly SemaphoreSlim _orderRoom = new(DroneLimits.OrdersAtOnce);
@@ -46,54 +42,30 @@ internal sealed class DroneLoop
     private long _moment;
     private Task? _session;
     private Task? _decision;
-    private string? _nodeUid;
     private ImmutableArray<PodView> _view = [];
     private bool _runtimeWell = true;
     private string _sessionProblem = "";
-    private ImmutableArray<ManifestProblem> _ignored = [];
 
     /// <summary>Why the queens refuse the mirrors of static pods, by the pods' full names.</summary>
     private readonly ConcurrentDictionary<string, string> _unshown = new(StringComparer.Ordinal);
 
-    public DroneLoop(
-        DroneNode node, DroneJournal journal, IContainerRuntime runtime, PodSandboxes sandboxes, OrderCarrier carrier, IQueenLink link,
-        EventSender events, DeadlineFile deadline,
-        DroneOptions options, RuntimeFigures figures, NameClaim claim)
+    public DroneLoop(DroneNode node, IDroneMachine machine, IQueenLink link, Action<PodEvent> sendEvent, DroneOptions options)
     {
-        (_node, _journal, _runtime, _sandboxes, _carrier, _link, _events, _deadline, _options, _figures, Claim) =
-            (node, journal, runtime, sandboxes, carrier, link, events, deadline, options, figures, claim);
-        _renewer = new SessionRenewer(
-            node, _gate, link, deadline, options.NodeName, Now, () => _inputs.Writer.TryWrite(new DroneInput.Tick()));
+        (_node, Machine, _link, _sendEvent, _options) = (node, machine, link, sendEvent, options);
+        Session = new SessionPublisher(machine, options);
+        _renewer = new SessionRenewer(node, _gate, link, machine.Deadline, options, () => machine.Now, Wake);
     }
 
     /// <summary>The state after the last iteration. Thread-safe.</summary>
     public ImmutableArray<PodView> View => _view;
 
-    public NameClaim Claim { get; }
+    public IDroneMachine Machine { get; }
+
+    public SessionPublisher Session { get; }
 
     /// <summary>Thread-safe.</summary>
     public IReadOnlyList<ManifestProblem> ManifestProblems =>
-        [.. _ignored, .. _unshown.Select(pod => new ManifestProblem(pod.Key, Runs: true, pod.Value))];
-
-    /// <summary>True from the grant of a session until the queens say that it has ended.</summary>
-    public bool IsGranted { get; private set; }
-
-    /// <summary>True while there is a session: the queens then consider this drone alive.</summary>
-    public bool HasSession { get; private set; }
-
-    /// <summary>True once the deadline on disk no longer includes an absence that an earlier process has announced.</summary>
-    public bool IsRenewed { get; private set; }
-
-    /// <summary>
-    /// Lets fenced pods run on during an absence that the queens have confirmed. Only after the loop has
-    /// ended. If the session may have ended before the confirmation, the queens may not wait.
-    /// </summary>
-    /// <param name="announcedAt">When the announcement was sent.</param>
-    public void ExtendDeadline(HostTime announcedAt)
-    {
-        if (!IsRenewed || _node.SessionDeadline is not { } deadline || deadline <= HostClock.Now()) return;
-        _deadline.Write(announcedAt + TimeSpan.FromSeconds(NodeAbsence.Seconds * (1 - DroneLimits.ClockDrift)));
-    }
+        [.. Machine.IgnoredManifests, .. _unshown.Select(pod => new ManifestProblem(pod.Key, Runs: true, pod.Value))];
 
     /// <summary>True while the runtime answers.</summary>
     public bool RuntimeWell => Volatile.Read(ref _runtimeWell);
@@ -104,14 +76,11 @@ internal sealed class DroneLoop
     /// </summary>
     public event Action? NodeChanged;
 
-    /// <summary>
-    /// Stops all pods because the machine is shutting down. Returns when they have stopped or the
-    /// time has passed.
-    /// </summary>
-    public async Task HaltAsync(TimeSpan limit)
+    /// <summary>Stops all pods because the machine is shutting down. Returns when they have stopped.</summary>
+    public async Task HaltAsync()
     {
         await _inputs.Writer.WriteAsync(new DroneInput.Halt());
-        await _halted.Task.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _halted.Task;
     }
 
     /// <summary>Requests that the node's status is sent again.</summary>
@@ -126,14 +95,14 @@ internal sealed class DroneLoop
     /// <summary>The node is registered with this UID, so sessions can be opened.</summary>
     public void Registered(string nodeUid)
     {
-        Volatile.Write(ref _nodeUid, nodeUid);
-        _inputs.Writer.TryWrite(new DroneInput.Tick());
+        Session.Step(new SessionInput.NodeFound(nodeUid));
+        Wake();
     }
 
     /// <summary>Runs until cancelled. Then waits for work in progress.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        await using var alarm = new Timer(_ => _inputs.Writer.TryWrite(new DroneInput.Tick()));
+        await using ITimer alarm = _options.Clock.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Task renewing = OwnAsync(_renewer.RunAsync(cancellation), cancellation);
         Task looking = OwnAsync(LookAsync(cancellation), cancellation);
         Task following = OwnAsync(FollowAsync(cancellation), cancellation);
@@ -144,7 +113,7 @@ internal sealed class DroneLoop
             while (await _inputs.Reader.WaitToReadAsync(cancellation))
             {
                 while (_inputs.Reader.TryRead(out DroneInput? input)) Step(input);
-                NameStanding standing = Claim.Standing;
+                NameStanding standing = Session.Current.Standing;
                 Step(new DroneInput.Named(standing));
                 if (standing == NameStanding.Asking && _decision is null or { IsCompleted: true })
                 {
@@ -155,49 +124,53 @@ internal sealed class DroneLoop
                 _renewer.BeginTurn();
                 Carry(ready, cancellation);
                 _renewer.EndTurn();
-                TimeSpan nap = ready.WakeAt is { } at ? GracePeriod.Left(at, HostClock.Now()) : LongestNap;
+                TimeSpan nap = ready.WakeAt is { } at ? GracePeriod.Left(at, Machine.Now.Host) : LongestNap;
                 alarm.Change(nap < LongestNap ? nap + TimeSpan.FromMilliseconds(1) : LongestNap, Timeout.InfiniteTimeSpan);
             }
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             // The drone is stopping. Its containers continue to run.
-            HasSession = false;
+            Session.Step(new SessionInput.Stopped());
         }
-        await Task.WhenAll([renewing, looking, following, sources, manifests, _session ?? Task.CompletedTask, .. _running])
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll([renewing, looking, following, sources, manifests, _session ?? Task.CompletedTask, .. _running]).IgnoreFailure();
     }
 
     private void Step(DroneInput input)
     {
-        lock (_gate) _node.Step(input, Now());
+        lock (_gate) _node.Step(input, Machine.Now);
     }
 
     private void Carry(DroneReady ready, CancellationToken cancellation)
     {
-        _journal.Append(ready.PersistFirst);
-        IsRenewed = _renewer.StoreDeadline();
+        Machine.Append(ready.PersistFirst);
+        bool isRenewed = _renewer.StoreDeadline();
         _running.RemoveAll(t => t.IsCompleted);
         foreach (string notice in ready.Notices) _options.Log.Notice(notice);
         foreach (Order order in ready.Orders) _running.Add(OwnAsync(CarryAsync(order, cancellation), cancellation));
-        foreach (PodEvent news in ready.Events) _events.Send(news);
+        foreach (PodEvent news in ready.Events) _sendEvent(news);
         // A client may ask for a container's log as soon as the report has arrived.
         _view = [.. _node.Pods.Select(p => new PodView(p.Uid, p.Desired, p.Memory, p.Observed))];
         if (ready.Report is { } report) _running.Add(OwnAsync(ReportAsync(report, cancellation), cancellation));
         foreach (MirrorOrder mirror in ready.Mirrors) _running.Add(OwnAsync(MirrorAsync(mirror, cancellation), cancellation));
-        bool wasGranted = IsGranted, had = HasSession;
+        KeepSession(isRenewed, cancellation);
+    }
+
+    private void KeepSession(bool isRenewed, CancellationToken cancellation)
+    {
+        // Read first: a request that ends after this line may have opened a session that the lines below miss.
+        bool isAsking = _session is { IsCompleted: false };
+        SessionInput.LeaseSeen lease;
         lock (_gate)
         {
             if (_node.IsHalted) _halted.TrySetResult();
-            IsGranted = !_node.Session.IsNone;
-            HasSession = IsGranted && _node.SessionDeadline is { } until && until > HostClock.Now();
+            lease = new SessionInput.LeaseSeen(!_node.Session.IsNone, isRenewed, _node.SessionDeadline, Machine.Now.Host);
         }
-        if (IsGranted && !wasGranted) NodeChanged?.Invoke();
-        if (had && !HasSession) _options.Log.SessionOver(_options.NodeName);
-        if (!IsGranted && Volatile.Read(ref _nodeUid) is { } uid && _session is null or { IsCompleted: true })
-        {
-            _session = OwnAsync(OpenSessionAsync(uid, cancellation), cancellation);
-        }
+        SessionView before = Session.Current;
+        Session.Step(lease);
+        if (lease.IsGranted && !before.IsGranted) NodeChanged?.Invoke();
+        if (before.HasSession && !Session.Current.HasSession) _options.Log.SessionOver(_options.NodeName);
+        if (!isAsking && Session.NextRequest() is { } request) _session = OwnAsync(OpenSessionAsync(request, cancellation), cancellation);
     }
 
     /// <summary>
@@ -233,7 +206,8 @@ internal sealed class DroneLoop
             Order.StopContainer or Order.RunHook => null,
             _ => _orderRoom,
         };
-        if (room is not null) await room.WaitAsync(cancellation);
+        // With a token, the semaphore would continue on the thread pool. At a stop, the cancelled orders make room.
+        if (room is not null) await room.WaitAsync(CancellationToken.None);
         // An order that may hang on a volume leaves the loop's thread, and gives up its room after a while.
         TimeSpan? longest = order switch
         {
@@ -245,8 +219,9 @@ internal sealed class DroneLoop
         Task<OrderOutcome> work;
         try
         {
-            work = longest is null ? _carrier.CarryAsync(order, cancellation) : Task.Run(() => _carrier.CarryAsync(order, cancellation));
-            await ((Task)work.WaitAsync(longest ?? Timeout.InfiniteTimeSpan)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+            work = Machine.CarryAsync(order, mayBlock: longest is not null, cancellation);
+            await work.WaitAsync(longest ?? Timeout.InfiniteTimeSpan, _options.Clock).IgnoreFailure();
         }
         finally
         {
@@ -255,7 +230,7 @@ internal sealed class DroneLoop
         OrderOutcome outcome = await work;
         await _inputs.Writer.WriteAsync(new DroneInput.Done(order, outcome, NextMoment()), cancellation);
         // Only an observation that starts after this moment may be used for planning.
-        if (order is not Order.Probe) _runtime.Poke();
+        if (order is not Order.Probe) Machine.Poke();
     }
 
     private async Task ReportAsync(StatusBatch batch, CancellationToken cancellation)
@@ -264,21 +239,25 @@ internal sealed class DroneLoop
         if (!answer.Ok)
         {
             _options.Log.StatusNotTaken(batch.Pods.Length, answer.Problem);
-            await Task.Delay(DroneLimits.FirstRetry, cancellation);
+            await Task.Delay(DroneLimits.FirstRetry, _options.Clock, cancellation);
         }
         await _inputs.Writer.WriteAsync(new DroneInput.Reported(batch.Number, answer.Ok ? answer.Value : []), cancellation);
     }
 
     private async Task WaitForDecisionAsync(CancellationToken cancellation)
     {
-        await Claim.WaitForDecisionAsync(cancellation);
-        _inputs.Writer.TryWrite(new DroneInput.Tick());
+        while (Session.Current.Standing == NameStanding.Asking)
+        {
+            await Task.Delay(NodeSession.TickLength, _options.Clock, cancellation);
+            Session.Step(new SessionInput.Tick());
+        }
+        Wake();
     }
 
-    private async Task OpenSessionAsync(string nodeUid, CancellationToken cancellation)
+    private async Task OpenSessionAsync(SessionRequest request, CancellationToken cancellation)
     {
-        LinkAnswer<SessionGrant> answer = await _link.OpenSessionAsync(_options.NodeName, Claim.RequestFor(nodeUid), cancellation);
-        Claim.Answered(nodeUid, answer.Fate);
+        LinkAnswer<SessionGrant> answer = await _link.OpenSessionAsync(_options.NodeName, request, cancellation);
+        Session.Step(new SessionInput.Answered(request.NodeUid!, answer.Fate));
         if (answer.Ok)
         {
             _sessionProblem = "";
@@ -289,8 +268,8 @@ internal sealed class DroneLoop
         _sessionProblem = answer.Problem;
         // The node was deleted, or registered again with another UID.
         if (answer.Fate is LinkFate.NotFound or LinkFate.Conflict) NodeChanged?.Invoke();
-        await Task.Delay(SessionRetry, cancellation);
-        _inputs.Writer.TryWrite(new DroneInput.Tick());
+        await Task.Delay(SessionRetry, _options.Clock, cancellation);
+        Wake();
     }
 
     private async Task LookAsync(CancellationToken cancellation)
@@ -298,11 +277,9 @@ internal sealed class DroneLoop
         while (!cancellation.IsCancellationRequested)
         {
             long asOf = NextMoment();
-            long began = Stopwatch.GetTimestamp();
             try
             {
-                ImmutableArray<ObservedPod> pods = await _sandboxes.ListAsync(cancellation);
-                _figures.Listed(began, failed: false);
+                ImmutableArray<ObservedPod> pods = await Machine.ObserveAsync(cancellation);
                 if (!RuntimeWell)
                 {
                     SetRuntimeWell(true);
@@ -312,14 +289,13 @@ internal sealed class DroneLoop
             }
             catch (Exception failure) when (failure is RuntimeUnavailableException or IOException or UnauthorizedAccessException)
             {
-                _figures.Listed(began, failed: true);
                 if (RuntimeWell)
                 {
                     SetRuntimeWell(false);
                     _options.Log.RuntimeSilent(failure.Message);
                 }
             }
-            await _runtime.WaitForChangeAsync(DroneLimits.LookEvery, cancellation);
+            await Machine.WaitForChangeAsync(DroneLimits.LookEvery, cancellation);
         }
     }
 
@@ -332,7 +308,7 @@ internal sealed class DroneLoop
     private async Task FollowAsync(CancellationToken cancellation)
     {
         string last = "";
-        await foreach (DesiredUpdate news in _link.FollowPodsAsync(_options.NodeName, _journal.State.Highest, cancellation))
+        await foreach (DesiredUpdate news in _link.FollowPodsAsync(_options.NodeName, Machine.Journal.Highest, cancellation))
         {
             if (news.Message is { } message) await _inputs.Writer.WriteAsync(new DroneInput.Wanted(message), cancellation);
             else if (news.Problem != last) _options.Log.CannotFollow(news.Problem);
@@ -348,7 +324,7 @@ internal sealed class DroneLoop
         {
             await watches.FollowAsync(View.Where(pod => pod is { Desired.IsStatic: false, Memory.Record.Terminal: null })
                 .Select(pod => pod.Desired!.Pod));
-            await Task.Delay(DroneLimits.LookEvery, cancellation);
+            await Task.Delay(DroneLimits.LookEvery, _options.Clock, cancellation);
             foreach (var source in watches.TakeChanged())
             {
                 await _inputs.Writer.WriteAsync(new DroneInput.SourceChanged(source), cancellation);
@@ -358,17 +334,14 @@ internal sealed class DroneLoop
 
     private async Task FollowManifestsAsync(CancellationToken cancellation)
     {
-        var folder = new ManifestFolder(_options.ManifestDirectory ?? Path.Combine(_options.DataDirectory, "manifests"),
-            _options.NodeName, _options.Log);
         while (!cancellation.IsCancellationRequested)
         {
-            if (folder.Look() is { } pods) await _inputs.Writer.WriteAsync(new DroneInput.Manifests(pods), cancellation);
-            _ignored = folder.Ignored;
+            if (Machine.ReadManifests() is { } pods) await _inputs.Writer.WriteAsync(new DroneInput.Manifests(pods), cancellation);
             foreach (string name in _unshown.Keys)
             {
                 if (!View.Any(pod => pod.Desired?.FullName == name)) _unshown.TryRemove(name, out _);
             }
-            await Task.Delay(DroneLimits.LookEvery, cancellation);
+            await Task.Delay(DroneLimits.LookEvery, _options.Clock, cancellation);
         }
     }
 
@@ -379,7 +352,7 @@ internal sealed class DroneLoop
             await _link.DeleteMirrorAsync(delete.Namespace, delete.Name, delete.Uid, cancellation);
             return;
         }
-        if (order is not MirrorOrder.Create create || Volatile.Read(ref _nodeUid) is not { } uid) return;
+        if (order is not MirrorOrder.Create create || Session.Current.NodeUid is not { } uid) return;
         // The node owns the mirrors, so they are deleted together with it.
         var owner = new OwnerReference { ApiVersion = "v1", Kind = "Node", Name = _options.NodeName, Uid = uid, Controller = true };
         LinkAnswer<Pod> answer = await _link.CreateMirrorAsync(create.Pod with
@@ -398,5 +371,5 @@ internal sealed class DroneLoop
 
     private long NextMoment() => Interlocked.Increment(ref _moment);
 
-    private static DroneNow Now() => new(HostClock.Now(), new WallTime(DateTime.UtcNow.Ticks));
+    private void Wake() => _inputs.Writer.TryWrite(new DroneInput.Tick());
 }

@@ -9,7 +9,7 @@ namespace Hive.Drone.Shell;
 /// <param name="gate">Guards <paramref name="node"/>. It is never held during I/O.</param>
 /// <param name="changed">Wakes the loop.</param>
 internal sealed class SessionRenewer(
-    DroneNode node, Lock gate, IQueenLink link, DeadlineFile file, string nodeName, Func<DroneNow> now, Action changed)
+    DroneNode node, Lock gate, IQueenLink link, IDeadlineFile file, DroneOptions options, Func<DroneNow> now, Action changed)
 {
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(1);
     private readonly Lock _fileGate = new();
@@ -51,7 +51,8 @@ internal sealed class SessionRenewer(
     /// <summary>Runs until cancelled. Renewals overlap, so a slow one delays no other.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        await using var alarm = new Timer(_ => _wake.Writer.TryWrite(true));
+        await using ITimer alarm = options.Clock.CreateTimer(
+            _ => _wake.Writer.TryWrite(true), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         List<Task> renewals = [];
         try
         {
@@ -66,7 +67,7 @@ internal sealed class SessionRenewer(
         }
         finally
         {
-            await Task.WhenAll(renewals).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(renewals).IgnoreFailure();
         }
     }
 
@@ -86,7 +87,7 @@ internal sealed class SessionRenewer(
 
     private async Task RenewAsync(RenewRequest request, LeaseId lease, CancellationToken cancellation)
     {
-        LinkAnswer<TimeSpan> answer = await link.RenewAsync(nodeName, lease, request.Sequence, cancellation);
+        LinkAnswer<TimeSpan> answer = await link.RenewAsync(options.NodeName, lease, request.Sequence, cancellation);
         if (!answer.Ok) return;
         Take(request, lease, answer.Value);
         changed();

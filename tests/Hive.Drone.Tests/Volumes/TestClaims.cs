@@ -19,7 +19,8 @@ internal static class TestClaims
             DataDirectory = data,
         };
         var csi = new CsiVolumes(queens, options);
-        return new ClaimedVolumes(queens, new ClaimFolders(data, programs), new ClaimHolders((_, _) => data, csi), programs, csi);
+        var folders = new ClaimFolders(data, programs);
+        return new ClaimedVolumes(queens, folders, new ClaimHolders(folders, (_, _) => data, csi), programs, csi);
     }
 
     /// <summary>The claim and its volume get the same name.</summary>

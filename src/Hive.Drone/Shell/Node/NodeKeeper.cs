@@ -1,4 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
+using System.Threading.Channels;
+using Hive.Drone.Session;
 using Hive.Objects;
 
 namespace Hive.Drone.Shell;
@@ -8,7 +9,6 @@ namespace Hive.Drone.Shell;
 /// session, and renews the kube-node-lease object. Without the session it writes nothing to an
 /// existing Node, which may belong to another machine.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so it holds nothing to release.")]
 internal sealed class NodeKeeper
 {
     public const string SilentRuntime = "the container runtime does not answer";
@@ -17,121 +17,146 @@ internal sealed class NodeKeeper
     private static readonly TimeSpan StatusEvery = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
     private readonly IQueenLink _link;
-    private readonly NodeDescription _description;
+    private readonly Func<string, Node> _describe;
     private readonly DroneLoop _loop;
     private readonly DroneOptions _options;
-    private readonly int _port;
     private readonly NodeEvents _news;
-    private readonly SemaphoreSlim _again = new(0, 1);
+    private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(1);
     private readonly TaskCompletionSource _shutdownTold = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile bool _isShuttingDown;
+    private bool _isAsked;
+    private string _lastFailure = "";
 
-    public NodeKeeper(IQueenLink link, NodeDescription description, DroneLoop loop, DroneOptions options, int port)
+    /// <summary>The UID of the Node that got the last status. Empty before the first one.</summary>
+    private string _uid = "";
+
+    /// <summary>The last status. Null if the next one is due at once.</summary>
+    private (string Problem, long At, ClusterSettings Settings)? _posted;
+
+    /// <param name="describe">Returns the Node, given the reason why it is not ready.</param>
+    public NodeKeeper(IQueenLink link, Func<string, Node> describe, DroneLoop loop, DroneOptions options)
     {
-        (_link, _description, _loop, _options, _port) = (link, description, loop, options, port);
+        (_link, _describe, _loop, _options) = (link, describe, loop, options);
         _news = new NodeEvents(link, options.Clock);
         loop.NodeChanged += PostAgain;
         if (options.Network is { } network) network.Changed += PostAgain;
     }
 
-    /// <summary>Returns the resources that are short, and the fault that keeps pods from starting.</summary>
-    public Func<Usage.NodeHealth> Health { get; set; } = () => Usage.NodeHealth.Sound;
-
     /// <inheritdoc cref="RuntimeTrial.Problem"/>
     public Func<string> TrialProblem { get; init; } = () => "";
 
-    /// <summary>Adds the resources of device plugins.</summary>
-    public Func<NodeStatus, NodeStatus> WithDevices { get; set; } = status => status;
+    private SessionView Session => _loop.Session.Current;
 
-    /// <summary>True once the node is registered.</summary>
-    public bool IsRegistered { get; private set; }
-
-    /// <summary>True while a request that withdraws the last absence is due, or may still arrive.</summary>
-    public bool MayWithdrawAbsence { get; private set; }
-
-    /// <summary>Makes the node not ready, because its machine shuts down. Completes when the queens know it.</summary>
-    public Task TellShutdownAsync()
+    /// <summary>Sends the status of a machine that shuts down. Completes when the queens know it.</summary>
+    public async Task TellShutdownAsync()
     {
-        _isShuttingDown = true;
+        Invariant.Check(Session.State == SessionState.ShuttingDown);
         PostAgain();
-        return _shutdownTold.Task;
+        await _shutdownTold.Task;
     }
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        string uid = "";
-        string last = "";
-        string? posted = null;
-        long statusAt = 0;
-        ClusterSettings? settings = null;
         while (!cancellation.IsCancellationRequested)
         {
-            string problem = Problem();
-            TimeSpan pause = uid.Length == 0 || posted != problem ? TimeSpan.Zero : MayWithdrawAbsence ? RetryAfter : LeaseEvery;
-            bool asked = await _again.WaitAsync(pause, cancellation);
-            bool due = statusAt == 0 || _options.Clock.GetElapsedTime(statusAt) >= StatusEvery || settings != _options.Settings();
-            bool isGranted = _loop.IsGranted;
-            bool isMisplaced = _options.KnownAddress() is { } known && known != _description.HostAddress.Primary;
-            if (!isGranted || isMisplaced || asked || uid.Length == 0 || posted != problem || due)
-            {
-                problem = Problem();
-                ClusterSettings described = _options.Settings();
-                Node node = _description.Describe(_port, Health(), problem);
-                LinkAnswer<Node>? found = isGranted ? null : await _link.GetNodeAsync(_options.NodeName, cancellation);
-                if (found is { Fate: LinkFate.NotFound } && _loop.Claim.MayBeCopy)
-                {
-                    // With its address in the new Node, a copy would be the holder of the name.
-                    found = await _link.RegisterAsync(node with { Status = new NodeStatus() }, cancellation);
-                }
-                if (found is { Ok: true, Value: { } existing })
-                {
-                    _loop.Registered(existing.Metadata.Uid);
-                    // The loop wakes this keeper when it has the session, or needs another uid.
-                    await _again.WaitAsync(LeaseEvery, cancellation);
-                    posted = null;
-                    continue;
-                }
-                node = node with { Status = WithDevices(node.Status) };
-                LinkAnswer<Node> answer = found is { Fate: not LinkFate.NotFound } failed
-                    ? failed
-                    : await _link.RegisterAsync(node, cancellation);
-                if (!answer.Ok)
-                {
-                    _loop.Claim.Failed();
-                    if (answer.Problem != last) _options.Log.NodeNotRegistered(_options.NodeName, answer.Problem);
-                    last = answer.Problem;
-                    await Task.Delay(RetryAfter, _options.Clock, cancellation);
-                    // A change of pressure or devices must not wait for the next regular status.
-                    statusAt = 0;
-                    continue;
-                }
-                last = "";
-                if (problem == NodeShutdown.Message) _shutdownTold.TrySetResult();
-                MayWithdrawAbsence = NodeAbsence.Until(answer.Value!) is not null;
-                (posted, statusAt, settings) = (problem, _options.Clock.GetTimestamp(), described);
-                if (uid.Length == 0) _options.Log.NodeRegistered(_options.NodeName);
-                else if (answer.Value!.Metadata.Uid != uid) _options.Log.NodeRegisteredAnew(_options.NodeName);
-                uid = answer.Value!.Metadata.Uid;
-                _loop.Registered(uid);
-                await _news.TellAsync(answer.Value, cancellation);
-                IsRegistered = true;
-            }
-            // Fenced pods may outlive the session only while the queens see the announcement.
-            if (MayWithdrawAbsence && _loop.IsRenewed)
-            {
-                MayWithdrawAbsence = !(await _link.AnnounceAbsenceAsync(_options.NodeName, null, cancellation)).Ok;
-            }
-            LinkAnswer<Lease> lease = await _link.RenewNodeLeaseAsync(_options.NodeName, uid, cancellation);
-            // The queens refuse all calls of this node. Registering again shows the reason, for example that the node was removed
-            // from the cluster.
-            if (lease.Fate == LinkFate.Refused) statusAt = 0;
+            if (Session.IsGranted) await KeepAsync(cancellation);
+            else await FindAsync(cancellation);
         }
+    }
+
+    /// <summary>Finds the Node's UID, which a request for a session needs. Creates the Node if there is none.</summary>
+    private async Task FindAsync(CancellationToken cancellation)
+    {
+        LinkAnswer<Node> found = await _link.GetNodeAsync(_options.NodeName, cancellation);
+        if (found.Fate == LinkFate.NotFound && Session.MayBeCopy)
+        {
+            found = await _link.RegisterAsync(_describe(Problem()) with { Status = new NodeStatus() }, cancellation);
+        }
+        else if (found.Fate == LinkFate.NotFound)
+        {
+            found = await PostAsync(cancellation);
+        }
+        _posted = null;
+        if (!found.Ok)
+        {
+            await PauseAfterFailureAsync(found.Problem, cancellation);
+            return;
+        }
+        _loop.Registered(found.Value!.Metadata.Uid);
+        // The loop wakes this keeper when it has the session, or needs another uid.
+        await WaitAsync(LeaseEvery, cancellation);
+    }
+
+    private async Task KeepAsync(CancellationToken cancellation)
+    {
+        bool isAsked = Interlocked.Exchange(ref _isAsked, false);
+        if (isAsked || IsStatusDue())
+        {
+            LinkAnswer<Node> answer = await PostAsync(cancellation);
+            if (!answer.Ok)
+            {
+                await PauseAfterFailureAsync(answer.Problem, cancellation);
+                return;
+            }
+        }
+        if (Session.WithdrawsAbsence)
+        {
+            LinkAnswer<bool> withdrawal = await _link.AnnounceAbsenceAsync(_options.NodeName, null, cancellation);
+            if (withdrawal.Ok) _loop.Session.Step(new SessionInput.AbsenceWithdrawn());
+        }
+        LinkAnswer<Lease> lease = await _link.RenewNodeLeaseAsync(_options.NodeName, _uid, cancellation);
+        if (_posted?.Problem != Problem()) return;
+        // The queens refuse all calls of this node. Registering again shows the reason, for example that the node was removed
+        // from the cluster.
+        if (lease.Fate == LinkFate.Refused) _posted = null;
+        await WaitAsync(Session.ShowsAbsence ? RetryAfter : LeaseEvery, cancellation);
+    }
+
+    private bool IsStatusDue()
+    {
+        if (_posted is not { } posted) return true;
+        bool isMisplaced = _options.KnownAddress() is { } known && known != _loop.Machine.Identity.Address;
+        bool hasChanged = posted.Problem != Problem() || posted.Settings != _options.Settings();
+        return isMisplaced || hasChanged || _options.Clock.GetElapsedTime(posted.At) >= StatusEvery;
+    }
+
+    private async Task<LinkAnswer<Node>> PostAsync(CancellationToken cancellation)
+    {
+        string problem = Problem();
+        ClusterSettings settings = _options.Settings();
+        _posted = null;
+        LinkAnswer<Node> answer = await _link.RegisterAsync(_describe(problem), cancellation);
+        if (answer is not { Ok: true, Value: { } node }) return answer;
+        _lastFailure = "";
+        _posted = (problem, _options.Clock.GetTimestamp(), settings);
+        if (problem == NodeShutdown.Message) _shutdownTold.TrySetResult();
+        if (_uid.Length == 0) _options.Log.NodeRegistered(_options.NodeName);
+        else if (node.Metadata.Uid != _uid) _options.Log.NodeRegisteredAnew(_options.NodeName);
+        _uid = node.Metadata.Uid;
+        _loop.Registered(_uid);
+        await _news.TellAsync(node, cancellation);
+        _loop.Session.Step(new SessionInput.StatusPosted(ShowsAbsence: NodeAbsence.Until(node) is not null));
+        return answer;
+    }
+
+    private Task PauseAfterFailureAsync(string problem, CancellationToken cancellation)
+    {
+        _loop.Session.Step(new SessionInput.NodeFailed());
+        if (problem != _lastFailure) _options.Log.NodeNotRegistered(_options.NodeName, problem);
+        _lastFailure = problem;
+        return Task.Delay(RetryAfter, _options.Clock, cancellation);
+    }
+
+    /// <summary>Returns after the pause, or at the next <see cref="PostAgain"/>.</summary>
+    private async Task WaitAsync(TimeSpan pause, CancellationToken cancellation)
+    {
+        using ITimer alarm = _options.Clock.CreateTimer(_ => _wake.Writer.TryWrite(true), null, pause, Timeout.InfiniteTimeSpan);
+        await _wake.Reader.ReadAsync(cancellation);
     }
 
     /// <summary>The reason why pods cannot start here now. Empty if the node is ready.</summary>
     private string Problem() =>
-        _isShuttingDown ? NodeShutdown.Message
+        Session.State == SessionState.ShuttingDown ? NodeShutdown.Message
         : !_loop.RuntimeWell ? SilentRuntime
         : TrialProblem() is { Length: > 0 } failure ? failure
         : _options.Network is { Problem: { Length: > 0 } problem } ? $"the pod network is not ready: {problem}"
@@ -140,9 +165,7 @@ internal sealed class NodeKeeper
     /// <summary>Requests that the node's status is sent again.</summary>
     public void PostAgain()
     {
-        lock (_again)
-        {
-            if (_again.CurrentCount == 0) _again.Release();
-        }
+        Volatile.Write(ref _isAsked, true);
+        _wake.Writer.TryWrite(true);
     }
 }

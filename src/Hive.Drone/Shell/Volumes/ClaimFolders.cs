@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Hive.Drone.Shell;
 
 /// <summary>The folders of Hive's own persistent volumes, below the drone's data directory.</summary>
-internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs)
+internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs) : IClaimFolders
 {
     private const UnixFileMode Everybody = (UnixFileMode)0b111_111_111;
     private const string NoLinks = "nosymfollow";
@@ -25,6 +25,17 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
         Math.Max(0, ((DiskCalls.SpaceAt(_root) ?? DiskCalls.SpaceAt(dataDirectory))?.AvailableBytes ?? 0) - ImageLimits.ReservedBytes);
 
     public string FolderOf(string handle) => Path.Combine(_root, Path.GetFileName(handle));
+
+    public bool HasFolder(string path) => Directory.Exists(path);
+
+    public bool Exists(string path) => Path.Exists(path);
+
+    public string? ReadLink(string path) => new FileInfo(path).LinkTarget;
+
+    public void Link(string path, string target) => VolumeLinks.Create(path, target);
+
+    public LinkAnswer<T> Keep<T>(string path, string kind, string name, LinkAnswer<T> answer) where T : HiveObject, new() =>
+        new KeptObjects(Path.GetFullPath(Path.Combine(path, "..", "..", "objects"))).Complete(kind, name, answer);
 
     public IEnumerable<string> Names() => AllNames().Where(LocalStorage.IsFolderName);
 

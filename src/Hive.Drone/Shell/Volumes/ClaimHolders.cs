@@ -9,7 +9,7 @@ namespace Hive.Drone.Shell;
 /// Tells which pods of this node hold a persistent volume. A pod holds it from its preparation until
 /// its containers have ended for ever. The links in the pods' directories are the record of that.
 /// </summary>
-internal sealed class ClaimHolders(Func<PodUid, string, string> volumePath, CsiVolumes csi)
+internal sealed class ClaimHolders(IClaimFolders folders, Func<PodUid, string, string> volumePath, CsiVolumes csi)
 {
     private readonly Gates _gates = new();
 
@@ -33,7 +33,7 @@ internal sealed class ClaimHolders(Func<PodUid, string, string> volumePath, CsiV
     public string? ClaimOf(string folder) =>
         Holding(folder).Select(held => $"{held.Pod.Namespace}/{PodClaims.NameOf(held.Pod.Name, held.Volume)}").FirstOrDefault();
 
-    private IEnumerable<(DesiredPod Pod, Volume Volume, string Target)> Holding(string folder) => (Directory.Exists(folder) ? Held() : [])
+    private IEnumerable<(DesiredPod Pod, Volume Volume, string Target)> Holding(string folder) => (folders.HasFolder(folder) ? Held() : [])
         .Where(held => held.Target == folder
             || (held.Target == VolumePrograms.PlaceFor(volumePath(held.Pod.Uid, held.Volume.Name)) && Mounts.Shows(held.Target, folder)));
 
@@ -49,7 +49,7 @@ internal sealed class ClaimHolders(Func<PodUid, string, string> volumePath, CsiV
             if (view.Desired is not { } pod || view.Memory.HasLeftVolumes) continue;
             foreach (Volume volume in pod.Pod.Spec.Volumes.Where(volume => PodClaims.NameOf(pod.Name, volume) is not null))
             {
-                if (new FileInfo(volumePath(pod.Uid, volume.Name)).LinkTarget is { } target) yield return (pod, volume, target);
+                if (folders.ReadLink(volumePath(pod.Uid, volume.Name)) is { } target) yield return (pod, volume, target);
                 else if (csi.Knows(pod.Uid, volume.Name)) yield return (pod, volume, "");
             }
         }

@@ -9,7 +9,7 @@ namespace Hive.Drone.Shell;
 /// Persistent volumes. A pod's volume is a link to a folder or device of this machine, or to a mount
 /// that the drone or a CSI driver makes for the pod. So removing the pod keeps the data.
 /// </summary>
-internal sealed class ClaimedVolumes(IQueenLink link, ClaimFolders folders, ClaimHolders holders, VolumePrograms programs, CsiVolumes csi)
+internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, ClaimHolders holders, VolumePrograms programs, CsiVolumes csi)
     : IVolumeDriver
 {
     /// <summary>The other options belong to a whole file system, so they have no effect on a folder.</summary>
@@ -22,18 +22,21 @@ internal sealed class ClaimedVolumes(IQueenLink link, ClaimFolders folders, Clai
 
     public bool IsReadOnly(Volume volume) => volume.PersistentVolumeClaim is { ReadOnly: true };
 
-    public string Source(Volume volume, string path) => new FileInfo(path).LinkTarget ?? path;
+    public string Source(Volume volume, string path) => folders.ReadLink(path) ?? path;
 
     public async Task<OrderOutcome> PrepareAsync(DesiredPod pod, Volume volume, string path, CancellationToken cancellation)
     {
         string name = PodClaims.NameOf(pod.Name, volume)!, place = VolumePrograms.PlaceFor(path);
-        string? known = new FileInfo(path).LinkTarget;
+        string? known = folders.ReadLink(path);
         async Task<CsiVolume> DescribeAsync() => CsiVolume.Of(volume, await FindAsync(pod, volume, path, cancellation));
         if (csi.Knows(pod.Uid, volume.Name)) return await csi.PrepareAsync(pod, volume.Name, path, DescribeAsync, cancellation);
         // The claim of an existing pod cannot change. So a drone without a connection to the queens can use the existing link.
         if (known == place && VolumePrograms.IsMounted(place)) return OrderOutcome.Done;
         // An engine would create a missing folder, and the pod would start without its data.
-        if (known is not null && known != place) return Path.Exists(known) ? OrderOutcome.Done : throw ClaimFolders.Missing(known, name);
+        if (known is not null && known != place)
+        {
+            return folders.Exists(known) ? OrderOutcome.Done : throw ClaimFolders.Missing(known, name);
+        }
         var (claim, persistent) = await FindAsync(pod, volume, path, cancellation);
         Task<OrderOutcome> ProvideAsync() => PrepareAsync(pod, volume, path, claim, persistent, cancellation);
         return await (known is null && PodClaims.IsForOnePod(claim) ? holders.PrepareAloneAsync(pod, name, ProvideAsync) : ProvideAsync());
@@ -43,7 +46,7 @@ internal sealed class ClaimedVolumes(IQueenLink link, ClaimFolders folders, Clai
         DesiredPod pod, Volume volume, string path, PersistentVolumeClaim claim, PersistentVolume persistent,
         CancellationToken cancellation)
     {
-        bool isFirst = new FileInfo(path).LinkTarget is null;
+        bool isFirst = folders.ReadLink(path) is null;
         if (persistent.Spec.Csi is not null && !LocalStorage.Owns(persistent))
         {
             return await csi.PrepareAsync(pod, volume.Name, path, () => Task.FromResult(CsiVolume.Of(volume, (claim, persistent))),
@@ -52,7 +55,7 @@ internal sealed class ClaimedVolumes(IQueenLink link, ClaimFolders folders, Clai
         string target = persistent.Spec.VolumeMode == PersistentVolumeMode.Block || claim.Spec.VolumeMode == PersistentVolumeMode.Block
             ? Device(persistent)
             : await MountAsync(pod, volume, persistent, VolumePrograms.PlaceFor(path), isFirst, cancellation);
-        if (isFirst) VolumeLinks.Create(path, target);
+        if (isFirst) folders.Link(path, target);
         string[] ignored = persistent.Spec.Nfs is null ? [.. persistent.Spec.MountOptions.Except(FolderOptions)] : [];
         return ignored.Length == 0 ? OrderOutcome.Done : OrderOutcome.Done with
         {
@@ -66,21 +69,21 @@ internal sealed class ClaimedVolumes(IQueenLink link, ClaimFolders folders, Clai
     {
         string name = PodClaims.NameOf(pod.Name, volume)!;
         // With the stored objects, a mount is made again after a reboot while no queen answers.
-        var kept = new KeptObjects(Path.GetFullPath(Path.Combine(path, "..", "..", "objects")));
         PersistentVolumeClaim claim = VolumeException.Demand(
-            kept.Complete("claim", name, await link.GetClaimAsync(pod.Namespace, name, cancellation)), $"persistentvolumeclaim \"{name}\"");
+            folders.Keep(path, "claim", name, await link.GetClaimAsync(pod.Namespace, name, cancellation)),
+            $"persistentvolumeclaim \"{name}\"");
         if (volume.Ephemeral is not null && !claim.Metadata.OwnerReferences.Any(owner => owner.Uid == pod.Uid.Value))
         {
             throw new VolumeException($"persistentvolumeclaim \"{name}\" was not created for this pod");
         }
-        if (new FileInfo(path).LinkTarget is null && LocalStorage.LackOfData(claim) is { } lack) throw new VolumeException(lack);
+        if (folders.ReadLink(path) is null && LocalStorage.LackOfData(claim) is { } lack) throw new VolumeException(lack);
         if (claim.Status.Phase != PersistentVolumeClaimPhase.Bound)
         {
             throw new VolumeException($"persistentvolumeclaim \"{name}\" is not bound yet");
         }
         name = claim.Spec.VolumeName;
         PersistentVolume found = VolumeException.Demand(
-            kept.Complete("volume", name, await link.GetPersistentVolumeAsync(name, cancellation)), $"persistentvolume \"{name}\"");
+            folders.Keep(path, "volume", name, await link.GetPersistentVolumeAsync(name, cancellation)), $"persistentvolume \"{name}\"");
         return found.Spec.ClaimRef?.Uid == claim.Metadata.Uid
             ? (claim, found)
             : throw new VolumeException($"persistentvolume \"{name}\" is bound to another claim");
@@ -133,7 +136,7 @@ internal sealed class ClaimedVolumes(IQueenLink link, ClaimFolders folders, Clai
                 + "supported are csi, nfs, local and hostPath");
         }
         string folder = folders.FolderOf(spec.Csi!.VolumeHandle);
-        return Directory.Exists(folder) ? folder : throw ClaimFolders.Missing(folder, claim);
+        return folders.HasFolder(folder) ? folder : throw ClaimFolders.Missing(folder, claim);
     }
 
     /// <summary>A block device of the machine, for a volume of mode Block.</summary>

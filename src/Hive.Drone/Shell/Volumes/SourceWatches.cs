@@ -30,8 +30,8 @@ internal sealed class SourceWatches(IQueenLink link, ILogger log) : IAsyncDispos
         {
             if (wanted.Contains(source) && !work.IsCompleted) continue;
             _watches.Remove(source);
-            await stop.CancelAsync();
-            await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.Cancel();
+            await work.IgnoreFailure();
             stop.Dispose();
             if (work.Exception?.InnerException is not { } failure) continue;
             string part = $"The watch of {source.Resource} {source.Namespace}/{source.Name}";

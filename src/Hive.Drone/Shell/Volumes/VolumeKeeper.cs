@@ -17,7 +17,8 @@ internal sealed class VolumeKeeper
         string dataDirectory, ObjectSources sources, IQueenLink link, CsiVolumes csi, TimeProvider clock, long nodeMemoryBytes)
     {
         (_dataDirectory, _csi) = (dataDirectory, csi);
-        (Folders, Holders) = (new ClaimFolders(dataDirectory, Programs), new ClaimHolders(VolumePath, csi));
+        Folders = new ClaimFolders(dataDirectory, Programs);
+        Holders = new ClaimHolders(Folders, VolumePath, csi);
         _drivers =
         [
             new EmptyDirs(nodeMemoryBytes),

@@ -1,0 +1,133 @@
+using Hive.Drone.Shell;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+
+namespace Hive.Drone.Session;
+
+/// <summary>Decides whether this machine may act as its node. Pure: it has no clock, disk or socket.</summary>
+internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
+{
+    public static readonly TimeSpan TickLength = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The machine acts after this many ticks without an answer. Ticks stand still while it is paused.</summary>
+    private const int PatientTicks = 20;
+
+    /// <summary>A call that has failed at every queen counts as this many ticks.</summary>
+    private const int FailureTicks = 5;
+
+    private static readonly TimeSpan AbsenceLength = TimeSpan.FromSeconds(NodeAbsence.Seconds * (1 - DroneLimits.ClockDrift));
+
+    private NameStanding _standing = stored.RefusedFor is null ? NameStanding.Asking : NameStanding.Refused;
+    private SessionInput.LeaseSeen _lease = new(IsGranted: false, IsRenewed: false, Deadline: null, HostTime.Zero);
+    private string? _nodeUid;
+    private int _silentTicks;
+    private bool _hasPosted;
+    private bool _showsAbsence;
+    private bool _isShuttingDown;
+    private bool _isStopped;
+    private bool _isAbsent;
+    private HostTime? _absenceDeadline;
+
+    /// <summary>Must be stored before <see cref="View"/> is published.</summary>
+    public NameRecord Record { get; private set; } = stored;
+
+    public SessionView View => new()
+    {
+        State = State,
+        Standing = _standing,
+        NodeUid = _nodeUid,
+        IsGranted = _lease.IsGranted,
+        HasSession = HasSession,
+        IsEstablished = HasSession && _hasPosted && !_showsAbsence,
+        MayBeCopy = WasRefused || IsOnOtherHardware == true,
+        ShowsAbsence = _showsAbsence,
+        // Fenced pods may outlive the session only while the queens see the announcement.
+        WithdrawsAbsence = _showsAbsence && _lease.IsRenewed,
+        AnnouncesAbsence = _hasPosted && _standing == NameStanding.Acting && !_isShuttingDown,
+        AbsenceDeadline = _absenceDeadline,
+    };
+
+    private bool HasSession => _lease.IsGranted && _lease.Deadline > _lease.Now && !_isStopped;
+
+    /// <summary>Volumes belong to the name, so a refusal outlasts its Node.</summary>
+    private bool WasRefused => Record.RefusedFor is not null;
+
+    private bool? IsOnOtherHardware =>
+        machine.Hardware is null || Record.Hardware is null ? null : machine.Hardware != Record.Hardware;
+
+    private SessionState State
+    {
+        get
+        {
+            if (_isShuttingDown) return SessionState.ShuttingDown;
+            if (_isAbsent) return SessionState.Absent;
+            if (_standing == NameStanding.Refused) return SessionState.Refused;
+            if (_nodeUid is null) return SessionState.Unregistered;
+            if (_standing == NameStanding.Asking) return SessionState.Asking;
+            return HasSession ? SessionState.Active : SessionState.Lapsed;
+        }
+    }
+
+    /// <summary>Returns the request for a session. Null if the drone has one, or does not know its Node.</summary>
+    public SessionRequest? NextRequest()
+    {
+        if (_lease.IsGranted || _nodeUid is null) return null;
+        return new SessionRequest(_nodeUid, machine.BootId)
+        {
+            Address = machine.Address,
+            Hardware = machine.Hardware,
+            IsOnOtherHardware = IsOnOtherHardware,
+            WasRefused = WasRefused,
+        };
+    }
+
+    public void Step(SessionInput input)
+    {
+        switch (input)
+        {
+            case SessionInput.NodeFound found: _nodeUid = found.Uid; break;
+            case SessionInput.NodeFailed: _silentTicks += FailureTicks; break;
+            case SessionInput.StatusPosted posted: (_hasPosted, _showsAbsence) = (true, posted.ShowsAbsence); break;
+            case SessionInput.Answered answered: TakeAnswer(answered); break;
+            case SessionInput.Tick: TakeTick(); break;
+            case SessionInput.LeaseSeen lease: _lease = lease; break;
+            case SessionInput.AbsenceWithdrawn: _showsAbsence = false; break;
+            case SessionInput.ShutdownBegan: _isShuttingDown = true; break;
+            case SessionInput.Stopped: _isStopped = true; break;
+            case SessionInput.AbsenceConfirmed confirmed: TakeAbsence(confirmed); break;
+        }
+        Invariant.Check(WasRefused == (_standing == NameStanding.Refused));
+    }
+
+    private void TakeAnswer(SessionInput.Answered answer)
+    {
+        if (answer.Fate == LinkFate.Ok) Record = new NameRecord(RefusedFor: null, machine.Hardware);
+        if (answer.Fate == LinkFate.Disputed) Record = Record with { RefusedFor = answer.NodeUid };
+        _standing = answer.Fate switch
+        {
+            _ when WasRefused => NameStanding.Refused,
+            LinkFate.Ok or LinkFate.EarlierBoot => NameStanding.Acting,
+            LinkFate.Conflict => NameStanding.Asking,
+            _ => _standing,
+        };
+        bool isSilent = answer.Fate is LinkFate.Unreachable or LinkFate.Refused;
+        _silentTicks = isSilent ? _silentTicks + FailureTicks : 0;
+    }
+
+    private void TakeTick()
+    {
+        _silentTicks++;
+        if (_standing == NameStanding.Asking && _silentTicks >= PatientTicks) _standing = NameStanding.Acting;
+    }
+
+    private void TakeAbsence(SessionInput.AbsenceConfirmed confirmed)
+    {
+        Invariant.Check(_isStopped && !_isShuttingDown);
+        _isAbsent = true;
+        // A withdrawal of the last absence may still arrive, and would remove this one.
+        if (_showsAbsence) return;
+        // If the session has ended before the confirmation, the queens may not wait.
+        bool wasAlive = _lease.IsRenewed && _lease.Deadline > confirmed.Now;
+        if (wasAlive) _absenceDeadline = confirmed.SentAt + AbsenceLength;
+    }
+}
