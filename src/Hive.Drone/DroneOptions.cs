@@ -79,9 +79,6 @@ public sealed record DroneOptions
     /// </summary>
     public Func<string, ImmutableArray<Service>?> KnownServices { get; init; } = _ => null;
 
-    /// <summary>False trusts the runtime without a trial pod. For tests that start many drones, or script an engine.</summary>
-    public bool TriesRuntime { get; init; } = true;
-
     /// <summary>What this machine lacks to run the cluster's pods, or empty. The node is not ready meanwhile.</summary>
     public Func<string> Obstacle { get; init; } = () => "";
 

@@ -20,7 +20,7 @@ internal sealed class RuntimeTrial(DroneOptions options)
     /// <summary>Tries an engine that the drone may take. Returns null, or why no pod can run there.</summary>
     public async Task<string?> TryEngineAsync(RuntimeChoice engine, CancellationToken cancellation)
     {
-        if (!options.TriesRuntime || _passed == engine) return null;
+        if (_passed == engine) return null;
         string folder = Path.Combine(options.DataDirectory, "trial");
         string? problem = await EngineTrial.RunAsync(engine, RuntimePlace.Of(options), folder, mayLink: true, cancellation);
         if (problem is null) _passed = engine;
@@ -30,7 +30,6 @@ internal sealed class RuntimeTrial(DroneOptions options)
     /// <summary>Tries the runtime that the drone has taken. Call it before the drone's loop runs, because both list the pods.</summary>
     public async Task BeginAsync(IContainerRuntime runtime, CancellationToken cancellation)
     {
-        if (!options.TriesRuntime) return;
         try
         {
             if (runtime.Version.Length == 0) _problem = NodeKeeper.SilentRuntime;

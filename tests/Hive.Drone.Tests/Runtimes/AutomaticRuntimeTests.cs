@@ -16,7 +16,7 @@ public sealed class AutomaticContainerdTests(ContainerdEngine engine) : IDisposa
     public async Task New_drone_takes_containerd_and_keeps_it_while_it_is_away()
     {
         File.CreateSymbolicLink(_socket, engine.Socket);
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync("auto", _socket, hasPodNetwork: true, triesRuntime: true);
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync("auto", _socket, hasPodNetwork: true);
         Assert.Equal("containerd", drone.Daemon.RuntimeName);
         await drone.StopAsync();
         File.Delete(_socket);

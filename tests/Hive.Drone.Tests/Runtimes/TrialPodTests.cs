@@ -27,7 +27,7 @@ public sealed class TrialPodTests(ConfinedDocker docker) : IClassFixture<Confine
     [Fact]
     public async Task Engine_that_runs_the_trial_is_taken_and_keeps_nothing_of_it()
     {
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync("auto", docker.Engine.Socket, triesRuntime: true);
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync("auto", docker.Engine.Socket);
 
         await drone.UntilAsync("the drone is ready", () => drone.Daemon.IsReady);
         Assert.Equal("docker", drone.Daemon.RuntimeName);
@@ -38,7 +38,7 @@ public sealed class TrialPodTests(ConfinedDocker docker) : IClassFixture<Confine
     public async Task Engine_that_cannot_see_the_folder_is_passed_over()
     {
         await using DroneUnderTest drone =
-            await DroneUnderTest.StartAsync("auto", docker.Engine.Socket, dataFolder: docker.NewHiddenPath(), triesRuntime: true);
+            await DroneUnderTest.StartAsync("auto", docker.Engine.Socket, dataFolder: docker.NewHiddenPath());
 
         Assert.Equal("process", drone.Daemon.RuntimeName);
         Assert.Contains(drone.Log.Lines, line => line.Text.Contains(Remedy, StringComparison.Ordinal));
@@ -50,7 +50,7 @@ public sealed class TrialPodTests(ConfinedDocker docker) : IClassFixture<Confine
         string hidden = Directory.CreateDirectory(docker.NewHiddenPath()).FullName, seen = docker.Engine.Socket + ".data";
         string link = File.CreateSymbolicLink(docker.Engine.Socket + ".link", hidden).FullName;
         await using DroneUnderTest drone =
-            await DroneUnderTest.StartAsync("docker", docker.Engine.Socket, dataFolder: link, triesRuntime: true);
+            await DroneUnderTest.StartAsync("docker", docker.Engine.Socket, dataFolder: link);
         await UntilNotReadyAsync(drone, Remedy);
 
         Directory.Move(hidden, seen);
@@ -66,7 +66,7 @@ public sealed class TrialPodTests(ConfinedDocker docker) : IClassFixture<Confine
         using var disk = new MountFolder();
         MountFolder.Run("mount", "-o", "remount,noexec", disk[""]);
 
-        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: disk["data"], triesRuntime: true);
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(dataFolder: disk["data"]);
 
         await UntilNotReadyAsync(drone, "is mounted with noexec");
     }

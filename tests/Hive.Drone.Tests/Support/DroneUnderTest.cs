@@ -60,10 +60,9 @@ public sealed class DroneUnderTest : IAsyncDisposable
 
     public static async Task<DroneUnderTest> StartAsync(
         string runtime = "process", string socket = "", Exception? bug = null, bool removePodsAtExit = false, string? dataFolder = null,
-        bool hasPodNetwork = false, bool hasShortSession = false, bool triesRuntime = false)
+        bool hasPodNetwork = false, bool hasShortSession = false)
     {
         var drone = new DroneUnderTest(runtime, socket, removePodsAtExit, dataFolder);
-        drone._options = drone._options with { TriesRuntime = triesRuntime };
         if (hasShortSession) drone.Queens.SessionLife = QueensInMemory.ShortSession;
         if (runtime == "process" && socket.Length > 0)
         {
