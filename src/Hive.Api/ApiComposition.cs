@@ -142,7 +142,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             ("changes of node outlines", outlines.RunAsync),
             ("certificate issuer", new CertificateIssuer(queen, storage, writer, options.Signer, time).RunAsync),
             ("removal of expired volumes", new VolumeReaper(queen, storage, store,
-                new ObjectRemover(storage, objects, store, writer, limits, time), _dialer, time, _log).RunAsync),
+                new ObjectRemover(storage, objects, store, writer, limits, time), VolumeReaper.Through(_dialer), time, _log).RunAsync),
         ];
         var metrics = new RequestMetrics(_served, [.. options.MetricsSources, alerts]);
         var shares = new FairShares(authorizer, limits, time);

@@ -24,7 +24,7 @@ internal sealed class SessionGuard(ObjectStorage storage, StoreClient store) : I
         return true;
     }
 
-    private bool Allows(StoreSnapshot at, string name, string lease)
+    public bool Allows(StoreSnapshot at, string name, string lease)
     {
         // A session needs a Node, so its creation needs no session.
         if (storage.Find<Node>(at, "", name)?.Value is not { } node) return true;

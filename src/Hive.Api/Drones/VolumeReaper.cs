@@ -9,9 +9,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Hive.Api.Drones;
 
+/// <summary>Asks a drone to remove the folder of a volume. The problem is null if it has done so.</summary>
+internal delegate Task<(bool HasAnswered, string? Problem)> FolderRemoval(
+    DroneAddress drone, string folder, CancellationToken cancellation);
+
 /// <summary>Has the drones remove the folders of expired <see cref="DeletedVolume"/>s, and then deletes their records.</summary>
 internal sealed partial class VolumeReaper(
-    IQueen queen, ObjectStorage storage, StoreClient store, ObjectRemover remover, DroneDialer dialer, TimeProvider time, ILogger log)
+    IQueen queen, ObjectStorage storage, StoreClient store, ObjectRemover remover, FolderRemoval remove, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(30), ShortestPause = TimeSpan.FromSeconds(1);
 
@@ -39,14 +43,20 @@ internal sealed partial class VolumeReaper(
                 // The current records are read from the store below.
             }
             if (!queen.Status.IsLeader) continue;
-            DeletedVolume[] expired = [.. storage.Scan<ConfigMap>(storage.Local, DeletedVolume.Namespace).Select(DeletedVolume.Of)
-                .OfType<DeletedVolume>().Where(deleted => deleted.IsExpired)];
-            var silent = new HashSet<string>(StringComparer.Ordinal);
-            foreach (DeletedVolume deleted in expired.Where(deleted => !silent.Contains(deleted.Node)))
-            {
-                if (!await TryReapAsync(deleted, cancellation)) silent.Add(deleted.Node);
-            }
+            await ReapAsync(cancellation);
             await Task.Delay(ShortestPause, time, cancellation);
+        }
+    }
+
+    /// <summary>Tries each expired volume once.</summary>
+    public async Task ReapAsync(CancellationToken cancellation)
+    {
+        DeletedVolume[] expired = [.. storage.Scan<ConfigMap>(storage.Local, DeletedVolume.Namespace).Select(DeletedVolume.Of)
+            .OfType<DeletedVolume>().Where(deleted => deleted.IsExpired)];
+        var silent = new HashSet<string>(StringComparer.Ordinal);
+        foreach (DeletedVolume deleted in expired.Where(deleted => !silent.Contains(deleted.Node)))
+        {
+            if (!await TryReapAsync(deleted, cancellation)) silent.Add(deleted.Node);
         }
     }
 
@@ -67,7 +77,7 @@ internal sealed partial class VolumeReaper(
             {
                 return false;
             }
-            (bool hasAnswered, string? problem) = await RemoveAsync(drone, deleted.Folder, cancellation);
+            (bool hasAnswered, string? problem) = await remove(drone, deleted.Folder, cancellation);
             if (problem is not null)
             {
                 Report(deleted.Node, problem);
@@ -81,7 +91,11 @@ internal sealed partial class VolumeReaper(
         return true;
     }
 
-    private async Task<(bool HasAnswered, string? Problem)> RemoveAsync(DroneAddress drone, string folder, CancellationToken cancellation)
+    public static FolderRemoval Through(DroneDialer dialer) =>
+        (drone, folder, cancellation) => RemoveAsync(dialer, drone, folder, cancellation);
+
+    private static async Task<(bool HasAnswered, string? Problem)> RemoveAsync(
+        DroneDialer dialer, DroneAddress drone, string folder, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(Patience);

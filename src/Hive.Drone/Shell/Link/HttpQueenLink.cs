@@ -323,15 +323,17 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
             : LinkAnswer<T>.Failed(LinkFate.Refused, $"the queen's answer cannot be read: {decoded.Error}");
     }
 
-    private static LinkAnswer<T> Fail<T>(ApiAnswer answer) => LinkAnswer<T>.Failed(answer.Code switch
+    private static LinkAnswer<T> Fail<T>(ApiAnswer answer) => LinkAnswer<T>.Failed(FateOf(answer.Code, answer.Reason), answer.Message);
+
+    internal static LinkFate FateOf(int code, string? reason) => code switch
     {
         404 => LinkFate.NotFound,
-        409 when answer.Reason == NodeDispute.Type => LinkFate.Disputed,
-        409 when answer.Reason == SessionRequest.EarlierBoot => LinkFate.EarlierBoot,
+        409 when reason == NodeDispute.Type => LinkFate.Disputed,
+        409 when reason == SessionRequest.EarlierBoot => LinkFate.EarlierBoot,
         409 => LinkFate.Conflict,
         0 or 429 or >= 500 => LinkFate.Unreachable,
         _ => LinkFate.Refused,
-    }, answer.Message);
+    };
 
     /// <summary>Keeps the transition time of a condition that has not changed.</summary>
     private static NodeStatus KeepTransitions(NodeStatus status, NodeStatus known) => status with
