@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Admission;
 
@@ -24,7 +25,7 @@ public sealed class ResourceQuotas : IAdmissionRule
             if (!QuotaCharges.Covers(quota, call.New)) continue;
             if (call.IsCreate && call.New is Pod pod && Unstated(quota, pod.Spec) is { Length: > 0 } unstated)
             {
-                return AdmissionErrors.Forbidden(call, $"failed quota: {quota.Metadata.Name}: must specify {unstated}");
+                return AdmissionErrors.Forbidden(call, $"{MessageParts.FailedQuota}: {quota.Metadata.Name}: must specify {unstated}");
             }
             var asked = Growth(QuotaCharges.Of(quota, resource, call.New),
                 call.Old is null ? OrdinalMap<Quantity>.Empty : QuotaCharges.Of(quota, resource, call.Old));
@@ -36,7 +37,8 @@ public sealed class ResourceQuotas : IAdmissionRule
             string[] over = [.. asked.Where(pair => used[pair.Key] + pair.Value > quota.Spec.Hard[pair.Key]).Select(pair => pair.Key)];
             if (over.Length == 0) continue;
             return AdmissionErrors.Forbidden(call,
-                $"exceeded quota: {quota.Metadata.Name}, requested: {Show(asked, over)}, used: {Show(used, over)}, limited: {Show(quota.Spec.Hard, over)}");
+                $"{MessageParts.ExceededQuota}: {quota.Metadata.Name}, "
+                + $"requested: {Show(asked, over)}, used: {Show(used, over)}, limited: {Show(quota.Spec.Hard, over)}");
         }
         if (counted) call.Reliances.Add(new Reliance(call.Kind, ns, "", isCount));
         if (counted || call.IsCreate) call.RelyOnAll<ResourceQuota>(ns);

@@ -63,7 +63,7 @@ public sealed class ApiServer : IAsyncDisposable
         WebApplication application = builder.Build();
         application.Run(composition.Pipeline.HandleAsync);
         await application.StartAsync(cancellation);
-        composition.Start();
+        await Task.Run(composition.Start, CancellationToken.None);
         return new ApiServer(application, composition, gate, options.Limits, BoundEndpoint(application, options.Listen));
     }
 

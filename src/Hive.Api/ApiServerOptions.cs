@@ -9,10 +9,10 @@ using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Api.Queens;
 using Hive.Api.Webhooks;
-using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -98,26 +98,8 @@ public sealed record ApiServerOptions
     /// <summary>This queen's timeline. Null for none. Its owner starts and stops it.</summary>
     public TimelineKeeper? Timeline { get; init; }
 
-    /// <summary>Says how the backups have gone. It returns null without a repository.</summary>
-    public Func<BackupHealth?> Backups { get; init; } = static () => null;
-
-    /// <summary>The time between two looks of the leader at the certificates of Ingresses.</summary>
-    public TimeSpan CertificateRound { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>The port at which the nodes answer ACME challenges.</summary>
-    public int IngressHttpPort { get; init; } = 80;
-
-    /// <summary>The name by which alerts call the cluster.</summary>
-    public string ClusterName { get; init; } = "hive";
-
-    /// <summary>Where this queen keeps the receivers of alerts. Null: it sends none.</summary>
-    public string? AlertFile { get; init; }
-
-    /// <summary>Where this queen keeps the programs of an upgrade. Null: it takes none.</summary>
-    public string? UpgradeFolder { get; init; }
-
-    /// <summary>Called every second while an upgrade needs the machines.</summary>
-    public Action UpgradeWanted { get; init; } = static () => { };
+    /// <summary>What this server offers beside the objects, such as alerts and upgrades. Null for nothing.</summary>
+    public FeatureSet? Features { get; init; }
 
     /// <summary>The audit log. Null for none. Its owner closes it.</summary>
     public AuditFile? Audit { get; init; }
@@ -129,6 +111,9 @@ public sealed record ApiServerOptions
 
     /// <summary>Metrics of other parts of this process, added to <c>/metrics</c>.</summary>
     public IReadOnlyList<IMetricsSource> MetricsSources { get; init; } = [];
+
+    /// <summary>Runs the background loops. A host passes its own supervisor, which logs and reports their failures.</summary>
+    public LoopSupervisor Loops { get; init; } = new(TimeProvider.System);
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 

@@ -4,6 +4,7 @@ using Hive.Configuration;
 using Hive.Diagnoses;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
 
@@ -27,27 +28,20 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
     private volatile string _step = "", _retry = "";
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(IQueen queen, CancellationToken cancellation)
+    public async Task RunAsync(IQueen queen, LoopRun run)
     {
         _queen = queen;
-        try
+        for (int looks = 0; ;)
         {
-            for (int looks = 0; ;)
+            await run.NextBeatAsync(BackupLimits.LookEvery);
+            BackupOrder order = OrderOf(queen);
+            if (queen.IsRebuilding || !order.IsDue(BackupTime.Of(queen))) looks = 0;
+            else if (queen.Status.Members.Length == 1
+                || looks++ >= LooksForEachLack * await CountLacksAsync(order.Address, run.Cancellation))
             {
-                await Beat.NextAsync(BackupLimits.LookEvery, TimeProvider.System, cancellation);
-                BackupOrder order = OrderOf(queen);
-                if (queen.IsRebuilding || !order.IsDue(BackupTime.Of(queen))) looks = 0;
-                else if (queen.Status.Members.Length == 1
-                    || looks++ >= LooksForEachLack * await CountLacksAsync(order.Address, cancellation))
-                {
-                    looks = 0;
-                    await TakeAsync(queen, order, cancellation);
-                }
+                looks = 0;
+                await TakeAsync(queen, order, run);
             }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            // The queen is stopping.
         }
     }
 
@@ -93,8 +87,9 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         return await ExistsAsync(address.Text, cancellation) ? lacks + 1 : 3;
     }
 
-    private async Task TakeAsync(IQueen queen, BackupOrder order, CancellationToken cancellation)
+    private async Task TakeAsync(IQueen queen, BackupOrder order, LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
         BackupStatus begun = order.Records.Status.Begin(order.Credentials, order.Request, BackupTime.Of(queen));
         Tell("opening the repository");
         if (await BackupLease.TryTakeAsync(queen, order.Seen, begun, Told(), cancellation) is not { } lease) return;
@@ -102,7 +97,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         Task<BackupStatus> attempt = AttemptAsync(queen, order, lease, begun, work.Token);
         try
         {
-            await AccompanyAsync(queen, order, lease, attempt, cancellation);
+            await AccompanyAsync(queen, order, lease, attempt, run);
         }
         finally
         {
@@ -116,12 +111,12 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
     }
 
     /// <summary>Returns when the attempt has ended, or must end. So correcting the setting or the Secret ends one that hangs.</summary>
-    private async Task AccompanyAsync(IQueen queen, BackupOrder order, BackupLease lease, Task attempt, CancellationToken cancellation)
+    private async Task AccompanyAsync(IQueen queen, BackupOrder order, BackupLease lease, Task attempt, LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
         string told = Told();
-        while (await Task.WhenAny(attempt, Task.Delay(BackupLimits.LookEvery, TimeProvider.System, cancellation)) != attempt)
+        while (await run.IdleAsync(Task.WhenAny(attempt, Task.Delay(BackupLimits.LookEvery, cancellation))) != attempt)
         {
-            cancellation.ThrowIfCancellationRequested();
             BackupOrder now = OrderOf(queen);
             if (now.Address != order.Address || now.Credentials != order.Credentials || now.IsCancelled("")) return;
             if (!await lease.RenewAsync(cancellation)) return;

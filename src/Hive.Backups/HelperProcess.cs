@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using Hive.Platform;
+using Hive.Platform.Programs;
 
 namespace Hive.Backups;
 
@@ -22,7 +23,7 @@ internal sealed class HelperProcess : IAsyncDisposable
         start.Environment.Remove("NOTIFY_SOCKET");
         try
         {
-            _process = Process.Start(start)!;
+            _process = ProgramRunner.StartOwned(start, endedBy: "its owner, because a large backup may take days");
         }
         catch (Win32Exception refused)
         {

@@ -1,6 +1,6 @@
 using Hive.Api.Storage;
-using Hive.Diagnoses;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 using Microsoft.Extensions.Logging;
@@ -11,28 +11,21 @@ namespace Hive.Backups;
 /// <param name="isInstalled">True if the queen runs as a service.</param>
 internal sealed class SnapshotKeeper(SnapshotFolder folder, bool isInstalled, ILogger log) : IMetricsSource
 {
-    public const string AgeMetric = SnapshotFacts.AgeMetric, IntervalMetric = "hive_snapshot_interval_seconds",
-        FailedMetric = SnapshotFacts.FailedMetric;
+    public const string AgeMetric = "hive_snapshot_age_seconds", IntervalMetric = "hive_snapshot_interval_seconds",
+        FailedMetric = "hive_snapshot_failed";
 
     private volatile IQueen? _queen;
     private volatile BackupTime? _newest, _failed;
     private bool _hasListed;
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(IQueen queen, CancellationToken cancellation)
+    public async Task RunAsync(IQueen queen, LoopRun run)
     {
         _queen = queen;
-        try
+        while (true)
         {
-            while (true)
-            {
-                await Platform.Beat.NextAsync(BackupLimits.LookEvery, TimeProvider.System, cancellation);
-                await LookAsync(queen, cancellation);
-            }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            // The queen is stopping.
+            await run.NextBeatAsync(BackupLimits.LookEvery);
+            await LookAsync(queen, run.Cancellation);
         }
     }
 
@@ -43,6 +36,13 @@ internal sealed class SnapshotKeeper(SnapshotFolder folder, bool isInstalled, IL
         text.Gauge(FailedMetric, "1 if this queen's last scheduled snapshot has failed.", _failed is null ? 0 : 1);
         if (_newest?.AgeAt(BackupTime.Of(queen)) is not { } age) return;
         text.Gauge(AgeMetric, "Age of this queen's newest verified snapshot.", (long)age.TotalSeconds);
+    }
+
+    public MemberReport AddTo(MemberReport report)
+    {
+        if (_queen is not { } queen || IntervalOf(StoredSettings.Read(queen.Store.Snapshot())) is null) return report;
+        TimeSpan? age = _newest?.AgeAt(BackupTime.Of(queen));
+        return report with { Snapshots = new SnapshotReport((long?)age?.TotalSeconds, HasFailed: _failed is not null) };
     }
 
     /// <summary>Null if this queen keeps no snapshots.</summary>

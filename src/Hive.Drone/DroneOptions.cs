@@ -5,6 +5,7 @@ using Hive.Client.Connections;
 using Hive.Drone.Runtimes;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -131,6 +132,9 @@ public sealed record DroneOptions
 
     /// <summary>Metrics of this process, added to <c>/metrics</c>.</summary>
     public IReadOnlyList<IMetricsSource> MetricsSources { get; init; } = [];
+
+    /// <summary>Runs the background loops. A host passes its own supervisor, which logs and reports their failures.</summary>
+    public LoopSupervisor Loops { get; init; } = new(TimeProvider.System);
 
     /// <summary>Prints the text of a task.</summary>
     public Action<string> PrintTask { get; init; } = _ => { };

@@ -1,6 +1,7 @@
 using System.Net;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -88,6 +89,9 @@ public sealed record EtcdServerOptions
 
     /// <summary>Metrics of other parts of this process, added to <c>/metrics</c>.</summary>
     public IReadOnlyList<IMetricsSource> MetricsSources { get; init; } = [];
+
+    /// <summary>Runs the background loops. A host passes its own supervisor, which logs and reports their failures.</summary>
+    public LoopSupervisor Loops { get; init; } = new(TimeProvider.System);
 
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 

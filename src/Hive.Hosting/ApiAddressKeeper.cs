@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Configuration;
 using Hive.Platform;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
 
@@ -40,19 +41,28 @@ internal sealed class ApiAddressKeeper(IQueen queen, SharedAddress? address, ILo
         }
     }
 
-    /// <summary>Runs until cancelled, and then gives the address up.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>
+    /// Runs until cancelled, and then gives the address up. It is no <see cref="LeaderLoop"/>, because a
+    /// former leader must repeat a release that has failed.
+    /// </summary>
+    public async Task RunAsync(LoopRun run)
     {
         if (address is null) return;
-        while (!cancellation.IsCancellationRequested)
+        try
         {
-            Follow(address, queen.Status.IsLeader);
-            await Task.Delay(Turn, TimeProvider.System, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            while (true)
+            {
+                Follow(address, queen.Status.IsLeader, run);
+                await run.PauseAsync(Turn);
+            }
         }
-        Follow(address, leads: false);
+        finally
+        {
+            Follow(address, leads: false, run);
+        }
     }
 
-    private void Follow(SharedAddress shared, bool leads)
+    private void Follow(SharedAddress shared, bool leads, LoopRun run)
     {
         try
         {
@@ -63,6 +73,7 @@ internal sealed class ApiAddressKeeper(IQueen queen, SharedAddress? address, ILo
         {
             if (failure.Message != _lastProblem) log.ApiAddressStuck(shared.Address, failure.Message);
             _lastProblem = failure.Message;
+            run.Fail(failure.Message);
         }
     }
 

@@ -5,6 +5,7 @@ using Hive.Configuration;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
 
@@ -19,33 +20,27 @@ internal sealed class CertificateNameKeeper(IQueen queen, ClusterFile cluster, s
     private (string[] Names, X509Certificate2 Certificate)? _settled;
     private string? _lastProblem;
 
-    /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>A name that the certificate cannot get counts as a failure of the loop.</summary>
+    public BackgroundLoop Loop => BackgroundLoop.Every("certificate-names", LookEvery, async run =>
     {
-        try
-        {
-            while (true)
-            {
-                await Beat.NextAsync(LookEvery, TimeProvider.System, cancellation);
-                await LookAsync(cancellation);
-            }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            // The queen is stopping.
-        }
-    }
+        await LookAsync(run.Cancellation);
+        if (_lastProblem is { } problem) run.Fail(problem);
+    });
 
     private async Task LookAsync(CancellationToken cancellation)
     {
         string[] names = Wanted();
         X509Certificate2 served = own.Current;
-        if (_settled is var (known, certificate) && ReferenceEquals(certificate, served) && names.SequenceEqual(known)) return;
+        if (_settled is var (known, certificate) && ReferenceEquals(certificate, served) && names.SequenceEqual(known))
+        {
+            _lastProblem = null;
+            return;
+        }
         try
         {
             bool isUnused = names.Length == 0 && _settled is not { Names.Length: > 0 }
                 && ClusterCertificates.NamesOfSettings(_folder) is [];
-            if (isUnused) _settled = (names, served);
+            if (isUnused) (_settled, _lastProblem) = ((names, served), null);
             // A store that is catching up has earlier settings, which would take names away.
             else if ((await queen.ReadAsync(cancellation)).Code == QueenCode.Ok) await ServeAsync(cancellation);
         }

@@ -2,6 +2,7 @@ using System.Net;
 using Hive.Client.Connections;
 using Hive.Configuration;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Hosting;
@@ -13,19 +14,12 @@ internal sealed class ClientFiles(CurrentCluster current, QueenEntry self, Certi
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
 
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        try
+        while (true)
         {
-            while (true)
-            {
-                await Platform.Beat.NextAsync(LookEvery, TimeProvider.System, cancellation);
-                Update();
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The queen stops.
+            await run.NextBeatAsync(LookEvery);
+            Update();
         }
     }
 

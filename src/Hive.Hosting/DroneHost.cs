@@ -10,6 +10,7 @@ using Hive.Network;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -23,47 +24,43 @@ internal sealed class DroneHost : IAsyncDisposable
     private readonly NodeNetwork _network;
     private readonly bool _removeAtExit;
     private readonly KubernetesClient _client;
-    private readonly CancellationTokenSource _stop = new();
-    private readonly Task _renewing;
-    private Task _upgrades = Task.CompletedTask;
+    private readonly LoopGroup _loops;
 
-    private DroneHost(
-        ILogger log, DroneDaemon drone, NodeNetwork network, KubernetesClient client, CertificateRenewal renewal, KnownSettings settings,
-        SightSender sights, QueenCallbacks callbacks, bool removeAtExit)
+    private DroneHost(ILogger log, DroneDaemon drone, NodeNetwork network, KubernetesClient client, LoopGroup loops, bool removeAtExit)
     {
         _log = log;
         _drone = drone;
         _network = network;
         _removeAtExit = removeAtExit;
         _client = client;
-        Failure = ObserveAsync(drone);
-        _renewing = Task.WhenAll(renewal.RunAsync(_stop.Token), settings.FollowAsync(client, network.SettingsChanged, _stop.Token),
-            callbacks.RunAsync(_stop.Token),
-            client.Pool.KeepSpareAsync(_stop.Token), IdleCollector.RunAsync(_stop.Token), sights.RunAsync(_stop.Token));
+        _loops = loops;
     }
 
     /// <summary>Completes with the reason if this drone cannot continue.</summary>
-    public Task<Exception> Failure { get; }
+    public Task<Exception> Failure => _drone.Failure;
 
     /// <summary>
     /// Starts agent and network. Does not wait for the queens: existing pods continue to run
     /// without them.
     /// </summary>
+    /// <param name="loops">Default: a supervisor that writes to the log.</param>
     /// <exception cref="UsageException">The certificate is missing, the port is in use, or the
     /// runtime is not available.</exception>
     public static async Task<DroneHost> StartAsync(
         ClusterFile cluster, DroneEntry self, string dataFolder, bool removePodsAtExit, ILoggerFactory loggers,
-        Action<string> printTask, CancellationToken cancellation)
+        Action<string> printTask, CancellationToken cancellation, LoopSupervisor? loops = null)
     {
         await MemberCertificate.PrepareAsync(cluster, self, loggers.CreateLogger("drone"), cancellation);
         var queens = new KnownQueens(cluster, dataFolder, loggers.CreateLogger("drone"));
-        var settings = new KnownSettings(dataFolder, loggers.CreateLogger("drone"));
+        var news = new RenewalNews(TimeProvider.System);
+        var settings = new KnownSettings(dataFolder, news, TimeProvider.System, loggers.CreateLogger("drone"));
         DroneOptions options = OptionsOf(cluster, self, dataFolder, loggers.CreateLogger("drone")) with
         {
             PrintTask = printTask,
             RemovePodsAtExit = removePodsAtExit,
             Queens = queens.Addresses,
             Settings = () => settings.Current,
+            Loops = loops ?? LoopLog.NewSupervisor(loggers.CreateLogger("drone")),
         };
         await ListenAddresses.WaitUntilFreeAsync(self.Name, [self.Listen], ListenAddresses.Timeout, cancellation);
         // Agent and network share one connection.
@@ -77,7 +74,6 @@ internal sealed class DroneHost : IAsyncDisposable
                 QueensSeen = queens.Learn,
                 AreSettingsHeard = () => settings.IsHeard,
                 AreSettingsRefused = () => settings.IsRefused,
-                AskForSettings = settings.AskNow,
                 Standing = NameStanding.Asking,
             }, cancellation);
             DroneDaemon drone = await DroneDaemon.StartAsync(options with
@@ -88,15 +84,23 @@ internal sealed class DroneHost : IAsyncDisposable
                 SessionChanged = network.SessionChanged,
                 KnownAddress = network.KnownAddress,
                 KnownServices = network.ServicesOf
-            }, new HttpQueenLink(client, options.Clock, ownsClient: false), cancellation);
+            }, new HttpQueenLink(client, options.Clock, ownsClient: false) { Renewed = news.Hear }, cancellation);
             var renewal = new CertificateRenewal(options.Certificate,
                 new DroneCertificate(ClusterCertificates.FolderOf(cluster), self.Name, client), TimeProvider.System,
                 options.Log.CertificateNotRenewed);
             var sights = new SightSender(client.Pool, self.Name, () => drone.Complete(network.Sight), options.Clock);
-            var callbacks = new QueenCallbacks(options, network.IsBehindNat);
-            var host = new DroneHost(options.Log, drone, network, client, renewal, settings, sights, callbacks, removePodsAtExit);
-            if (IsInstalled(dataFolder)) host._upgrades = UpgradeCall.ListenAsync(client, self.Name, options.Log, host._stop.Token);
-            return host;
+            BackgroundLoop upgrades = UpgradeCall.Loop(news, client, self.Name, () => UpgradeCall.Ring(options.Log));
+            LoopGroup started = options.Loops.Start(
+            [
+                new("certificate-renewal", renewal.RunAsync),
+                new("settings", run => settings.FollowAsync(client, network.SettingsChanged, run)),
+                new("queen-callbacks", new QueenCallbacks(options, network.IsBehindNat).RunAsync),
+                new("spare-connection", run => run.IdleAsync(client.Pool.KeepSpareAsync(run.Cancellation))),
+                new("route-reports", sights.RunAsync),
+                new("idle-memory", IdleCollector.RunAsync),
+                .. IsInstalled(dataFolder) ? [upgrades] : Array.Empty<BackgroundLoop>(),
+            ]);
+            return new DroneHost(options.Log, drone, network, client, started, removePodsAtExit);
         }
         catch (Exception refused)
         {
@@ -130,14 +134,11 @@ internal sealed class DroneHost : IAsyncDisposable
     /// <summary>Stops the network last, because pods may need it while they stop.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await _renewing;
-        await _upgrades;
+        await _loops.DisposeAsync();
         await _drone.DisposeAsync();
         if (_removeAtExit) await _network.RemoveAsync();
         await _network.DisposeAsync();
         _client.Dispose();
-        _stop.Dispose();
         _log.Stopped();
     }
 
@@ -156,6 +157,7 @@ internal sealed class DroneHost : IAsyncDisposable
             .Select(at => IPEndPoint.TryParse(at, out IPEndPoint? parsed) ? parsed.Address : null).OfType<IPAddress>()],
         Ingress = cluster.Ingress,
         Settings = options.Settings,
+        Loops = options.Loops,
         Log = log,
     };
 
@@ -187,18 +189,4 @@ internal sealed class DroneHost : IAsyncDisposable
     /// <summary>A drone that was only started for a trial leaves the machine's folders alone.</summary>
     private static bool IsInstalled(string dataFolder) =>
         Environment.IsPrivilegedProcess && InstalledPaths.Contains(dataFolder);
-
-    private static async Task<Exception> ObserveAsync(DroneDaemon drone)
-    {
-        try
-        {
-            await drone.Failure;
-        }
-        catch (Exception failure)
-        {
-            return failure;
-        }
-        // The drone is being disposed, so this result is not used.
-        return new OperationCanceledException("the drone ended");
-    }
 }

@@ -1,6 +1,7 @@
 using Hive.Api.Encryption;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Queen;
 
 namespace Hive.Hosting;
@@ -15,23 +16,17 @@ internal sealed class EncryptionKeyCheck(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        try
+        CancellationToken cancellation = run.Cancellation;
+        ReadResult state = await queen.ReadAsync(cancellation);
+        while (state.Code != QueenCode.Ok)
         {
-            ReadResult state = await queen.ReadAsync(cancellation);
-            while (state.Code != QueenCode.Ok)
-            {
-                await Task.Delay(Pause, TimeProvider.System, cancellation);
-                state = await queen.ReadAsync(cancellation);
-            }
-            if (MissingKeys.Find(state.Snapshot!, storage.Keys) is not { Count: > 0 } missing) return;
-            failure.TrySetResult(new UsageException(
-                $"Secrets are encrypted with {string.Join(", ", missing)}, and {file.Path} does not contain that key. Copy the file from another queen, or from the folder with the certificates of the cluster"));
+            await run.PauseAsync(Pause);
+            state = await queen.ReadAsync(cancellation);
         }
-        catch (OperationCanceledException)
-        {
-            // The queen is stopping.
-        }
+        if (MissingKeys.Find(state.Snapshot!, storage.Keys) is not { Count: > 0 } missing) return;
+        failure.TrySetResult(new UsageException(
+            $"Secrets are encrypted with {string.Join(", ", missing)}, and {file.Path} does not contain that key. Copy the file from another queen, or from the folder with the certificates of the cluster"));
     }
 }

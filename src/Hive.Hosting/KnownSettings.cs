@@ -4,6 +4,7 @@ using Hive.Api.Settings;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Hosting;
@@ -15,14 +16,18 @@ internal sealed class KnownSettings
 
     private readonly string _file;
     private readonly ILogger _log;
+    private readonly RenewalNews _news;
+    private readonly TimeProvider _time;
     private volatile ClusterSettings _current = ClusterSettings.Defaults;
     private readonly Channel<bool> _asked = Channel.CreateBounded<bool>(1);
     private volatile bool _isHeard, _isRefused;
     private bool _isUnwritten;
 
-    public KnownSettings(string dataFolder, ILogger log)
+    public KnownSettings(string dataFolder, RenewalNews news, TimeProvider time, ILogger log)
     {
         (_file, _log) = (Path.Combine(dataFolder, "settings.json"), log);
+        (_news, _time) = (news, time);
+        news.SettingsChanged += Wake;
         try
         {
             if (File.Exists(_file)) Take(SystemFile.ReadBytes(_file));
@@ -42,41 +47,40 @@ internal sealed class KnownSettings
     /// <summary>True once a queen has refused the request, as those of an earlier release do.</summary>
     public bool IsRefused => _isRefused;
 
-    /// <summary>Ends the pause before the next request.</summary>
-    public void AskNow() => _asked.Writer.TryWrite(true);
-
     /// <summary>Runs until cancelled. While no queen answers, the settings stay as they are.</summary>
     /// <param name="changed">Is called after a property has changed.</param>
-    public async Task FollowAsync(KubernetesClient client, Action changed, CancellationToken cancellation)
+    public async Task FollowAsync(KubernetesClient client, Action changed, LoopRun run)
     {
-        try
+        while (true)
         {
-            while (true)
+            long? revision = _news.SettingsRevision;
+            ApiAnswer answer = await client.GetAsync(SettingsEndpoint.Path, run.Cancellation);
+            (bool, bool) before = (_isHeard, _isRefused);
+            if (answer.Ok && answer.Body?["chosen"] is { } chosen)
             {
-                ApiAnswer answer = await client.GetAsync(SettingsEndpoint.Path, cancellation);
-                (bool, bool) before = (_isHeard, _isRefused);
-                if (answer.Ok && answer.Body?["chosen"] is { } chosen)
-                {
-                    Keep(Encoding.UTF8.GetBytes(chosen.ToJsonString()), changed);
-                    _isHeard = true;
-                }
-                if (answer.Code is 403 or 404) _isRefused = true;
-                if (before != (_isHeard, _isRefused)) changed();
-                bool isAnswered = answer.Ok || answer.Code is 403 or 404;
-                await PauseAsync(isAnswered ? AskEvery : RetryAfter, cancellation);
+                Keep(Encoding.UTF8.GetBytes(chosen.ToJsonString()), changed);
+                _isHeard = true;
             }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            // The drone is stopping.
+            if (answer.Code is 403 or 404) _isRefused = true;
+            if (before != (_isHeard, _isRefused)) changed();
+            bool isAnswered = answer.Ok || answer.Code is 403 or 404;
+            bool IsCurrent() => answer.Ok && revision is not null && _news.SettingsRevision == revision;
+            do
+            {
+                await PauseAsync(isAnswered ? AskEvery : RetryAfter, run);
+            }
+            while (IsCurrent());
         }
     }
 
-    private async Task PauseAsync(TimeSpan pause, CancellationToken cancellation)
+    /// <summary>Ends early when a renewal names another revision of the settings.</summary>
+    private async Task PauseAsync(TimeSpan pause, LoopRun run)
     {
-        await using ITimer timer = TimeProvider.System.CreateTimer(_ => AskNow(), null, pause, Timeout.InfiniteTimeSpan);
-        await _asked.Reader.ReadAsync(cancellation);
+        await using ITimer timer = _time.CreateTimer(_ => Wake(), null, pause, Timeout.InfiniteTimeSpan);
+        await run.IdleAsync(_asked.Reader.ReadAsync(run.Cancellation));
     }
+
+    private void Wake() => _asked.Writer.TryWrite(true);
 
     private void Keep(byte[] json, Action changed)
     {

@@ -3,16 +3,18 @@ using System.Security.Cryptography;
 using Hive.Api;
 using Hive.Api.Auditing;
 using Hive.Api.History;
-using Hive.Api.Upgrades;
 using Hive.Backups;
 using Hive.Client.Connections;
 using Hive.Configuration;
 using Hive.Control;
 using Hive.Control.Controllers;
 using Hive.Control.Shell;
+using Hive.Features;
+using Hive.Features.Upgrades;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 using Microsoft.Extensions.Logging;
@@ -66,7 +68,7 @@ internal sealed class KubernetesHost(
     /// <param name="shared">The address that the leader holds. Null for none.</param>
     /// <returns>The loops that must run beside them until the stop.</returns>
     /// <exception cref="UsageException">The port is in use.</exception>
-    public async Task<Func<CancellationToken, Task>[]> StartAsync(
+    public async Task<BackgroundLoop[]> StartAsync(
         StoreHost store, IPEndPoint listen, SharedAddress? shared, AuditFile? audit, IReadOnlyList<IMetricsSource> figures,
         CancellationToken cancellation)
     {
@@ -77,8 +79,9 @@ internal sealed class KubernetesHost(
         ApiServerOptions options = OptionsOf(new CurrentCluster(cluster, queen), listen, store.Descriptors) with
         {
             Objects = objects,
-            MetricsSources = figures,
-            Backups = () => BackupKeeper.FactsOf(queen),
+            MetricsSources = [.. figures, store.Loops],
+            Loops = store.Loops,
+            Features = new StandardFeatures(FeaturesOf(queen)),
             Audit = audit,
             Timeline = Timeline,
         };
@@ -98,17 +101,18 @@ internal sealed class KubernetesHost(
         };
         _control = new ControlLoop(new QueenControlHost(queen, Server, _ownApi), Controllers(), ControlLimits.Default, Reporter, objects);
         _control.Start();
-        _ = _control.Completion.ContinueWith(ended => store.Failure.TrySetResult(ended.Exception!.GetBaseException()), cancellation,
-            TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
         ILogger log = loggers.CreateLogger("queen");
+        var keys = new EncryptionKeyCheck(queen, _storage, ClusterCertificates.KeyFileOf(certificates), store.Failure);
+        var gaps = new GapFiller(Timeline, queen, _storage, _ownApi, () => OtherQueens(queen), TimeProvider.System);
         return
         [
-            new QueenAnnouncement(queen, self, certificates, log).RunAsync,
-            new EncryptionKeyCheck(queen, _storage, ClusterCertificates.KeyFileOf(certificates), store.Failure).RunAsync,
-            new ApiAddressKeeper(queen, shared, log).RunAsync,
-            new CertificateNameKeeper(queen, cluster, self.Name, tls.Own, log).RunAsync,
-            new GapFiller(Timeline, queen, _storage, _ownApi, () => OtherQueens(queen), TimeProvider.System).RunAsync,
-            stop => Backups.RunAsync(queen, stop),
+            new("controllers", run => run.IdleAsync(_control.Completion.WaitAsync(run.Cancellation))) { EndsProcess = true },
+            new("api-announcement", new QueenAnnouncement(queen, self, certificates, log).RunAsync),
+            new("encryption-keys", keys.RunAsync),
+            new("api-address", new ApiAddressKeeper(queen, shared, log).RunAsync),
+            new CertificateNameKeeper(queen, cluster, self.Name, tls.Own, log).Loop,
+            new("timeline-gaps", gaps.RunAsync) { Deadline = TimeSpan.FromHours(1) },
+            new("backups", run => Backups.RunAsync(queen, run)) { Deadline = TimeSpan.FromMinutes(10) },
         ];
     }
 
@@ -186,15 +190,20 @@ internal sealed class KubernetesHost(
             Storage = _storage,
             AuditPolicy = _policy,
             KeyFile = ClusterCertificates.KeyFileOf(certificates),
-            UpgradeFolder = _upgradeFolder,
-            UpgradeWanted = () =>
-            {
-                if (_isInstalled) UpgradeCall.Ring(loggers.CreateLogger("queen"));
-            },
-            ClusterName = cluster.Name,
-            AlertFile = _alertFile,
-            IngressHttpPort = cluster.Ingress.Http,
             Log = loggers,
         };
     }
+
+    private FeatureOptions FeaturesOf(IQueen queen) => new()
+    {
+        Backups = () => BackupKeeper.FactsOf(queen),
+        UpgradeFolder = _upgradeFolder,
+        UpgradeWanted = () =>
+        {
+            if (_isInstalled) UpgradeCall.Ring(loggers.CreateLogger("queen"));
+        },
+        ClusterName = cluster.Name,
+        AlertFile = _alertFile,
+        IngressHttpPort = cluster.Ingress.Http,
+    };
 }

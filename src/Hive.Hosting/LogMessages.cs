@@ -85,4 +85,10 @@ internal static partial class LogMessages
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "this machine cannot take part in the upgrade: {Reason}")]
     public static partial void UpgradeNotCalled(this ILogger log, string reason);
+
+    [LoggerMessage(Message = "the background work {Loop} has failed: {Problem}")]
+    public static partial void LoopFailed(this ILogger log, LogLevel level, Exception? failure, string loop, string problem);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "the background work {Loop} no longer fails")]
+    public static partial void LoopRecovered(this ILogger log, string loop);
 }

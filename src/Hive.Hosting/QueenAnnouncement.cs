@@ -6,6 +6,7 @@ using Hive.Configuration;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 using Microsoft.Extensions.Logging;
@@ -29,19 +30,12 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
     /// Runs until cancelled. Grants a lease, writes the records and renews the lease. Starts again
     /// if the lease is lost.
     /// </summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        try
+        while (true)
         {
-            while (true)
-            {
-                if (await AnnounceAsync(cancellation) is { } lease) await KeepAsync(lease, cancellation);
-                await Task.Delay(RetryAfter, TimeProvider.System, cancellation);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The queen is stopping. The lease will expire.
+            if (await AnnounceAsync(run.Cancellation) is { } lease) await KeepAsync(lease, run);
+            await run.PauseAsync(RetryAfter);
         }
     }
 
@@ -86,19 +80,19 @@ internal sealed class QueenAnnouncement(IQueen queen, QueenEntry self, Certifica
 
     private static Comparison Absent(ReadOnlyMemory<byte> key) => new(CompareTarget.Mod, CompareResult.Equal, key, Number: 0);
 
-    private async Task KeepAsync(LeaseId lease, CancellationToken cancellation)
+    private async Task KeepAsync(LeaseId lease, LoopRun run)
     {
         TimeSpan pause = TimeSpan.Zero;
         while (true)
         {
-            await Task.Delay(pause, TimeProvider.System, cancellation);
+            await run.PauseAsync(pause);
             pause = RenewAgainAfter;
             // A queen that refuses calls must leave the Service.
             if (queen.Alarm.Stall.RefusesCalls) continue;
-            (QueenCode code, long timeToLive) = await queen.RenewSessionAsync(lease, cancellation);
+            (QueenCode code, long timeToLive) = await queen.RenewSessionAsync(lease, run.Cancellation);
             if (code == QueenCode.Ok && timeToLive == 0) return;
             if (code == QueenCode.Ok) pause = RenewEvery;
-            await InheritSettingsAsync(cancellation);
+            await InheritSettingsAsync(run.Cancellation);
         }
     }
 }

@@ -4,6 +4,7 @@ using Hive.Client.Connections;
 using Hive.Drone;
 using Hive.Drone.Shell;
 using Hive.Platform;
+using Hive.Platform.Loops;
 
 namespace Hive.Hosting;
 
@@ -17,19 +18,28 @@ internal sealed class QueenCallbacks(DroneOptions options, Func<bool> isNeeded)
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1), OpenTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         var offers = new Dictionary<Uri, Task>();
-        while (!cancellation.IsCancellationRequested)
+        try
         {
-            foreach (Uri queen in isNeeded() ? options.Queens.Known : [])
+            while (true)
             {
-                if (offers.GetValueOrDefault(queen) is { IsCompleted: false }) continue;
-                offers[queen] = OfferAsync(queen, cancellation);
+                foreach (Uri queen in isNeeded() ? options.Queens.Known : [])
+                {
+                    Task last = offers.GetValueOrDefault(queen, Task.CompletedTask);
+                    if (!last.IsCompleted) continue;
+                    await last;
+                    offers[queen] = OfferAsync(queen, run.Cancellation);
+                }
+                await run.PauseAsync(Round);
             }
-            await PauseAsync(cancellation);
         }
-        await Task.WhenAll(offers.Values);
+        finally
+        {
+            await run.CancelAsync();
+            await Task.WhenAll(offers.Values);
+        }
     }
 
     private async Task OfferAsync(Uri queen, CancellationToken cancellation)

@@ -36,6 +36,10 @@ internal sealed class QueenCertificate(ClusterFile cluster, string name, TimePro
         {
             return failure.Message;
         }
+        catch (ArgumentException mismatch)
+        {
+            return $"check that ca.key in {_folder.Path} belongs to ca.crt: {mismatch.Message}";
+        }
     }
 
     /// <summary>

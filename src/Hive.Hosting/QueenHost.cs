@@ -5,6 +5,7 @@ using Hive.Configuration;
 using Hive.Etcd;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
 
@@ -17,36 +18,36 @@ namespace Hive.Hosting;
 /// </summary>
 internal sealed class QueenHost : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _stop = new();
     private readonly StoreHost _store;
     private readonly KubernetesHost? _kubernetes;
     private readonly ILogger _log;
     private AuditFile? _audit;
-    private Task _besides = Task.CompletedTask;
+    private LoopGroup? _loops;
 
     private QueenHost(StoreHost store, KubernetesHost? kubernetes, ILogger log) =>
         (_store, _kubernetes, _log) = (store, kubernetes, log);
 
     /// <summary>Completes with the reason if this queen cannot continue.</summary>
-    public Task<Exception> Failure => _store.Failure.Task;
+    public Task<Exception> Failure => field ??= Task.WhenAny(_store.Failure.Task, _store.Loops.Failure).Unwrap();
 
     /// <summary>
     /// Opens the state in <paramref name="dataFolder"/> and starts to serve. Returns when the ports
     /// are open, even if there is no leader yet.
     /// </summary>
     /// <param name="listenOn">Where both APIs accept TLS. Default: the addresses that the queen announces.</param>
+    /// <param name="loops">Default: a supervisor that writes to the log.</param>
     /// <exception cref="UsageException">A certificate is missing, or a port is in use.</exception>
     /// <exception cref="QueenStartException">The state on disk cannot be opened. The message
     /// explains why.</exception>
     public static async Task<QueenHost> StartAsync(
         ClusterFile cluster, QueenEntry self, string dataFolder, ILoggerFactory loggers, CancellationToken cancellation,
-        IPAddress? listenOn = null)
+        IPAddress? listenOn = null, LoopSupervisor? loops = null)
     {
         ILogger log = loggers.CreateLogger("queen");
         CertificateFolder certificates = await MemberCertificate.PrepareAsync(cluster, self, log, cancellation);
         var tls = new TlsIdentity(certificates.Load(self.Name), new CertificateTrust(certificates.LoadAuthority()));
         KubernetesHost? kubernetes = cluster.StoreOnly ? null : new KubernetesHost(cluster, self, dataFolder, certificates, tls, loggers);
-        var host = new QueenHost(new StoreHost(dataFolder, log), kubernetes, log);
+        var host = new QueenHost(new StoreHost(dataFolder, log, loops ?? LoopLog.NewSupervisor(log)), kubernetes, log);
         try
         {
             await host.OpenAsync(cluster, self, dataFolder, tls, loggers, listenOn, cancellation);
@@ -96,29 +97,27 @@ internal sealed class QueenHost : IAsyncDisposable
         QueenOptions queen = MemoryBudget.OfProcess().Fit(OptionsOf(cluster, self, dataFolder, tls), cluster.StoreQuotaBytes);
         await _store.StartAsync(_kubernetes is null ? queen with { Decoded = null } : queen, etcd, cancellation);
         CertificateFolder certificates = ClusterCertificates.FolderOf(cluster);
-        Func<CancellationToken, Task>[] besides =
+        var renewal = new CertificateRenewal(
+            tls.Own, new QueenCertificate(cluster, self.Name, TimeProvider.System), TimeProvider.System, _log.CertificateNotRenewed);
+        _loops = _store.Loops.Start(
         [
             .. _kubernetes is null ? [] : await _kubernetes.StartAsync(_store, Bound(self.Home), shared, _audit, figures, cancellation),
-            new WarmUp(_store.Queen, self, tls.Own, certificates.LoadAuthority(), _log).RunAsync,
-            new CertificateRenewal(tls.Own, new QueenCertificate(cluster, self.Name, TimeProvider.System), TimeProvider.System,
-                _log.CertificateNotRenewed).RunAsync,
-            new ClientFiles(new CurrentCluster(cluster, _store.Queen), self, certificates, _log).RunAsync,
-            stop => snapshots.RunAsync(_store.Queen, stop),
-            IdleCollector.RunAsync,
-        ];
-        _besides = Task.WhenAll(besides.Select(work => work(_stop.Token)));
+            new("warm-up", new WarmUp(_store.Queen, self, tls.Own, certificates.LoadAuthority(), _log).RunAsync),
+            new("certificate-renewal", renewal.RunAsync),
+            new("client-files", new ClientFiles(new CurrentCluster(cluster, _store.Queen), self, certificates, _log).RunAsync),
+            new("snapshots", run => snapshots.RunAsync(_store.Queen, run)) { Deadline = TimeSpan.FromHours(1) },
+            new("idle-memory", IdleCollector.RunAsync),
+        ]);
     }
 
     private async Task CloseAsync()
     {
-        await _stop.CancelAsync();
-        await _besides;
+        if (_loops is not null) await _loops.DisposeAsync();
         if (_kubernetes is not null) await _kubernetes.DisposeAsync();
         await _store.StopAsync(_kubernetes?.Server);
         if (_kubernetes is not null) await _kubernetes.Timeline.DisposeAsync();
         _audit?.Dispose();
         await _store.DisposeAsync();
-        _stop.Dispose();
     }
 
     private QueenOptions OptionsOf(ClusterFile cluster, QueenEntry self, string dataFolder, TlsIdentity tls) => new()

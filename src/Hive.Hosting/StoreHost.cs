@@ -1,6 +1,7 @@
 using Hive.Configuration;
 using Hive.Etcd;
 using Hive.Platform;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
 
@@ -22,17 +23,21 @@ internal sealed class StoreHost : IAsyncDisposable
 
     /// <summary>Takes the folder. Nothing is served before <see cref="StartAsync"/>.</summary>
     /// <exception cref="UsageException">Another process or another user has the folder.</exception>
-    public StoreHost(string dataFolder, ILogger log)
+    public StoreHost(string dataFolder, ILogger log, LoopSupervisor loops)
     {
         Collector.PreferShortPauses();
         if (!Collector.IsForServing) log.NotSetUpToServe();
         (_dataFolder, _log, _directory) = (dataFolder, log, TakeFolder(dataFolder));
+        Loops = loops;
         Descriptors = DescriptorBudget.Claim();
     }
 
     public QueenServer Queen => _queen ?? throw new InvalidOperationException("the store has not been started");
 
     public DescriptorBudget Descriptors { get; }
+
+    /// <summary>Runs the background loops of the whole queen.</summary>
+    public LoopSupervisor Loops { get; }
 
     /// <summary>Completes with the reason if this process cannot continue. Other parts of the process complete it too.</summary>
     public TaskCompletionSource<Exception> Failure { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -45,9 +50,11 @@ internal sealed class StoreHost : IAsyncDisposable
         _queen = await QueenServer.StartAsync(queen with
         {
             Log = Tell,
+            Loops = Loops,
             Failed = reason => Failure.TrySetResult(reason),
             Removed = () => Failure.TrySetResult(new QueenRemovedException(queen.Name, _dataFolder)),
         }, cancellation);
+        etcd = etcd with { Loops = Loops, MetricsSources = [.. etcd.MetricsSources, Loops] };
         EtcdLimits limits = etcd.Limits with { Connections = Math.Min(etcd.Limits.Connections, Descriptors.Etcd) };
         try
         {

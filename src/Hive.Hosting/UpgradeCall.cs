@@ -1,5 +1,6 @@
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Hosting;
@@ -23,21 +24,17 @@ internal static class UpgradeCall
         }
     }
 
-    /// <summary>Asks the queens for a drone whether an upgrade needs its machine, until the stop.</summary>
-    public static async Task ListenAsync(KubernetesClient client, string node, ILogger log, CancellationToken stop)
+    /// <summary>Rings for a drone while an upgrade needs its machine. It asks the queens only if its renewals do not tell.</summary>
+    public static BackgroundLoop Loop(RenewalNews news, KubernetesClient client, string node, Action ring) =>
+        BackgroundLoop.Every("upgrade-news", Round, async run =>
+        {
+            bool isWanted = news.IsUpgradeWanted ?? await AskAsync(client, node, run.Cancellation);
+            if (isWanted) ring();
+        });
+
+    private static async Task<bool> AskAsync(KubernetesClient client, string node, CancellationToken cancellation)
     {
-        try
-        {
-            while (true)
-            {
-                await Task.Delay(Round, stop);
-                ApiAnswer answer = await client.GetAsync($"/hive/v1/drones/{node}/upgrade", stop);
-                if (answer.Ok && (bool?)answer.Body?["wanted"] == true) Ring(log);
-            }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // The drone stops.
-        }
+        ApiAnswer answer = await client.GetAsync($"/hive/v1/drones/{node}/upgrade", cancellation);
+        return answer.Ok && (bool?)answer.Body?["wanted"] == true;
     }
 }

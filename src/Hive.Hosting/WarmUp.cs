@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Hive.Client.Connections;
 using Hive.Configuration;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
 
@@ -26,14 +27,15 @@ internal sealed class WarmUp(IQueen queen, QueenEntry self, OwnCertificate own, 
     private static readonly TimeSpan LeaderPause = TimeSpan.FromSeconds(1);
 
     /// <summary>Ends by itself or when it is cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
         try
         {
             // Wait for a leader first, so that the warm-up does not slow down the start of the cluster.
             while ((await queen.ReadAsync(cancellation)).Code != QueenCode.Ok)
             {
-                await Task.Delay(LeaderPause, TimeProvider.System, cancellation);
+                await run.PauseAsync(LeaderPause);
             }
             using var http = new HttpClient(ClientHandlers.Create(new ClientCredentials(authority, own)));
             await CallAsync(http, new HttpRequestMessage(HttpMethod.Post, new Uri($"https://{self.Etcd}/v3/kv/range"))
@@ -49,11 +51,8 @@ internal sealed class WarmUp(IQueen queen, QueenEntry self, OwnCertificate own, 
             if (self.Api is null) return;
             await CallAsync(http, new HttpRequestMessage(HttpMethod.Get, new Uri($"https://{self.Api}/version")), cancellation);
         }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            // The queen is stopping.
-        }
-        catch (Exception failed) when (failed is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception failed) when (!cancellation.IsCancellationRequested
+            && failed is HttpRequestException or IOException or OperationCanceledException)
         {
             log.CannotCallItself(self.Name, self.Etcd, self.Home, failed.InnerException?.Message ?? failed.Message);
         }

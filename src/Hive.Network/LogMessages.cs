@@ -76,10 +76,6 @@ internal static partial class LogMessages
         Message = "Network policies: they are in force, but cannot be kept for the drone's next start: {Problem}")]
     public static partial void PoliciesNotKept(this ILogger log, string problem);
 
-    [LoggerMessage(Level = LogLevel.Error,
-        Message = "Network: a change could not be applied completely, and will be tried again: {Problem}")]
-    public static partial void ChangeNotApplied(this ILogger log, Exception failure, string problem);
-
     [LoggerMessage(Level = LogLevel.Warning,
         Message = "Load balancers: this node cannot announce an address, and will try again: {Problem}")]
     public static partial void AddressNotAnnounced(this ILogger log, string problem);

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Network;
 
@@ -46,25 +47,18 @@ internal sealed class NetworkEvents(KubernetesClient client, NodeNetworkOptions 
     }
 
     /// <summary>Sends events until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        try
+        await foreach (Event news in run.EachAsync(_waiting.Reader.ReadAllAsync(run.Cancellation)))
         {
-            await foreach (Event news in _waiting.Reader.ReadAllAsync(cancellation))
+            ApiAnswer answer;
+            do
             {
-                ApiAnswer answer;
-                do
-                {
-                    answer = await client.CreateAsync($"/api/v1/namespaces/{news.Metadata.Namespace}/events", HiveJson.ToNode(news),
-                        cancellation);
-                    await Task.Delay(Pause, options.Clock, cancellation);
-                }
-                while (answer.Code is 0 or 502 or 503 or 504);
+                answer = await client.CreateAsync($"/api/v1/namespaces/{news.Metadata.Namespace}/events", HiveJson.ToNode(news),
+                    run.Cancellation);
+                await run.PauseAsync(Pause);
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // The drone is stopping.
+            while (answer.Code is 0 or 502 or 503 or 504);
         }
     }
 }

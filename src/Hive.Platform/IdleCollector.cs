@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Hive.Platform.Loops;
 
 namespace Hive.Platform;
 
@@ -23,40 +24,33 @@ public static class IdleCollector
     private static readonly TimeSpan TrimPeriod = TimeSpan.FromMinutes(1);
 
     /// <summary>Runs until cancelled.</summary>
-    public static async Task RunAsync(CancellationToken cancellation)
+    public static async Task RunAsync(LoopRun run)
     {
         var collections = new IdleCollections();
         var time = Stopwatch.StartNew();
         TimeSpan trimmed = TimeSpan.Zero;
-        try
+        while (true)
         {
-            while (true)
+            if (time.Elapsed - trimmed >= TrimPeriod)
             {
-                if (time.Elapsed - trimmed >= TrimPeriod)
-                {
-                    NativeHeap.Trim();
-                    trimmed = time.Elapsed;
-                }
-                if (!await IsIdleForAsync(Period, cancellation)) continue;
-                if (!collections.IsDue(GC.GetTotalMemory(forceFullCollection: false), time.Elapsed)) continue;
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
-                if (await IsIdleForAsync(ForBackgroundWork, cancellation) && IsSmall())
-                {
-                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                }
-                collections.NoteCollection(GC.GetTotalMemory(forceFullCollection: false), time.Elapsed);
+                NativeHeap.Trim();
+                trimmed = time.Elapsed;
             }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            // The process is stopping.
+            if (!await IsIdleForAsync(Period, run)) continue;
+            if (!collections.IsDue(GC.GetTotalMemory(forceFullCollection: false), time.Elapsed)) continue;
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+            if (await IsIdleForAsync(ForBackgroundWork, run) && IsSmall())
+            {
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            }
+            collections.NoteCollection(GC.GetTotalMemory(forceFullCollection: false), time.Elapsed);
         }
     }
 
-    private static async Task<bool> IsIdleForAsync(TimeSpan time, CancellationToken cancellation)
+    private static async Task<bool> IsIdleForAsync(TimeSpan time, LoopRun run)
     {
         long before = GC.GetTotalAllocatedBytes();
-        await Task.Delay(time, cancellation);
+        await run.PauseAsync(time);
         return GC.GetTotalAllocatedBytes() - before < IdleBytes * (time / Period);
     }
 

@@ -67,13 +67,14 @@ public sealed record QueenStatus(
 {
     public bool IsLeader => !Leader.IsNone && Leader == Self;
 
-    /// <summary>Starts each of the <see cref="Warnings"/> that names a copy.</summary>
-    public const string CopyPrefix = "two machines claim to be ";
+    /// <inheritdoc cref="MemberReport.SeesCopy"/>
+    public bool SeesCopy { get; init; }
 
-    /// <summary>The warning of a member that keeps files with a history which the cluster has replaced.</summary>
-    public const string KeepsDivergedFiles =
-        "acknowledged writes may be lost: the history of this queen differed from that of the cluster, and it keeps its own in "
-        + "diverged/ in its data folder. Check your data, and then move that folder elsewhere to accept the cluster's state";
+    /// <inheritdoc cref="MemberReport.IsStalled"/>
+    public bool IsStalled { get; init; }
+
+    /// <inheritdoc cref="MemberReport.KeepsDivergedFiles"/>
+    public bool KeepsDivergedFiles { get; init; }
 
     /// <summary>What an operator must know about copies, moves and kept files. Unlike errors, these fail no health check.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
@@ -110,6 +111,16 @@ public sealed record QueenStatus(
 
     /// <summary>The store's memory, compared with the smallest quota of all members.</summary>
     public StoreSpace Space { get; init; }
+
+    /// <summary>The part of the member's report that consensus knows.</summary>
+    public MemberReport ToReport() => new()
+    {
+        SlowWriteMilliseconds = (long)SlowWrite.TotalMilliseconds,
+        IsRebuilding = IsRebuilding,
+        IsStalled = IsStalled,
+        SeesCopy = SeesCopy,
+        KeepsDivergedFiles = KeepsDivergedFiles,
+    };
 }
 
 /// <summary>Elections as one member has observed them since its process started.</summary>

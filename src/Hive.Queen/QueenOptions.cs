@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Hive.Journal;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Hive.Raft;
 using Hive.Store;
 
@@ -97,6 +98,10 @@ public sealed record QueenOptions
     public bool AwaitsApi { get; init; }
 
     public QueenLimits Limits { get; init; } = new();
+
+    /// <summary>Runs the background loops. A host passes its own supervisor, which logs and reports their failures.</summary>
+    public LoopSupervisor Loops { get; init; } = new(TimeProvider.System);
+
     public JournalLimits JournalLimits { get; init; } = new();
     public RaftLimits RaftLimits { get; init; } = new();
 

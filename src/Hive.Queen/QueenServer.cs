@@ -2,10 +2,10 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Hive.Journal;
 using Hive.Platform;
+using Hive.Platform.Loops;
 using Hive.Queen.Archive;
 using Hive.Queen.Core;
 using Hive.Queen.Moves;
@@ -43,10 +43,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     private readonly Lock _stopGate = new();
     private readonly MemberList _members = new();
     private Task? _stopped;
-    private Task _publication = Task.CompletedTask;
-    private Task _comparing = Task.CompletedTask;
-    private Task _spaceKeeping = Task.CompletedTask;
-    private Task _rehearsal = Task.CompletedTask;
+    private LoopGroup? _upkeep;
     private readonly Action _runForCallers;
     private int _failed;
 
@@ -103,9 +100,6 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         }
     }
 
-    /// <summary>Where other members reach this one. Null if it does not listen.</summary>
-    public IPEndPoint? PeerEndPoint => _peers.EndPoint;
-
     public KeyValueStore Store => _storage.Store;
 
     public QueenMetrics Metrics { get; }
@@ -142,6 +136,9 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 view.Membership.IsLearner(_options.Self), store.Bytes.TotalBytes, members, errors.ToImmutable())
             {
                 Warnings = MoveText.Describe(view.Moves, members).AddRange(_comparison.Warnings),
+                IsStalled = stall.IsFault,
+                SeesCopy = view.Moves.Copies is [_, ..],
+                KeepsDivergedFiles = _comparison.KeepsDivergedFiles,
                 Elections = view.Elections,
                 LeaseReads = view.LeaseReads,
                 Digest = _comparison.Agreement,
@@ -317,14 +314,14 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     private void Run()
     {
-        if (RuntimeFeature.IsDynamicCodeCompiled) _rehearsal = Task.Run(Rehearse);
         Start("hive-queen-journal", _journal.Run);
         Start("hive-queen-apply", _apply.Run);
         Start("hive-queen-watch", () => _watches.Run(_watchdog.Period, () => _watchdog.Look(_loop.View)));
         Start("hive-queen-loop", _loop.Run);
-        _publication = Publication.RunAsync(this, _options, _stopping.Token);
-        _comparing = _comparison.RunAsync(_stopping.Token);
-        _spaceKeeping = _space.RunAsync(_stopping.Token);
+        _upkeep = _options.Loops.Start(
+            new BackgroundLoop("member-attributes", run => Publication.RunAsync(this, _options, run)),
+            new BackgroundLoop("state-comparison", _comparison.RunAsync),
+            new BackgroundLoop("store-space", _space.RunAsync));
     }
 
     private void Start(string name, Action body)
@@ -372,21 +369,6 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         return payload.Length > _options.Limits.CommandBytes
             ? new(new ProposalResult(QueenCode.TooLarge, null))
             : _callers.Propose(propose, isBrief, cancellation);
-    }
-
-    /// <summary>
-    /// The rehearsal is optional. If it fails, the error is logged and nothing else happens.
-    /// </summary>
-    private void Rehearse()
-    {
-        try
-        {
-            Rehearsal.ElectionRehearsal.PlayOnce(_options.Limits);
-        }
-        catch (Exception failed)
-        {
-            _options.Log(QueenLogLevel.Warning, $"the warm-up before the start failed, which is a bug in Hive: {failed}");
-        }
     }
 
     private SnapshotInfo? FileOf(InstallSnapshot order)
@@ -458,6 +440,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     private async Task EndAsync()
     {
+        // A step that waits for a proposal ends only when the callers are stopped.
+        Task upkeep = _upkeep?.DisposeAsync().AsTask() ?? Task.CompletedTask;
         await _stopping.CancelAsync();
         _loop.Close();
         _journal.Close();
@@ -468,10 +452,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         await _peers.DisposeAsync();
         await _snapshots.Running;
         _callers.Stop();
-        await _publication;
-        await _spaceKeeping;
-        await _comparing;
-        await _rehearsal;
+        await upkeep;
         _storage.Dispose();
         _stopping.Dispose();
     }

@@ -130,11 +130,4 @@ public sealed class BrowserSessionTests : IAsyncLifetime
 
     private async Task<HttpClient> NextAsync(HttpClient caller) =>
         _api.Client(token: $"{(await caller.AskAsync($"POST {Session}", 200))["token"]}");
-
-    private sealed class ShiftedClock : TimeProvider
-    {
-        public TimeSpan Shift { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
-    }
 }

@@ -204,9 +204,21 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
         var store = new StoreClient(api.Queen, api.Limits, api.Time);
         var watch = new AbsenceWatch(api.Queen, Storage, store, (_, _) => Task.FromResult(answers.Dequeue()), api.Time);
 
-        while (answers.Count > 0) await watch.CallAsync([Assert.Single(watch.FindAbsent(Storage.Local))], default);
+        while (answers.Count > 0) await watch.CallAsync([Assert.Single(watch.FindAbsent(Storage.Local))], LocalQueen.Term, default);
 
         Assert.Null(NodeAbsence.HonouredUntil(Node));
+    }
+
+    [Fact]
+    public async Task Renewal_names_the_revision_of_the_settings_and_whether_an_upgrade_runs()
+    {
+        await api.PatchAsync(ClusterSettings.Route, """{"maxPods":"77"}""");
+
+        JsonNode answer = await ApiFixture.SendAsync(
+            _drone, HttpMethod.Post, $"/hive/v1/drones/{_name}/renew", $$"""{"lease":"{{_lease}}"}""");
+
+        Assert.Equal(Storage.Local.Get(StoredSettings.Key)!.ModRevision.Value, (long?)answer["settingsRevision"]);
+        Assert.False((bool?)answer["isUpgradeWanted"]);
     }
 
     private void EndSession() => api.Queen.Advance(TimeSpan.FromSeconds(5));

@@ -57,9 +57,9 @@ public sealed class NodeRemovalTests : IAsyncLifetime
 
     private async Task RemoveAsync(int minutesAhead)
     {
-        _clock.Ahead = TimeSpan.FromMinutes(minutesAhead);
+        _clock.Shift = TimeSpan.FromMinutes(minutesAhead);
         await ApiFixture.SendAsync(_api.Admin, HttpMethod.Post, Own + "/remove");
-        _clock.Ahead = TimeSpan.Zero;
+        _clock.Shift = TimeSpan.Zero;
     }
 
     private static Task<JsonNode> AskAsync(HttpClient drone, HttpStatusCode expected) =>
@@ -72,12 +72,5 @@ public sealed class NodeRemovalTests : IAsyncLifetime
         JsonNode signed = await ApiFixture.SendAsync(
             caller, HttpMethod.Post, path, new JsonObject { ["node"] = "pi", ["csr"] = request }.ToJsonString());
         return _api.Client(X509Certificate2.CreateFromPem((string)signed["certificate"]!, key.ExportPkcs8PrivateKeyPem()));
-    }
-
-    private sealed class ShiftedClock : TimeProvider
-    {
-        public TimeSpan Ahead { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Ahead;
     }
 }

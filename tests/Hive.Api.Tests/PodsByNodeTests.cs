@@ -6,6 +6,7 @@ using Hive.Api.Tests.Hosting;
 using Hive.Api.Verbs;
 using Hive.Api.Webhooks;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Store;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
@@ -55,7 +56,7 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
         var queen = new LocalQueen();
         var index = new PodsByNode(queen);
         using var stop = new CancellationTokenSource();
-        Task running = index.RunAsync(stop.Token);
+        Task running = index.RunAsync(LoopRun.Unsupervised(TimeProvider.System, stop.Token));
         int woken = 0;
         using IWatcher watcher = index.Watch("here", queen.Store.Revision.Value, () => Interlocked.Increment(ref woken));
         await ReadAllAsync(watcher, queen, "here");
@@ -82,7 +83,7 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
         await PutAsync(queen, "before-1", "here");
         var index = new PodsByNode(queen);
         using var stop = new CancellationTokenSource();
-        Task running = index.RunAsync(stop.Token);
+        Task running = index.RunAsync(LoopRun.Unsupervised(TimeProvider.System, stop.Token));
         using IWatcher watcher = index.Watch("here", start, () => { });
         var names = new List<string>();
 
@@ -106,7 +107,7 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
         var queen = new LocalQueen();
         var index = new PodsByNode(queen);
         using var stop = new CancellationTokenSource();
-        Task running = index.RunAsync(stop.Token);
+        Task running = index.RunAsync(LoopRun.Unsupervised(TimeProvider.System, stop.Token));
         await PutAsync(queen, "mine", "here");
         long start = queen.Store.Revision.Value;
         await PutAsync(queen, "earlier", "there");
@@ -145,7 +146,7 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
         var index = new PodsByNode(queen);
         SynchronizationContext? before = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(new BusyPool());
-        _ = index.RunAsync(CancellationToken.None);
+        _ = index.RunAsync(LoopRun.Unsupervised(TimeProvider.System, CancellationToken.None));
         SynchronizationContext.SetSynchronizationContext(before);
 
         await PutAsync(queen, "mine", "here");
@@ -161,7 +162,7 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
     {
         var queen = new LocalQueen();
         var index = new PodsByNode(queen);
-        Task running = index.RunAsync(CancellationToken.None);
+        Task running = index.RunAsync(LoopRun.Unsupervised(TimeProvider.System, CancellationToken.None));
         bool fails = false;
         using IWatcher first = index.Watch("a", queen.Store.Revision.Value, () =>
         {
@@ -179,7 +180,7 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
 
         // The API server starts the index again.
         using var stop = new CancellationTokenSource();
-        running = index.RunAsync(stop.Token);
+        running = index.RunAsync(LoopRun.Unsupervised(TimeProvider.System, stop.Token));
         Assert.Equal(["two"], await ReadAllAsync(second, queen, "b"));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
@@ -194,7 +195,7 @@ public sealed class PodsByNodeTests(ApiFixture api) : IClassFixture<ApiFixture>
         await PutAsync(queen, "other", "there");
         var index = new PodsByNode(queen);
         using var stop = new CancellationTokenSource();
-        Task running = index.RunAsync(stop.Token);
+        Task running = index.RunAsync(LoopRun.Unsupervised(TimeProvider.System, stop.Token));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
 

@@ -1,4 +1,4 @@
-using Hive.Api.Queens;
+using Hive.Features.Queens;
 using Xunit;
 
 namespace Hive.Api.Tests;
@@ -43,7 +43,7 @@ public sealed class QuorumVerdictTests
         'L' => QueenSighting.Leader,
         'F' => QueenSighting.Follower,
         'N' => QueenSighting.NoLeader,
-        'S' => QueenSighting.StateOf(true, false, false, [new Queen.QueenStall(Queen.StallCause.Disk, true).Text]),
+        'S' => QueenSighting.StateOf(true, false, false, new MemberReport { IsStalled = true }),
         'R' => "rebuilding",
         'l' => "learner",
         _ => QueenSighting.NotAnswering,

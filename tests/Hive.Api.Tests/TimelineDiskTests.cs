@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Hive.Api.History;
 using Hive.Api.Tests.Hosting;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Store;
 using Hive.Timeline;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -101,11 +102,11 @@ public sealed class TimelineDiskTests
         using var stop = new CancellationTokenSource();
         Task filling =
             new GapFiller(queen.Api.Timeline!, queen.Api.Queen, queen.Api.Storage, queen.Api.Admin, () => [], TimeProvider.System)
-            .RunAsync(stop.Token);
+            .RunAsync(LoopRun.Unsupervised(TimeProvider.System, stop.Token));
         await Poll.UntilAsync(async () => await queen.ToldAsync() is ["created one", "created unseen"],
             "both objects in the timeline");
         await stop.CancelAsync();
-        await filling;
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => filling);
     }
 
     [Fact]
@@ -219,7 +220,7 @@ public sealed class TimelineDiskTests
     [Fact]
     public async Task A_clock_that_is_far_ahead_expires_nothing()
     {
-        await using TimelineFixture queen = await StartAsync(new ClockAhead());
+        await using TimelineFixture queen = await StartAsync(new ShiftedClock { Shift = TimeSpan.FromHours(2) });
         await queen.SetAsync("one", "1");
         await queen.ConfigureAsync(SettingTable.KeepTimeline, "1h");
         Assert.Equal(["created one"], await queen.ToldAsync());
@@ -259,10 +260,5 @@ public sealed class TimelineDiskTests
         Assert.Equal(2, entries.Length);
         Assert.Equal(".data.password", $"{entries[0]["changes"]![0]!["path"]}");
         Assert.DoesNotMatch("b2xkb2xk|bmV3bmV3", entries[0].ToJsonString());
-    }
-
-    private sealed class ClockAhead : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddHours(2);
     }
 }

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Tests.Hosting;
-using Hive.Api.Usage;
+using Hive.Features.Usage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Xunit;

@@ -34,6 +34,11 @@ public sealed class MachineTests
     public void Slow_disk_is_named_with_its_delay() => Assert.Equal(
         "the disk of q is slow: writes wait up to 2.5 s", Expect("queen-slow-disk", Warning, new() { SlowDisks = [new("q", 2500)] }).Cause);
 
+    [Fact]
+    public void Failing_loop_is_named_with_its_problem() => Assert.Equal(
+        "the loop backups of q keeps failing: a bug",
+        Expect("loop-fails", Warning, new() { FailingLoops = [new(ClusterFacts.Queen("q"), "backups", "a bug")] }).Cause);
+
     [Theory]
     [InlineData("no leader", "slow disks")]
     [InlineData("not answering", "start the missing queens")]

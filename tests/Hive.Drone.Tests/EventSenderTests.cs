@@ -3,6 +3,8 @@ using Hive.Drone.Pods;
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
+using Hive.Platform.Loops;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Hive.Drone.Tests;
@@ -13,21 +15,16 @@ public sealed class EventSenderTests
     public async Task Events_of_the_same_second_are_listed_in_order()
     {
         var queens = new QueensInMemory();
-        var sender = new EventSender(queens, "n1", new StoppedClock());
+        var sender = new EventSender(queens, "n1", new FakeTimeProvider(DateTimeOffset.UnixEpoch.AddYears(56)));
         var pod = new DesiredPod(new PodUid("u1"), TestPods.Web("p"), new Revision(1));
         string[] reasons = ["Pulling", "Pulled", "Created", "Started", "Killing"];
         foreach (string reason in reasons) sender.Send(new PodEvent(pod, false, reason, reason));
         using var stop = new CancellationTokenSource();
-        Task sending = sender.RunAsync(stop.Token);
+        Task sending = sender.RunAsync(LoopRun.Unsupervised(TimeProvider.System, stop.Token));
         await Poll.UntilAsync(() => queens.Events.Count >= reasons.Length, "all events");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
         // The API lists events by name.
         Assert.Equal(reasons, queens.Events.OrderBy(e => e.Name, StringComparer.Ordinal).Select(e => e.Reason));
-    }
-
-    private sealed class StoppedClock : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddYears(56);
     }
 }

@@ -1,4 +1,5 @@
 using Hive.Etcd.Rpc;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Hive.Etcd.Tests;
 
@@ -18,7 +19,7 @@ public sealed class LargeResponseSchedulerTests
         OthersPresence = Presence,
     };
 
-    private readonly SteppedTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly LargeResponseScheduler _scheduler;
     private LogIndex _applied = new(1);
 
@@ -142,50 +143,5 @@ public sealed class LargeResponseSchedulerTests
         var ending = turn.DisposeAsync().AsTask();
         _time.Advance(Presence);
         await ending.WaitAsync(Poll.Limit);
-    }
-
-    /// <summary>A clock that the test moves.</summary>
-    private sealed class SteppedTime : TimeProvider
-    {
-        private readonly List<Timer> _timers = [];
-        private long _now = 1;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => _now;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = new Timer(this, () => callback(state), dueTime);
-            if (dueTime != global::System.Threading.Timeout.InfiniteTimeSpan) _timers.Add(timer);
-            return timer;
-        }
-
-        public void Advance(TimeSpan by)
-        {
-            _now += by.Ticks;
-            foreach (var due in _timers.Where(timer => timer.At <= _now).ToList())
-            {
-                _timers.Remove(due);
-                due.Ring();
-            }
-        }
-
-        private sealed class Timer(SteppedTime time, Action ring, TimeSpan due) : ITimer
-        {
-            public long At { get; } = time._now + due.Ticks;
-
-            public void Ring() => ring();
-
-            public bool Change(TimeSpan dueTime, TimeSpan period) => true;
-
-            public void Dispose() => time._timers.Remove(this);
-
-            public ValueTask DisposeAsync()
-            {
-                Dispose();
-                return default;
-            }
-        }
     }
 }

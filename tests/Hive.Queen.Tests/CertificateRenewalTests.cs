@@ -1,26 +1,27 @@
 using System.Security.Cryptography.X509Certificates;
 using Hive.Platform.Certificates;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Hive.Queen.Tests;
 
 /// <summary>Certificates over more than their life, with a clock that the test moves.</summary>
-public sealed class CertificateRenewalTests : TimeProvider, IDisposable
+public sealed class CertificateRenewalTests : IDisposable
 {
     private readonly CertificateAuthority _authority;
     private readonly List<string> _warnings = [];
-    private DateTimeOffset _now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
-    public CertificateRenewalTests() => _authority = CertificateAuthority.Create("test", _now);
+    public CertificateRenewalTests() => _authority = CertificateAuthority.Create("test", Now);
 
-    public override DateTimeOffset GetUtcNow() => _now;
+    private DateTimeOffset Now { get => _clock.GetUtcNow(); set => _clock.AdjustTime(value); }
 
     public void Dispose() => _authority.Dispose();
 
     private X509Certificate2 Issue() => _authority.Issue(new CertificateSubject("hive:queen:q1", "hive:queens", []),
-        CertificateUse.Server, _now).ToCertificate();
+        CertificateUse.Server, Now).ToCertificate();
 
-    private CertificateRenewal Renewal(OwnCertificate own, Store store) => new(own, store, this, _warnings.Add);
+    private CertificateRenewal Renewal(OwnCertificate own, Store store) => new(own, store, _clock, _warnings.Add);
 
     [Fact]
     public async Task Certificate_is_renewed_when_a_third_of_its_life_is_left()
@@ -32,8 +33,8 @@ public sealed class CertificateRenewalTests : TimeProvider, IDisposable
         for (int day = 0; day < 3 * 365; day++)
         {
             await renewal.StepAsync(CancellationToken.None);
-            Assert.True(own.Current.NotAfter - _now > TimeSpan.FromDays(100), $"day {day}: the certificate ends at {own.Current.NotAfter}");
-            _now += TimeSpan.FromDays(1);
+            Assert.True(own.Current.NotAfter - Now > TimeSpan.FromDays(100), $"day {day}: the certificate ends at {own.Current.NotAfter}");
+            Now += TimeSpan.FromDays(1);
         }
         Assert.InRange(store.Renewals, 3, 6);
         Assert.Empty(_warnings);
@@ -45,7 +46,7 @@ public sealed class CertificateRenewalTests : TimeProvider, IDisposable
         var own = new OwnCertificate(Issue());
         var store = new Store { Present = own.Current };
         CertificateRenewal renewal = Renewal(own, store);
-        _now += TimeSpan.FromDays(60);
+        Now += TimeSpan.FromDays(60);
         store.Present = Issue();
         await renewal.StepAsync(CancellationToken.None);
         Assert.Equal(store.Present.Thumbprint, own.Current.Thumbprint);
@@ -58,27 +59,27 @@ public sealed class CertificateRenewalTests : TimeProvider, IDisposable
         var own = new OwnCertificate(Issue());
         var store = new Store { Present = own.Current, Renewal = () => "no queen answers" };
         CertificateRenewal renewal = Renewal(own, store);
-        _now = own.Current.NotAfter.ToUniversalTime() - TimeSpan.FromDays(100);
-        for (int hour = 0; hour < 48; hour++, _now += TimeSpan.FromHours(1)) await renewal.StepAsync(CancellationToken.None);
+        Now = own.Current.NotAfter.ToUniversalTime() - TimeSpan.FromDays(100);
+        for (int hour = 0; hour < 48; hour++, Now += TimeSpan.FromHours(1)) await renewal.StepAsync(CancellationToken.None);
         Assert.InRange(_warnings.Count, 2, 3);
         Assert.Contains("in 100 days, and cannot be renewed: no queen answers", _warnings[0], StringComparison.Ordinal);
         store.Renewal = () => (store.Present = Issue(), (string?)null).Item2;
         await renewal.StepAsync(CancellationToken.None);
-        Assert.True(own.Current.NotAfter > _now.AddDays(300));
+        Assert.True(own.Current.NotAfter > Now.AddDays(300));
     }
 
     [Fact]
     public async Task Certificate_from_a_clock_that_was_ahead_is_replaced()
     {
-        _now += TimeSpan.FromDays(300);
+        Now += TimeSpan.FromDays(300);
         var own = new OwnCertificate(Issue());
         var store = new Store { Present = own.Current };
         store.Renewal = () => (store.Present = Issue(), (string?)null).Item2;
-        _now -= TimeSpan.FromDays(299);
+        Now -= TimeSpan.FromDays(299);
 
         await Renewal(own, store).StepAsync(CancellationToken.None);
 
-        Assert.True(own.Current.NotBefore < _now);
+        Assert.True(own.Current.NotBefore < Now);
     }
 
     [Theory]
@@ -89,9 +90,9 @@ public sealed class CertificateRenewalTests : TimeProvider, IDisposable
         DirectoryInfo path = Directory.CreateTempSubdirectory("hive-pki-");
         var folder = new CertificateFolder(path.FullName);
         var subject = new CertificateSubject("q1", "", []);
-        folder.Ensure(_authority, "q1", subject, CertificateUse.Server, _now.AddDays(300));
+        folder.Ensure(_authority, "q1", subject, CertificateUse.Server, Now.AddDays(300));
 
-        Assert.Equal(isReplaced, folder.Ensure(_authority, "q1", subject, CertificateUse.Server, _now.AddDays(300 + days)));
+        Assert.Equal(isReplaced, folder.Ensure(_authority, "q1", subject, CertificateUse.Server, Now.AddDays(300 + days)));
         path.Delete(recursive: true);
     }
 
@@ -109,8 +110,8 @@ public sealed class CertificateRenewalTests : TimeProvider, IDisposable
         try
         {
             var folder = new CertificateFolder(path);
-            folder.Put("q1", _authority.Issue(new CertificateSubject("old", "", []), CertificateUse.Server, _now));
-            IssuedCertificate next = _authority.Issue(new CertificateSubject("new", "", []), CertificateUse.Server, _now);
+            folder.Put("q1", _authority.Issue(new CertificateSubject("old", "", []), CertificateUse.Server, Now));
+            IssuedCertificate next = _authority.Issue(new CertificateSubject("new", "", []), CertificateUse.Server, Now);
             // The new key is in place, but the new certificate is not yet.
             File.WriteAllText(folder.KeyFile("q1"), next.PrivateKeyPem);
             File.WriteAllText(folder.CertificateFile("q1") + ".new", next.CertificatePem);

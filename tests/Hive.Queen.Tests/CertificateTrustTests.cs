@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Hive.Platform.Certificates;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Hive.Queen.Tests;
@@ -12,7 +13,7 @@ public sealed class CertificateTrustTests
     private readonly CertificateAuthority _authority = CertificateAuthority.Create("test", Now);
 
     private CertificateTrust Trust(DateTimeOffset? at = null) =>
-        new(X509Certificate2.CreateFromPem(_authority.CertificatePem), new FixedTime(at ?? Now));
+        new(X509Certificate2.CreateFromPem(_authority.CertificatePem), new FakeTimeProvider(at ?? Now));
 
     private X509Certificate2 Issue(string name, string organization, CertificateUse use = CertificateUse.Client | CertificateUse.Server) =>
         _authority.Issue(new CertificateSubject(name, organization, ["127.0.0.1"]), use, Now).ToCertificate();
@@ -84,10 +85,5 @@ public sealed class CertificateTrustTests
         {
             return refused.Message;
         }
-    }
-
-    private sealed class FixedTime(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }

@@ -73,7 +73,7 @@ public sealed class MoveTests
         else
         {
             await cluster.StartMemberAsync(2);
-            await UntilWarnedAsync(cluster, QueenStatus.CopyPrefix);
+            await UntilWarnedAsync(cluster, "two machines claim to be ");
             await cluster.KillAsync(Copy);
         }
 

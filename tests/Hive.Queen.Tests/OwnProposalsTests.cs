@@ -1,5 +1,5 @@
+using Hive.Journal.Tests;
 using Hive.Queen.Core;
-using Hive.Queen.Rehearsal;
 using Hive.Queen.Storage;
 using Hive.Raft;
 using Hive.Store;

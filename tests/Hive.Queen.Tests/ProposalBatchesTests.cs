@@ -1,6 +1,6 @@
 using System.Buffers;
+using Hive.Journal.Tests;
 using Hive.Queen.Core;
-using Hive.Queen.Rehearsal;
 using Hive.Queen.Storage;
 using Hive.Raft;
 using Hive.Store;

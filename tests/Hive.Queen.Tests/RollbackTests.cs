@@ -35,7 +35,8 @@ public sealed class RollbackTests
         await cluster.StartMemberAsync(0);
 
         Assert.Equal("before", await cluster.ReadAsync(0, "key"));
-        Assert.Contains(QueenStatus.KeepsDivergedFiles, cluster[0].Status.Warnings);
+        Assert.True(cluster[0].Status.ToReport().KeepsDivergedFiles);
+        Assert.Contains(cluster[0].Status.Warnings, warning => warning.Contains("diverged/", StringComparison.Ordinal));
         Directory.Move(Path.Combine(cluster.DirectoryOf(0), "diverged"), cluster.DirectoryOf(Spare));
         await cluster.Eventually(() => cluster[0].Status.Warnings.IsEmpty, "the end of the warning");
         Assert.Equal("acknowledged", await RecoverValueAsync(Path.Combine(cluster.DirectoryOf(Spare), "1")));

@@ -1,6 +1,6 @@
 using Hive.Journal;
+using Hive.Journal.Tests;
 using Hive.Queen.Core;
-using Hive.Queen.Rehearsal;
 using Hive.Raft;
 using Xunit;
 

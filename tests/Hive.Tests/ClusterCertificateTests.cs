@@ -5,6 +5,9 @@ using Hive.Api.Http;
 using Hive.Configuration;
 using Hive.Hosting;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
+using Hive.Tests.Loops;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Hive.Tests;
@@ -65,29 +68,45 @@ public sealed class ClusterCertificateTests : IDisposable
     [Fact]
     public async Task Running_queen_renews_the_administrators_certificate_in_time()
     {
-        var clock = new SetClock { Now = DateTimeOffset.UtcNow };
-        CertificateFolder folder = ClusterCertificates.Ensure(_cluster, clock.Now);
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        CertificateFolder folder = ClusterCertificates.Ensure(_cluster, clock.GetUtcNow());
         ClusterCertificates.WriteClients(_cluster, folder);
         string queen = _cluster.Queens[0].Name;
         var renewal = new CertificateRenewal(
             new OwnCertificate(folder.Load(queen)), new QueenCertificate(_cluster, queen, clock), clock, Assert.Fail);
 
-        for (int day = 0; day < 8 * 365; day += 5, clock.Now += TimeSpan.FromDays(5))
+        for (int day = 0; day < 8 * 365; day += 5, clock.Advance(TimeSpan.FromDays(5)))
         {
             await renewal.StepAsync(CancellationToken.None);
 
             using X509Certificate2 admin = folder.Load(ClusterCertificates.Admin);
-            Assert.True(admin.NotAfter - clock.Now > TimeSpan.FromDays(100), $"day {day}: the certificate ends at {admin.NotAfter}");
+            Assert.True(admin.NotAfter - clock.GetUtcNow() > TimeSpan.FromDays(100), $"day {day}: the certificate ends at {admin.NotAfter}");
             Assert.Contains(Convert.ToBase64String(File.ReadAllBytes(folder.CertificateFile(ClusterCertificates.Admin))),
                 File.ReadAllText(Path.Combine(_cluster.DataFolder, "kubeconfig")), StringComparison.Ordinal);
         }
     }
 
-    private sealed class SetClock : TimeProvider
+    [Fact]
+    public async Task Renewal_reports_a_wrong_CA_key_and_succeeds_when_the_right_one_is_back()
     {
-        public DateTimeOffset Now { get; set; }
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        CertificateFolder folder = ClusterCertificates.Ensure(_cluster, clock.GetUtcNow());
+        string queen = _cluster.Queens[0].Name, keyFile = Path.Combine(folder.Path, "ca.key");
+        var own = new OwnCertificate(folder.Load(queen));
+        DateTime firstEnd = own.Current.NotAfter;
+        string rightKey = await File.ReadAllTextAsync(keyFile);
+        File.Copy(folder.KeyFile(queen), keyFile, overwrite: true);
+        clock.Advance(TimeSpan.FromDays(300));
+        var loops = new LoopSupervisor(clock);
+        var renewal = new CertificateRenewal(own, new QueenCertificate(_cluster, queen, clock), clock, _ => { });
 
-        public override DateTimeOffset GetUtcNow() => Now;
+        await using LoopGroup running = loops.Start(new BackgroundLoop("renewal", renewal.RunAsync));
+
+        await clock.AdvanceUntilAsync(TimeSpan.FromMinutes(5), () => loops.Report()[0].Trouble is not null, "a trouble");
+        Assert.Contains("ca.key", loops.Report()[0].Trouble, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(keyFile, rightKey);
+        await clock.AdvanceUntilAsync(TimeSpan.FromMinutes(5), () => loops.Report()[0].Trouble is null, "the recovery");
+        Assert.True(own.Current.NotAfter > firstEnd);
     }
 
     [Fact]

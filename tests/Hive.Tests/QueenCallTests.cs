@@ -6,6 +6,7 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Drone;
 using Hive.Hosting;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -24,13 +25,13 @@ public sealed class QueenCallTests
         using var client = new KubernetesClient(new QueenPool([new Uri($"http://{queen.Address}")], new ClientCredentials(null, null)));
         using var stop = new CancellationTokenSource();
         DirectoryInfo folder = Directory.CreateTempSubdirectory();
-        var settings = new KnownSettings(folder.FullName, NullLogger.Instance);
-        Task following = settings.FollowAsync(client, () => { }, stop.Token);
+        var settings = new KnownSettings(folder.FullName, new RenewalNews(TimeProvider.System), TimeProvider.System, NullLogger.Instance);
+        Task following = settings.FollowAsync(client, () => { }, LoopRun.Unsupervised(TimeProvider.System, stop.Token));
 
         await AnswerAsync(queen, status + "\r\nContent-Length: 13", """{"chosen":{}}""");
         await Poll.UntilAsync(() => settings.IsHeard || settings.IsRefused, "the answer has arrived");
         await stop.CancelAsync();
-        await following;
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => following);
         folder.Delete(recursive: true);
 
         Assert.Equal((isHeard, !isHeard), (settings.IsHeard, settings.IsRefused));
@@ -53,14 +54,14 @@ public sealed class QueenCallTests
             Listen = drone.Address,
         };
         using var stop = new CancellationTokenSource();
-        Task offering = new QueenCallbacks(options, () => true).RunAsync(stop.Token);
+        Task offering = new QueenCallbacks(options, () => true).RunAsync(LoopRun.Unsupervised(TimeProvider.System, stop.Token));
         const string Switching = "101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tcp";
 
         await AnswerAsync(queen, Switching, $"{(char)100}");
         for (int ready = 0; ready < 32; ready++) await AnswerAsync(queen, Switching, "");
         await drone.NextAsync();
         await stop.CancelAsync();
-        await offering;
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => offering);
 
         Assert.Equal(1, drone.Accepted);
     }

@@ -6,6 +6,7 @@ using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Hive.Primitives;
 using Hive.Store;
 
@@ -25,25 +26,26 @@ public sealed class ExtensionAuthentication(ObjectStorage storage, ObjectWriter 
     private static WriteIntent Intent => WriteIntent.OfServer(new Caller("system:aggregator", [Caller.Masters]), "hive-aggregator");
 
     /// <summary>Ends when the ConfigMap exists with the right content.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         // In a new cluster, the namespace does not exist yet.
-        while (!await EnsureMapAsync(cancellation))
+        while (await EnsureMapAsync(run.Cancellation) is { } error)
         {
-            await Task.Delay(TryAgainAfter, TimeProvider.System, cancellation);
+            run.FailIfRefused(error);
+            await run.PauseAsync(TryAgainAfter);
         }
     }
 
-    private async Task<bool> EnsureMapAsync(CancellationToken cancellation)
+    private async Task<StatusError?> EnsureMapAsync(CancellationToken cancellation)
     {
         if (storage.Find<ConfigMap>(storage.Local, Space, MapName) is not { } present)
         {
             var made = new ConfigMap { Metadata = new ObjectMeta { Name = MapName, Namespace = Space }, Data = Complete(StringMap.Empty) };
-            return (await writer.CreateAsync(KindOf<ConfigMap>.Definition, made, Intent, cancellation)).Error is null;
+            return (await writer.CreateAsync(KindOf<ConfigMap>.Definition, made, Intent, cancellation)).Error;
         }
-        if (Complete(present.Value.Data).Equals(present.Value.Data)) return true;
+        if (Complete(present.Value.Data).Equals(present.Value.Data)) return null;
         return (await writer.UpdateAsync(KindOf<ConfigMap>.Definition, Space, MapName, "", Intent,
-            current => ((ConfigMap)current) with { Data = Complete(((ConfigMap)current).Data) }, cancellation)).Error is null;
+            current => ((ConfigMap)current) with { Data = Complete(((ConfigMap)current).Data) }, cancellation)).Error;
     }
 
     private StringMap Complete(StringMap data)

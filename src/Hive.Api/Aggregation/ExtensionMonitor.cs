@@ -3,6 +3,7 @@ using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Api.Verbs;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Primitives;
 using Hive.Queen;
 
@@ -23,24 +24,26 @@ public sealed class ExtensionMonitor(
     private static WriteIntent Intent => WriteIntent.OfServer(Self, "hive-aggregator");
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         while (true)
         {
             // A watcher of the store would be woken before the list is renewed, and could read the old one.
             Task changed = servers.Changed;
             IReadOnlyList<APIService> all = servers.All;
-            ExtensionState[] states = await Task.WhenAll(all.Select(server => AskAsync(server, cancellation)));
+            ExtensionState[] states = await Task.WhenAll(all.Select(server => AskAsync(server, run.Cancellation)));
             servers.States = all.Zip(states).ToImmutableDictionary(each => each.First.Metadata.Name, each => each.Second);
             foreach ((APIService server, ExtensionState state) in all.Zip(states))
             {
-                if (queen.Status.IsLeader) await ReportAsync(server, state, cancellation);
+                if (queen.Status is { IsLeader: true, Term: var term }) await ReportAsync(server, state, term, run);
             }
             bool allAnswer = states.All(state => state.Problem is null);
-            await changed.WaitAsync(allAnswer ? Later : Soon, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellation.ThrowIfCancellationRequested();
+            await run.IdleAsync(WaitAsync(changed, allAnswer ? Later : Soon, run.Cancellation));
         }
     }
+
+    private static async Task WaitAsync(Task changed, TimeSpan longest, CancellationToken cancellation) =>
+        await changed.WaitAsync(longest, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task<ExtensionState> AskAsync(APIService server, CancellationToken cancellation)
     {
@@ -110,7 +113,7 @@ public sealed class ExtensionMonitor(
         new(server.Metadata.Uid, reason, problem, new APIResourceList());
 
     /// <summary>Writes a server's availability. A failed write is repeated after the next check.</summary>
-    private async Task ReportAsync(APIService server, ExtensionState state, CancellationToken cancellation)
+    private async Task ReportAsync(APIService server, ExtensionState state, Term term, LoopRun run)
     {
         string status = state.Problem is null ? ConditionStatus.True : ConditionStatus.False,
             message = state.Problem ?? "all checks passed";
@@ -125,7 +128,8 @@ public sealed class ExtensionMonitor(
             Message = message,
             LastTransitionTime = old?.Status == status ? old.LastTransitionTime : Time.From(time.GetUtcNow()),
         };
-        await writer.UpdateAsync(KindOf<APIService>.Definition, "", server.Metadata.Name, "status", Intent, current =>
+        WriteIntent intent = Intent with { Term = term };
+        var written = await writer.UpdateAsync(KindOf<APIService>.Definition, "", server.Metadata.Name, "status", intent, current =>
         {
             var present = (APIService)current;
             return present with
@@ -135,6 +139,7 @@ public sealed class ExtensionMonitor(
                     Conditions = [.. present.Status.Conditions.Where(one => one.Type != condition.Type), condition],
                 },
             };
-        }, cancellation);
+        }, run.Cancellation);
+        run.FailIfRefused(written.Error);
     }
 }

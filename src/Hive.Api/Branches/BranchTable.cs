@@ -4,6 +4,7 @@ using Hive.Api.Authentication;
 using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 
@@ -14,7 +15,7 @@ namespace Hive.Api.Branches;
 /// quota. A branch is removed if it was not used for a while. A branch in use is never removed to
 /// make room for another, unless it is a guest's.
 /// </summary>
-internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsyncDisposable
+internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IDisposable
 {
     private static readonly DecodedKeys Decoded = new(DecodedWeight.Prefix, DecodedWeight.Of);
 
@@ -100,23 +101,23 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
         {
             if (!_branches.Remove(name, out removed)) return false;
         }
-        _ = removed.DisposeAsync().AsTask();
+        removed.Dispose();
         return true;
     }
 
     /// <summary>Removes the branches that their users have left, until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         while (true)
         {
-            await Task.Delay(Limits.BranchTimeout / 10, options.Time, cancellation);
+            await run.PauseAsync(Limits.BranchTimeout / 10);
             while (RemoveOneUnusedFor(Limits.BranchTimeout))
             {
             }
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
         ServedBranch[] all;
         lock (_gate)
@@ -124,7 +125,7 @@ internal sealed class BranchTable(IQueen queen, ApiServerOptions options) : IAsy
             all = [.. _branches.Values];
             _branches.Clear();
         }
-        foreach (ServedBranch branch in all) await branch.DisposeAsync();
+        foreach (ServedBranch branch in all) branch.Dispose();
     }
 
     /// <summary>Null if the guest may have another branch. One that the guest has left is removed for it.</summary>

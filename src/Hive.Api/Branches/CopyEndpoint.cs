@@ -51,7 +51,7 @@ internal sealed class CopyEndpoint(
         // The version and the schemas are those of the present. Callers without credentials may ask for the version.
         if (request.Target is null) return await ServeAsync(request, present);
         if (request.CheckPast(past.Store.Revision.Value) is { } hidden) return hidden;
-        await using var server = new ApiComposition(new PastQueen(past.Store, queen), options);
+        using var server = new ObjectServer(new PastQueen(past.Store, queen), options);
         if (past.Keys is not null && PrepareTimeline(request, past, server.Served) is { } lost) return lost;
         return await ServeAsync(request, server.Endpoints);
     }

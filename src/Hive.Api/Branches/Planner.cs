@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Authentication;
 using Hive.Api.Authorization;
-using Hive.Api.Diagnoses;
 using Hive.Api.Drones;
 using Hive.Api.History;
 using Hive.Api.Storage;

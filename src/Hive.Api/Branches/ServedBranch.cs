@@ -5,14 +5,14 @@ using Hive.Store;
 
 namespace Hive.Api.Branches;
 
-/// <summary>A copy of the cluster with its own API server.</summary>
-internal sealed class ServedBranch : IAsyncDisposable
+/// <summary>A copy of the cluster with its own object server.</summary>
+internal sealed class ServedBranch : IDisposable
 {
     /// <summary>A branch keeps only the history that its watchers need.</summary>
     private static readonly Retention Brief = Retention.Default with { PercentOfLive = 5, FreeBytes = 1 << 20 };
 
     private readonly StoreMeter _meter;
-    private readonly ApiComposition _server;
+    private readonly ObjectServer _server;
 
     /// <param name="hasRoom">False while the branch must not grow.</param>
     public ServedBranch(StoreBranch state, IQueen of, ApiServerOptions options, DecodedKeys decoded, Func<bool> hasRoom)
@@ -22,7 +22,7 @@ internal sealed class ServedBranch : IAsyncDisposable
         _meter = new StoreMeter(state.Store, decoded);
         Staged = options.IsTransaction ? new StagedWrites(state.Store.Revision) : null;
         Queen = new BranchQueen(state, of, hasRoom) { Applied = Staged is null ? null : Staged.Add };
-        _server = new ApiComposition(Queen, options);
+        _server = new ObjectServer(Queen, options);
     }
 
     public BranchQueen Queen { get; }
@@ -56,5 +56,5 @@ internal sealed class ServedBranch : IAsyncDisposable
     /// <summary>When the last request ended.</summary>
     public long UsedAt { get; set; }
 
-    public ValueTask DisposeAsync() => _server.DisposeAsync();
+    public void Dispose() => _server.Dispose();
 }

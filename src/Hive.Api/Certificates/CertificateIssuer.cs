@@ -3,6 +3,7 @@ using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 
@@ -27,7 +28,7 @@ public sealed class CertificateIssuer(
     private readonly WakeSignal _wake = new();
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         byte[] prefix = KeySpace.Bytes(KindOf<CertificateSigningRequest>.Definition.StoragePrefix(""));
         using Watcher requests = queen.Store.Watches.Open(new WatchQuery(prefix, KeySpace.End(prefix)), _wake.Set);
@@ -40,15 +41,18 @@ public sealed class CertificateIssuer(
             foreach (CertificateSigningRequest request in storage.Scan<CertificateSigningRequest>(storage.Local, "")
                 .Where(IsWaiting).ToArray())
             {
+                // Only the report that no queen has the key is a decision of the leader.
+                WriteIntent intent = signer.HoldsKey ? Intent : Intent with { Term = queen.Status.Term };
                 if (Decide(request) is not { } change) continue;
                 // After a conflict or without a leader, the request is unchanged, and the next round handles it.
-                await writer.UpdateAsync(
-                    KindOf<CertificateSigningRequest>.Definition, "", request.Metadata.Name, "status", Intent,
+                var written = await writer.UpdateAsync(
+                    KindOf<CertificateSigningRequest>.Definition, "", request.Metadata.Name, "status", intent,
                     current => IsWaiting((CertificateSigningRequest)current)
                         ? change((CertificateSigningRequest)current)
-                        : StatusErrors.BadRequest("the request is already decided"), cancellation);
+                        : StatusErrors.BadRequest("the request is already decided"), run.Cancellation);
+                run.FailIfRefused(written.Error);
             }
-            await _wake.WaitAsync(LookAgainAfter, cancellation);
+            await run.IdleAsync(_wake.WaitAsync(LookAgainAfter, run.Cancellation));
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 
@@ -24,17 +25,19 @@ internal sealed class AbsenceWatch(
     /// <summary>For each absent node, the calls in a row that it has not answered.</summary>
     private Dictionary<string, int> _missed = [];
 
-    /// <summary>Runs until cancelled. Without an absent node, it wakes only when a node changes.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>Runs until the term is lost. Without an absent node, it wakes only when a node changes.</summary>
+    public async Task LeadAsync(Term term, LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
+        _missed = [];
         using var absent = new Published<Stored<Node>[]>(queen, [ObjectStorage.PrefixOf(KindOf<Node>.Definition, "")], FindAbsent);
         while (true)
         {
             Task changed = absent.Changed, pause = Task.Delay(Round, time, cancellation);
             Stored<Node>[] nodes = absent.Current;
-            await CallAsync(queen.Status.IsLeader ? nodes : [], cancellation);
-            await pause;
-            if (nodes.Length == 0) await changed.WaitAsync(cancellation);
+            await CallAsync(nodes, term, cancellation);
+            await run.IdleAsync(pause);
+            if (nodes.Length == 0) await run.IdleAsync(changed.WaitAsync(cancellation));
         }
     }
 
@@ -74,7 +77,7 @@ internal sealed class AbsenceWatch(
     ];
 
     /// <summary>Calls each machine once.</summary>
-    public async Task CallAsync(Stored<Node>[] nodes, CancellationToken cancellation)
+    public async Task CallAsync(Stored<Node>[] nodes, Term term, CancellationToken cancellation)
     {
         bool[] answered = await Task.WhenAll(nodes.Select(node => answers(DroneAddress.Of(node.Value)!, cancellation)));
         Stored<Node>[] silent = [.. nodes.Where((_, index) => !answered[index])];
@@ -86,7 +89,8 @@ internal sealed class AbsenceWatch(
                 Reason = NodeAbsence.SilentReason,
                 Message = "The drone was stopped, and then its machine stopped answering.",
             };
-            await new NodeObservations(storage, store).TryWriteAsync(node, ready, Time.From(time.GetUtcNow()), cancellation);
+            var observations = new NodeObservations(storage, store.InTerm(term));
+            await observations.TryWriteAsync(node, ready, Time.From(time.GetUtcNow()), cancellation);
         }
     }
 

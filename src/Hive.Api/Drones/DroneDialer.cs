@@ -78,6 +78,15 @@ public sealed class DroneDialer : IDisposable
         HttpMethod method, DroneAddress drone, string pathAndQuery, HttpContent? body, CancellationToken cancellation) =>
         SendAsync(Message(method, drone, pathAndQuery, body), cancellation);
 
+    /// <summary>Asks a drone for its own health. Returns null if it refuses.</summary>
+    public async Task<MemberReport?> ReportAsync(DroneAddress drone, CancellationToken cancellation)
+    {
+        HttpRequestMessage message = Message(HttpMethod.Get, drone, "/metrics", null);
+        message.Headers.Accept.ParseAdd(MemberReport.MediaType);
+        using HttpResponseMessage answer = await SendAsync(message, cancellation);
+        return await MemberReportCodec.ReadAsync(answer, cancellation);
+    }
+
     /// <summary>
     /// Asks a drone to switch to another protocol. If the response has status 101, its content can
     /// be read and written.

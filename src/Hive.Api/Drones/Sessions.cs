@@ -17,6 +17,12 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
 {
     private const int LongestId = 256;
 
+    /// <summary>Gets each task for which no answer waits.</summary>
+    public Action<Task> Observe { get; init; } = static _ => { };
+
+    /// <summary>Lets features add their news to the answer of a renewal.</summary>
+    public Func<RenewAnswer, RenewAnswer> AddNews { get; init; } = static answer => answer;
+
     /// <summary>The session of a node, or null.</summary>
     public static (SessionRecord Record, Revision At)? Find(StoreSnapshot at, string node)
     {
@@ -132,7 +138,7 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         return new SessionAnswer(lease.ToString(), seconds);
     }
 
-    private void RenewUnawaited(LeaseId lease) => _ = queen.RenewSessionAsync(lease, CancellationToken.None).AsTask();
+    private void RenewUnawaited(LeaseId lease) => Observe(queen.RenewSessionAsync(lease, CancellationToken.None).AsTask());
 
     /// <summary>Renews a session. Zero seconds mean that the session has ended.</summary>
     /// <param name="spread">The advice for <see cref="RenewAnswer.SpreadMilliseconds"/>.</param>
@@ -161,15 +167,16 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         if (code == QueenCode.Ok && seconds > 0 && session.Claims?.Count != session.Outlived)
         {
             // The answer does not wait for this write. If the write fails, the next renewal repeats it.
-            _ = PutAsync(node, session with { Outlived = session.Claims?.Count }, writtenAt, CancellationToken.None).AsTask();
+            Observe(PutAsync(node, session with { Outlived = session.Claims?.Count }, writtenAt, CancellationToken.None).AsTask());
         }
         return code switch
         {
-            QueenCode.Ok => new RenewAnswer(request.Sequence, seconds)
+            QueenCode.Ok => AddNews(new RenewAnswer(request.Sequence, seconds)
             {
                 SpreadMilliseconds = (int)spread.TotalMilliseconds,
                 HasSlowDisk = queen.HasSlowDisk,
-            },
+                SettingsRevision = storage.Local.Get(StoredSettings.Key)?.ModRevision.Value ?? 0,
+            }),
             QueenCode.TooManyRequests => StatusErrors.Overloaded,
             _ => StatusErrors.Unavailable($"the lease could not be renewed: {code}"),
         };

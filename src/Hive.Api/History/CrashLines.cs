@@ -2,6 +2,7 @@ using System.Text;
 using Hive.Api.Drones;
 using Hive.Api.Storage;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Store;
 using Hive.Timeline;
 
@@ -15,8 +16,15 @@ internal sealed class CrashLines(TimelineKeeper keeper, ObjectStorage storage, D
 
     private const int MostBytes = 64 * 1024;
 
-    public Task RunAsync(CancellationToken cancellation) => Parallel.ForEachAsync(keeper.Crashes.ReadAllAsync(cancellation),
-        new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation }, AddAsync);
+    public IEnumerable<BackgroundLoop> Loops => Enumerable.Repeat(new BackgroundLoop("crash-logs", RunAsync), AtOnce);
+
+    private async Task RunAsync(LoopRun run)
+    {
+        await foreach (TimelineRecord crash in run.EachAsync(keeper.Crashes.ReadAllAsync(run.Cancellation)))
+        {
+            await AddAsync(crash, run.Cancellation);
+        }
+    }
 
     private async ValueTask AddAsync(TimelineRecord crash, CancellationToken cancellation)
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 using Hive.Timeline;
@@ -23,35 +24,15 @@ public sealed class GapFiller(
 
     private TimelineLimits Limits => keeper.Limits;
 
-    /// <summary>Runs until cancelled, and never throws.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>Runs until cancelled. The pauses grow while the same gaps remain.</summary>
+    public async Task RunAsync(LoopRun run)
     {
-        while (!cancellation.IsCancellationRequested)
-        {
-            try
-            {
-                await FillAsync(cancellation);
-            }
-            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception bug)
-            {
-                keeper.Log.TimelineNotFilled(bug);
-                await Task.Delay(Limits.FillPause.Longest, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
-
-    /// <summary>The pauses grow while the same gaps remain.</summary>
-    private async Task FillAsync(CancellationToken cancellation)
-    {
+        CancellationToken cancellation = run.Cancellation;
         long[] left = [];
         (int attempts, long triedAt) = (0, 0);
         while (true)
         {
-            await Task.Delay(Limits.FillPause.First, time, cancellation);
+            await run.PauseAsync(Limits.FillPause.First);
             if (keeper.Problem is not null || queen.Status is { Leader.IsNone: true } or { IsRebuilding: true }) continue;
             RevisionSpan[] gaps = await GapsAsync(cancellation);
             if (!gaps.Select(gap => gap.After).SequenceEqual(left)) attempts = 0;

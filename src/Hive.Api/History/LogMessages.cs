@@ -28,9 +28,6 @@ internal static partial class LogMessages
     [LoggerMessage(Level = LogLevel.Information, Message = "The timeline got the revisions after {After} up to {Last} from {Source}")]
     public static partial void TimelineFilled(this ILogger log, long after, long last, string source);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The gaps of the timeline could not be filled, which is tried again later")]
-    public static partial void TimelineNotFilled(this ILogger log, Exception bug);
-
     [LoggerMessage(Level = LogLevel.Debug, Message = "{Source} did not answer a question of the timeline: {Problem}")]
     public static partial void TimelineNotAnswered(this ILogger log, string source, string problem);
 }

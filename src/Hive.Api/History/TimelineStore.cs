@@ -31,8 +31,6 @@ internal sealed class TimelineStore(string folder, string cluster, ILogger log) 
     /// <summary>The size of the files.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    public int SegmentCount => _segments.Count;
-
     public bool HasUnsynced => _unsynced.Count > 0;
 
     /// <summary>Reads the index. What the function returns must not be lazy.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Platform.Loops;
 using Hive.Store;
 
 namespace Hive.Api.Storage;
@@ -30,7 +31,7 @@ public sealed class OutlineChanges(KeyValueStore store, ObjectStorage storage)
     private Watcher? _source;
 
     /// <summary>Follows the nodes until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         while (true)
         {
@@ -40,7 +41,7 @@ public sealed class OutlineChanges(KeyValueStore store, ObjectStorage storage)
             Begin(source, start);
             try
             {
-                while (TakeChanges(source)) await wake.WaitAsync(cancellation);
+                while (TakeChanges(source)) await run.IdleAsync(wake.WaitAsync(run.Cancellation));
             }
             finally
             {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
@@ -47,12 +48,12 @@ public sealed class PodsByNode(IQueen queen)
     internal WatchHub Hub => queen.Store.Watches;
 
     /// <summary>Keeps the index up to date until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         IsRunning = true;
         try
         {
-            while (true) await FollowAsync(cancellation);
+            while (true) await FollowAsync(run);
         }
         finally
         {
@@ -61,7 +62,7 @@ public sealed class PodsByNode(IQueen queen)
     }
 
     /// <summary>Fills the index and keeps it up to date until it must be filled again.</summary>
-    private async Task FollowAsync(CancellationToken cancellation)
+    private async Task FollowAsync(LoopRun run)
     {
         var wake = new WakeSignal();
         StoreSnapshot state = queen.Store.Snapshot();
@@ -71,9 +72,9 @@ public sealed class PodsByNode(IQueen queen)
         {
             while (true)
             {
-                while (TakeChanges()) cancellation.ThrowIfCancellationRequested();
+                while (TakeChanges()) run.Cancellation.ThrowIfCancellationRequested();
                 if (Progress is null) return;
-                await wake.WaitAsync(cancellation);
+                await run.IdleAsync(wake.WaitAsync(run.Cancellation));
             }
         }
         finally

@@ -17,6 +17,11 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
     /// <summary>The source of identifiers.</summary>
     public Identifiers Identifiers { get; } = identifiers ?? Identifiers.Secure;
 
+    private Term? Term { get; init; }
+
+    /// <summary>A client whose writes have an effect only in this term. Null gives this client.</summary>
+    public StoreClient InTerm(Term? term) => term is null ? this : new StoreClient(queen, limits, time, Identifiers) { Term = term };
+
     /// <summary>Commits an operation. The result may be that a comparison was false.</summary>
     public ValueTask<Outcome<ApplyResult>> MutateAsync(MutateCommand command, CancellationToken cancellation) =>
         ProposeAsync(command with { RequestId = command.RequestId == default ? Identifiers.Request() : command.RequestId },
@@ -40,6 +45,7 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         while (true)
         {
             if (Outdated is { } refusal) return maybeDone ? Refuse(QueenCode.TimedOut, maybeDone) : refusal;
+            if (Term is { } term && queen.Status.Term != term) return Refuse(QueenCode.LeaderChanged, maybeDone);
             ProposalResult answer = await TryAsync(command, cancellation);
             if (maybeDone && answer.Applied?.Error == StoreError.NoSpace) return StatusErrors.UnknownFate("the store has become full");
             if (answer.Code == QueenCode.Ok) return Judge(answer.Applied!);
@@ -65,7 +71,7 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         using CancellationTokenRegistration late = cancellation.UnsafeRegister(_ => end.CancelAfter(limits.CancelledWriteTimeout), null);
         try
         {
-            return await queen.ProposeAsync(WithinLevel(command), end.Token);
+            return await queen.ProposeAsync(Fenced(WithinLevel(command)), end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
@@ -78,6 +84,8 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         command is MutateCommand { Author: not null } authored && queen.Status.Level < Author.Level
             ? authored with { Author = null }
             : command;
+
+    private Command Fenced(Command command) => Term is { } term ? queen.InTerm(term, command) : command;
 
     /// <summary>A snapshot that includes every write acknowledged before the call.</summary>
     public async ValueTask<Outcome<StoreSnapshot>> FreshAsync(CancellationToken cancellation)
@@ -116,6 +124,8 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
     {
         StoreError.None => applied,
         StoreError.LeaseExists => applied,
+        // An earlier attempt may have been applied before the term ended.
+        StoreError.GuardFailed when Term is not null => Refuse(QueenCode.LeaderChanged, maybeDone: true),
         StoreError.NoSpace => StatusErrors.NoSpace(WhyNoSpace()),
         StoreError.LeaseNotFound => StatusErrors.BadRequest("the lease does not exist or has ended"),
         _ => StatusErrors.Internal($"the store rejected the command: {applied.Error}"),

@@ -7,6 +7,7 @@ using Hive.Api.Http;
 using Hive.Api.Storage;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Platform.Loops;
 using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
@@ -41,27 +42,8 @@ public sealed class TaskDispatcher(
     private readonly WakeSignal _wake = new();
     private long _sequence;
 
-    /// <summary>
-    /// Runs until cancelled. Waits for leadership and dispatches tasks as long as it lasts.
-    /// </summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (!cancellation.IsCancellationRequested)
-        {
-            LeadershipScope scope = await queen.WaitForLeadershipAsync(cancellation);
-            using var leading = CancellationTokenSource.CreateLinkedTokenSource(cancellation, scope.Lost);
-            try
-            {
-                await LeadAsync(scope.Term, leading.Token);
-            }
-            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-            {
-                log.LogInformation("The task dispatcher stops with term {Term}", scope.Term);
-            }
-        }
-    }
-
-    private async Task LeadAsync(Term term, CancellationToken cancellation)
+    /// <summary>Dispatches tasks until the term is lost.</summary>
+    public async Task LeadAsync(Term term, LoopRun run)
     {
         using Watcher tasks = Watch(HiveKeys.Tasks);
         using Watcher sessions = Watch(HiveKeys.Sessions);
@@ -77,12 +59,13 @@ public sealed class TaskDispatcher(
                     await calls[id];
                     calls.Remove(id);
                 }
-                await TurnAsync(term, calls, cancellation);
-                await _wake.WaitAsync(LookAgainAfter, cancellation);
+                await TurnAsync(term, calls, run.Cancellation);
+                await run.IdleAsync(_wake.WaitAsync(LookAgainAfter, run.Cancellation));
             }
         }
         finally
         {
+            await run.CancelAsync();
             await Task.WhenAll(calls.Values).ContinueWith(_ => { }, TaskScheduler.Default);
         }
     }

@@ -78,7 +78,7 @@ public sealed class ObjectRemover(
             [new PutOperation(KeySpace.Bytes(key), encoded, current.Kv.Lease)], []);
         var bumps = dying is Node node ? ObjectStorage.Hidden([HiddenKeys.NodeEpoch(node.Metadata.Name)]) : [];
         var command = new MutateCommand(put, Bumps: bumps) { IsEssential = true, Author = intent.Author };
-        Outcome<ApplyResult> outcome = await store.MutateAsync(command, cancellation);
+        Outcome<ApplyResult> outcome = await store.InTerm(intent.Term).MutateAsync(command, cancellation);
         if (!outcome.TryGet(out ApplyResult? applied, out StatusError? error)) return error;
         return new Outcome<Revision?>(applied.Result is TxnResult { Succeeded: true } done ? done.Responses[^1].Revision : null);
     }

@@ -148,7 +148,8 @@ public sealed class ObjectWriter(
         var remove = new TxnOperation([ObjectStorage.Unchanged(key, current.ModifiedAt)], [new DeleteOperation(KeySpace.Bytes(key))], []);
         ImmutableArray<ReadOnlyMemory<byte>> bumps =
             value is Node node ? ObjectStorage.Hidden([HiddenKeys.NodeEpoch(node.Metadata.Name)]) : [];
-        return Committed(await store.MutateAsync(new MutateCommand(remove, Bumps: bumps) { Author = intent.Author }, cancellation));
+        var command = new MutateCommand(remove, Bumps: bumps) { Author = intent.Author };
+        return Committed(await store.InTerm(intent.Term).MutateAsync(command, cancellation));
     }
 
     /// <summary>
@@ -196,7 +197,7 @@ public sealed class ObjectWriter(
                 IsEssential = isEssential,
                 Author = ChangeRecords.IsFollowed(put.Key.Span) ? intent.Author : null,
             };
-            return Committed(await store.MutateAsync(command, cancellation));
+            return Committed(await store.InTerm(intent.Term).MutateAsync(command, cancellation));
         }, cancellation);
     }
 

@@ -30,6 +30,9 @@ public sealed record WriteIntent(
     /// <summary>Who the timeline names.</summary>
     public Author Author { get; init; } = Author.Hive;
 
+    /// <summary>Set for the write of a leader's loop, which must have no effect in another term.</summary>
+    public Term? Term { get; init; }
+
     /// <summary>For writes of the API server itself.</summary>
     public static WriteIntent OfServer(Caller user, string fieldManager) =>
         new(user, DryRun: false, fieldManager, static _ => { }, new SortedDictionary<string, string>(StringComparer.Ordinal));

@@ -2,6 +2,7 @@ using System.Globalization;
 using Hive.Configuration;
 using Hive.Images.Volumes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Store;
@@ -87,7 +88,7 @@ internal sealed class BackupTrial(ChosenBackup backup, Action<string> tell, Canc
             await backup.Repository.ReadVolumeAsync(copy, (from, token) => trial.UnpackAsync(from, FreeBytes, token),
                 bytes => progress.Tell(bytes, copy.Bytes - bytes), cancellation);
         }
-        catch (BackupException full) when (full.Message.Contains("no space left", StringComparison.OrdinalIgnoreCase))
+        catch (BackupException full) when (MessageParts.SaysDiskIsFull(full.Message))
         {
             throw new BackupException($"its copy {copy.Part} of {VolumeRow.Size(copy.Bytes)} was not tried, because the scratch folder "
                 + $"lacks room; name a larger disk with --scratch, or for queens with the setting {SettingTable.BackupVerifyFolder.Name}");

@@ -1,6 +1,7 @@
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups.Restores;
@@ -37,7 +38,8 @@ internal sealed class ClaimReplacement(KubernetesClient client, ChosenBackup bac
         bool Names(string words) => answer.Message.Contains(words, StringComparison.Ordinal);
         bool IsOverdrawn(ResourceQuota quota) =>
             quota.Spec.Hard.Any(limit => Names($"{limit.Key}=") && quota.Status.Used.GetValueOrDefault(limit.Key) > limit.Value);
-        if (Names("exceeded quota") && !(await _objects.ListAsync<ResourceQuota>(next.Namespace)).Any(IsOverdrawn)) return;
+        bool isOverQuota = Names(MessageParts.ExceededQuota);
+        if (isOverQuota && !(await _objects.ListAsync<ResourceQuota>(next.Namespace)).Any(IsOverdrawn)) return;
         throw new BackupException($"the claim could not be created again: {answer.Message}. Nothing was changed");
     }
 

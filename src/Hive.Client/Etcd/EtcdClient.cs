@@ -7,6 +7,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Hive.Client.Connections;
 using Hive.Etcd.Messages;
+using Hive.Platform;
 using Hive.Primitives;
 
 namespace Hive.Client.Etcd;
@@ -170,6 +171,21 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
             if (double.TryParse(value, CultureInfo.InvariantCulture, out double number)) found[name] = number;
         }
         return found;
+    }
+
+    /// <summary>What the member that answers knows about its own health. Null if no member answers.</summary>
+    public async Task<MemberReport?> ReportAsync(CancellationToken cancellation)
+    {
+        PoolResult result = await pool.SendAsync(queen => MemberReportCodec.Request(new Uri(queen, "/metrics")), true, cancellation);
+        using HttpResponseMessage? response = result.Response;
+        try
+        {
+            return response is null ? null : await MemberReportCodec.ReadAsync(response, cancellation);
+        }
+        catch (Exception broken) when (broken is HttpRequestException or IOException)
+        {
+            return null;
+        }
     }
 
     /// <summary>The release of the queen that answers. Null if none does.</summary>

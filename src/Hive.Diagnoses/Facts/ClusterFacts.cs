@@ -33,6 +33,9 @@ public sealed record ClusterFacts
 
     public IReadOnlyList<CertificateFacts> Certificates { get; init; } = [];
 
+    /// <summary>The background loops that keep failing.</summary>
+    public IReadOnlyList<LoopFacts> FailingLoops { get; init; } = [];
+
     public IReadOnlyList<(string Name, string Problem)> FailingReceivers { get; init; } = [];
 
     public BusyObject? Busiest { get; init; }
@@ -80,22 +83,13 @@ public sealed record BackupHealth(long Interval, long? Age = null, long? Verifie
 }
 
 /// <param name="Age">Of the queen's newest snapshot, in seconds.</param>
-public sealed record SnapshotFacts(string Queen, long? Age, bool HasFailed)
-{
-    public const string AgeMetric = "hive_snapshot_age_seconds", FailedMetric = "hive_snapshot_failed";
-}
+public sealed record SnapshotFacts(string Queen, long? Age, bool HasFailed);
 
 /// <summary>The disk with the data of a queen or a drone, in bytes.</summary>
-public sealed record DiskFacts(ObjectName Owner, long Capacity, long Available)
-{
-    public const string CapacityMetric = "hive_disk_capacity_bytes", AvailableMetric = "hive_disk_available_bytes";
-}
+public sealed record DiskFacts(ObjectName Owner, long Capacity, long Available);
 
 /// <param name="Life">The time from its issue to its end.</param>
-public sealed record CertificateFacts(ObjectName Owner, DateTimeOffset End, TimeSpan Life)
-{
-    public const string QueenMetric = "hive_certificate_ttl_seconds", NodeMetric = "kubelet_certificate_manager_server_ttl_seconds";
-}
+public sealed record CertificateFacts(ObjectName Owner, DateTimeOffset End, TimeSpan Life);
 
 /// <summary>The object that has got the most bytes of the store's last writes.</summary>
 public sealed record BusyObject(ObjectName Name, int Writes, long Bytes, TimeSpan Within);

@@ -6,8 +6,6 @@ namespace Hive.Diagnoses;
 /// <param name="Milliseconds">The longest time that a recent write has waited.</param>
 public sealed record SlowDiskFacts(string Queen, long Milliseconds)
 {
-    public const string Metric = "hive_disk_slow_write_milliseconds";
-
     public const string Advice = "look for other load on the storage, such as a backup, or give the queens faster disks";
 
     public Vital Judge()

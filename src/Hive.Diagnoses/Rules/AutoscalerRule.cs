@@ -1,3 +1,5 @@
+using Hive.Objects.Contracts;
+
 namespace Hive.Diagnoses;
 
 /// <summary>An autoscaler has no target, or no metrics.</summary>
@@ -28,7 +30,7 @@ internal static class AutoscalerRule
             HorizontalPodAutoscalerCondition? failed = scaler.Status.Conditions.FirstOrDefault(
                 one => one is { Type: "AbleToScale" or "ScalingActive", Status: ConditionStatus.False, Reason: not "ScalingDisabled" });
             if (failed is null || cluster.IsPlan) continue;
-            bool lacksRequest = failed.Message.Contains("missing request", StringComparison.Ordinal);
+            bool lacksRequest = failed.Message.Contains(MessageParts.MissingRequest, StringComparison.Ordinal);
             if (!lacksRequest && !cluster.HasLasted(failed.LastTransitionTime, DiagnosisLimits.StartGrace)) continue;
             // Pods that are down have no metrics.
             if (space.Found.About(root) is { } first && !lacksRequest) first.Affected.Add(name);

@@ -1,3 +1,5 @@
+using Hive.Objects.Contracts;
+
 namespace Hive.Diagnoses;
 
 /// <summary>The API server refuses the pods of a workload: for a service account, a quota, a limit, or a policy.</summary>
@@ -91,7 +93,7 @@ internal static class RefusedPodsRule
         IEnumerable<Suspect?> Tightened(Inquiry past, IEnumerable<HiveObject> rules, Func<FieldChange, bool> matters) =>
             rules.Select(space.Cluster.NameOf).Select(name => past.Changed(name, matters) ?? past.Created(name));
 
-        if (Says(" quota: "))
+        if (Says(MessageParts.ExceededQuota) || Says(MessageParts.FailedQuota))
         {
             // A quota also fills up through other workloads, so only a change just before the first refusal is blamed.
             Finding quota = Of("quota", "Raise the quota, or ask for less.", Says("pods=") ? ["replicas"] : ["replicas", "resources"],

@@ -34,6 +34,7 @@ internal static class VitalsRule
             yield return (ClusterFacts.Queen(queen.Name), Vitals.OfQueen(queen));
         }
         foreach (SlowDiskFacts disk in facts.SlowDisks) yield return (ClusterFacts.Queen(disk.Queen), disk.Judge());
+        foreach (LoopFacts loop in facts.FailingLoops) yield return (loop.Owner, loop.Judge());
         if (facts.Upgrade is { } upgrade) yield return (ClusterFacts.Part("upgrade"), Vitals.OfUpgrade(upgrade));
         yield return (ClusterFacts.Part("store"), Vitals.OfStore(facts.Store));
         yield return (ClusterFacts.Part("backups"), Vitals.OfSnapshots(facts.Snapshots));

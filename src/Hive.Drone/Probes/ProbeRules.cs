@@ -1,6 +1,7 @@
 using Hive.Drone.Pods;
 using Hive.Drone.Variables;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Drone.Probes;
 
@@ -52,7 +53,7 @@ internal static class ProbeRules
         if (outcome.Result == OrderResult.Retry)
         {
             // The container could not be asked, so its health is unknown. As in Kubernetes, the counters stay as they are.
-            context.Tell(true, "Unhealthy", $"{order.Kind} probe errored: {outcome.Message}", order.Container);
+            context.Tell(true, "Unhealthy", $"{MessageParts.Probe($"{order.Kind}")} errored: {outcome.Message}", order.Container);
             context.Set(order.Container, With(memory, order.Kind, old with { NextAt = next }));
             return;
         }
@@ -61,13 +62,13 @@ internal static class ProbeRules
         bool failed = !well && counted.Failures >= (order.Spec.FailureThreshold == 0 ? 3 : order.Spec.FailureThreshold);
         counted = counted with { Verdict = passed ? true : failed ? false : old.Verdict };
         memory = With(memory, order.Kind, counted);
-        if (!well) context.Tell(true, "Unhealthy", $"{order.Kind} probe failed: {outcome.Message}", order.Container);
+        if (!well) context.Tell(true, "Unhealthy", $"{MessageParts.Probe($"{order.Kind}")} failed: {outcome.Message}", order.Container);
         if (failed && order.Kind != ProbeKind.Readiness && memory.StopReason is null)
         {
             memory = memory with
             {
                 StopReason =
-                    $"Container {order.Container} failed {(order.Kind == ProbeKind.Liveness ? "liveness" : "startup")} probe, will be restarted",
+                    $"Container {MessageParts.FailedProbe(order.Container, $"{order.Kind}")}, will be restarted",
                 KillBy = order.Spec.TerminationGracePeriodSeconds is { } own
                     ? context.Now.Host + TimeSpan.FromSeconds(Math.Clamp(own, 0, DroneLimits.LongestGraceSeconds))
                     : null,

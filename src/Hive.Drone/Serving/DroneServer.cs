@@ -9,6 +9,7 @@ using Hive.Drone.Serving.Streams;
 using Hive.Drone.Shell;
 using Hive.Drone.Usage;
 using Hive.Objects;
+using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Primitives;
 using Microsoft.AspNetCore.Builder;
@@ -166,6 +167,7 @@ internal sealed class DroneServer : IAsyncDisposable
             case ["images", "content"]: await AnswerAsync(context, _images.GiveAsync(context)); break;
             case ["volumes", .. var rest]: await AnswerAsync(context, _volumes.ServeAsync(context, rest)); break;
             case ["pods"]: await PodsAsync(context); break;
+            case ["metrics"] when context.Request.Headers.Accept == MemberReport.MediaType: await ReportAsync(context); break;
             case ["metrics"]: await MetricsAsync(context, WriteOwn); break;
             case ["metrics", "cadvisor"]: await MetricsAsync(context, text => ContainerFigures.WriteCadvisor(text, Figures())); break;
             case ["metrics", "resource"]: await MetricsAsync(context, text => ContainerFigures.WriteResource(text, Figures())); break;
@@ -215,9 +217,17 @@ internal sealed class DroneServer : IAsyncDisposable
     private void WriteOwn(MetricsText text)
     {
         DroneFigures.Write(text, _options.NodeName, IsReady(), Pods());
-        DroneFigures.WriteCertificate(text,
-            _options.Certificate.Current.NotAfter.ToUniversalTime() - _options.Clock.GetUtcNow().UtcDateTime);
+        DroneFigures.WriteCertificate(text, CertificateLeft);
         foreach (IMetricsSource source in _options.MetricsSources) source.Write(text);
+    }
+
+    private TimeSpan CertificateLeft => _options.Certificate.Current.NotAfter.ToUniversalTime() - _options.Clock.GetUtcNow().UtcDateTime;
+
+    private Task ReportAsync(HttpContext context)
+    {
+        var report = new MemberReport { CertificateSeconds = (long)CertificateLeft.TotalSeconds };
+        context.Response.ContentType = MemberReport.MediaType;
+        return context.Response.WriteAsync(MemberReportCodec.Write(report.With(_options.MetricsSources)), context.RequestAborted);
     }
 
     private static Task MetricsAsync(HttpContext context, Action<MetricsText> write)

@@ -9,6 +9,7 @@ using Hive.Drone.Variables;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -30,7 +31,6 @@ public sealed class DroneDaemon : IAsyncDisposable
     /// <summary>The error number of a lock that another process holds.</summary>
     private const int WouldBlock = 11;
 
-    private readonly CancellationTokenSource _stop = new();
     private readonly IContainerRuntime _runtime;
     private readonly IQueenLink _link;
     private readonly ProbeRunner _probes;
@@ -40,13 +40,13 @@ public sealed class DroneDaemon : IAsyncDisposable
     private readonly FileStream _lock;
     private readonly DroneOptions _options;
     private readonly NodeKeeper _keeper;
-    private readonly Task[] _work;
+    private readonly LoopGroup _loops;
 
     private DroneDaemon(
         DroneOptions options, IContainerRuntime runtime, IQueenLink link, ProbeRunner probes, DroneJournal journal,
         DroneServer server, DroneLoop loop,
         EventSender events, NodeKeeper keeper, UsageMeter meter, HealthWatch health, LogLinker logs, DevicePlugins plugins,
-        CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, FileStream @lock)
+        CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, PressureWatch pressure, FileStream @lock)
     {
         (_runtime, _link, _probes, _journal, _server, _loop, _lock, _options) =
             (runtime, link, probes, journal, server, loop, @lock, options);
@@ -55,19 +55,20 @@ public sealed class DroneDaemon : IAsyncDisposable
         _keeper = keeper;
         server.IsReady = () => loop.Session.Current.IsEstablished && loop.RuntimeWell
             && string.IsNullOrEmpty(options.Network?.Problem) && trial.Problem.Length == 0;
-        _work =
+        _loops = options.Loops.Start(
         [
-            Guard("The drone's loop", loop.RunAsync(_stop.Token), options, _stop.Token),
-            Guard("The node keeper", keeper.RunAsync(_stop.Token), options, _stop.Token),
-            Guard("The trial of the runtime", trial.RunAsync(runtime, loop, _stop.Token), options, _stop.Token),
-            Guard("The usage meter", meter.RunAsync(_stop.Token), options, _stop.Token),
-            Guard("The health watch", health.RunAsync(_stop.Token), options, _stop.Token),
-            Guard("The log linker", logs.RunAsync(_stop.Token), options, _stop.Token),
-            Guard("The registry of device plugins", plugins.RunAsync(_stop.Token), options, _stop.Token),
-            Guard("The registry of CSI drivers", csi.RunAsync(_stop.Token), options, _stop.Token),
-            Guard("The sweep of volumes", SweepAsync(claims, options, _stop.Token), options, _stop.Token),
-            Guard("The event sender", events.RunAsync(_stop.Token), options, _stop.Token),
-        ];
+            new("pods", loop.RunAsync) { EndsProcess = true },
+            new("node-status", keeper.RunAsync),
+            new("runtime-trial", run => trial.RunAsync(runtime, loop, run)) { Deadline = TimeSpan.FromMinutes(10) },
+            new("usage-meter", meter.RunAsync),
+            new("node-pressure", pressure.RunAsync) { Deadline = TimeSpan.FromMinutes(10) },
+            new("node-health", health.RunAsync),
+            new("log-links", logs.RunAsync),
+            new("device-plugins", plugins.RunAsync) { EndsProcess = true },
+            .. csi.Loops,
+            new("volume-sweep", run => claims.SweepAsync(options.Log).WaitAsync(run.Cancellation)) { Deadline = TimeSpan.FromHours(1) },
+            new("pod-events", events.RunAsync),
+        ]);
     }
 
     /// <summary>Number of the drone's own port.</summary>
@@ -83,11 +84,8 @@ public sealed class DroneDaemon : IAsyncDisposable
     public NodeSight? Complete(NodeSight sight) =>
         _loop.Session.Current.IsGranted ? sight with { Manifests = _loop.ManifestProblems } : null;
 
-    /// <summary>
-    /// Completes when a part of the drone has failed unexpectedly. The exception contains the
-    /// reason.
-    /// </summary>
-    public Task Failure => Task.WhenAny(_work).Unwrap();
+    /// <summary>Completes with the reason if this drone cannot continue.</summary>
+    public Task<Exception> Failure => _options.Loops.Failure;
 
     /// <summary>
     /// Starts a drone. Does not wait for the queens: known pods continue to run without them.
@@ -157,7 +155,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         var health = new HealthWatch(loop, pressure, journal, sandboxes.Failures, options);
         options = options with
         {
-            MetricsSources = [.. options.MetricsSources, figures, pressure, new VolumeFigures(() => loop.View, volumes)],
+            MetricsSources = [.. options.MetricsSources, options.Loops, figures, pressure, new VolumeFigures(() => loop.View, volumes)],
         };
         DroneServer server;
         try
@@ -180,7 +178,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         plugins.Changed += keeper.PostAgain;
         server.Probes = figures.Probes;
         return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, health,
-            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, own);
+            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, own);
     }
 
     /// <summary>
@@ -202,8 +200,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         bool isShutdown = !_options.RemovePodsAtExit && await _options.MachineStops();
         var departure = new NodeDeparture(_loop, _keeper, _link, _options);
         if (isShutdown) await departure.ShutDownAsync();
-        await _stop.CancelAsync();
-        await Task.WhenAll(_work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _loops.DisposeAsync();
         if (_options.RemovePodsAtExit)
         {
             using var timeout = new CancellationTokenSource(RemovalTimeout);
@@ -223,31 +220,6 @@ public sealed class DroneDaemon : IAsyncDisposable
         _probes.Dispose();
         _journal.Dispose();
         await _lock.DisposeAsync();
-        _stop.Dispose();
-    }
-
-    /// <summary>Does not end by itself, because the drone would take that for a failure.</summary>
-    private static async Task SweepAsync(ClaimFolders claims, DroneOptions options, CancellationToken stop)
-    {
-        await claims.SweepAsync(options.Log).WaitAsync(stop);
-        await Task.Delay(Timeout.Infinite, stop);
-    }
-
-    private static async Task Guard(string part, Task work, DroneOptions options, CancellationToken stop)
-    {
-        try
-        {
-            await work;
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return;
-        }
-        catch (Exception failure)
-        {
-            options.Log.PartFailed(failure, part);
-            throw;
-        }
     }
 
     private static FileStream Lock(string directory)

@@ -7,6 +7,7 @@ using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Session;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using ManifestProblem = Hive.Objects.Contracts.ManifestProblem;
 using SessionRequest = Hive.Objects.Contracts.SessionRequest;
 
@@ -100,8 +101,9 @@ internal sealed class DroneLoop
     }
 
     /// <summary>Runs until cancelled. Then waits for work in progress.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
         await using ITimer alarm = _options.Clock.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Task renewing = OwnAsync(_renewer.RunAsync(cancellation), cancellation);
         Task looking = OwnAsync(LookAsync(cancellation), cancellation);
@@ -110,7 +112,7 @@ internal sealed class DroneLoop
         Task manifests = OwnAsync(FollowManifestsAsync(cancellation), cancellation);
         try
         {
-            while (await _inputs.Reader.WaitToReadAsync(cancellation))
+            while (await run.IdleAsync(_inputs.Reader.WaitToReadAsync(cancellation)))
             {
                 while (_inputs.Reader.TryRead(out DroneInput? input)) Step(input);
                 NameStanding standing = Session.Current.Standing;

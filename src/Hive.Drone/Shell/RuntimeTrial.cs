@@ -1,6 +1,7 @@
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Process;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -42,17 +43,16 @@ internal sealed class RuntimeTrial(DroneOptions options)
         }
     }
 
-    /// <summary>Repeats the trial until it passes. Does not end by itself, because the drone would take that for a failure.</summary>
-    public async Task RunAsync(IContainerRuntime runtime, DroneLoop loop, CancellationToken cancellation)
+    /// <summary>Repeats the trial until it passes.</summary>
+    public async Task RunAsync(IContainerRuntime runtime, DroneLoop loop, LoopRun run)
     {
         while (_problem is { Length: > 0 } before)
         {
-            await Task.Delay(before == NodeKeeper.SilentRuntime ? DroneLimits.LookEvery : Pause, options.Clock, cancellation);
+            await run.PauseAsync(before == NodeKeeper.SilentRuntime ? DroneLimits.LookEvery : Pause);
             if (!loop.RuntimeWell || runtime.Version.Length == 0) continue;
-            await TryAsync(runtime, loop.View.Select(pod => pod.Observed).OfType<ObservedPod>(), cancellation);
+            await TryAsync(runtime, loop.View.Select(pod => pod.Observed).OfType<ObservedPod>(), run.Cancellation);
             if (_problem != before) loop.TellNodeChanged();
         }
-        await Task.Delay(Timeout.Infinite, cancellation);
     }
 
     private async Task TryAsync(IContainerRuntime runtime, IEnumerable<ObservedPod> pods, CancellationToken cancellation)

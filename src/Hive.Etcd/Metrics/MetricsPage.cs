@@ -2,6 +2,7 @@ using Hive.Etcd.Budgets;
 using Hive.Etcd.Http;
 using Hive.Etcd.Rpc;
 using Hive.Etcd.Services.Watch;
+using Hive.Platform;
 using Hive.Queen;
 using Microsoft.AspNetCore.Http;
 
@@ -16,6 +17,12 @@ internal sealed class MetricsPage(
 {
     public async Task ServeAsync(HttpContext http)
     {
+        if (http.Request.Headers.Accept == MemberReport.MediaType)
+        {
+            http.Response.ContentType = MemberReport.MediaType;
+            await http.Response.WriteAsync(MemberReportCodec.Write(queen.Status.ToReport().With(options.MetricsSources)));
+            return;
+        }
         var text = new MetricsText();
         WriteServer(text);
         WriteStore(text);
@@ -49,7 +56,7 @@ internal sealed class MetricsPage(
         text.Gauge("hive_member_rebuilding", "1 while this member copies the cluster's state and counts in no majority.",
             status.IsRebuilding ? 1 : 0);
         text.Gauge("hive_member_stalled", "1 while this member answers but does not advance. Its log names the cause.",
-            status.Errors.Any(error => error.StartsWith(QueenStall.Prefix, StringComparison.Ordinal)) ? 1 : 0);
+            status.IsStalled ? 1 : 0);
         text.Gauge("hive_disk_slow_write_milliseconds", "The longest recent wait for a write while the disk is slow, otherwise 0.",
             (long)status.SlowWrite.TotalMilliseconds);
         text.Gauge("hive_format_level", "The lowest format level that the members have announced.", (int)status.Level);

@@ -3,6 +3,7 @@ using Hive.Configuration;
 using Hive.Etcd;
 using Hive.Platform;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Queen.Peers;
 using Hive.Store;
@@ -35,7 +36,7 @@ internal static class EtcdMemberHost
         MemberIdentity? known = MemberIdentity.Load(folder), founded = known is null ? Found(flags, dataDir, peer) : null;
         if (known is not null) new EtcdFolder(dataDir, warn).CheckStart(known.EtcdRevision);
 
-        await using var store = new StoreHost(folder, log);
+        await using var store = new StoreHost(folder, log, LoopLog.NewSupervisor(log));
         string[] addresses = [$"{listen}", .. server.Listen.Select(endpoint => $"{endpoint.Address}")];
         await ListenAddresses.WaitUntilFreeAsync(name, addresses, "the flags", ListenAddresses.Timeout, lifetime.Stop);
         MemberIdentity identity = known ?? founded ?? await JoinAsync(listen, peerTls, log, lifetime.Stop);
@@ -59,21 +60,12 @@ internal static class EtcdMemberHost
 
     private static async Task<int> ServeAsync(string name, StoreHost store, Retention history, Lifetime lifetime, ILoggerFactory loggers)
     {
-        using var stop = new CancellationTokenSource();
-        Task keeper = RetentionKeeper.RunAsync(store.Queen, history, stop.Token);
-        try
+        await using LoopGroup keeper = store.Loops.Start(RetentionKeeper.Loop(store.Queen, history));
+        if (ServiceManager.Waits)
         {
-            if (ServiceManager.Waits)
-            {
-                await Task.WhenAny(store.Failure.Task, store.CatchUpAsync(Serving.CatchUpTimeout, lifetime.Stop));
-            }
-            return await Serving.UntilStoppedAsync(name, store.Failure.Task, lifetime, loggers);
+            await Task.WhenAny(store.Failure.Task, store.CatchUpAsync(Serving.CatchUpTimeout, lifetime.Stop));
         }
-        finally
-        {
-            await stop.CancelAsync();
-            await keeper;
-        }
+        return await Serving.UntilStoppedAsync(name, store.Failure.Task, lifetime, loggers);
     }
 
     /// <summary>The identity for a first start. Null if the member joins a cluster that runs.</summary>

@@ -1,3 +1,4 @@
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 
@@ -8,24 +9,14 @@ internal static class RetentionKeeper
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs until cancelled.</summary>
-    public static async Task RunAsync(IQueen queen, Retention wanted, CancellationToken cancellation)
+    /// <summary>Sets the bounds once in each term that this member leads.</summary>
+    public static BackgroundLoop Loop(IQueen queen, Retention wanted) => queen.WhileLeading("retention", async (term, run) =>
     {
-        try
+        while (queen.Store.Snapshot().Retention != wanted)
         {
-            while (true)
-            {
-                LeadershipScope scope = await queen.WaitForLeadershipAsync(cancellation);
-                bool isSet = queen.Store.Snapshot().Retention == wanted
-                    || (await queen.ProposeAsync(new SetRetentionCommand(wanted), cancellation)).Applied is { Error: StoreError.None };
-                using var ended = CancellationTokenSource.CreateLinkedTokenSource(scope.Lost, cancellation);
-                if (isSet) await Task.Delay(Timeout.InfiniteTimeSpan, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                await Task.Delay(RetryAfter, TimeProvider.System, cancellation);
-            }
+            ProposalResult result = await queen.ProposeAsync(queen.InTerm(term, new SetRetentionCommand(wanted)), run.Cancellation);
+            if (result.Applied is { Error: StoreError.None }) return;
+            await run.PauseAsync(RetryAfter);
         }
-        catch (OperationCanceledException)
-        {
-            // The member stops.
-        }
-    }
+    });
 }

@@ -30,6 +30,7 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
     private TunnelKey? _key;
     private volatile string? _refusedKey;
     private bool _isRemoved;
+    private long _keptFor = -1;
 
     /// <summary>Returns null until a queen has sent the nodes. The stored ones count until then.</summary>
     public Func<IEnumerable<Node>?> Nodes { get; set; } = () => null;
@@ -46,11 +47,16 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
     private string Folder => Path.Combine(options.DataDirectory, "network", "wireguard");
 
     /// <summary>Compares the kernel with the setting and the nodes, and writes what differs.</summary>
-    public async Task KeepAsync(CancellationToken cancellation)
+    public Task KeepAsync(CancellationToken cancellation) => KeepAsync(change: null, cancellation);
+
+    /// <summary>Does the same, unless another caller has done it since this change.</summary>
+    /// <param name="change">See <see cref="NetworkView.Changes"/>.</param>
+    public async Task KeepAsync(long? change, CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation);
         try
         {
+            if (change <= _keptFor) return;
             bool isWanted = IsWanted;
             if (!isWanted && _isRemoved) return;
             using NetlinkSocket kernel = NetlinkSocket.Open();
@@ -58,6 +64,7 @@ internal sealed class EncryptedNetwork(NodeNames names, NodeNetworkOptions optio
             string problem = failure is null ? "" : $"encryptPodNetwork cannot be applied: {failure}";
             if (failure is not null && problem != State.Problem) options.Log.EncryptionFails(problem);
             State.Problem = problem;
+            _keptFor = change ?? _keptFor;
         }
         finally
         {

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Network.Feed;
@@ -34,41 +35,46 @@ internal sealed class Followed<T>(string collection, string file) where T : Hive
 
     public IEnumerable<T> All() => Volatile.Read(ref _objects).Values;
 
-    /// <summary>
-    /// Follows the collection until cancelled. Calls <paramref name="changed"/> after each change.
-    /// </summary>
-    public async Task RunAsync(KubernetesClient client, Action changed, ILogger log, TimeProvider clock, CancellationToken cancellation)
+    /// <summary>Like <see cref="All"/>, but the callback for changes has already run for these objects.</summary>
+    public IEnumerable<T> AllAnnounced()
     {
-        await Task.WhenAll(FollowAsync(), KeepAsync());
-        if (IsHeard) _stored.Write(_objects, log);
+        lock (_gate) return _objects.Values;
+    }
 
-        async Task FollowAsync()
+    /// <summary>The loops that follow the collection and keep its file.</summary>
+    /// <param name="name">Names the loops.</param>
+    /// <param name="changed">Is called after each change.</param>
+    public BackgroundLoop[] Loops(string name, KubernetesClient client, NodeNetworkOptions options, Action changed) =>
+    [
+        new($"watch-{name}", run => FollowAsync(client, options, changed, run)),
+        new($"save-{name}", run => KeepAsync(changed, options.Log, run)),
+    ];
+
+    private async Task FollowAsync(KubernetesClient client, NodeNetworkOptions options, Action changed, LoopRun run)
+    {
+        await foreach (WatchEvent news in run.EachAsync(Reflector.FollowAsync(client, collection, Accept, options.Clock, run.Cancellation)))
         {
-            try
+            lock (_gate)
             {
-                await foreach (WatchEvent news in Reflector.FollowAsync(client, collection, Accept, clock, cancellation))
-                {
-                    lock (_gate)
-                    {
-                        if (Take(news, log)) changed();
-                    }
-                }
-            }
-            catch (OperationCanceledException)
-            {
-                // The drone is stopping.
+                if (Take(news, options.Log)) changed();
             }
         }
+    }
 
-        async Task KeepAsync()
+    private async Task KeepAsync(Action changed, ILogger log, LoopRun run)
+    {
+        try
         {
             for (TimeSpan pause = RecallAfter; ; pause = StoredCollection<T>.PauseAfter(_objects.Count))
             {
-                await Task.Delay(pause, clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (cancellation.IsCancellationRequested) return;
+                await run.PauseAsync(pause);
                 if (IsHeard) _stored.Write(Volatile.Read(ref _objects), log);
                 else Recall(changed, log);
             }
+        }
+        finally
+        {
+            if (IsHeard) _stored.Write(Volatile.Read(ref _objects), log);
         }
     }
 

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Network.Feed;
 
@@ -58,25 +59,17 @@ internal sealed class FollowedSecrets<T>(KubernetesClient client, NodeNetworkOpt
             $"/api/v1/namespaces/{name.Namespace}/secrets?fieldSelector={Uri.EscapeDataString($"metadata.name={name.Name}")}",
             FileOf(name));
         var entry = new Entry();
-        entry.Work = followed.RunAsync(
-            client, () => entry.Value = followed.All().FirstOrDefault() is { } secret ? read(secret, entry.Value) : null,
-            options.Log, options.Clock, entry.Stop.Token);
+        void Read() => entry.Value = followed.All().FirstOrDefault() is { } secret ? read(secret, entry.Value) : null;
+        entry.Loops = options.Loops.Start(followed.Loops("secrets", client, options, Read));
         return entry;
     }
 
     private sealed class Entry : IAsyncDisposable
     {
-        public CancellationTokenSource Stop { get; } = new();
-
-        public Task Work { get; set; } = Task.CompletedTask;
+        public LoopGroup? Loops { get; set; }
 
         public T? Value { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-        public async ValueTask DisposeAsync()
-        {
-            await Stop.CancelAsync();
-            await Work;
-            Stop.Dispose();
-        }
+        public ValueTask DisposeAsync() => Loops?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 }

@@ -6,6 +6,7 @@ using Hive.Network.Ingresses.Guards;
 using Hive.Network.Services;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Platform.Loops;
 
 namespace Hive.Network.Ingresses;
 
@@ -40,12 +41,11 @@ internal sealed class IngressNode : IAsyncDisposable
         _proxy = new IngressProxy(listenOn, options.Ingress, CertificateOf, _passwords.Find) { Challenges = _acme.AnswerTo };
     }
 
-    /// <summary>Watches the Ingresses until cancelled.</summary>
-    public Task RunAsync(Action changed, CancellationToken cancellation)
+    /// <summary>The loops that watch the Ingresses and warn of their flaws.</summary>
+    public BackgroundLoop[] Loops(Action changed)
     {
         _acme.Changed = changed;
-        return Task.WhenAll(
-            _ingresses.RunAsync(_client, changed, _options.Log, _options.Clock, cancellation), _warnings.RunAsync(cancellation));
+        return [.. _ingresses.Loops("ingresses", _client, _options, changed), new("ingress-warnings", _warnings.RunAsync)];
     }
 
     /// <summary>Applies the current objects. False if something must be tried again.</summary>

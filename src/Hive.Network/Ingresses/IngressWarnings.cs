@@ -4,6 +4,7 @@ using Hive.Client.Kubernetes;
 using Hive.Network.Feed;
 using Hive.Network.Ingresses.Guards;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Network.Ingresses;
 
@@ -27,27 +28,20 @@ internal sealed class IngressWarnings(KubernetesClient client, NodeNetworkOption
     }
 
     /// <summary>A warning is sent in its second round, because a new Secret needs a moment to arrive.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         Dictionary<Warning, long?> sentAt = [];
-        try
+        while (true)
         {
-            while (true)
+            await run.PauseAsync(Round);
+            Warning[] current = [.. Volatile.Read(ref _current)().Distinct()];
+            Warning[] due = [.. current.Where(one => sentAt.TryGetValue(one, out long? at)
+                && (at is null || options.Clock.GetElapsedTime(at.Value) > RepeatAfter)).Take(MostInRound)];
+            sentAt = current.ToDictionary(one => one, sentAt.GetValueOrDefault);
+            foreach (Warning warning in due)
             {
-                await Task.Delay(Round, options.Clock, cancellation);
-                Warning[] current = [.. Volatile.Read(ref _current)().Distinct()];
-                Warning[] due = [.. current.Where(one => sentAt.TryGetValue(one, out long? at)
-                    && (at is null || options.Clock.GetElapsedTime(at.Value) > RepeatAfter)).Take(MostInRound)];
-                sentAt = current.ToDictionary(one => one, sentAt.GetValueOrDefault);
-                foreach (Warning warning in due)
-                {
-                    if (await SendAsync(warning, cancellation)) sentAt[warning] = options.Clock.GetTimestamp();
-                }
+                if (await SendAsync(warning, run.Cancellation)) sentAt[warning] = options.Clock.GetTimestamp();
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // The drone is stopping.
         }
     }
 

@@ -1,10 +1,15 @@
-using System.Diagnostics;
+using Hive.Platform.Programs;
 
 namespace Hive.Network.Nftables;
 
 /// <summary>Runs the programs that change the machine's packet filter.</summary>
 internal static class NftCommand
 {
+    /// <summary>The deadline grows by a second for this much input, so that a large ruleset is not killed again and again.</summary>
+    private const int CharactersPerSecond = 10_000;
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
+
     /// <summary>
     /// Applies one nftables transaction. Returns null on success, otherwise the error. A failed
     /// transaction changes nothing.
@@ -16,31 +21,15 @@ internal static class NftCommand
     }
 
     /// <summary>Runs a program with a text as its input.</summary>
-    /// <returns>Exit code, output and error output. If the program cannot be started, a null code and the
+    /// <returns>Exit code, output and error output. If the program cannot start or hangs, a null code and the
     /// reason.</returns>
     public static async Task<(int? ExitCode, string Output, string Error)> RunAsync(
         string program, IEnumerable<string> arguments, string input, CancellationToken cancellation)
     {
-        var start = new ProcessStartInfo(program, arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-        };
-        try
-        {
-            using Process process = Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
-            Task<string> output = process.StandardOutput.ReadToEndAsync(cancellation);
-            Task<string> error = process.StandardError.ReadToEndAsync(cancellation);
-            await process.StandardInput.WriteAsync(input.AsMemory(), cancellation);
-            process.StandardInput.Close();
-            string said = (await error).Trim();
-            await process.WaitForExitAsync(cancellation);
-            return (process.ExitCode, await output, said);
-        }
-        catch (Exception failure) when (failure is System.ComponentModel.Win32Exception or IOException)
-        {
-            return (null, "", $"{program} cannot be run: {failure.Message}");
-        }
+        TimeSpan deadline = Deadline + TimeSpan.FromSeconds(input.Length / CharactersPerSecond);
+        var call = new ProgramCall(program, arguments, deadline) { Input = input };
+        ProgramResult result = await ProgramRunner.RunAsync(call, cancellation);
+        if (result is { ExitCode: null, HasTimedOut: false }) return (null, "", $"{program} cannot be run: {result.Error}");
+        return (result.ExitCode, result.Output, result.Error.Trim());
     }
 }

@@ -9,6 +9,7 @@ using Hive.Drone.Runtimes;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Network.Policies;
@@ -36,6 +37,9 @@ internal sealed class PolicyEnforcer : IDisposable
     private readonly SortedDictionary<PodUid, Task<ReceivedPolicies?>> _questions = [];
     private PolicyFile _kept;
 
+    /// <summary>True from the start of a write of the tables until one has succeeded.</summary>
+    private volatile bool _isRefused;
+
     /// <summary>The question on its way, and the one that leaves after it.</summary>
     private Task<ReceivedPolicies?> _asked = Task.FromResult<ReceivedPolicies?>(null);
     private Task<ReceivedPolicies?>? _next;
@@ -53,24 +57,17 @@ internal sealed class PolicyEnforcer : IDisposable
     }
 
     /// <summary>Follows the policies until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        try
+        while (true)
         {
-            while (true)
-            {
-                ReceivedPolicies? received = await AskAsync(_kept.Received?.Tag ?? "", cancellation);
-                // Ignore an answer that is older than the last one. It came from a queen that is behind.
-                string? problem = received is null || received.Revision < _kept.Received?.Revision
-                    ? ""
-                    : await TakeAsync(received, null, cancellation);
-                if (problem?.Length > 0) _options.Log.PoliciesRefused(problem);
-                if (problem is not null) await Task.Delay(RetryAfter, _options.Clock, cancellation);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The drone is stopping.
+            ReceivedPolicies? received = await run.IdleAsync(AskAsync(_kept.Received?.Tag ?? "", run.Cancellation));
+            // Ignore an answer that is older than the last one. It came from a queen that is behind.
+            string? problem = received is null || received.Revision < _kept.Received?.Revision
+                ? ""
+                : await TakeAsync(received, null, run.Cancellation);
+            if (problem?.Length > 0) _options.Log.PoliciesRefused(problem);
+            if (problem is not null) await run.PauseAsync(RetryAfter);
         }
     }
 
@@ -113,7 +110,7 @@ internal sealed class PolicyEnforcer : IDisposable
     /// </summary>
     public Task<string?> RefreshAsync(CancellationToken cancellation) => TakeAsync(null, null, cancellation);
 
-    /// <summary>Writes the tables again if another program has damaged them. Returns null, or what failed and why.</summary>
+    /// <summary>Writes the tables again if another program has damaged them, or the last write has failed. Returns its error.</summary>
     public async Task<string?> RepairAsync(CancellationToken cancellation)
     {
         bool isDamaged = false;
@@ -126,7 +123,7 @@ internal sealed class PolicyEnforcer : IDisposable
         {
             _turn.Release();
         }
-        return isDamaged ? await RefreshAsync(cancellation) : null;
+        return isDamaged || _isRefused ? await RefreshAsync(cancellation) : null;
     }
 
     public async Task RemoveAsync()
@@ -253,11 +250,13 @@ internal sealed class PolicyEnforcer : IDisposable
             if (kept.Received.Tag != _kept.Received?.Tag || kept.Confirmed != _kept.Confirmed) Keep(kept);
             _kept = kept;
             ReportInvalid(kept.Received.Policies);
+            _isRefused = true;
             string? problem = null;
             foreach (NftFamily family in _pods.Families)
             {
                 problem = await TableOf(family).ApplyAsync(ContentsOf(kept.Received.Policies, family), cancellation) ?? problem;
             }
+            _isRefused = problem is not null;
             return problem;
         }
         finally

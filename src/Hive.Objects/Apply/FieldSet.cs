@@ -60,8 +60,6 @@ internal sealed class FieldSet
         }
     }
 
-    internal bool SameMembers(FieldSet other) => Except(other).IsEmpty && other.Except(this).IsEmpty;
-
     /// <summary>The set in the format of <c>managedFields[].fieldsV1</c>.</summary>
     internal JsonObject ToJson()
     {

@@ -41,6 +41,14 @@ public sealed record RenewAnswer(long Sequence, long TtlSeconds)
     /// <summary>True while this queen's disk is slow. The drone then has more patience with its own.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasSlowDisk { get; init; }
+
+    /// <summary>Changes with the cluster's settings. Null from a queen of an earlier release, which the drone must poll.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? SettingsRevision { get; init; }
+
+    /// <summary>True while an upgrade needs the machines. Null from a queen of an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsUpgradeWanted { get; init; }
 }
 
 /// <summary>Body of <c>POST /hive/v1/join</c>. The request has a join token as its bearer token.</summary>

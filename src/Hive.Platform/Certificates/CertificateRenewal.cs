@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Hive.Platform.Loops;
 
 namespace Hive.Platform.Certificates;
 
@@ -32,31 +33,25 @@ public sealed class CertificateRenewal(OwnCertificate own, ICertificateStore sto
     private DateTimeOffset _warned = DateTimeOffset.MinValue;
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        try
+        while (true)
         {
-            while (true)
-            {
-                await StepAsync(cancellation);
-                TimeSpan pause = CertificateLife.Of(own.Current) / LooksPerLife;
-                await Task.Delay(pause < ShortestPause ? ShortestPause : pause > LongestPause ? LongestPause : pause, time, cancellation);
-            }
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            // The process is stopping.
+            if (await StepAsync(run.Cancellation) is { } problem) run.Fail(problem);
+            TimeSpan pause = CertificateLife.Of(own.Current) / LooksPerLife;
+            await run.PauseAsync(pause < ShortestPause ? ShortestPause : pause > LongestPause ? LongestPause : pause);
         }
     }
 
-    /// <summary>Checks the certificate once.</summary>
-    public async Task StepAsync(CancellationToken cancellation)
+    /// <summary>Checks the certificate once. Returns null, or why a renewal has failed.</summary>
+    public async Task<string?> StepAsync(CancellationToken cancellation)
     {
         TakeUp();
-        if (!CertificateLife.IsDue(own.Current, time.GetUtcNow()) && !IsEarly(own.Current) && !store.IsAnotherDue()) return;
+        if (!CertificateLife.IsDue(own.Current, time.GetUtcNow()) && !IsEarly(own.Current) && !store.IsAnotherDue()) return null;
         string? problem = await store.RenewAsync(cancellation);
         TakeUp();
         if (problem is not null) Warn(problem);
+        return problem;
     }
 
     private void TakeUp()

@@ -27,6 +27,7 @@ public static class FormatTable
         .. Of(FormatFamily.Command, FormatLevel.Sessions, 16, "SessionOpen", "SessionAdopt"),
         .. Of(FormatFamily.Guard, FormatLevel.First, 1, "Unchanged", "Incarnation", "Hidden", "Lease", "Record"),
         .. Of(FormatFamily.Guard, FormatLevel.Batches, 6, "Comparison"),
+        .. Of(FormatFamily.Guard, FormatLevel.Sessions, 7, "Term"),
         .. Of(FormatFamily.Operation, FormatLevel.First, 1, "Put", "Delete", "Range", "Txn"),
         .. Of(FormatFamily.Entry, FormatLevel.First, 0, "Normal", "Membership", "Empty"),
         .. Of(FormatFamily.JournalRecord, FormatLevel.First, 1, "SegmentStart", "Entry", "HardState", "LogStart", "Damage", "Repaired"),

@@ -16,7 +16,7 @@ internal static class MoveText
     }
 
     private static string Describe(CopySighting sighting, ImmutableArray<QueenMember> members) =>
-        $"{QueenStatus.CopyPrefix}{NameOf(sighting.Member, members)}: {sighting.Original} and {sighting.Copy}. "
+        $"two machines claim to be {NameOf(sighting.Member, members)}: {sighting.Original} and {sighting.Copy}. "
         + $"The one at {sighting.Copy} has no vote. Stop the one that you do not want, and keep its folder until all queens work";
 
     private static string Describe(MoveWait wait, ImmutableArray<QueenMember> members)

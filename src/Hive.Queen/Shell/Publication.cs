@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Platform.Loops;
 using Hive.Queen.Peers;
 using Hive.Raft;
 
@@ -11,21 +12,14 @@ namespace Hive.Queen.Shell;
 internal static class Publication
 {
     /// <summary>Tries until the membership contains the current values, and again if a copy was the member in between.</summary>
-    public static async Task RunAsync(QueenServer queen, QueenOptions options, CancellationToken stopping)
+    public static async Task RunAsync(QueenServer queen, QueenOptions options, LoopRun run)
     {
         if (options.Name.Length == 0) return;
-        try
+        while (true)
         {
-            while (!stopping.IsCancellationRequested)
-            {
-                while (!await TryAsync(queen, options, stopping)) await Task.Delay(options.Limits.PublicationRetry, stopping);
-                if (options.ClientUrls.IsDefault) return;
-                await Task.Delay(options.Limits.PublicationCheck, stopping);
-            }
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            return;
+            while (!await TryAsync(queen, options, run.Cancellation)) await run.PauseAsync(options.Limits.PublicationRetry);
+            if (options.ClientUrls.IsDefault) return;
+            await run.PauseAsync(options.Limits.PublicationCheck);
         }
     }
 

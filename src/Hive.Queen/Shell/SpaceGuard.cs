@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Platform.Loops;
 using Hive.Store;
 
 namespace Hive.Queen.Shell;
@@ -102,15 +103,14 @@ internal sealed class SpaceGuard(
     }
 
     /// <summary>Follows the members' quotas and shortens the history, also while this member gets no writes.</summary>
-    public async Task RunAsync(CancellationToken stopping)
+    public async Task RunAsync(LoopRun run)
     {
-        while (!stopping.IsCancellationRequested)
+        while (true)
         {
             StoreSpace space = Space;
             Tell(space);
             if (space.Quota > 0 && space.History > space.HistoryAllowed) await CompactAsync();
-            await Platform.Beat.NextAsync(options.Limits.SpaceLook, TimeProvider.System, stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await run.NextBeatAsync(options.Limits.SpaceLook);
         }
     }
 

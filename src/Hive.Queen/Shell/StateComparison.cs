@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Platform.Loops;
 using Hive.Queen.Core;
 using Hive.Queen.Storage;
 using Hive.Store;
@@ -20,13 +21,20 @@ internal sealed class StateComparison(
     QueenOptions options, KeyValueStore store, Func<Raft.Membership?> membership, Action<MemberId, StateDigest> tell,
     Action<StateDivergedException> condemn)
 {
+    /// <summary>The warning of a member that keeps files with a history which the cluster has replaced.</summary>
+    private const string DivergedText =
+        "acknowledged writes may be lost: the history of this queen differed from that of the cluster, and it keeps its own in "
+        + "diverged/ in its data folder. Check your data, and then move that folder elsewhere to accept the cluster's state";
+
     private readonly Lock _gate = new();
     private readonly DigestWatch _watch = new(options.Self);
     private readonly Dictionary<MemberId, long> _nextAnswer = [];
     private volatile bool _keepsDivergedFiles = DivergedFiles.Exist(options.Disk);
 
     /// <summary>Reports an earlier difference until an administrator has moved its files away.</summary>
-    public ImmutableArray<string> Warnings => _keepsDivergedFiles ? [QueenStatus.KeepsDivergedFiles] : [];
+    public ImmutableArray<string> Warnings => _keepsDivergedFiles ? [DivergedText] : [];
+
+    public bool KeepsDivergedFiles => _keepsDivergedFiles;
 
     /// <summary>Describes each member whose state differed from this member's at the latest comparison.</summary>
     public string[] Differences
@@ -57,19 +65,18 @@ internal sealed class StateComparison(
     /// Compares the state soon after a start, also in a cluster with few writes. Sends the digest until
     /// a majority has been at the same entry and has answered.
     /// </summary>
-    public async Task RunAsync(CancellationToken stopping)
+    public async Task RunAsync(LoopRun run)
     {
-        while (!stopping.IsCancellationRequested)
+        while (true)
         {
-            await Platform.Beat.NextAsync(options.Limits.FirstComparison, TimeProvider.System, stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await run.NextBeatAsync(options.Limits.FirstComparison);
             if (_keepsDivergedFiles) LookForDivergedFiles();
             int voters = membership()?.Voters.Length ?? 0;
             lock (_gate)
             {
                 if (_watch.Compared > 0 && _watch.Compared >= Math.Min(voters - 1, voters / 2 + 1) && !_watch.Differing.Any()) continue;
             }
-            if (voters > 1 && store.Digest is { Index.Value: > 0 } own && !stopping.IsCancellationRequested) TellAll(own);
+            if (voters > 1 && store.Digest is { Index.Value: > 0 } own && !run.Cancellation.IsCancellationRequested) TellAll(own);
         }
     }
 

@@ -246,6 +246,7 @@ internal sealed class CommandExecutor(StateWriter writer)
         Guard.HiddenUnchanged hidden => BumpedAt(hidden.Hidden.Span) == hidden.BumpedAt.Value,
         Guard.LeaseIs lease => writer.TryFindLease(lease.Lease.Value, out _) == lease.Alive,
         Guard.RecordIs record => VersionOf(record.Name.Span) == record.Version,
+        Guard.TermIs term => writer.Roots.AppliedTerm == term.Term,
         Guard.Holds holds => Comparisons.AllHold(writer, [holds.Comparison]),
         _ => throw Invariant.Fail($"unknown guard {guard.GetType()}"),
     };

@@ -161,4 +161,10 @@ public abstract record Guard
 
     /// <summary>The side record has this version. Zero means that it is absent.</summary>
     public sealed record RecordIs(ReadOnlyMemory<byte> Name, long Version) : Guard;
+
+    /// <summary>The command's entry has this term. So a write of a deposed leader has no effect.</summary>
+    public sealed record TermIs(Term Term) : Guard
+    {
+        public const FormatLevel Level = FormatLevel.Sessions;
+    }
 }

@@ -14,7 +14,8 @@ public static class CommandCodec
     private const byte Mutate = 1, Compact = 2, LeaseGrant = 3, LeaseRevoke = 4, LeaseRenew = 5, Tick = 6, ControlBatch = 7,
         SetRetention = 8, SetRecord = 9, Restore = 10, AdvanceRevision = 11, Guarded = 12, SetBoundedRetention = 13, Batch = 14,
         AuthoredMutate = 15, SessionOpen = 16, SessionAdopt = 17;
-    private const byte GuardUnchanged = 1, GuardIncarnation = 2, GuardHidden = 3, GuardLease = 4, GuardRecord = 5, GuardComparison = 6;
+    private const byte GuardUnchanged = 1, GuardIncarnation = 2, GuardHidden = 3, GuardLease = 4, GuardRecord = 5, GuardComparison = 6,
+        GuardTerm = 7;
 
     public static void Encode(Command command, IBufferWriter<byte> output)
     {
@@ -377,6 +378,10 @@ public static class CommandCodec
                 writer.Bytes(record.Name.Span);
                 writer.Signed(record.Version);
                 break;
+            case Guard.TermIs term:
+                writer.Byte(GuardTerm);
+                writer.Fixed64(term.Term.Value);
+                break;
             case Guard.Holds holds:
                 writer.Byte(GuardComparison);
                 OperationCodec.WriteComparison(writer, holds.Comparison);
@@ -393,6 +398,7 @@ public static class CommandCodec
         GuardHidden => new Guard.HiddenUnchanged(reader.Bytes(), new Revision(reader.Signed())),
         GuardLease => new Guard.LeaseIs(new LeaseId(reader.Signed()), reader.Flag()),
         GuardRecord => new Guard.RecordIs(reader.Bytes(), reader.Signed()),
+        GuardTerm => new Guard.TermIs(new Term(reader.Fixed64())),
         GuardComparison => new Guard.Holds(OperationCodec.ReadComparison(ref reader)),
         _ => null,
     };

@@ -89,10 +89,6 @@ public static class ObjectContent
         return made;
     }
 
-    /// <summary>True if a controller created the object and would create it again.</summary>
-    public static bool HasController(JsonObject value) =>
-        (value["metadata"]?["ownerReferences"] as JsonArray ?? []).Any(owner => (bool?)owner?["controller"] == true);
-
     /// <summary>True for a finished Job or pod. Creating it again would repeat its work.</summary>
     public static bool IsDone(JsonObject value) =>
         (IsKind(value, "Job") && (value["status"]?["conditions"] as JsonArray ?? []).Any(

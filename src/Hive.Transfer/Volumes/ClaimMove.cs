@@ -1,5 +1,6 @@
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Transfer.Volumes;
 
@@ -144,7 +145,7 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
             if (hasArrived || now.Metadata.Annotations.Get(VolumeMove.Verified) == node) return null;
             if (VolumeMove.TargetOf(now) != node) return $"another command has ended the move of {name} to {node}";
             if (failure.Code == 409) return $"{failure.Message}. If that command does not finish the move, repeat this one";
-            if (!failure.Message.Contains("no space left", StringComparison.OrdinalIgnoreCase)) return waits;
+            if (!MessageParts.SaysDiskIsFull(failure.Message)) return waits;
             // A repetition would fail too, so the pods must not wait for it.
             await CancelAsync();
             return $"{node} has too little room for {name}. The move is cancelled, and its pods start where they were";

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Configuration;
+using Hive.Platform.Programs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -127,7 +128,8 @@ internal static class BrowserLogin
         if (program is null || !link.StartsWith("https://", StringComparison.Ordinal)) return;
         try
         {
-            Process.Start("/bin/sh", ["-c", "\"$0\" \"$1\" </dev/null >/dev/null 2>&1 &", program, link]).Dispose();
+            var start = new ProcessStartInfo("/bin/sh", ["-c", "\"$0\" \"$1\" </dev/null >/dev/null 2>&1 &", program, link]);
+            ProgramRunner.StartOwned(start, endedBy: "the user, who closes the browser").Dispose();
         }
         catch (Win32Exception failure)
         {

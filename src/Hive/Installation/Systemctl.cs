@@ -1,11 +1,14 @@
-using System.Diagnostics;
 using Hive.Configuration;
+using Hive.Platform.Programs;
 
 namespace Hive.Installation;
 
 /// <summary>Calls <c>systemctl</c>.</summary>
 internal static class Systemctl
 {
+    /// <summary>A queen may read its log for a long time. systemd goes on with the start after this deadline.</summary>
+    private static readonly TimeSpan Deadline = TimeSpan.FromHours(1);
+
     /// <summary>True if this machine uses systemd.</summary>
     public static bool IsHere => Directory.Exists("/run/systemd/system");
 
@@ -36,14 +39,7 @@ internal static class Systemctl
 
     private static async Task<(int Code, string Output, string Error)> CallAsync(params string[] words)
     {
-        using Process process = Process.Start(new ProcessStartInfo("systemctl", words)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })
-            ?? throw new UsageException("systemctl did not start");
-        Task<string> output = process.StandardOutput.ReadToEndAsync(), error = process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return (process.ExitCode, await output, await error);
+        ProgramResult result = await ProgramRunner.RunAsync(new ProgramCall("systemctl", words, Deadline), CancellationToken.None);
+        return (result.ExitCode ?? throw new UsageException(result.Error), result.Output, result.Error);
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Hive.Configuration;
 using Hive.Platform;
+using Hive.Platform.Programs;
 
 namespace Hive.Local;
 
@@ -44,7 +45,7 @@ internal sealed class ChildProcess : IAsyncDisposable
         (start.RedirectStandardInput, start.RedirectStandardOutput, start.RedirectStandardError) = (true, true, true);
         start.Environment["HIVE_SUPERVISED"] = "1";
         Directory.CreateDirectory(Path.GetDirectoryName(logFile) ?? ".");
-        Process process = Process.Start(start) ?? throw new InvalidOperationException($"{start.FileName} did not start");
+        Process process = ProgramRunner.StartOwned(start, endedBy: "the end of the local cluster");
         return new ChildProcess(name, process, logFile);
     }
 

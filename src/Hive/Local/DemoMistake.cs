@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Platform.Programs;
 using Hive.Primitives;
 using Hive.Terminal;
 
@@ -11,6 +12,8 @@ namespace Hive.Local;
 internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, Action<string> say, CancellationToken cancellation)
 {
     private const string Missing = "web-token";
+
+    private static readonly TimeSpan CommandDeadline = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns what went wrong, or null.</summary>
     public async Task<string?> ShowAsync()
@@ -58,8 +61,8 @@ internal sealed class DemoMistake(LocalCluster local, KubernetesClient client, A
     private async Task<int> RunAsync(string[] words)
     {
         Output.Lines($"\n$ {ShellCommand.OfArguments(["hive", .. words])}");
-        using Process command = Process.Start(HiveProgram.Again(["--profile", ClusterCertificates.ProfileOf(local.Cluster), .. words]))!;
-        await command.WaitForExitAsync(cancellation);
-        return command.ExitCode;
+        ProcessStartInfo start = HiveProgram.Again(["--profile", ClusterCertificates.ProfileOf(local.Cluster), .. words]);
+        ProgramResult result = await ProgramRunner.RunAsync(new ProgramCall(start, CommandDeadline), cancellation);
+        return result.ExitCode ?? 1;
     }
 }

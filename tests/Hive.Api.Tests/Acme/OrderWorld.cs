@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Hive.Acme;
-using Hive.Api.Acme;
+using Hive.Features.Acme;
 using Hive.Objects;
 using Xunit;
 

@@ -8,6 +8,7 @@ using Hive.Admission;
 using Hive.Api.Auditing;
 using Hive.Api.Encryption;
 using Hive.Api.History;
+using Hive.Features;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
@@ -85,8 +86,7 @@ public sealed class ApiFixture : IAsyncLifetime
             GrantQueen = () => new Queens.QueenGrant("{}", Authority.AuthorityPem, "key", "", "", ""),
             Limits = Limits,
             Time = Time,
-            IngressHttpPort = IngressHttpPort,
-            CertificateRound = TimeSpan.FromMilliseconds(100),
+            Features = new StandardFeatures(new() { IngressHttpPort = IngressHttpPort, CertificateRound = TimeSpan.FromMilliseconds(100) }),
             Audit = Audit,
             AuditPolicy = AuditPolicy,
             Storage = Storage,

@@ -20,6 +20,9 @@ public sealed class LocalQueen : IQueen
 
     public static readonly Term Term = new(3);
 
+    /// <summary>The term of the next entries. A later one than <see cref="Term"/> means that this queen has missed an election.</summary>
+    public Term TermOfLog { get; set; } = Term;
+
     public StallAlarm Alarm { get; } = new();
 
     public KeyValueStore Store { get; } = new();
@@ -146,6 +149,6 @@ public sealed class LocalQueen : IQueen
 
     private ApplyResult Apply(ReadOnlyMemory<byte> command)
     {
-        lock (_gate) return Store.Apply(new LogIndex(++_index), Term, Now, command);
+        lock (_gate) return Store.Apply(new LogIndex(++_index), TermOfLog, Now, command);
     }
 }

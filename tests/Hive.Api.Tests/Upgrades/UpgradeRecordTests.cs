@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Api.Tests.Hosting;
-using Hive.Api.Upgrades;
+using Hive.Features.Upgrades;
 using Hive.Store;
 using Hive.Upgrades;
 using Xunit;

@@ -156,8 +156,7 @@ public sealed class ProcessAdoptionTests
     public async Task Unexpected_exception_in_a_background_task_stops_the_drone()
     {
         DroneUnderTest drone = await DroneUnderTest.StartAsync(bug: new InvalidOperationException("planted"));
-        InvalidOperationException failure = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => drone.Daemon.Failure.WaitAsync(Poll.Limit));
+        Exception failure = await drone.Daemon.Failure.WaitAsync(Poll.Limit);
         Assert.Equal("planted", failure.Message);
         await drone.StopAsync();
         Directory.Delete(drone.Directory, recursive: true);

@@ -2,6 +2,7 @@ using System.Net;
 using Hive.Network.Ingresses;
 using Hive.Network.Services;
 using Hive.Objects;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using static Hive.Network.Tests.Ingresses.Site;
 
@@ -18,11 +19,12 @@ public sealed class IngressLimitTests
     [InlineData(2, 5000, 404, 2)]
     public void Patterns_of_one_request_share_one_budget(int patterns, int millisecondsEach, int code, int matches)
     {
-        var clock = new SteppingClock(millisecondsEach);
+        var clock = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMilliseconds(millisecondsEach) };
         var request = new IngressRequest("GET", false, Host, 80, RequestTarget.TryRead("/aaa")!, IPAddress.Loopback);
         IngressTable table = Table(Many("shop", patterns, "/(a+)+x", "use-regex=true"));
         Assert.Equal(code, RouteRules.Choose(table, request, null, new PatternBudget(clock)).Answer!.Code);
-        Assert.Equal(matches, clock.Readings / 2);
+        int readings = (int)((clock.GetUtcNow() - clock.Start) / clock.AutoAdvanceAmount);
+        Assert.Equal(matches, readings / 2);
     }
 
     [Fact]
@@ -85,14 +87,5 @@ public sealed class IngressLimitTests
         IngressRule rule = one.Spec.Rules[0];
         var paths = Enumerable.Range(0, count).Select(at => rule.Http!.Paths[0] with { Path = $"{start}{at}" });
         return one with { Spec = one.Spec with { Rules = [rule with { Http = new() { Paths = [.. paths] } }] } };
-    }
-
-    private sealed class SteppingClock(int milliseconds) : TimeProvider
-    {
-        public int Readings { get; private set; }
-
-        public override long TimestampFrequency => 1000;
-
-        public override long GetTimestamp() => ++Readings * (long)milliseconds;
     }
 }

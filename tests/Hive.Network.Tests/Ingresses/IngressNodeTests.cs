@@ -8,6 +8,7 @@ using Hive.Client.Kubernetes;
 using Hive.EndToEnd.World;
 using Hive.Network.Ingresses;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -70,15 +71,12 @@ public sealed class IngressNodeTests : IDisposable
             Ingress = new IngressPorts(Proxy.Port, 0),
             Log = NullLogger.Instance,
         };
-        using var stop = new CancellationTokenSource();
         await using var node = new IngressNode(client, options, new NetworkEvents(client, options));
         var known = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task running = node.RunAsync(() => known.TrySetResult(), stop.Token);
+        await using LoopGroup loops = options.Loops.Start(node.Loops(() => known.TrySetResult()));
         await known.Task.WaitAsync(Poll.Limit);
-        Assert.True(await node.ApplyAsync([ServiceOf("shop", Pod)], [SliceOf("shop", Pod)], nodes, new HashSet<string>(), stop.Token));
+        Assert.True(await node.ApplyAsync([ServiceOf("shop", Pod)], [SliceOf("shop", Pod)], nodes, new HashSet<string>(), default));
         await Poll.UntilAsync(isDone, "the expected state of the node");
-        await stop.CancelAsync();
-        await running;
     }
 
     /// <param name="ingresses">Null: it does not answer.</param>

@@ -1,6 +1,7 @@
 using Hive.Network.Ingresses;
 using Hive.Objects;
 using Hive.Objects.Contracts;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Hive.Network.Tests.Ingresses;
@@ -8,7 +9,7 @@ namespace Hive.Network.Tests.Ingresses;
 public sealed class RouteAnswersTests
 {
     private static readonly Ingress Web = Site.Route("web", "/app"), Other = Site.Route("other", "/").On("other.example.com");
-    private readonly RoundClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly RouteAnswers _answers;
     private IngressTable _table = IngressTable.Empty;
 
@@ -122,18 +123,9 @@ public sealed class RouteAnswersTests
         for (int i = 0; i < count; i++)
         {
             calls();
-            _clock.Seconds += 2;
+            _clock.Advance(TimeSpan.FromSeconds(2));
             last = _answers.Close();
         }
         return last;
-    }
-
-    private sealed class RoundClock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Seconds;
     }
 }

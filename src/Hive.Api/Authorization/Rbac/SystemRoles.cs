@@ -2,6 +2,7 @@ using Hive.Api.Authentication;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Api.Authorization.Rbac;
 
@@ -13,16 +14,17 @@ internal sealed class SystemRoles(ObjectStorage storage, ObjectWriter writer)
     private static WriteIntent Intent => WriteIntent.OfServer(new Caller("system:apiserver", [Caller.Masters]), "hive-roles");
 
     /// <summary>Ends when all exist.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         foreach (HiveObject item in DefaultRoles.OfNamespaces)
         {
             KindDefinition kind = item is Role ? KindOf<Role>.Definition : KindOf<RoleBinding>.Definition;
             // In a new cluster, the namespace does not exist yet.
             while (storage.Find(storage.Local, kind, item.Metadata.Namespace, item.Metadata.Name) is null
-                && (await writer.CreateAsync(kind, item, Intent, cancellation)).Error is not null)
+                && (await writer.CreateAsync(kind, item, Intent, run.Cancellation)).Error is { } error)
             {
-                await Task.Delay(TryAgainAfter, TimeProvider.System, cancellation);
+                run.FailIfRefused(error);
+                await run.PauseAsync(TryAgainAfter);
             }
         }
     }

@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Control.Controllers;
 
@@ -173,7 +174,7 @@ public sealed class ReplicaCalculator(IReadOnlyList<Pod> pods, int current, Scal
             if (container.Length > 0 && one.Name != container) continue;
             if (!one.Resources.Requests.TryGetValue(resource, out var amount))
             {
-                return $"missing request for {resource} in container {one.Name} of Pod {pod.Name}";
+                return $"{MessageParts.MissingRequest} for {resource} in container {one.Name} of Pod {pod.Name}";
             }
             request += amount.MilliValue;
         }

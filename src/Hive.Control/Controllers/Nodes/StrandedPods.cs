@@ -1,5 +1,6 @@
 using Hive.Admission;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Control.Controllers;
 
@@ -65,7 +66,7 @@ internal static class StrandedPods
     public static bool IsSuccessorRefused(IView view, Pod pod) =>
         OwnerOf(view, pod) is ReplicaSet set && set.Status.Conditions.Find(ReplicaCounts.ReplicaFailure) is { } failure
         && failure.Reason != Refusal.FailedDelete
-        && !failure.Message.Contains("exceeded quota", StringComparison.Ordinal);
+        && !failure.Message.Contains(MessageParts.ExceededQuota, StringComparison.Ordinal);
 
     private static bool Accepts(Node node, Pod pod) =>
         NodeTaints.ReadyStatus(node) == ConditionStatus.True && node.Spec.Taints.All(

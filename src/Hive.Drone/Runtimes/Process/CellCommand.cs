@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Text;
+using Hive.Platform.Programs;
 
 namespace Hive.Drone.Runtimes.Process;
 
@@ -11,53 +11,16 @@ internal static class CellCommand
     public static async Task<ExecOutcome> RunAsync(
         string program, IEnumerable<string> arguments, TimeSpan timeout, CancellationToken cancellation)
     {
-        var start = new ProcessStartInfo(program)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-            UseShellExecute = false,
-        };
-        foreach (string argument in arguments) start.ArgumentList.Add(argument);
-        start.Environment.Clear();
-        using System.Diagnostics.Process process = new() { StartInfo = start };
-        try
-        {
-            process.Start();
-        }
-        catch (System.ComponentModel.Win32Exception failure)
-        {
-            return new ExecOutcome(null, "", failure.Message);
-        }
-        process.StandardInput.Close();
         var output = new StringBuilder();
-        Task reading = Task.WhenAll(ReadAsync(process.StandardOutput, output), ReadAsync(process.StandardError, output));
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(timeout);
-        try
+        var call = new ProgramCall(program, arguments, timeout)
         {
-            await process.WaitForExitAsync(limit.Token);
-            await reading.WaitAsync(limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            cancellation.ThrowIfCancellationRequested();
-            lock (output) return new ExecOutcome(null, output.ToString(), "timed out");
-        }
-        lock (output) return new ExecOutcome(process.ExitCode, output.ToString(), "");
-    }
-
-    private static async Task ReadAsync(StreamReader reader, StringBuilder output)
-    {
-        char[] buffer = new char[4096];
-        int read;
-        while ((read = await reader.ReadAsync(buffer)) > 0)
-        {
-            lock (output)
+            Print = text =>
             {
-                if (output.Length < LongestOutput) output.Append(buffer, 0, read);
-            }
-        }
+                if (output.Length < LongestOutput) output.Append(text);
+            },
+        };
+        call.Start.Environment.Clear();
+        ProgramResult result = await ProgramRunner.RunAsync(call, cancellation);
+        return new ExecOutcome(result.ExitCode, output.ToString(), result.HasTimedOut ? "timed out" : result.Error);
     }
 }

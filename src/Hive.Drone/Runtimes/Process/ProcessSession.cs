@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Hive.Platform;
+using Hive.Platform.Programs;
 
 namespace Hive.Drone.Runtimes.Process;
 
@@ -25,19 +26,18 @@ internal sealed class ProcessSession : IContainerSession
             RedirectStandardInput = true,
             UseShellExecute = false,
         };
-        var process = new System.Diagnostics.Process { StartInfo = start };
+        System.Diagnostics.Process process;
         try
         {
             if (command.Terminal) terminal = Terminal.Open();
             string[] enter = terminal is null ? ["enter"] : ["terminal", terminal.Path];
             foreach (string argument in enter.Concat(inside.Arguments)) start.ArgumentList.Add(argument);
             start.Environment.Clear();
-            process.Start();
+            process = ProgramRunner.StartOwned(start, endedBy: "the end of the user's session");
         }
         catch (System.ComponentModel.Win32Exception failure)
         {
             terminal?.Dispose();
-            process.Dispose();
             inside.Dispose();
             return Opened<IContainerSession>.Failed(failure.Message);
         }

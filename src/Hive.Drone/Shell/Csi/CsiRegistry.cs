@@ -5,6 +5,7 @@ using Grpc.Net.Client;
 using Hive.Drone.Shell.RegistryApi;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Drone.Shell;
@@ -31,27 +32,28 @@ internal sealed class CsiRegistry(string? root, TimeProvider clock, ILogger log)
         ?? throw new VolumeException($"the CSI driver {name} is not registered on this node; check that its pod runs here");
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         using FileSystemWatcher? watcher = TryWatch();
-        if (watcher is null) await Task.Delay(Timeout.Infinite, cancellation);
+        if (watcher is null) return;
         await using ITimer timer = clock.CreateTimer(_ => _changes.Writer.TryWrite(true), null, TimeSpan.Zero, LookEvery);
         var sockets = new Dictionary<(string Path, DateTime Made), (CancellationTokenSource Stop, Task Work)>();
         try
         {
-            while (await _changes.Reader.ReadAsync(cancellation))
+            while (await run.IdleAsync(_changes.Reader.ReadAsync(run.Cancellation)))
             {
-                HashSet<(string Path, DateTime)> found = SocketsIn(watcher!.Path);
+                HashSet<(string Path, DateTime)> found = SocketsIn(watcher.Path);
                 foreach (var gone in sockets.Keys.Except(found).ToArray()) await ForgetAsync(gone);
                 foreach (var added in found.Except(sockets.Keys).ToArray())
                 {
-                    var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+                    var stop = CancellationTokenSource.CreateLinkedTokenSource(run.Cancellation);
                     sockets[added] = (stop, RegisterAsync(added.Path, stop.Token));
                 }
             }
         }
         finally
         {
+            await run.CancelAsync();
             await Task.WhenAll(sockets.Values.Select(one => one.Work)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -26,21 +27,21 @@ internal sealed class CsiReporter(IStorageLink link, CsiRegistry registry, CsiMo
     });
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         // The first pause lets the drivers of a restarted drone register, so that they are not removed for a moment.
         await using ITimer timer = options.Clock.CreateTimer(_ => ReportSoon(), null, RetryAfter * 5, CompareEvery);
-        for (string told = ""; await _changes.Reader.ReadAsync(cancellation);)
+        for (string told = ""; await run.IdleAsync(_changes.Reader.ReadAsync(run.Cancellation));)
         {
             try
             {
-                if (mounts.WasUsed || registry.All.Count > 0) await ReportAsync(cancellation);
+                if (mounts.WasUsed || registry.All.Count > 0) await ReportAsync(run.Cancellation);
                 told = "";
             }
             catch (IOException failure)
             {
                 if (failure.Message != told) options.Log.Notice(told = failure.Message);
-                await Task.Delay(RetryAfter, options.Clock, cancellation);
+                await run.PauseAsync(RetryAfter);
                 ReportSoon();
             }
         }

@@ -3,6 +3,7 @@ using Hive.Drone.Pods;
 using Hive.Drone.Shell.CsiApi;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -42,13 +43,12 @@ internal sealed class CsiVolumes : IVolumeDriver
 
     public bool Knows(PodUid pod, string volume) => _mounts.Find(pod.Value, volume) is not null;
 
-    /// <summary>Follows the drivers and reports them, until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        Task[] parts = [_registry.RunAsync(cancellation), _reporter.RunAsync(cancellation)];
-        Task first = await Task.WhenAny(parts);
-        await (cancellation.IsCancellationRequested ? Task.WhenAll(parts) : first);
-    }
+    /// <summary>The registry cannot be restarted, because it would forget which sockets belong to its drivers.</summary>
+    public BackgroundLoop[] Loops =>
+    [
+        new("csi-drivers", _registry.RunAsync) { EndsProcess = true },
+        new("csi-status", _reporter.RunAsync),
+    ];
 
     public Task<OrderOutcome> PrepareAsync(DesiredPod pod, Volume volume, string path, CancellationToken cancellation) =>
         PrepareAsync(pod, volume.Name, path, () => Task.FromResult(CsiVolume.Inline(pod.Pod, volume)), cancellation);

@@ -4,6 +4,7 @@ using System.Text;
 using Hive.Drone.Shell.PluginApi;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -42,27 +43,29 @@ internal sealed class DevicePlugins
     });
 
     /// <summary>Accepts registrations until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
         string? folder = _options.VarFolder is { } root ? Path.Combine(root, "lib", "kubelet", "device-plugins") : null;
         using Socket? listener = folder is null ? null : await TryListenAsync(folder, cancellation);
-        if (listener is null) await Task.Delay(Timeout.Infinite, cancellation);
+        if (listener is null) return;
         var calls = new List<Task>();
         try
         {
             while (true)
             {
-                calls.Add(ServeAsync(await listener!.AcceptAsync(cancellation), folder!, cancellation));
+                calls.Add(ServeAsync(await run.IdleAsync(listener.AcceptAsync(cancellation)), folder!, cancellation));
                 calls.RemoveAll(call => call.IsCompleted);
             }
         }
         catch (SocketException failure)
         {
             _options.Log.NoDevicePlugins(failure.Message);
-            await Task.Delay(Timeout.Infinite, cancellation);
+            await run.PauseAsync(Timeout.InfiniteTimeSpan);
         }
         finally
         {
+            await run.CancelAsync();
             await Task.WhenAll(calls);
             foreach (DevicePlugin plugin in All.Values.OfType<DevicePlugin>()) await plugin.DisposeAsync();
         }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Usage;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -17,15 +18,8 @@ internal sealed class HealthWatch(
 
     public NodeHealth Current => new(pressure.Current, pressure.DiskUsers, _fault);
 
-    /// <summary>Runs the pressure watch too. Ends when both are cancelled, or one has failed.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        Task[] watches = [pressure.RunAsync(cancellation), WatchAsync(cancellation)];
-        Task first = await Task.WhenAny(watches);
-        await (cancellation.IsCancellationRequested ? Task.WhenAll(watches) : first);
-    }
-
-    private async Task WatchAsync(CancellationToken cancellation)
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(LoopRun run)
     {
         using var probe = new DiskProbe(options.DataDirectory);
         ImmutableArray<string> told = [];
@@ -34,7 +28,7 @@ internal sealed class HealthWatch(
             Report(FindFault(probe));
             ImmutableArray<string> conditions = [.. Current.Conditions()];
             if (!conditions.SequenceEqual(told) && loop.TryTellConditions(conditions)) told = conditions;
-            await Task.Delay(Every, options.Clock, cancellation);
+            await run.PauseAsync(Every);
         }
     }
 

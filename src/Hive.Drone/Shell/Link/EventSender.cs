@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Threading.Channels;
 using Hive.Drone.Pods;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -24,20 +25,21 @@ internal sealed class EventSender(IQueenLink link, string node, TimeProvider clo
     public void Send(PodEvent news) => _waiting.Writer.TryWrite(news);
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        await foreach (PodEvent news in _waiting.Reader.ReadAllAsync(cancellation))
+        CancellationToken cancellation = run.Cancellation;
+        await foreach (PodEvent news in run.EachAsync(_waiting.Reader.ReadAllAsync(cancellation)))
         {
             Event known = Count(news);
             LinkAnswer<Event> answer = await link.PostEventAsync(known, cancellation);
             // After a start, the session of the drone's last run may not have ended yet.
             for (int attempt = 0; answer.Fate == LinkFate.Conflict && attempt < SessionWaits; attempt++)
             {
-                await Task.Delay(DroneLimits.FirstRetry, clock, cancellation);
+                await run.PauseAsync(DroneLimits.FirstRetry);
                 answer = await link.PostEventAsync(known, cancellation);
             }
             // Events only inform users. If the queens refuse one, it is dropped.
-            if (!answer.Ok && answer.Fate == LinkFate.Unreachable) await Task.Delay(DroneLimits.FirstRetry, clock, cancellation);
+            if (!answer.Ok && answer.Fate == LinkFate.Unreachable) await run.PauseAsync(DroneLimits.FirstRetry);
         }
     }
 

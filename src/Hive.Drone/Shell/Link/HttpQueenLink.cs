@@ -25,6 +25,9 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
     /// <summary>Decides when a renewal is sent to the next queen, because the first one is silent.</summary>
     public QueenPatience Patience { get; init; } = new();
 
+    /// <summary>Gets each answer to a renewal, which also tells of settings and upgrades. Must not block.</summary>
+    public Action<RenewAnswer> Renewed { get; init; } = _ => { };
+
     public async Task<LinkAnswer<Node>> RegisterAsync(Node node, CancellationToken cancellation)
     {
         string path = $"/api/v1/nodes/{Uri.EscapeDataString(node.Name)}";
@@ -82,6 +85,7 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         if (!answer.Ok) return Fail<TimeSpan>(answer);
         RenewAnswer? renewed = LinkJson.Read<RenewAnswer>(answer);
         IsQueenSlow = renewed is { HasSlowDisk: true };
+        if (renewed is not null) Renewed(renewed);
         client.Pool.WatchSpread = TimeSpan.FromMilliseconds(renewed?.SpreadMilliseconds ?? 0);
         return LinkAnswer<TimeSpan>.Of(TimeSpan.FromSeconds(renewed?.TtlSeconds ?? 0));
     }

@@ -2,6 +2,7 @@ using System.Text;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Objects.Contracts;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -15,18 +16,19 @@ public sealed class SightSender(QueenPool pool, string node, Func<NodeSight?> lo
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(2);
     private readonly Dictionary<Uri, (string Body, long At, Task<bool> IsAnswered)> _sent = [];
 
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         try
         {
             while (true)
             {
-                await Task.Delay(Round, clock, cancellation);
-                if (look() is { } sight) await OfferAsync(sight.Bounded(), cancellation);
+                await run.PauseAsync(Round);
+                if (look() is { } sight) await OfferAsync(sight.Bounded(), run.Cancellation);
             }
         }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        finally
         {
+            await run.CancelAsync();
             await Task.WhenAll(_sent.Values.Select(one => (Task)one.IsAnswered)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -1,3 +1,5 @@
+using Hive.Platform.Loops;
+
 namespace Hive.Drone.Shell;
 
 /// <summary>Keeps <see cref="PodLogFolders"/> in step with the containers and with the rotation of their logs.</summary>
@@ -22,19 +24,19 @@ internal sealed class LogLinker(DroneLoop loop, RuntimeFigures runtime, KnownPat
     }
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        PodLogFolders? folders = FoldersOf(options);
+        if (FoldersOf(options) is not { } folders) return;
         (string Id, string File)[] applied = [];
         string problem = "";
         bool toldOfDisks = false;
         for (int round = 0; ; round++)
         {
-            await Task.Delay(folders is null ? Timeout.InfiniteTimeSpan : Every, options.Clock, cancellation);
+            await run.PauseAsync(Every);
             IReadOnlyList<PodView> pods = loop.View;
             // After a start, links stay until the runtime has listed the containers. A collector would read new links from their start.
-            if (folders is null || !runtime.HasListed || pods.Any(pod => pod.Observed is null)) continue;
-            await paths.UpdateAsync(pods, cancellation);
+            if (!runtime.HasListed || pods.Any(pod => pod.Observed is null)) continue;
+            await paths.UpdateAsync(pods, run.Cancellation);
             ContainerLog[] logs = [.. pods.SelectMany(pod => pod.Observed!.Containers
                 .Select(container => new ContainerLog(pod.Observed, container, paths.Find(container)?.Log ?? "")))];
             (string, string)[] wanted = [.. logs.Select(log => (log.Container.RuntimeId, log.File))];

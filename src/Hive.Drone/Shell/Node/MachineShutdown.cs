@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Hive.Platform.Programs;
 
 namespace Hive.Drone.Shell;
 
@@ -12,20 +12,8 @@ internal static class MachineShutdown
     public static async Task<bool> IsUnderWayAsync()
     {
         if (!Directory.Exists("/run/systemd/system")) return false;
-        using var limit = new CancellationTokenSource(Timeout);
-        try
-        {
-            using Process asked = Process.Start(new ProcessStartInfo("systemctl", ["is-system-running"])
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            })!;
-            string answer = await asked.StandardOutput.ReadToEndAsync(limit.Token);
-            return answer.Trim() == "stopping";
-        }
-        catch (Exception failure) when (failure is System.ComponentModel.Win32Exception or OperationCanceledException)
-        {
-            return false;
-        }
+        var call = new ProgramCall("systemctl", ["is-system-running"], Timeout);
+        ProgramResult answer = await ProgramRunner.RunAsync(call, CancellationToken.None);
+        return answer.Output.Trim() == "stopping";
     }
 }

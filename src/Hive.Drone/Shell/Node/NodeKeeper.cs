@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Hive.Drone.Session;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -55,18 +56,19 @@ internal sealed class NodeKeeper
     }
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
-        while (!cancellation.IsCancellationRequested)
+        while (true)
         {
-            if (Session.IsGranted) await KeepAsync(cancellation);
-            else await FindAsync(cancellation);
+            if (Session.IsGranted) await KeepAsync(run);
+            else await FindAsync(run);
         }
     }
 
     /// <summary>Finds the Node's UID, which a request for a session needs. Creates the Node if there is none.</summary>
-    private async Task FindAsync(CancellationToken cancellation)
+    private async Task FindAsync(LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
         LinkAnswer<Node> found = await _link.GetNodeAsync(_options.NodeName, cancellation);
         if (found.Fate == LinkFate.NotFound && Session.MayBeCopy)
         {
@@ -79,23 +81,24 @@ internal sealed class NodeKeeper
         _posted = null;
         if (!found.Ok)
         {
-            await PauseAfterFailureAsync(found.Problem, cancellation);
+            await PauseAfterFailureAsync(found, run);
             return;
         }
         _loop.Registered(found.Value!.Metadata.Uid);
         // The loop wakes this keeper when it has the session, or needs another uid.
-        await WaitAsync(LeaseEvery, cancellation);
+        await WaitAsync(LeaseEvery, run);
     }
 
-    private async Task KeepAsync(CancellationToken cancellation)
+    private async Task KeepAsync(LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
         bool isAsked = Interlocked.Exchange(ref _isAsked, false);
         if (isAsked || IsStatusDue())
         {
             LinkAnswer<Node> answer = await PostAsync(cancellation);
             if (!answer.Ok)
             {
-                await PauseAfterFailureAsync(answer.Problem, cancellation);
+                await PauseAfterFailureAsync(answer, run);
                 return;
             }
         }
@@ -105,11 +108,12 @@ internal sealed class NodeKeeper
             if (withdrawal.Ok) _loop.Session.Step(new SessionInput.AbsenceWithdrawn());
         }
         LinkAnswer<Lease> lease = await _link.RenewNodeLeaseAsync(_options.NodeName, _uid, cancellation);
+        if (lease.Fate == LinkFate.Refused) run.Fail($"the queens refuse the Lease of the node: {lease.Problem}");
         if (_posted?.Problem != Problem()) return;
         // The queens refuse all calls of this node. Registering again shows the reason, for example that the node was removed
         // from the cluster.
         if (lease.Fate == LinkFate.Refused) _posted = null;
-        await WaitAsync(Session.ShowsAbsence ? RetryAfter : LeaseEvery, cancellation);
+        await WaitAsync(Session.ShowsAbsence ? RetryAfter : LeaseEvery, run);
     }
 
     private bool IsStatusDue()
@@ -139,19 +143,21 @@ internal sealed class NodeKeeper
         return answer;
     }
 
-    private Task PauseAfterFailureAsync(string problem, CancellationToken cancellation)
+    private Task PauseAfterFailureAsync(LinkAnswer<Node> failed, LoopRun run)
     {
+        string problem = failed.Problem;
+        if (failed.Fate == LinkFate.Refused) run.Fail($"the queens refuse the status of the node: {problem}");
         _loop.Session.Step(new SessionInput.NodeFailed());
         if (problem != _lastFailure) _options.Log.NodeNotRegistered(_options.NodeName, problem);
         _lastFailure = problem;
-        return Task.Delay(RetryAfter, _options.Clock, cancellation);
+        return run.PauseAsync(RetryAfter);
     }
 
     /// <summary>Returns after the pause, or at the next <see cref="PostAgain"/>.</summary>
-    private async Task WaitAsync(TimeSpan pause, CancellationToken cancellation)
+    private async Task WaitAsync(TimeSpan pause, LoopRun run)
     {
         using ITimer alarm = _options.Clock.CreateTimer(_ => _wake.Writer.TryWrite(true), null, pause, Timeout.InfiniteTimeSpan);
-        await _wake.Reader.ReadAsync(cancellation);
+        await run.IdleAsync(_wake.Reader.ReadAsync(run.Cancellation));
     }
 
     /// <summary>The reason why pods cannot start here now. Empty if the node is ready.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using Hive.Drone.Pods;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 
 namespace Hive.Drone.Shell;
@@ -73,7 +74,7 @@ internal sealed class HttpProbe : IDisposable
         {
             Warnings = [new OrderWarning("ProbeWarning", $"Probe terminated redirects with status {status}, which counts as success")],
         },
-        _ => OrderOutcome.Refused("", $"HTTP probe failed with statuscode: {status}"),
+        _ => OrderOutcome.Refused("", $"{MessageParts.ProbeStatus}{status}"),
     };
 
     /// <summary>A header of the pod replaces the default of that name. An empty one removes it.</summary>

@@ -5,6 +5,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Usage;
 using Hive.Objects;
 using Hive.Platform;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -47,20 +48,24 @@ internal sealed class PressureWatch(
     public string DiskUsers { get; private set; } = "";
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
+        CancellationToken cancellation = run.Cancellation;
         // A restart of the drone must not lift the node's taints for a round.
         Look();
         while (true)
         {
-            await Task.Delay(Every, options.Clock, cancellation);
+            await run.PauseAsync(Every);
             await paths.UpdateAsync(loop.View, cancellation);
             _awaited.NextRound(loop.View, takesPods: Current == Pressure.None);
             await MakeRoomAsync(cancellation);
             Disk[] disks = Look();
             if (_counting.IsCompleted)
             {
-                await _counting;
+                Task counted = _counting;
+                _counting = Task.CompletedTask;
+                // A count is cancelled when this loop is restarted.
+                if (!counted.IsCanceled) await counted;
                 _counting = NameUsersAsync(disks, cancellation);
             }
             PodView[] running = Running();

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Hive.Drone.Pods;
 using Hive.Drone.Usage;
 using Hive.Objects;
+using Hive.Platform.Loops;
 
 namespace Hive.Drone.Shell;
 
@@ -20,13 +21,13 @@ internal sealed class UsageMeter(DroneLoop loop, TimeProvider clock)
     public UsageFigures? Figures => Volatile.Read(ref _figures);
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    public async Task RunAsync(LoopRun run)
     {
         (long at, UsageCounters machine, Dictionary<string, ContainerReading> containers) =
             (clock.GetTimestamp(), UsageReader.Machine(), _reader.Read(Ids()));
         while (true)
         {
-            await Task.Delay(Figures is null ? FirstWindow : Window, clock, cancellation);
+            await run.PauseAsync(Figures is null ? FirstWindow : Window);
             (long now, UsageCounters machineNow, Dictionary<string, ContainerReading> containersNow) =
                 (clock.GetTimestamp(), UsageReader.Machine(), _reader.Read(Ids()));
             TimeSpan time = clock.GetElapsedTime(at, now);

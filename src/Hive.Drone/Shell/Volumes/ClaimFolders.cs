@@ -119,8 +119,8 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
             // A pod may change the original meanwhile. A link that it makes must not lead the copy to the machine's files.
             if (HostCalls.IsRoot) await ShowWithoutLinksAsync(original, view, cancellation);
             await programs.RunAsync("cp", "coreutils", ["--archive", "--reflink=auto", (HostCalls.IsRoot ? view : original) + "/.", copy],
-                Timeout.InfiniteTimeSpan, cancellation);
-            await programs.RunAsync("sync", "coreutils", ["--file-system", copy], Timeout.InfiniteTimeSpan, cancellation);
+                VolumePrograms.LongestCopy, cancellation);
+            await programs.RunAsync("sync", "coreutils", ["--file-system", copy], VolumePrograms.LongestCopy, cancellation);
         }
         finally
         {

@@ -6,6 +6,7 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Hive.Etcd.Messages;
 using Hive.Etcd.Rpc;
+using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
 
@@ -29,15 +30,14 @@ internal sealed class SimpleTokens : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Known> _known = new(StringComparer.Ordinal);
     private readonly Channel<string> _renewals =
         Channel.CreateBounded<string>(new BoundedChannelOptions(RenewalsAhead) { FullMode = BoundedChannelFullMode.DropWrite });
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _renewing;
-    private readonly Task _removing;
+    private readonly LoopGroup _loops;
 
     public SimpleTokens(IQueen queen, EtcdServerOptions options)
     {
         (_queen, _options) = (queen, options);
-        _renewing = RenewUsedAsync();
-        _removing = RemoveEndedAsync();
+        _loops = options.Loops.Start(
+            new BackgroundLoop("token-renewal", RenewUsedAsync),
+            queen.WhileLeading("token-expiry", RemoveEndedAsync));
     }
 
     /// <summary>True if the text has the form of a simple token. A JSON web token has two dots.</summary>
@@ -72,35 +72,29 @@ internal sealed class SimpleTokens : IAsyncDisposable
         return known.Claims;
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync();
-        await Task.WhenAll(_renewing, _removing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Dispose();
-    }
+    public ValueTask DisposeAsync() => _loops.DisposeAsync();
 
-    private async Task RenewUsedAsync()
+    private async Task RenewUsedAsync(LoopRun run)
     {
-        await foreach (var token in _renewals.Reader.ReadAllAsync(_stopping.Token))
+        await foreach (var token in run.EachAsync(_renewals.Reader.ReadAllAsync(run.Cancellation)))
         {
             if (Find(token) is { } found)
             {
-                await WriteAsync(token, found.Version, Record(new TokenClaims(found.Token.User, found.Token.Revision)), _stopping.Token);
+                await WriteAsync(token, found.Version, Record(new TokenClaims(found.Token.User, found.Token.Revision)), run.Cancellation);
             }
             _known.TryRemove(token, out _);
         }
     }
 
-    private async Task RemoveEndedAsync()
+    private async Task RemoveEndedAsync(Term term, LoopRun run)
     {
-        using var timer = new PeriodicTimer(_options.AuthTokenLife / 4, _options.Time);
-        while (await timer.WaitForNextTickAsync(_stopping.Token))
+        while (true)
         {
-            if (!_queen.Status.IsLeader) continue;
+            await run.PauseAsync(_options.AuthTokenLife / 4);
             var now = _queen.Now.Log.Ticks;
             foreach (var (name, version, value) in _queen.Store.Snapshot().Records(Prefix)
                 .Where(record => AuthToken.Parser.ParseFrom(record.Value.Span).Expires <= now).Take(RemovedAtOnce))
-                await _queen.ProposeAsync(new SetRecordCommand(name, version, default), _stopping.Token);
+                await _queen.ProposeAsync(_queen.InTerm(term, new SetRecordCommand(name, version, default)), run.Cancellation);
         }
     }
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Hive.Api.Queens;
+using Hive.Features.Queens;
 
 namespace Hive.Commands.Health;
 

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Hive.Api.Queens;
 using Hive.Client.Connections;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Context;
+using Hive.Features.Queens;
 using Hive.Objects.Yaml;
 using Hive.Terminal;
 
@@ -222,21 +222,23 @@ internal static class StatusCommand
             if (status is null || error is not null) return NotAnswering(address, error ?? "the answer is empty");
             string self = $"{status["header"]?["member_id"]}", leader = $"{status["leader"]}";
             IReadOnlyDictionary<string, double> metrics = await client.MetricsAsync(limit.Token);
+            MemberReport report = await client.ReportAsync(limit.Token) ?? MemberReport.Empty;
             bool isLearner = (bool?)status["isLearner"] == true;
             string[] errors = [.. (status["errors"] as JsonArray ?? []).Select(e => $"{e}")];
             return new JsonObject
             {
                 ["address"] = address,
                 ["id"] = self,
-                ["state"] = QueenSighting.StateOf(leader is not ("" or "0"), leader == self, isLearner, errors,
-                    isRebuilding: metrics.GetValueOrDefault("hive_member_rebuilding") > 0),
+                ["state"] = QueenSighting.StateOf(leader is not ("" or "0"), leader == self, isLearner, report),
                 ["term"] = $"{status["raftTerm"] ?? status["raft_term"]}",
                 ["applied"] = $"{status["raftAppliedIndex"] ?? status["raft_applied_index"]}",
                 ["revision"] = $"{status["header"]?["revision"]}",
                 ["size"] = $"{status["dbSize"] ?? status["db_size"]}",
                 ["version"] = $"{await client.ReleaseAsync(limit.Token)}",
                 ["digest"] = Digest(metrics),
-                [SlowWrite] = (long)metrics.GetValueOrDefault(Diagnoses.SlowDiskFacts.Metric),
+                [SlowWrite] = report.SlowWriteMilliseconds,
+                [StatusSummary.SeesCopy] = report.SeesCopy,
+                [StatusSummary.KeepsDivergedFiles] = report.KeepsDivergedFiles,
                 ["store"] = StoreReport.FiguresOf(metrics),
                 ["backups"] = BackupReport.FiguresOf(metrics),
                 ["problems"] = new JsonArray([.. errors.Select(e => (JsonNode)e)]),

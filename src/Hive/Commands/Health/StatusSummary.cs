@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Hive.Api.Queens;
 using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
+using Hive.Features.Queens;
 using Hive.Terminal;
 
 namespace Hive.Commands.Health;
@@ -10,6 +10,9 @@ namespace Hive.Commands.Health;
 /// <summary>The sentences of <c>hive status</c>: the verdict and the history.</summary>
 internal static class StatusSummary
 {
+    /// <summary>Fields of a queen's row.</summary>
+    public const string SeesCopy = "seesCopy", KeepsDivergedFiles = "keepsDivergedFiles";
+
     /// <summary>Adds name and lag to each queen, and returns the verdict.</summary>
     /// <param name="members">Empty if no queen has told them. The addresses of the profile then count.</param>
     public static QuorumVerdict Judge(JsonArray queens, IReadOnlyList<EtcdMember> members, bool isStoreFull, bool statesDiffer)
@@ -54,6 +57,7 @@ internal static class StatusSummary
         member?.Name ?? "", (string?)row?["state"] ?? QueenSighting.NotAnswering, member?.IsLearner ?? (string?)row?["state"] == "learner",
         long.TryParse((string?)row?["applied"], CultureInfo.InvariantCulture, out long applied) ? applied : null)
     {
-        Errors = [.. (row?["problems"] as JsonArray ?? []).Select(problem => $"{problem}")],
+        SeesCopy = (bool?)row?[SeesCopy] == true,
+        KeepsDivergedFiles = (bool?)row?[KeepsDivergedFiles] == true,
     };
 }

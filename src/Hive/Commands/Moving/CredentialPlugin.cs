@@ -1,10 +1,10 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Configuration;
+using Hive.Platform.Programs;
 using Hive.Primitives;
 using Hive.Transfer.Copying;
 
@@ -13,6 +13,9 @@ namespace Hive.Commands.Moving;
 /// <summary>Runs the program that a kubeconfig names under <c>exec</c>, as kubectl does. It prints a token or a certificate.</summary>
 internal static class CredentialPlugin
 {
+    /// <summary>The program may wait for a user who logs in.</summary>
+    private static readonly TimeSpan Deadline = TimeSpan.FromHours(1);
+
     /// <returns>The profile with the program's credentials.</returns>
     /// <exception cref="UsageException">The program is missing, fails, or prints no credentials.</exception>
     public static async Task<ClientProfile> RunAsync(
@@ -29,22 +32,16 @@ internal static class CredentialPlugin
         };
         foreach (JsonObject variable in plugin.Items("env")) start.Environment[$"{variable["name"]}"] = $"{variable["value"]}";
         start.Environment["KUBERNETES_EXEC_INFO"] = Request(plugin, cluster, profile, isInteractive).ToJsonString();
-        string printed, subject = $"{command}, which logs in for {kubeconfig},";
-        try
-        {
-            using Process process = Process.Start(start)!;
-            using CancellationTokenRegistration stop = cancellation.Register(process.Kill);
-            if (!isInteractive) process.StandardInput.Close();
-            printed = await process.StandardOutput.ReadToEndAsync(cancellation);
-            await process.WaitForExitAsync(cancellation);
-            if (process.ExitCode != 0) throw new UsageException($"{subject} ended with {process.ExitCode}");
-        }
-        catch (Win32Exception)
+        string subject = $"{command}, which logs in for {kubeconfig},";
+        ProgramResult result = await ProgramRunner.RunAsync(new ProgramCall(start, Deadline), cancellation);
+        if (result.HasTimedOut) throw new UsageException($"{subject} did not end within an hour");
+        if (result.ExitCode is null)
         {
             string hint = $"{plugin["installHint"]}".ReplaceLineEndings(" ").Trim();
             throw new UsageException($"{subject} cannot be started. {(hint.Length > 0 ? hint : "Install it")}");
         }
-        JsonObject status = StatusOf(printed);
+        if (result.ExitCode != 0) throw new UsageException($"{subject} ended with {result.ExitCode}");
+        JsonObject status = StatusOf(result.Output);
         string? Text(string name) => $"{status[name]}" is { Length: > 0 } text ? text : null;
         return (Text("token") ?? Text("clientCertificateData")) is null
             ? throw new UsageException($"{subject} printed no ExecCredential with a token or certificate")

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Hive.Platform.Programs;
 
 namespace Hive.Commands.Streams;
 
@@ -42,7 +43,8 @@ internal sealed class LocalTerminal : IDisposable
     /// <summary>Runs stty, which supports every terminal and exists on every system with a shell.</summary>
     private static string Run(params string[] arguments)
     {
-        using Process stty = Process.Start(new ProcessStartInfo("stty", arguments) { RedirectStandardOutput = true })!;
+        var start = new ProcessStartInfo("stty", arguments) { RedirectStandardOutput = true };
+        using Process stty = ProgramRunner.StartOwned(start, endedBy: "the user, because a job in the background waits here");
         string printed = stty.StandardOutput.ReadToEnd().Trim();
         stty.WaitForExit();
         return printed;

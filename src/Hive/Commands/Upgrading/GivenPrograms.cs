@@ -1,8 +1,8 @@
-using Hive.Api.Upgrades;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Features.Upgrades;
 using Hive.Platform;
 using Hive.Terminal;
 using Hive.Upgrades;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Hive.Api.Upgrades;
 using Hive.Context;
+using Hive.Features.Upgrades;
 using Hive.Platform;
 using Hive.Upgrades;
 

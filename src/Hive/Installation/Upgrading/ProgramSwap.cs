@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Hive.Api.Upgrades;
 using Hive.Context;
+using Hive.Features.Upgrades;
 using Hive.Platform;
 using Hive.Primitives;
 using Hive.Upgrades;

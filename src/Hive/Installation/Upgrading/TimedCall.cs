@@ -1,6 +1,5 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using Hive.Context;
+using Hive.Platform.Programs;
 
 namespace Hive.Installation.Upgrading;
 
@@ -14,25 +13,10 @@ internal static class TimedCall
     public static async Task<string> RunAsync(string[] words, TimeSpan timeout, CancellationToken cancellation)
     {
         string line = ShellCommand.Cite($"{ShellCommand.OfArguments(words)}");
-        using var process = new Process();
-        process.StartInfo = new(words[0], words[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
-        try
-        {
-            process.Start();
-            Task<string> output = process.StandardOutput.ReadToEndAsync(cancellation);
-            Task<string> error = process.StandardError.ReadToEndAsync(cancellation);
-            await Task.WhenAll(output, error, process.WaitForExitAsync(cancellation)).WaitAsync(timeout, cancellation);
-            if (process.ExitCode == 0) return await output;
-            throw new UpgradeException($"{line} ended with {process.ExitCode}: {(await error).Split('\n')[0]}".TrimEnd(':', ' ', '.'));
-        }
-        catch (Win32Exception failure)
-        {
-            throw new UpgradeException($"{line} does not start: {failure.Message}");
-        }
-        catch (TimeoutException)
-        {
-            process.Kill();
-            throw new UpgradeException($"{line} did not end within {timeout.TotalSeconds:0} s");
-        }
+        ProgramResult result = await ProgramRunner.RunAsync(new ProgramCall(words[0], words[1..], timeout), cancellation);
+        if (result.ExitCode == 0) return result.Output;
+        if (result.HasTimedOut) throw new UpgradeException($"{line} did not end within {timeout.TotalSeconds:0} s");
+        if (result.ExitCode is null) throw new UpgradeException($"{line} does not start: {result.Error}");
+        throw new UpgradeException($"{line} ended with {result.ExitCode}: {result.Error.Split('\n')[0]}".TrimEnd(':', ' ', '.'));
     }
 }

@@ -1,9 +1,9 @@
 using System.Text.Json;
-using Hive.Api.Upgrades;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Features.Upgrades;
 using Hive.Hosting;
 using Hive.Platform.Certificates;
 using Hive.Upgrades;

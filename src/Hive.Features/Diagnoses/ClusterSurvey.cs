@@ -1,0 +1,130 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Hive.Api;
+using Hive.Api.Authentication;
+using Hive.Api.Authorization;
+using Hive.Api.Storage;
+using Hive.Diagnoses;
+using Hive.Features.Alerts;
+using Hive.Features.Queens;
+using Hive.Features.Upgrades;
+using Hive.Objects;
+using Hive.Platform.Certificates;
+using Hive.Queen;
+using Hive.Store;
+using Hive.Timeline;
+
+namespace Hive.Features.Diagnoses;
+
+/// <summary>Collects the <see cref="ClusterFacts"/>. It needs no majority, and writes nothing.</summary>
+internal sealed class ClusterSurvey(
+    IQueen queen, QueenProbe probe, MachineFigures machines, ServedResources served, Authorizer authorizer, UpgradeRecords upgrades,
+    Func<BackupHealth?> backups, ApiServerOptions options)
+{
+    /// <summary>How long an answer waits for newer facts than it has. A dead machine must not make every question slow.</summary>
+    public static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(150);
+
+    private const int LastRevisions = 300, LastEvents = 3000;
+
+    /// <summary>Returns no facts for a user who may not see the queens.</summary>
+    public Task<ClusterFacts> ForAsync(Caller user, CancellationToken cancellation) =>
+        authorizer.Decide(user, AccessRequest.ForPath("get", "/hive/v1/queens")).Allowed
+            ? TakeAsync(Glance, cancellation)
+            : Task.FromResult(ClusterFacts.None);
+
+    /// <param name="patience">After this time, the last known figures of slow machines count.</param>
+    public async Task<ClusterFacts> TakeAsync(TimeSpan patience, CancellationToken cancellation)
+    {
+        Task<ProbedQueen[]> asked = probe.AskAsync(cancellation);
+        await Task.WhenAll(asked, machines.RefreshAsync(patience)).WaitAsync(patience, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ProbedQueen[] members = probe.Recent ?? await asked;
+        QuorumVerdict verdict = QuorumVerdict.Of([.. members.Select(member => member.Seen)]);
+        StoreSnapshot state = queen.Store.Snapshot();
+        MachineReading[] readings = machines.Readings;
+        // A queen that advances has a majority, even if the others are slow to answer it.
+        bool advances = !queen.Status.Leader.IsNone && !queen.Alarm.Stall.IsFault;
+        return new ClusterFacts
+        {
+            Queens = [.. members.Select(member => FactsOf(member, advances ? state : null))],
+            NoMajority = verdict.Level == QuorumVerdict.Down && !advances ? verdict.Text : null,
+            EncryptsPods = StoredSettings.Read(state).Get(SettingTable.EncryptPodNetwork),
+            Store = queen.Status.Space,
+            Backups = backups(),
+            Upgrade = upgrades.Read(state) is { } upgrade && upgrade.IsUnfinished()
+                ? new UpgradeFacts(upgrade.Machines.Count(one => upgrade.IsUpgraded(one.Report)), upgrade.Machines.Count, upgrade.Problem,
+                    IsResting: options.Time.GetUtcNow() - upgrade.Changed > upgrade.Wish.Times.Patience())
+                : null,
+            Snapshots = [.. readings.Select(SnapshotsOf).OfType<SnapshotFacts>()],
+            Disks = [.. readings.Select(DiskOf).OfType<DiskFacts>()],
+            SlowDisks = [.. FindSlowDisks(readings)],
+            Certificates = [Authority, .. readings.Select(CertificateOf).OfType<CertificateFacts>()],
+            FailingLoops = [.. readings.Where(one => one.IsCurrent).SelectMany(FailingLoopsOf)],
+            FailingReceivers = [.. AlertRecords.LedgerOf(state).Failing.Select(one => (one.Name, one.Problem))],
+            Busiest = FindBusiest(state),
+        };
+    }
+
+    private CertificateFacts Authority => field ??= AuthorityOf(options.Signer.AuthorityPem);
+
+    private static CertificateFacts AuthorityOf(string pem)
+    {
+        using var authority = X509Certificate2.CreateFromPem(pem);
+        return new CertificateFacts(ClusterFacts.Part("authority"), authority.NotAfter, CertificateLife.Of(authority));
+    }
+
+    private static QueenFacts FactsOf(ProbedQueen probed, StoreSnapshot? current)
+    {
+        QueenMember member = probed.Member;
+        string address = member.ClientUrls.IsDefaultOrEmpty ? "" : member.ClientUrls[0];
+        return new QueenFacts(member.Name, address, probed.Seen.State, probed.Seen.Answers ? probed.Seen.Errors : [probed.Problem])
+        {
+            IsExcused = member.IsLearner || (probed.IsLate && current?.Get(KeySpace.Bytes(HiveKeys.Queen(member.Id))) is not null),
+        };
+    }
+
+    private IEnumerable<SlowDiskFacts> FindSlowDisks(MachineReading[] readings)
+    {
+        QueenStatus own = queen.Status;
+        foreach (QueenMember member in own.Members)
+        {
+            MachineReading? reading = readings.FirstOrDefault(one => one.IsCurrent && one.Owner == ClusterFacts.Queen(member.Name));
+            long? wait = member.Id == own.Self ? (long)own.SlowWrite.TotalMilliseconds : reading?.Report.SlowWriteMilliseconds;
+            if (wait > 0) yield return new SlowDiskFacts(member.Name, wait.Value);
+        }
+    }
+
+    private static IEnumerable<LoopFacts> FailingLoopsOf(MachineReading one) =>
+        from loop in one.Report.Loops ?? []
+        where loop.Trouble is not null
+        select new LoopFacts(one.Owner, loop.Name, loop.Trouble!);
+
+    private static SnapshotFacts? SnapshotsOf(MachineReading one) =>
+        one is { IsCurrent: true, Owner.Resource: "queens", Report.Snapshots: { } kept }
+            ? new SnapshotFacts(one.Owner.Name, kept.AgeSeconds, kept.HasFailed)
+            : null;
+
+    private static DiskFacts? DiskOf(MachineReading one) =>
+        one is { IsCurrent: true, Report.Disk: { Capacity: > 0 } disk } ? new DiskFacts(one.Owner, disk.Capacity, disk.Available) : null;
+
+    /// <summary>The certificates of all members have the same life.</summary>
+    private CertificateFacts? CertificateOf(MachineReading one)
+    {
+        if (one.Report.CertificateSeconds is not { } seconds) return null;
+        DateTimeOffset end = one.Time.AddSeconds(Math.Clamp(seconds, int.MinValue, int.MaxValue));
+        return new CertificateFacts(one.Owner, end, CertificateLife.Of(options.Tls.Own.Current));
+    }
+
+    private BusyObject? FindBusiest(StoreSnapshot state)
+    {
+        var from = new Revision(Math.Max(state.OldestKept.Value + 1, state.Revision.Value - LastRevisions));
+        if (state.StampOf(from) is not { } begin || state.History(from, out var changes) != StoreError.None) return null;
+        IGrouping<string, int>? sizes = changes.SelectMany(change => change.Events).Take(LastEvents)
+            .GroupBy(one => Encoding.UTF8.GetString(one.Kv.Key.Span), one => one.Kv.Value.Length)
+            .MaxBy(same => same.Sum(size => (long)size));
+        if (sizes is null || !RegistryKeys.TryParse(sizes.Key, out RegistryKey? parsed) || parsed is not { } key) return null;
+        if (!served.Current.TryFindStored(key.Resource, out KindDefinition? kind)) return null;
+        return new BusyObject(new ObjectName(kind.Group, kind.Version, kind.Plural, kind.Kind, key.Namespace, key.Name), sizes.Count(),
+            sizes.Sum(size => (long)size), TimeSpan.FromTicks(queen.Now.Log.Ticks - begin.Log.Ticks));
+    }
+}

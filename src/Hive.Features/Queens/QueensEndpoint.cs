@@ -1,0 +1,61 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Hive.Api.Authorization;
+using Hive.Api.Http;
+using Hive.Queen;
+using Hive.Store;
+
+namespace Hive.Features.Queens;
+
+/// <summary>
+/// <c>/hive/v1/queens</c> tells the verdict, and each member's answer and lag. <c>/hive/v1/verdict</c>
+/// is for every user, and has the members only if the caller may read them. Both answer without a majority.
+/// </summary>
+internal sealed class QueensEndpoint(IQueen queen, QueenProbe probe, Authorizer authorizer) : IEndpoint
+{
+    private const string Queens = "/hive/v1/queens", Verdict = "/hive/v1/verdict";
+
+    public async ValueTask<bool> TryServeAsync(ApiRequest request)
+    {
+        if (request.Path is not (Queens or Verdict)) return false;
+        if (!request.IsMethod("GET"))
+        {
+            await request.RefuseAsync(StatusErrors.MethodNotAllowed);
+            return true;
+        }
+        ProbedQueen[] members = await probe.AskAsync(request.Cancellation);
+        QueenSighting[] seen = [.. members.Select(member => member.Seen)];
+        QueenStatus status = queen.Status;
+        StoreSnapshot state = queen.Store.Snapshot();
+        bool isFull = status.IsSpaceLow || status.Space.Level >= SpaceLevel.Full;
+        var answer = new JsonObject
+        {
+            ["verdict"] = QuorumVerdict.Of(seen, isFull, status.DifferingMembers > 0).ToJson(),
+            // A member that is cut off has an old state, even if the others have a majority.
+            ["isCurrent"] = !status.Leader.IsNone && !queen.Alarm.Stall.IsOutdated,
+            ["lastChange"] = state.StampOf(state.Revision)?.Wall.ToDateTime()
+                .ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
+        };
+        if (authorizer.Decide(request.User, AccessRequest.ForPath("get", Queens)).Allowed)
+        {
+            answer["revision"] = status.Revision.Value;
+            answer["term"] = status.Term.Value;
+            answer["store"] = new JsonObject { ["used"] = status.Space.Used, ["quota"] = status.Space.Quota };
+            answer["queens"] = new JsonArray([.. members.Select(member => Describe(member, seen, status))]);
+        }
+        await request.AnswerLineAsync(200, answer);
+        return true;
+    }
+
+    private static JsonObject Describe(ProbedQueen probed, QueenSighting[] all, QueenStatus status) => new()
+    {
+        ["name"] = probed.Member.Name,
+        ["address"] = probed.Member.ClientUrls.IsDefaultOrEmpty ? "" : probed.Member.ClientUrls[0],
+        ["role"] = probed.Member.Id == status.Leader ? "leader" : probed.Member.IsLearner ? "learner" : "follower",
+        ["state"] = probed.Seen.State,
+        ["answers"] = probed.Seen.Answers,
+        ["lag"] = probed.Seen.LagAmong(all),
+        ["problem"] = probed.Problem,
+        ["isSelf"] = probed.Member.Id == status.Self,
+    };
+}

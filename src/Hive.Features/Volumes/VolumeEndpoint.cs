@@ -1,0 +1,74 @@
+using Hive.Api.Drones;
+using Hive.Api.Http;
+using Hive.Api.Storage;
+using Hive.Api.Subresources;
+using Hive.Objects;
+using Hive.Store;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace Hive.Features.Volumes;
+
+/// <summary>
+/// Relays <c>/hive/v1/nodes/NODE/volumes/...</c> to the node's drone, which keeps the folders of the
+/// class <c>local</c>. Their content is read by POST, so that a role that may get all paths cannot read it.
+/// </summary>
+internal sealed class VolumeEndpoint(ObjectStorage storage, StoreClient store, DroneDialer dialer) : IEndpoint
+{
+    public async ValueTask<bool> TryServeAsync(ApiRequest request)
+    {
+        if (request.Path.Split('/') is not ["", "hive", "v1", "nodes", var node, "volumes", .. var rest]) return false;
+        if (await ServeAsync(request, node, rest) is { } error) await request.RefuseAsync(error);
+        return true;
+    }
+
+    private async ValueTask<StatusError?> ServeAsync(ApiRequest request, string node, string[] rest)
+    {
+        if (rest is [var given, ..] && !LocalStorage.IsFolderName(given))
+        {
+            return StatusErrors.BadRequest($"\"{given}\" is not the name of a volume");
+        }
+        if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
+        if (storage.Find<Node>(at, "", node) is not { } known) return StatusErrors.NotFound("nodes", "", node);
+        if (DroneAddress.Of(known.Value) is not { } drone) return Unreachable($"node {node} has told no address yet");
+        if (request.IsMethod("DELETE") && rest is [var name]
+            && storage.Scan<PersistentVolume>(at, "").FirstOrDefault(volume => LocalStorage.Needs(volume, name, node)) is { } owner)
+        {
+            return new StatusError(409, "Conflict", $"the folder belongs to persistentvolume \"{owner.Name}\"; delete its claim first");
+        }
+        if (!request.TryBecomeStream()) return StatusErrors.Overloaded;
+        try
+        {
+            return await RelayAsync(request, drone, string.Concat(rest.Select(part => "/" + Uri.EscapeDataString(part))));
+        }
+        catch (Exception failed) when (!request.Cancellation.IsCancellationRequested
+            && failed is HttpRequestException or IOException or OperationCanceledException)
+        {
+            if (request.Http.Response.HasStarted) request.Http.Abort();
+            else return Unreachable($"drone {node} at {drone.Host}:{drone.Port} does not answer: {failed.GetBaseException().Message}");
+            return null;
+        }
+    }
+
+    private async ValueTask<StatusError?> RelayAsync(ApiRequest request, DroneAddress drone, string path)
+    {
+        // The user's pipe sets the pace.
+        IFeatureCollection features = request.Http.Features;
+        features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = null;
+        using StreamContent? body = request.IsMethod("PUT") ? new StreamContent(request.Http.Request.Body) : null;
+        if (body is not null)
+        {
+            features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
+            features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
+        }
+        using HttpResponseMessage answer = await dialer.SendAsync(new HttpMethod(request.Http.Request.Method), drone,
+            $"/volumes{path}?digest={Uri.EscapeDataString(request.Query.Text("digest"))}", body, request.Cancellation);
+        if (answer.IsSuccessStatusCode) return await HttpForwarding.PassAsync(answer, request, location => location.OriginalString);
+        string words = await PodLocator.WordsAsync(answer, request.Cancellation);
+        return new StatusError((int)answer.StatusCode, "",
+            $"node {drone.Node}: {((int)answer.StatusCode == 404 ? "its drone has an earlier release; upgrade it" : words)}");
+    }
+
+    /// <summary>Not 503, because a client would send its archive again to the next queen.</summary>
+    private static StatusError Unreachable(string message) => new(502, "", message);
+}

@@ -1,0 +1,26 @@
+namespace Hive.Objects.Contracts;
+
+/// <summary>
+/// Parts of messages by which rules decide. Kubernetes gives these cases no reason of their own, so
+/// writer and reader share the words. Stored events and earlier releases have them too; do not change them.
+/// </summary>
+public static class MessageParts
+{
+    public const string ExceededQuota = "exceeded quota", FailedQuota = "failed quota";
+
+    /// <summary>An autoscaler needs a resource request that a container lacks.</summary>
+    public const string MissingRequest = "missing request";
+
+    /// <summary>The HTTP status follows.</summary>
+    public const string ProbeStatus = "HTTP probe failed with statuscode: ";
+
+    /// <summary>Starts the event about a probe's result.</summary>
+    /// <param name="kind">Liveness, Readiness or Startup.</param>
+    public static string Probe(string kind) => $"{kind} probe";
+
+    /// <summary>In the event about a container that is stopped because of a probe.</summary>
+    public static string FailedProbe(string container, string kind) => $"{container} failed {kind.ToLowerInvariant()} probe";
+
+    /// <summary>True if the message quotes the system's text for ENOSPC, from Hive or from another program.</summary>
+    public static bool SaysDiskIsFull(string message) => message.Contains("no space left", StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,45 @@
+namespace Hive;
+
+/// <summary>
+/// What a queen or drone knows about its own health. Each <see cref="IMetricsSource"/> adds its part.
+/// The report holds durations instead of times, because clocks differ. A missing part means "unknown".
+/// </summary>
+public sealed record MemberReport
+{
+    /// <summary><c>/metrics</c> answers with the report if the request accepts this type.</summary>
+    public const string MediaType = "application/vnd.hive.report+json";
+
+    public static MemberReport Empty { get; } = new();
+
+    public DiskReport? Disk { get; init; }
+
+    /// <summary>The time until the member's certificate expires.</summary>
+    public long? CertificateSeconds { get; init; }
+
+    /// <summary>Null if the member keeps no snapshots.</summary>
+    public SnapshotReport? Snapshots { get; init; }
+
+    /// <summary>The longest recent wait for a write while the disk is slow, otherwise zero.</summary>
+    public long SlowWriteMilliseconds { get; init; }
+
+    public bool IsRebuilding { get; init; }
+
+    /// <summary>The member answers, but does not advance.</summary>
+    public bool IsStalled { get; init; }
+
+    /// <summary>The member knows of two machines that claim to be the same queen.</summary>
+    public bool SeesCopy { get; init; }
+
+    /// <summary>The member keeps files with a history that the cluster has replaced.</summary>
+    public bool KeepsDivergedFiles { get; init; }
+
+    public IReadOnlyList<LoopReport>? Loops { get; init; }
+
+    public MemberReport With(IEnumerable<IMetricsSource> sources) => sources.Aggregate(this, (report, source) => source.AddTo(report));
+}
+
+/// <summary>The disk with a member's data, in bytes.</summary>
+public sealed record DiskReport(long Capacity, long Available);
+
+/// <param name="AgeSeconds">Of the newest snapshot. Null if there is none.</param>
+public sealed record SnapshotReport(long? AgeSeconds, bool HasFailed);
