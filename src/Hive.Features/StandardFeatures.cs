@@ -92,8 +92,8 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
 
     private static void AddVolumes(ObjectServer server, FeatureRegistry registry)
     {
-        var reaper = new VolumeReaper(
-            server.Queen, server.Storage, server.Store, server.Remover, VolumeReaper.Through(server.Dialer), server.Options.Time, server.Log);
+        FolderRemoval remove = VolumeReaper.Through(server.Dialer);
+        var reaper = new VolumeReaper(server.Queen, server.Storage, server.Store, server.Remover, remove, server.Options.Time, server.Log);
         registry.Endpoints.Add(new VolumeEndpoint(server.Storage, server.Store, server.Dialer));
         registry.Loops.Add(server.Queen.WhileLeading("expired-volumes", reaper.LeadAsync) with { Deadline = RoundOfNodes });
     }

@@ -80,7 +80,8 @@ public sealed class ClusterCertificateTests : IDisposable
             await renewal.StepAsync(CancellationToken.None);
 
             using X509Certificate2 admin = folder.Load(ClusterCertificates.Admin);
-            Assert.True(admin.NotAfter - clock.GetUtcNow() > TimeSpan.FromDays(100), $"day {day}: the certificate ends at {admin.NotAfter}");
+            Assert.True(admin.NotAfter - clock.GetUtcNow() > TimeSpan.FromDays(100),
+                $"day {day}: the certificate ends at {admin.NotAfter}");
             Assert.Contains(Convert.ToBase64String(File.ReadAllBytes(folder.CertificateFile(ClusterCertificates.Admin))),
                 File.ReadAllText(Path.Combine(_cluster.DataFolder, "kubeconfig")), StringComparison.Ordinal);
         }

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Hive.Commands.Health;
-using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Hive.Tests;
@@ -17,19 +16,24 @@ public sealed class ElectionWaitTests
     [InlineData(Electing, Electing, 5)]
     public async Task Queens_are_asked_again_only_for_the_length_of_an_election(string first, string later, int questions)
     {
-        var clock = new FakeTimeProvider();
-        int asked = 0;
-        Task<JsonArray> AskAsync()
-        {
-            clock.Advance(ElectionWait.Longest / 4);
-            return Task.FromResult(Queens(++asked == 1 ? first : later));
-        }
+        var clock = new QuestionClock();
+        Task<JsonArray> AskAsync() => Task.FromResult(Queens(++clock.Questions == 1 ? first : later));
 
         JsonArray queens = await ElectionWait.AskAsync(AskAsync, clock, CancellationToken.None).WaitAsync(Poll.Limit);
 
-        Assert.Equal(questions, asked);
+        Assert.Equal(questions, clock.Questions);
         Assert.Equal(Queens(questions == 1 ? first : later).ToJsonString(), queens.ToJsonString());
     }
 
     private static JsonArray Queens(string states) => new([.. states.Split(',').Select(state => new JsonObject { ["state"] = state })]);
+
+    /// <summary>Each question takes a quarter of the longest wait.</summary>
+    private sealed class QuestionClock : TimeProvider
+    {
+        public int Questions { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Questions * ElectionWait.Longest.Ticks / 4;
+    }
 }

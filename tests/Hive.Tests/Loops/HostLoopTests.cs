@@ -41,7 +41,7 @@ public sealed class HostLoopTests : IAsyncLifetime
         await UntilNoneAsync(loops => loops.NotCancelled, "not cancelled");
 
         foreach (FaultyLoops loops in Both) loops.Release();
-        Task ready = cluster.UntilReadyAsync("drone-1");
+        Task ready = cluster.Client.UntilNodesAreReadyAsync(1);
         await _clock.AdvanceUntilAsync(Second / 4, () => ready.IsCompleted, "a ready node");
         await ready;
         await UntilNoneAsync(loops => loops.Failing, "still failing");
