@@ -11,9 +11,9 @@ public sealed class RolloutOverlapWarning : IAdmissionRule
         if (ControllerWrites.IsController(call.Writer)) return null;
         foreach (string name in RolloutOverlap.ClaimsOf(deployment))
         {
-            // A missing claim may come later in the same file, and most claims are for one node.
             PersistentVolumeClaim? claim = call.Cluster.Find<PersistentVolumeClaim>(deployment.Namespace, name);
-            if (claim is not null && !RolloutOverlap.IsForOneNode(claim)) continue;
+            PersistentVolume? volume = call.Cluster.Find<PersistentVolume>("", claim?.Spec.VolumeName ?? "");
+            if (RolloutOverlap.Judge(deployment, claim, volume, call.Cluster.Settings) != OverlapVerdict.TwoWriters) continue;
             call.Warnings.Add($"deployment/{deployment.Name}: {RolloutOverlap.Describe(name)}. {RolloutOverlap.Remedy}");
             break;
         }

@@ -31,6 +31,8 @@ internal sealed class World : IObjectSource, ITimeline
 
     public long Revision => _entries.Count;
 
+    public ClusterSettings Settings { get; set; } = ClusterSettings.Inherited;
+
     public ResourceCatalog Kinds => KindCatalog.BuiltIn;
 
     public void Pass(double seconds) => Now += TimeSpan.FromSeconds(seconds);

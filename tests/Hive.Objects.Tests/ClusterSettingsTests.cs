@@ -21,7 +21,8 @@ public sealed class ClusterSettingsTests
         ClusterSettings changed = ClusterSettings.Read("""{"later":"x"}"""u8.ToArray()).With(SettingTable.EvictAfter, "1m30s");
 
         Assert.Equal(90, changed.Get(SettingTable.EvictAfter));
-        Assert.Equal("""{"controllerAccounts":"false","evictAfter":"1m30s","later":"x"}""", Encoding.UTF8.GetString(changed.ToJson()));
+        Assert.Equal("""{"controllerAccounts":"false","singleWriter":"false","evictAfter":"1m30s","later":"x"}""",
+            Encoding.UTF8.GetString(changed.ToJson()));
     }
 
     [Fact]

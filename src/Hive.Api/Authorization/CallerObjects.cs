@@ -13,6 +13,8 @@ internal sealed class CallerObjects(
 {
     public ResourceCatalog Kinds => kinds;
 
+    public ClusterSettings Settings => StoredSettings.Read(at);
+
     public HiveObject? Find(KindDefinition kind, string space, string name) =>
         at.Get(KeySpace.Bytes(kind.StorageKey(space, name))) is { } pair ? Decode(kind, space, pair) : null;
 

@@ -5,19 +5,27 @@ internal static class RolloutOverlapRule
 {
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
-        bool IsEndangered(string name) =>
-            space.Find<PersistentVolumeClaim>(name) is { Status.Phase: "Bound" } claim && RolloutOverlap.IsForOneNode(claim);
-
         // A plan shows the server's warning. A diagnosis would also make it fail, and so stop scripts.
         if (space.Cluster.IsPlan) yield break;
         foreach (Deployment deployment in space.Each<Deployment>())
         {
-            if (RolloutOverlap.ClaimsOf(deployment).FirstOrDefault(IsEndangered) is not { } claim) continue;
+            if (FindSharedClaim(space, deployment) is not { } claim) continue;
             var finding = new Finding(RolloutOverlap.Rule, RolloutOverlap.Describe(claim), RolloutOverlap.Remedy)
             {
                 Severity = Severity.Warning,
             };
             yield return new Trouble(space.Cluster.NameOf(deployment), "risks its data in each rollout", finding);
         }
+    }
+
+    /// <summary>Finds a claim that the old and the new pod of a rollout both write. Returns null if there is none.</summary>
+    public static string? FindSharedClaim(NamespaceView space, Deployment deployment)
+    {
+        foreach (string name in RolloutOverlap.ClaimsOf(deployment))
+        {
+            if (space.Find<PersistentVolumeClaim>(name) is not { Status.Phase: "Bound" } claim) continue;
+            if (space.Cluster.JudgeOverlap(deployment, claim) == OverlapVerdict.TwoWriters) return name;
+        }
+        return null;
     }
 }

@@ -91,6 +91,13 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
             ? OrderStatus.Read(record)
             : null;
 
+    /// <summary>Needs no right, because it tells only what a rollout of the Deployment does.</summary>
+    internal OverlapVerdict JudgeOverlap(Deployment deployment, PersistentVolumeClaim claim)
+    {
+        var volume = source.Find(KindOf<PersistentVolume>.Definition, "", claim.Spec.VolumeName) as PersistentVolume;
+        return RolloutOverlap.Judge(deployment, claim, volume, source.Settings);
+    }
+
     internal bool MayReadNamespace(string name) => MayRead(KindOf<Namespace>.Definition, "", name);
 
     /// <summary>Needs no right, so it must only be used to hide something.</summary>

@@ -9,6 +9,9 @@ public interface IObjectSource
     ResourceCatalog Kinds { get; }
 
     /// <summary>Does not check rights.</summary>
+    ClusterSettings Settings { get; }
+
+    /// <summary>Does not check rights.</summary>
     HiveObject? Find(KindDefinition kind, string space, string name);
 
     /// <summary>The objects of a namespace whose names begin with a prefix. Does not check rights.</summary>

@@ -5,6 +5,8 @@ internal sealed class RestoredObjects(IObjectSource present, KindDefinition rest
 {
     public ResourceCatalog Kinds => present.Kinds;
 
+    public ClusterSettings Settings => present.Settings;
+
     public HiveObject? Find(KindDefinition kind, string space, string name) =>
         IsBeside(kind, space) && name == restored.Name ? restored : present.Find(kind, space, name);
 

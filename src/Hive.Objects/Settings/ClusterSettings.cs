@@ -15,12 +15,18 @@ public sealed class ClusterSettings
     /// <summary>The route that serves the settings.</summary>
     public const string Route = "/hive/v1/settings";
 
+    /// <summary>
+    /// These are true in a new cluster. The record always has them, so only a record of an earlier release lacks one.
+    /// There it is false, because that cluster's policies and workloads may rely on the earlier behaviour.
+    /// </summary>
+    private static readonly Setting[] OfNewClusters = [SettingTable.ControllerAccounts, SettingTable.SingleWriter];
+
     /// <summary>The settings of a new cluster.</summary>
     public static readonly ClusterSettings Defaults = new(ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal), []);
 
     /// <summary>The settings of a cluster that an earlier release has founded, until they are stored.</summary>
     public static readonly ClusterSettings Inherited =
-        new(Defaults.Chosen.Add(SettingTable.FenceStatefulSets.Name, "true").Add(SettingTable.ControllerAccounts.Name, "false"), [])
+        new(Read("{}"u8.ToArray()).Chosen.Add(SettingTable.FenceStatefulSets.Name, "true"), [])
         {
             IsInherited = true,
         };
@@ -68,9 +74,11 @@ public sealed class ClusterSettings
         {
             return new(Defaults.Chosen, [$"the key {HiveKeys.Settings} does not hold a JSON object. The defaults apply"]);
         }
-        // Only the record of an earlier release lacks this name. That cluster's policies may exempt the controllers' shared user.
-        Setting accounts = SettingTable.ControllerAccounts;
-        if (!chosen.TryAdd(accounts.Name, "false") && chosen[accounts.Name] == accounts.Default) chosen.Remove(accounts.Name);
+        foreach (Setting setting in OfNewClusters)
+        {
+            chosen.TryAdd(setting.Name, "false");
+            if (chosen[setting.Name] == setting.Default) chosen.Remove(setting.Name);
+        }
         return new(chosen.ToImmutable(), []);
     }
 
@@ -86,7 +94,8 @@ public sealed class ClusterSettings
     /// <summary>The value of the stored record.</summary>
     public byte[] ToJson()
     {
-        var record = new JsonObject { [SettingTable.ControllerAccounts.Name] = SettingTable.ControllerAccounts.Default };
+        var record = new JsonObject();
+        foreach (Setting setting in OfNewClusters) record[setting.Name] = setting.Default;
         foreach (var (name, text) in Chosen) record[name] = text;
         return Encoding.UTF8.GetBytes(record.ToJsonString());
     }

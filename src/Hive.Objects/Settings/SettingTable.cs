@@ -32,6 +32,10 @@ public static class SettingTable
         "Whether webhooks and policies see each controller as its own service account of kube-system. If false, they see the user "
         + "system:kube-controller-manager. It is false in a cluster that was founded by a release without this setting.", TryFlag);
 
+    public static readonly Setting<bool> SingleWriter = new("singleWriter", "true", "true or false",
+        "Whether a Deployment with one replica that writes a local volume ends its old pod before it creates the next one. "
+        + "If false, both can run together, as in Kubernetes. It is false in a cluster that was founded before version 0.3.0.", TryFlag);
+
     public static readonly Setting<(int First, int Last)> NodePortRange = new("nodePortRange", "30000-32767",
         "two ports from 1 to 65535, such as 20000-32767",
         "The ports from which Services get their node ports. A Service keeps the ports that it has.", TryPorts);
@@ -146,7 +150,7 @@ public static class SettingTable
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies, EncryptPodNetwork,
-        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, LoadBalancers,
+        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, SingleWriter, LoadBalancers,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
         KeepTimeline, TimelineSize,

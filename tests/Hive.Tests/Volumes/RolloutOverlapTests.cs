@@ -28,9 +28,11 @@ public sealed class RolloutOverlapTests(SmallCluster small) : IClassFixture<Smal
         """;
 
     [Fact]
-    public async Task Plan_apply_and_why_warn_until_the_strategy_is_Recreate()
+    public async Task Without_the_guard_plan_apply_and_why_warn_until_the_strategy_is_Recreate()
     {
         Needs.Root();
+        Assert.DoesNotContain(Warning, await RunAsync("plan", Database), StringComparison.Ordinal);
+        (await small.Cluster.HiveAsync("config", "set", "singleWriter", "false")).Must();
         Assert.Contains(Warning, await RunAsync("plan", Database), StringComparison.Ordinal);
         Assert.Contains(Warning, await RunAsync("apply", Database), StringComparison.Ordinal);
         await small.Cluster.Client.UntilSaysAsync("/hive/v1/why", Warning);

@@ -22,6 +22,9 @@ public sealed class DeploymentController : IController
             WakeOwner(change.Is<ReplicaSet>(), view, wake);
         }),
         new(Resources.Pods, static (in change, view, wake) => WakeRecreated(change.Was<Pod>(), view, wake)),
+        // These decide only how a rollout begins. The end of the old pod changes its ReplicaSet, which wakes the Deployment.
+        Watch.ReadOnly(Resources.PersistentVolumeClaims),
+        Watch.ReadOnly(Resources.PersistentVolumes),
     ];
 
     public Plan Reconcile(IView view, ObjectKey key, Stamp now)
@@ -58,7 +61,7 @@ public sealed class DeploymentController : IController
 
     private static void Advance(IView view, Rollout rollout)
     {
-        if (rollout.IsRolling)
+        if (!EndsOldPodsFirst(view, rollout.Deployment))
         {
             RollingUpdate.Step(rollout);
             return;
@@ -68,7 +71,10 @@ public sealed class DeploymentController : IController
     }
 
     /// <summary>With Recreate, the new ReplicaSet is created only after all old pods have ended.</summary>
-    private static bool MayCreate(IView view, Rollout rollout) => rollout.IsRolling || !OldPodsRemain(view, rollout);
+    private static bool MayCreate(IView view, Rollout rollout) => !EndsOldPodsFirst(view, rollout.Deployment) || !OldPodsRemain(view, rollout);
+
+    private static bool EndsOldPodsFirst(IView view, Deployment deployment) =>
+        deployment.Spec.Strategy.Type == DeploymentStrategyType.Recreate || SingleWriter.Guards(view, deployment);
 
     private static bool OldPodsRemain(IView view, Rollout rollout) => rollout.Old.Any(old =>
         old.Replicas > 0 || view.OwnedBy<Pod>(old.Value.Metadata.Uid).Any(pod => !PodRules.IsFinished(pod.Value)));
@@ -230,7 +236,7 @@ public sealed class DeploymentController : IController
             return;
         }
         var key = new ObjectKey(Resources.Deployments, pod.Namespace, above.Name);
-        if (view.Find<Deployment>(key)?.Value.Spec.Strategy.Type == DeploymentStrategyType.Recreate) wake.Add(key);
+        if (view.Find<Deployment>(key) is { } deployment && EndsOldPodsFirst(view, deployment.Value)) wake.Add(key);
     }
 }
 

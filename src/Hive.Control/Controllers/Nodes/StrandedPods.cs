@@ -72,7 +72,7 @@ internal static class StrandedPods
         NodeTaints.ReadyStatus(node) == ConditionStatus.True && node.Spec.Taints.All(
             taint => taint.Effect == TaintEffect.PreferNoSchedule || NodeTaints.IsTolerated(pod.Spec.Tolerations, taint));
 
-    private static HiveObject? OwnerOf(IView view, HiveObject owned) =>
+    public static HiveObject? OwnerOf(IView view, HiveObject owned) =>
         Ownership.ControllerOf(owned) is { } owner ? view.FindUid(owner.Uid)?.Object : null;
 
     /// <summary>Null for a pod without a controller, or with one of a kind that Hive does not know.</summary>

@@ -46,6 +46,11 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         var pods = OwnedPods.Claim(view, plan, stored, wanted.Selector);
         var standIns = StandIns.Settle(view, plan, pods, wanted.MinReadySeconds);
         int missing = wanted.Replicas - pods.Living.Count;
+        if (missing > 0 && SingleWriter.FindPredecessor(view, stored.Value) is not null)
+        {
+            plan.LookAgain(SingleWriter.AskAgainAfter);
+            missing = 0;
+        }
         for (int i = 0; i < missing && pods.Create(wanted.Template); i++)
         {
         }
