@@ -21,6 +21,7 @@ internal static class Needs
         if (name == TestRun.Hive)
         {
             if (TestRun.Class is not { IsInQuickRun: true }) FullRun("start clusters or the command line");
+            OwnMachineIfRoot();
             return;
         }
         if (TestRun.IsQuick && TestRun.Class is { IsInQuickRun: true })
@@ -35,6 +36,14 @@ internal static class Needs
     {
         FullRun("need root");
         if (!Environment.IsPrivilegedProcess) throw new UnmetNeedException("needs root");
+        OwnMachineIfRoot();
+    }
+
+    /// <summary>Call this before a drone starts. As root, it would change the developer's own network, mounts and control groups.</summary>
+    public static void OwnMachineIfRoot()
+    {
+        if (!Environment.IsPrivilegedProcess || !TestRun.IsPlain || TestRun.Class is null) return;
+        throw new UnmetNeedException("would change this machine as root; run `tests/isolated dotnet test ...`");
     }
 
     /// <summary>Each of these is the name of a program on the PATH, or the absolute path of a file or folder.</summary>

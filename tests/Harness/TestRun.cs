@@ -1,6 +1,6 @@
 namespace Hive.Testing;
 
-/// <summary>What the runner tells a test host. Without these variables, as under <c>dotnet test</c>, every test runs.</summary>
+/// <summary>What the runner tells a test host. Under plain <c>dotnet test</c> none of these variables is set.</summary>
 internal static class TestRun
 {
     public const string QuickVariable = "HIVE_TEST_QUICK", ProgramVariable = "HIVE_PROGRAM", LogsVariable = "HIVE_TEST_LOGS",
@@ -19,6 +19,9 @@ internal static class TestRun
 
     /// <summary>Whether this is <c>./test</c>, which uses nothing but the SDK.</summary>
     public static bool IsQuick { get; } = Read(QuickVariable) is not null;
+
+    /// <summary>Whether neither <c>./test</c> nor <c>tests/isolated</c> has started this process.</summary>
+    public static bool IsPlain { get; } = Read("HIVE_TEST_ISOLATED") is null && Read("HIVE_TEST_TOOLS") is null;
 
     /// <summary>The program under test: the native executable in a full run, otherwise the managed one beside the tests.</summary>
     public static string Hive { get; } = Path.GetFullPath(Read(ProgramVariable) ?? Path.Combine(AppContext.BaseDirectory, "hive"));

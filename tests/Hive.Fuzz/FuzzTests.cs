@@ -13,10 +13,10 @@ public sealed class FuzzTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Broken_input_throws_nothing_and_uses_limited_time_and_memory(string name)
+    public async Task Broken_input_throws_nothing_and_uses_limited_time_and_memory(string name)
     {
         var fuzzer = new Fuzzer(ParserList.All.Single(parser => parser.Name == name), Seed);
-        Finding? found = fuzzer.Run(Time);
+        Finding? found = await Task.Run(() => fuzzer.Run(Time)).WaitAsync(Poll.Limit);
         output.WriteLine($"seed {Seed}, {fuzzer.Cases} cases");
         Assert.True(found is null, found?.ToString());
     }

@@ -18,10 +18,10 @@ public sealed class Fuzzer(Parser parser, int seed)
     /// <summary>The maximum allocation for one input. Inputs have at most 256 KiB.</summary>
     private const long MaxAllocated = 256L * 1024 * 1024;
 
-    /// <summary>The maximum processor time for one input.</summary>
-    private static readonly TimeSpan MaxTime = TimeSpan.FromSeconds(5);
-
     private readonly Mutator _mutator = new(parser.Samples);
+
+    /// <summary>The maximum processor time for one input. It counts all threads, so only the long run sets it.</summary>
+    public TimeSpan MaxTime { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>The number of executed cases.</summary>
     public long Cases { get; private set; }

@@ -27,6 +27,7 @@ public static class Program
         {
             var fuzzer = new Fuzzer(parser, seed)
             {
+                MaxTime = TimeSpan.FromSeconds(5),
                 Starting = number => last.Write($"--only {parser.Name} --seed {seed} --case {number}"),
             };
             Finding? found = Option("case") is { } single

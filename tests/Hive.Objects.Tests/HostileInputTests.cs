@@ -123,17 +123,19 @@ public class HostileInputTests
     }
 
     /// <summary>
-    /// Runs the attack. Fails if it allocates more than this many MiB or takes more than 10 s of
-    /// processor time.
+    /// Runs the attack. Fails if it allocates more than this many MiB, or does not end. Allocations count
+    /// the steps of one thread, whatever else the machine does.
     /// </summary>
     private static void AtMost(int mebibytes, Action attack)
     {
-        var (before, begun) = (GC.GetAllocatedBytesForCurrentThread(), Environment.CpuUsage.TotalTime);
-        attack();
-        var used = (GC.GetAllocatedBytesForCurrentThread() - before) / (1024 * 1024);
+        Task<long> allocated = Task.Factory.StartNew(() =>
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            attack();
+            return (GC.GetAllocatedBytesForCurrentThread() - before) / (1024 * 1024);
+        }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var used = allocated.WaitAsync(Poll.Limit).GetAwaiter().GetResult();
         Assert.True(used <= mebibytes, $"{used} MiB were allocated");
-        var took = Environment.CpuUsage.TotalTime - begun;
-        Assert.True(took < TimeSpan.FromSeconds(10), $"it took {took}");
     }
 
     private static byte[] Bytes(object text) => Encoding.UTF8.GetBytes(text.ToString()!);

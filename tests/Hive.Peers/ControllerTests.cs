@@ -57,6 +57,7 @@ public sealed class ControllerTests(ITestOutputHelper output)
         for (int run = 0; run < (RecordsOnlyNew || RecordsAgain ? 1 : Runs); run++)
         {
             bool isRepeated = RecordsAgain || run > 0;
+            Dictionary<Scenario, Recording?> earlier = open.ToDictionary(one => one, recordings.Find);
             foreach (Scenario[] batch in open.Where(one => isRepeated || recordings.Find(one) is null).Chunk(SeededScenario.PerCluster))
             {
                 var recorder = new Recorder();
@@ -64,7 +65,10 @@ public sealed class ControllerTests(ITestOutputHelper output)
                 recordings.Save(recorder.Recorded, all);
                 foreach (string problem in recorder.Problems) output.WriteLine(problem);
             }
-            differing = await ReplayAsync(open, recordings);
+            // Hive plays each behaviour of Kubernetes once. If Kubernetes repeats itself, the difference stands.
+            Scenario[] unplayed = run == 0 ? open : [.. open.Where(one => IsOther(one, earlier[one], recordings.Find(one)))];
+            foreach (Scenario one in unplayed) differing.Remove(one);
+            foreach ((Scenario one, string problems) in await ReplayAsync(unplayed, recordings)) differing[one] = problems;
             output.WriteLine($"{differing.Count} of {open.Length} seeds differ");
             open = [.. differing.Keys];
         }
@@ -81,6 +85,9 @@ public sealed class ControllerTests(ITestOutputHelper output)
         }
         return differing;
     }
+
+    private static bool IsOther(Scenario scenario, Recording? before, Recording? now) =>
+        now is not null && (before is null || FirstChanges(scenario, before, now).Length > 0);
 
     private static void AssertNone(List<string> problems) => Assert.True(problems.Count == 0, string.Join('\n', problems));
 

@@ -75,7 +75,11 @@ public sealed class DroneUnderTest : IAsyncDisposable
         return drone;
     }
 
-    public async Task StartAgainAsync() => Daemon = await DroneDaemon.StartAsync(_options, Queens, CancellationToken.None);
+    public async Task StartAgainAsync()
+    {
+        Needs.OwnMachineIfRoot();
+        Daemon = await DroneDaemon.StartAsync(_options, Queens, CancellationToken.None);
+    }
 
     /// <summary>Docker connects pods itself where no pod network does; containerd does not.</summary>
     private async Task ConnectPodsAsync()

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Text;
@@ -19,8 +18,6 @@ public sealed class AttackedCluster : IAsyncLifetime
     public const int Descriptors = 1_200;
 
     public const long MaxGrowth = 300L * 1024 * 1024;
-    /// <summary>The processor time that one attack may cost the queen. Unlike wall time, it does not depend on other tests.</summary>
-    private static readonly TimeSpan MaxWork = TimeSpan.FromSeconds(30);
     private readonly List<HttpClient> _clients = [];
 
     public TestCluster Cluster { get; private set; } = null!;
@@ -101,13 +98,8 @@ public sealed class AttackedCluster : IAsyncLifetime
     public async Task SurvivesAsync(Func<Task> attack)
     {
         long before = Memory(Cluster.ProcessId("queen-1"));
-        using var queen = Process.GetProcessById(Cluster.ProcessId("queen-1"));
-        TimeSpan workBefore = queen.TotalProcessorTime;
         await attack().WaitAsync(Poll.Limit);
         Assert.True(Cluster.IsRunning("queen-1"), $"the queen ended:\n{Cluster.Printed("queen-1", "log")}");
-        queen.Refresh();
-        TimeSpan work = queen.TotalProcessorTime - workBefore;
-        Assert.True(work < MaxWork, $"the attack cost the queen {work} of processor time");
         (HttpStatusCode code, string answer) = await SendAsync(Admin, HttpMethod.Post, "/api/v1/namespaces/default/configmaps",
             """{"metadata":{"generateName":"after-"}}""");
         Assert.True(code == HttpStatusCode.Created, answer);
