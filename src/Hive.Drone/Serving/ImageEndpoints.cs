@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Drone.Runtimes;
 using Hive.Drone.Shell;
+using Hive.Objects;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
+using Hive.Objects;
 
 namespace Hive.Drone.Runtimes.Containerd;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using Google.Protobuf.Collections;
 using Grpc.Core;
 using Hive.Drone.Pods;
+using Hive.Objects;
 
 namespace Hive.Drone.Runtimes.Containerd;
 

@@ -1,5 +1,6 @@
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
+using Hive.Objects;
 
 namespace Hive.Drone.Shell;
 

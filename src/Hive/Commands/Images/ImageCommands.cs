@@ -7,6 +7,7 @@ using Hive.Drone.Runtimes;
 using Hive.Drone.Runtimes.Containerd;
 using Hive.Drone.Runtimes.Docker;
 using Hive.Images.Store;
+using Hive.Objects;
 using Hive.Terminal;
 
 namespace Hive.Commands.Images;

@@ -1,4 +1,4 @@
-namespace Hive.Drone.Runtimes;
+namespace Hive.Objects;
 
 /// <summary>An image's name, split.</summary>
 /// <param name="TagOrDigest"><c>latest</c> when none is given.</param>
