@@ -115,7 +115,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         new EditorEndpoint(Limits),
         new DashboardData(Queen, Limits),
         new DifferenceEndpoint(),
-        new TimelineEndpoint(Queen, Options.Timeline, _features.Timeline, _server.Authorizer, Time),
+        new TimelineEndpoint(Queen, Storage, Options.Timeline, _features.Timeline, _server.Authorizer, Time),
         new UndoEndpoint(Queen, Storage, Store, _server.Served, _server.Authorizer, Options),
         new EncryptionEndpoint(Queen, Options.Storage, Options.KeyFile, new SecretRewriter(Store, Options.Storage), Options.Timeline),
         new SettingsEndpoint(Store, Limits, ServiceRange.Dns(Options.ServiceRanges.Primary)),
@@ -140,7 +140,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         [
             new RecordsEndpoint(Options.Timeline, Limits),
             new QueenJoinEndpoint(Queen, Storage, Store, Credentials.Bootstrap, Options.GrantQueen),
-            new ImageEndpoint(Storage, Store, _server.Dialer),
+            new ImageEndpoint(Storage, Store, new ImageRecords(Queen, Storage, Store, _server.Writer, _server.Authorizer), _server.Dialer),
             new TunnelEndpoint(Storage, Store),
             _server.Dialer.Callbacks,
             new DroneEndpoint(sessions, statuses, signing, Credentials.Removed, policies, shares, _features.Sights),

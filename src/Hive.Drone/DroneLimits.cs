@@ -144,6 +144,9 @@ public static class DroneLimits
     /// <summary>Assumed maximum drift between clocks, as a share of the lease's duration.</summary>
     public const double ClockDrift = 0.001;
 
+    /// <summary>How long the start of a container waits for the queens' record of its image.</summary>
+    public static readonly TimeSpan ImageRecordTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>How often a session is renewed while no renewal is confirmed, and if the session is short.</summary>
     public static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(1);
 

@@ -286,6 +286,7 @@ public sealed class ControllerLawsTests
         };
         cluster.Put(DeletedVolume.RecordFor(new PersistentVolume { Metadata = new() { Uid = "rare" }, Spec = local }, default)!);
         cluster.Put(new PersistentVolumeClaim { Metadata = metadata });
+        cluster.Put(new PushedImage { Metadata = new ObjectMeta { Name = "rare" } });
         cluster.Put(new PodGroup { Metadata = metadata });
         cluster.Put(new VolumeAttributesClass { Metadata = new ObjectMeta { Name = "rare" } });
         cluster.Put(new CertificateSigningRequest { Metadata = new ObjectMeta { Name = "rare" } });

@@ -12,6 +12,7 @@ IngressStatusController: An Ingress controller is an add-on in Kubernetes.
 StorageClassController: Kubernetes has no default class.
 PodGroupController: Groups of pods need another scheduler in Kubernetes.
 EventExpiryController: In Kubernetes, a lease of etcd removes an event.
+PushedImageController: It removes the records of Hive's pushed images.
 DeletedVolumeController: It removes the folders of Hive's local volumes.
 
 # A scenario cannot show these. HousekeepingTests of Hive.Peers compares them.

@@ -17,7 +17,7 @@ public sealed class PodSecurity : IAdmissionRule
     {
         if (call.IsDelete || call.Body is not null) return null;
         if (call.New is Namespace named) return call.Subresource.Length > 0 ? null : Admit(call, named);
-        if (!IsJudged(call) || SpecOf(call.New) is not { } spec
+        if (!IsJudged(call) || PodSpecs.Of(call.New) is not { } spec
             || call.Cluster.Find<Namespace>("", call.New.Metadata.Namespace) is not { Metadata.Labels: var labels })
         {
             return null;
@@ -65,20 +65,6 @@ public sealed class PodSecurity : IAdmissionRule
     private static IEnumerable<string> Images(PodSpec spec) =>
         [.. spec.InitContainers.Select(container => container.Image), .. spec.Containers.Select(container => container.Image),
             .. spec.EphemeralContainers.Select(container => container.Image)];
-
-    private static PodSpec? SpecOf(HiveObject item) => item switch
-    {
-        Pod pod => pod.Spec,
-        Deployment deployment => deployment.Spec.Template.Spec,
-        ReplicaSet set => set.Spec.Template.Spec,
-        StatefulSet set => set.Spec.Template.Spec,
-        DaemonSet set => set.Spec.Template.Spec,
-        PodTemplate template => template.Template.Spec,
-        Job job => job.Spec.Template.Spec,
-        CronJob job => job.Spec.JobTemplate.Spec.Template.Spec,
-        ReplicationController controller => controller.Spec.Template?.Spec,
-        _ => null,
-    };
 
     private static string? Violations(StringMap labels, string mode, PodSpec spec)
     {

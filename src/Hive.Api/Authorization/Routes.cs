@@ -20,6 +20,7 @@ public static class Routes
         new("GET", "/hive/v1/drones/*/policies", OwnDrone, Plain, Reports, "the node's network policies"),
         new("POST", "/hive/v1/drones/*/certificate", OwnDrone, Plain, Reports, "the drone's certificate"),
         new("GET", "/hive/v1/drones/*/image-sources", OwnDrone, Plain, Reports, "the nodes that have an image"),
+        new("GET", "/hive/v1/drones/*/images", OwnDrone, Plain, Reports, "the digests of pushed images"),
         new("POST", "/hive/v1/drones/*/tunnel", OwnDrone, Plain, Reports, "the node's public key of WireGuard"),
         new("GET", "/hive/v1/drones/*/callback", OwnDrone, Plain, Reports, "a connection to a drone behind NAT"),
         new("POST", "/hive/v1/drones/*/peer", OwnDrone, Plain, Reports, "whether another drone is a member"),

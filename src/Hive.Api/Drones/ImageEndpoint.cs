@@ -12,12 +12,13 @@ namespace Hive.Api.Drones;
 /// Images without a registry. <c>/hive/v1/nodes/NODE/image?name=NAME</c>: GET tells whether the
 /// node has the image, PUT loads it from the body, and POST with <c>from=OTHER</c> makes the node
 /// fetch it from another one. <c>GET /hive/v1/drones/NODE/image-sources?name=NAME</c> tells a drone
-/// which nodes have the image.
+/// which nodes have the image, and <c>.../images</c> which version it must run. With <c>digest</c>, the
+/// first route moves single blobs, and its POST records the version.
 /// </summary>
-internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, DroneDialer dialer) : IEndpoint
+internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, ImageRecords records, DroneDialer dialer) : IEndpoint
 {
     /// <summary>Maximum number of nodes in the answer. The drone tries them one after another.</summary>
-    private const int Sources = 3;
+    private const int Sources = 8;
 
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
@@ -30,6 +31,10 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Dr
             case ["", "hive", "v1", "drones", var node, "image-sources"] when request.IsMethod("GET"):
                 await request.AnswerLineAsync(200, new JsonObject { ["sources"] = SourcesOf(request.Query.Text("name"), node) });
                 return true;
+            case ["", "hive", "v1", "drones", var node, "images"]:
+                Outcome<JsonObject> found = await records.DigestsAsync(node, request.Query.Text("name"), request.Cancellation);
+                if (found.TryGet(out JsonObject? digests, out error)) await request.AnswerLineAsync(200, digests);
+                break;
             default:
                 return false;
         }
@@ -39,14 +44,15 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Dr
 
     private JsonArray SourcesOf(string image, string asker)
     {
-        DroneAddress[] having =
-        [
-            .. storage.Scan<Node>(storage.Local, "")
-                .Where(node => node.Metadata.Name != asker && node.Status.Images.Any(listed => listed.Names.Contains(image)))
-                .Select(DroneAddress.Of).OfType<DroneAddress>(),
-        ];
-        Random.Shared.Shuffle(having);
-        return [.. having.Take(Sources)
+        string? record = PushedImages.RecordName(image);
+        bool Lists(Node node) => node.Status.Images.SelectMany(listed => listed.Names).Any(name => PushedImages.RecordName(name) == record);
+
+        // A node lists only its newest images, and not their versions. So any node may have the blobs of a record.
+        bool isRecorded = records.Find(storage.Local, image) is not null;
+        Node[] others = [.. storage.Scan<Node>(storage.Local, "").Where(node => node.Name != asker && (isRecorded || Lists(node)))];
+        Random.Shared.Shuffle(others);
+        IEnumerable<Node> likelyFirst = others.OrderBy(node => Sessions.Find(storage.Local, node.Name) is null).ThenByDescending(Lists);
+        return [.. likelyFirst.Select(DroneAddress.Of).OfType<DroneAddress>().Take(Sources)
             .Select(one => (JsonNode)new JsonObject { ["node"] = one.Node, ["host"] = one.HostForDrones, ["port"] = one.Port })];
     }
 
@@ -54,7 +60,10 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Dr
     {
         if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
         if (!Find(at, node).TryGet(out DroneAddress? drone, out error)) return error;
-        string query = $"/images?name={Uri.EscapeDataString(request.Query.Text("name"))}";
+        (string image, string digest) = (request.Query.Text("name"), request.Query.Text("digest"));
+        if (Refusal(request, at, image, digest) is { } refusal) return refusal;
+        string query = $"/images?name={Uri.EscapeDataString(image)}";
+        if (digest.Length > 0) query += $"&digest={Uri.EscapeDataString(digest)}";
         if (request.Query.Text("from") is { Length: > 0 } from)
         {
             if (!Find(at, from).TryGet(out DroneAddress? source, out error)) return error;
@@ -73,6 +82,7 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Dr
                 return new StatusError((int)answer.StatusCode, "",
                     $"node {node}: {await PodLocator.WordsAsync(answer, request.Cancellation)}");
             }
+            if (await RecordAsync(request, node, image, digest) is { } unrecorded) return unrecorded;
             await request.AnswerJsonAsync(200, await answer.Content.ReadAsByteArrayAsync(request.Cancellation));
             return null;
         }
@@ -81,6 +91,24 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Dr
             return StatusErrors.Unavailable(
                 $"drone {drone.Node} at {drone.Host}:{drone.Port} cannot be reached: {(failed.InnerException ?? failed).Message}");
         }
+    }
+
+    /// <summary>After a 501, the caller pushes a whole archive without a record.</summary>
+    private StatusError? Refusal(ApiRequest request, StoreSnapshot at, string image, string digest)
+    {
+        bool mayWrite = records.MayWrite(request, at);
+        if (digest.Length > 0 && !(mayWrite && records.AreKnownToAllQueens))
+        {
+            return StatusErrors.NotImplemented("a record needs queens of version 0.3.0, and the right to push to all nodes");
+        }
+        if (mayWrite || request.IsMethod("GET") || records.Find(at, image) is null) return null;
+        return new StatusError(403, "Forbidden", $"{image} was pushed for all nodes, and you may push only to some; choose another name");
+    }
+
+    private async ValueTask<StatusError?> RecordAsync(ApiRequest request, string node, string image, string digest)
+    {
+        if (digest.Length > 0) return request.IsMethod("POST") ? await records.WriteAsync(request, node, image, digest) : null;
+        return request.IsMethod("GET") ? null : await records.DeleteAsync(request, image);
     }
 
     private Outcome<DroneAddress> Find(StoreSnapshot at, string node)

@@ -2,6 +2,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Api.Authorization;
 using Hive.Api.Http;
+using Hive.Api.Storage;
+using Hive.Objects;
 using Hive.Primitives;
 using Hive.Queen;
 using Hive.Store;
@@ -14,9 +16,13 @@ namespace Hive.Api.History;
 /// without a majority, because that is when they are needed.
 /// </summary>
 internal sealed class TimelineEndpoint(
-    IQueen queen, TimelineKeeper? keeper, TimelineReader reader, Authorizer authorizer, TimeProvider time) : IEndpoint
+    IQueen queen, ObjectStorage storage, TimelineKeeper? keeper, TimelineReader reader, Authorizer authorizer, TimeProvider time)
+    : IEndpoint
 {
     public const string Path = "/hive/v1/timeline";
+
+    /// <summary>Bounds the search for a namespace's images.</summary>
+    private const int MostPods = 1000;
 
     private readonly TimelineLimits _limits = keeper?.Limits ?? new TimelineLimits();
 
@@ -126,12 +132,23 @@ internal sealed class TimelineEndpoint(
         return new JsonObject { ["entries"] = entries };
     }
 
+    /// <summary>The history of a namespace includes the pushes of the images that its pods have.</summary>
+    private TimelineQuery WithImages(TimelineQuery query, EntryRights rights)
+    {
+        if (query is not { Namespace: { Length: > 0 } space, Group: null, Resource: null, Name: null }) return query;
+        StoreSnapshot now = storage.Local;
+        bool seesPods = rights.Allows(new AccessRequest("list", "", "pods", "", space, ""), now.Revision.Value);
+        if (!seesPods || !storage.Scan<PushedImage>(now, "").Any()) return query;
+        return query with { Images = storage.Scan<Pod>(now, space).Take(MostPods).SelectMany(PushedImages.NamedBy).ToHashSet() };
+    }
+
     /// <summary>The allowed records and the gaps between them, newest first.</summary>
     private IEnumerable<(Position Position, Slot? Slot, TimelineEntry? Gap)> Candidates(TimelineRequest asked, EntryRights rights)
     {
         var gaps = new Stack<RevisionSpan>((keeper?.Store.Coverage.Gaps ?? [])
             .Where(gap => asked.Includes(Position.After(gap.Last), gap.Since, gap.Until)));
-        IEnumerable<Slot?> slots = reader.SlotsOf(asked.Query, asked.Before).TakeWhile(slot => slot.Revision >= asked.SinceRevision)
+        IEnumerable<Slot?> slots = reader.SlotsOf(WithImages(asked.Query, rights), asked.Before)
+            .TakeWhile(slot => slot.Revision >= asked.SinceRevision)
             .Where(slot => !(slot.Time > asked.Until) && rights.Allows(slot));
         foreach (Slot? slot in slots.Append(null))
         {

@@ -66,6 +66,7 @@ public static class StandardControllers
             new PodGcController(),
             new VolumeController(),
             new DeletedVolumeController(),
+            new PushedImageController(),
             new DefaultRolesController(),
             new JoinTokenController(),
             new SigningRequestCleaner(),

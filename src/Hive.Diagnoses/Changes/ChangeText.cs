@@ -12,6 +12,7 @@ internal static class ChangeText
     {
         TimelineEntry entry = suspect.Entry;
         string who = entry.User.Length > 0 ? entry.User : entry.Program.Length > 0 ? entry.Program : "somebody";
+        if (suspect.Deed is { } deed) return $"{who} {deed}";
         bool isOwn = entry.Subject?.Path == subject.Path;
         string what = isOwn ? "it" : $"{entry.Subject}";
         if (entry.Type == EntryType.NodeLost) return $"{what} was lost";

@@ -3,7 +3,11 @@ namespace Hive.Diagnoses;
 /// <summary>An entry of the timeline that may be behind a trouble.</summary>
 /// <param name="Fields">Those of its changes that matter.</param>
 /// <param name="Later">The number of later changes of the object. An undo takes them back, too.</param>
-internal sealed record Suspect(TimelineEntry Entry, IReadOnlyList<FieldChange> Fields, int Later = 0);
+internal sealed record Suspect(TimelineEntry Entry, IReadOnlyList<FieldChange> Fields, int Later = 0)
+{
+    /// <summary>What the author did, if the changed fields would not tell it well.</summary>
+    public string? Deed { get; init; }
+}
 
 /// <summary>The result of a search in the timeline.</summary>
 internal sealed record Blame(Since? Since, Undo? Undo, IReadOnlyList<string> Evidence)

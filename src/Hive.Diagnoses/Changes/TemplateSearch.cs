@@ -18,6 +18,9 @@ internal sealed class TemplateSearch
     private readonly DateTimeOffset _born, _onset;
     private readonly Pod[] _working;
 
+    /// <summary>The latest start of a pod that has worked.</summary>
+    private readonly Time? _proven;
+
     /// <summary>A suspected ConfigMap or Secret that has changed again since the failure began, perhaps by the undo.</summary>
     private ObjectName? _repaired;
 
@@ -34,6 +37,8 @@ internal sealed class TemplateSearch
         _working = trouble.Workload is { } workload
             ? [.. _space.ReadyPodsOf(workload).Where(pod => !failing.Contains(pod.Name))]
             : [];
+        _proven = _working.Concat(trouble.Pods.Where(PodStates.WasReady))
+            .Max(pod => pod.Status.ContainerStatuses.Min(status => status.State.Running?.StartedAt));
     }
 
     /// <summary>The template of older pods that still work. Only Deployments keep it.</summary>
@@ -68,24 +73,21 @@ internal sealed class TemplateSearch
             ? scaled
             : null;
 
-    /// <summary>Changes of the ConfigMaps and Secrets that a container reads, and deletions of Services that it names.</summary>
+    /// <summary>A push that has replaced the container's image under the same name.</summary>
+    public Suspect? OfPush(Container container)
+    {
+        if (PushedImages.RecordName(container.Image) is not { } record) return null;
+        Suspect? push = OfInput(ClusterView.NameOf<PushedImage>("", record), change => Fields.Touches(change, ".spec.digests"));
+        return push is null ? null : push with { Deed = $"pushed {container.Image}" };
+    }
+
+    /// <summary>Changes of the image, ConfigMaps and Secrets that a container reads, and deletions of Services that it names.</summary>
     public IEnumerable<Suspect?> OfInputs(Container container)
     {
-        Time? proven = _working.Concat(_inquiry.Trouble.Pods.Where(PodStates.WasReady))
-            .Max(pod => pod.Status.ContainerStatuses.Min(status => status.State.Running?.StartedAt));
+        yield return OfPush(container);
         foreach (var used in References.Of(_first.Spec, container).GroupBy(one => ClusterView.NameOf(one.Kind, _space.Name, one.Name)))
         {
-            // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
-            Suspect[] changes = [.. _inquiry.Changes(used.Key, change => _space.Budget.Each(used).Any(one => one.Reads(change)))];
-            Suspect? suspect = changes.FirstOrDefault(one => proven is { } started
-                ? Time.From(one.Entry.Time) >= started && one.Entry.Time <= _onset + Skew
-                : IsShortlyBefore(one, _onset));
-            if (suspect is not null && !ReferenceEquals(suspect, changes[0]))
-            {
-                _repaired = used.Key;
-                continue;
-            }
-            yield return suspect;
+            yield return OfInput(used.Key, change => _space.Budget.Each(used).Any(one => one.Reads(change)));
         }
         HashSet<string> hosts = [.. Surroundings.HostsOf(_space, _first.Spec)];
         foreach (Suspect gone in _inquiry.Deleted<Service>(_space.Name))
@@ -120,6 +122,19 @@ internal sealed class TemplateSearch
         bool isLast = ofPolicy.Since is { } since && IsShortlyBefore(since.Time, _onset) && !(own.Since?.Revision > since.Revision);
         if (!isLast) return own.With([blocked.Cause, .. blocked.Evidence]);
         return ofPolicy.With([_inquiry.Trouble.Finding.Cause, .. blocked.Evidence]) with { Explanation = blocked };
+    }
+
+    /// <summary>Finds the change of an object that a container reads when it starts.</summary>
+    private Suspect? OfInput(ObjectName input, Func<FieldChange, bool> matters)
+    {
+        // A pod that has started since the change and works clears it. One that started before it makes the age irrelevant.
+        Suspect[] changes = [.. _inquiry.Changes(input, matters)];
+        Suspect? suspect = changes.FirstOrDefault(one => _proven is { } started
+            ? Time.From(one.Entry.Time) >= started && one.Entry.Time <= _onset + Skew
+            : IsShortlyBefore(one, _onset));
+        if (suspect is null || ReferenceEquals(suspect, changes[0])) return suspect;
+        _repaired = input;
+        return null;
     }
 
     /// <summary>True if all failing pods are older than the template. An undo would then take back what may be the repair.</summary>

@@ -123,6 +123,10 @@ internal static class UndoPlan
                 if (reader is null) return null;
                 ShellCommand? deletion = space.Cluster.Find(reader) is StatefulSet ordered ? DeletionOfStuckPod(space, ordered) : null;
                 return deletion ?? ShellCommand.Of($"hive restart {Undo.WordsOf(reader)}");
+            case PushedImage when trouble.Workload is { Object: Deployment or DaemonSet or StatefulSet } user:
+                ShellCommand? unsticking = user.Object is StatefulSet stuck ? DeletionOfStuckPod(space, stuck) : null;
+                bool restartsAnyway = trouble.Finding.Rule is "crash" or "init-crash" or "cannot-start";
+                return restartsAnyway ? null : unsticking ?? ShellCommand.Of($"hive restart {Undo.WordsOf(trouble.Subject)}");
             default:
                 return null;
         }

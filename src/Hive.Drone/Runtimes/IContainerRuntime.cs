@@ -70,6 +70,9 @@ public interface IContainerRuntime : IImageSource, IFeatureSource, IAsyncDisposa
     Task<string?> ImportImageAsync(Stream images, CancellationToken cancellation) =>
         Task.FromResult<string?>($"the {Name} runtime does not use images of a container engine");
 
+    /// <summary>Imports an image whose blobs the drone keeps. The runtime need not be able to export it.</summary>
+    Task<string?> ImportCopyAsync(Stream images, CancellationToken cancellation) => ImportImageAsync(images, cancellation);
+
     /// <summary>Removes an image. False if a container uses it or there is none.</summary>
     Task<bool> RemoveImageAsync(string id, CancellationToken cancellation);
 

@@ -46,7 +46,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         DroneOptions options, IContainerRuntime runtime, IQueenLink link, ProbeRunner probes, DroneJournal journal,
         DroneServer server, DroneLoop loop,
         EventSender events, NodeKeeper keeper, UsageMeter meter, HealthWatch health, LogLinker logs, DevicePlugins plugins,
-        CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, PressureWatch pressure, FileStream @lock)
+        CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, PressureWatch pressure, RecordedImages images, FileStream @lock)
     {
         (_runtime, _link, _probes, _journal, _server, _loop, _lock, _options) =
             (runtime, link, probes, journal, server, loop, @lock, options);
@@ -67,6 +67,7 @@ public sealed class DroneDaemon : IAsyncDisposable
             new("device-plugins", plugins.RunAsync) { EndsProcess = true },
             .. csi.Loops,
             new("volume-sweep", run => claims.SweepAsync(options.Log).WaitAsync(run.Cancellation)) { Deadline = TimeSpan.FromHours(1) },
+            images.Sweep,
             new("pod-events", events.RunAsync),
         ]);
     }
@@ -116,6 +117,8 @@ public sealed class DroneDaemon : IAsyncDisposable
         DroneJournal journal = OpenJournal(options, machineBoot);
         var shared = new SharedImages(Path.Combine(options.DataDirectory, "shared-images"));
         var peers = new ImagePeers(runtime, shared, link, options);
+        var versions = new PushedVersions(Path.Combine(options.DataDirectory, "pushed"), runtime, shared, options.Clock);
+        var recorded = new RecordedImages(versions, peers, link, options);
         var description = new NodeDescription(options, runtime, shared);
         NodeRoom room = description.Room();
         var facts = new NodeFacts(options.NodeName, description.HostAddress, runtime.Name)
@@ -141,12 +144,14 @@ public sealed class DroneDaemon : IAsyncDisposable
         var plugins = new DevicePlugins(options);
         var devices = new DeviceKeeper(plugins, volumes.PodDirectory);
         var events = new EventSender(link, options.NodeName, options.Clock);
-        var images = new ImageFetcher(runtime, sources, pulled, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
+        var images = new ImageFetcher(
+            runtime, sources, pulled, recorded, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
         var carrier = new OrderCarrier(runtime, sandboxes, volumes, specs, images, probes, devices, figures, description.HostAddress);
         var identity = new MachineIdentity(bootId, description.HostAddress.Primary, MachineAddress.HardwareOf(MachineAddress.Of(options)));
         var machine = new LocalMachine(identity, journal, deadline, runtime, sandboxes, carrier, figures, options);
         var loop = new DroneLoop(node, machine, link, events.Send, options);
         devices.Pods = () => loop.View;
+        versions.Pods = () => loop.View;
         pulled.Pods = () => loop.View;
         volumes.Holders.Pods = () => loop.View;
         var paths = new KnownPaths(runtime);
@@ -160,7 +165,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         DroneServer server;
         try
         {
-            server = await DroneServer.StartAsync(options, runtime, link, new ImageEndpoints(runtime, shared, peers),
+            server = await DroneServer.StartAsync(options, runtime, link, new ImageEndpoints(runtime, shared, versions, peers),
                 new VolumeEndpoints(volumes.Folders, volumes.Holders, options.Log), cancellation);
         }
         catch (IOException failure)
@@ -178,7 +183,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         plugins.Changed += keeper.PostAgain;
         server.Probes = figures.Probes;
         return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, health,
-            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, own);
+            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, recorded, own);
     }
 
     /// <summary>

@@ -29,7 +29,7 @@ internal sealed class OrderCarrier(
                 Order.PrepareVolume volume => await volumes.PrepareAsync(volume.Of, volume.Volume, cancellation),
                 Order.StartSandbox sandbox => await StartAsync(sandbox, cancellation),
                 Order.StopSandbox sandbox => await runtime.StopSandboxAsync(sandbox.RuntimeId, cancellation),
-                Order.StartContainer start => await StartAsync(start, cancellation),
+                Order.StartContainer start => await StartAsync(await images.RefreshAsync(start, cancellation), cancellation),
                 Order.StopContainer stop => await runtime.StopContainerAsync(stop.RuntimeId, stop.Signal,
                     GracePeriod.Left(stop.KillAt, HostClock.Now()), cancellation),
                 Order.ResizeContainer resize => await ResizeAsync(resize, cancellation),

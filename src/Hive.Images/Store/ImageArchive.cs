@@ -31,6 +31,8 @@ public sealed class ImageArchive : IDisposable
 
     public IReadOnlyList<ArchivedImage> Images { get; }
 
+    internal ArchivedFiles Files => _files;
+
     public string IdOf(ArchivedImage image) => ImageConfig.Parse(_files.Read(image.Config), image.Layers.Count).Id.ToString();
 
     public long SizeOf(ArchivedImage image) => image.Layers.Sum(_files.SizeOf);
@@ -40,7 +42,11 @@ public sealed class ImageArchive : IDisposable
         JsonParts.Read(_files.Read(image.Config), "the image's configuration", root => root.Member("architecture").Text());
 
     /// <summary>Writes one image under one name as <c>docker save</c> does, because every runtime reads that.</summary>
-    public async Task WriteAsync(ArchivedImage image, string name, Stream to, CancellationToken cancellation)
+    public Task WriteAsync(ArchivedImage image, string name, Stream to, CancellationToken cancellation) =>
+        WriteAsync(image, _files.Open, name, to, cancellation);
+
+    internal static async Task WriteAsync(
+        ArchivedImage image, Func<string, Stream> open, string name, Stream to, CancellationToken cancellation)
     {
         var tar = new TarWriter(to, TarEntryFormat.Pax, leaveOpen: true);
         async Task<JsonNode> AddAsync(string file, Stream content)
@@ -53,10 +59,10 @@ public sealed class ImageArchive : IDisposable
         }
 
         var layers = new JsonArray();
-        foreach (string layer in image.Layers) layers.Add(await AddAsync($"{layers.Count}.tar", _files.Open(layer)));
+        foreach (string layer in image.Layers) layers.Add(await AddAsync($"{layers.Count}.tar", open(layer)));
         var entry = new JsonObject
         {
-            ["Config"] = await AddAsync("config.json", _files.Open(image.Config)),
+            ["Config"] = await AddAsync("config.json", open(image.Config)),
             ["RepoTags"] = new JsonArray(JsonValue.Create(name)),
             ["Layers"] = layers,
         };

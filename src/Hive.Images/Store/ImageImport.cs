@@ -11,7 +11,12 @@ public static class ImageImport
 
     /// <param name="complete">Gives the complete form of a name in the archive.</param>
     /// <exception cref="IOException">The archive is not valid, or cannot be stored.</exception>
-    public static async Task RunAsync(ImageStore store, Stream archive, Func<string, string> complete, CancellationToken cancellation)
+    public static Task RunAsync(ImageStore store, Stream archive, Func<string, string> complete, CancellationToken cancellation) =>
+        RunAsync(store, archive, complete, keepsArchive: true, cancellation);
+
+    /// <param name="keepsArchive">Whether the image can be exported afterwards.</param>
+    public static async Task RunAsync(
+        ImageStore store, Stream archive, Func<string, string> complete, bool keepsArchive, CancellationToken cancellation)
     {
         using var intake = new ImageIntake(store);
         string received = Path.Combine(intake.Scratch, "archive");
@@ -26,11 +31,11 @@ public static class ImageImport
             {
                 await intake.UnpackAsync(config, layer, () => files.Open(layers[layer]), cancellation);
             }
-            intake.Commit(config, layers.Sum(files.SizeOf), [.. names.Select(complete)], path);
+            intake.Commit(config, layers.Sum(files.SizeOf), [.. names.Select(complete)], keepsArchive ? path : null);
         }
     }
 
-    private static async Task<Digest> ReceiveAsync(Stream archive, string path, DiskRoom room, CancellationToken cancellation)
+    internal static async Task<Digest> ReceiveAsync(Stream archive, string path, DiskRoom room, CancellationToken cancellation)
     {
         await using FileStream file = File.Create(path);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

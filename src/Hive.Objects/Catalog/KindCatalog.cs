@@ -76,6 +76,7 @@ public static class KindCatalog
         new ResourceSliceKind(),
         new FlowSchemaKind(),
         new PriorityLevelConfigurationKind(),
+        new PushedImageKind(),
         new NodeMetricsKind(),
         new PodMetricsKind(),
     ]);

@@ -18,6 +18,7 @@ public static class ApiPackage
     public const string Rbac = "io.k8s.api.rbac.v1";
     public const string Scheduling = "io.k8s.api.scheduling.v1";
     public const string Coscheduling = "io.x-k8s.scheduling.v1alpha1";
+    public const string Images = "io.hive.images.v1";
     public const string Storage = "io.k8s.api.storage.v1";
     public const string Resource = "io.k8s.api.resource.v1";
     public const string Node = "io.k8s.api.node.v1";

@@ -9,6 +9,9 @@ public sealed record TimelineQuery(string? Namespace = null, string? Group = nul
 {
     public DateTimeOffset? Since { get; init; }
 
+    /// <summary>Adds the entries of these pushed images to those of a whole namespace.</summary>
+    public IReadOnlySet<string>? Images { get; init; }
+
     /// <summary>Pays for the records that are read.</summary>
     public WorkBudget? Budget { get; init; }
 

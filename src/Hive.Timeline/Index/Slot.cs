@@ -40,6 +40,7 @@ public sealed class Slot
     /// <summary>The history of a namespace includes the Namespace object.</summary>
     public bool Matches(TimelineQuery query)
     {
+        if (Family is { Group: "images.hive.io", Resource: "pushedimages" } && query.Images?.Contains(Name) == true) return true;
         bool isOwnNamespace = Family.IsOfNamespaces && query.Resource is null && Name == query.Namespace;
         bool isForAllNames = Name.Length == 0 && Family.Prefix.Length > 0;
         return (query.Namespace is null || query.Namespace == Family.Namespace || isOwnNamespace)

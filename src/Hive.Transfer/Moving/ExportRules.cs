@@ -43,7 +43,7 @@ internal static class ExportRules
     /// </summary>
     private static bool IsLeftOut(SavedObject item) => CopyForms.IsFinishedJob(item) || VolumeRules.IsFolder(item)
         || (item.Controller is not null && item.Type is not ("Secret" or "ConfigMap" or "PersistentVolumeClaim"))
-        || VolumeRules.IsLocalClass(item) || item.Type == "PodGroup.scheduling.x-k8s.io";
+        || VolumeRules.IsLocalClass(item) || item.Type is "PodGroup.scheduling.x-k8s.io" or "PushedImage.images.hive.io";
 
     private static string FileOf(SavedObject item) => CopyOrder.StageOf(item) == CopyStage.Definitions ? Files[0]
         : CopyOrder.StageOf(item) == CopyStage.Guards || CopyOrder.IsWebhook(item) ? Files[2] : Files[1];

@@ -69,6 +69,7 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("api POST /hive/v1/drones/nobody/peer", $"own {Top}"),
         ("api GET /hive/v1/drones/nobody/policies", $"own {Top}"),
         ("api GET /hive/v1/drones/nobody/image-sources", $"own {Top}"),
+        ("api GET /hive/v1/drones/nobody/images", $"own {Top}"),
         ("api GET /hive/v1/drones/nobody/remove", $"own {Top}"),
         ("api POST /hive/v1/drones/nobody/remove", Top),
         ("api GET /hive/v1/drones/nobody/upgrade", $"own {Top}"),

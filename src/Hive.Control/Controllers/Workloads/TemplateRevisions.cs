@@ -75,7 +75,7 @@ public sealed class TemplateRevisions
     /// <summary>The template of an older revision. Null if there is no such revision.</summary>
     public PodTemplateSpec? Find(string revision) => TemplateOf(_old.Find(old => old.Key.Name == revision));
 
-    private static PodTemplateSpec? TemplateOf(Stored<ControllerRevision>? found)
+    internal static PodTemplateSpec? TemplateOf(Stored<ControllerRevision>? found)
     {
         if (found?.Value.Data is not { IsEmpty: false } data) return null;
         // Users can also write revisions, so the data may be invalid.

@@ -107,8 +107,14 @@ public sealed class ProcessRuntime : IContainerRuntime
     public Task<Stream?> ExportImageAsync(string reference, CancellationToken cancellation) =>
         Task.FromResult(_registryImages.Export(reference));
 
-    public Task<string?> ImportImageAsync(Stream images, CancellationToken cancellation) => _machine.HasOwnRoots
-        ? _registryImages.ImportAsync(images, cancellation)
+    public Task<string?> ImportImageAsync(Stream images, CancellationToken cancellation) =>
+        ImportAsync(images, keepsArchive: true, cancellation);
+
+    public Task<string?> ImportCopyAsync(Stream images, CancellationToken cancellation) =>
+        ImportAsync(images, keepsArchive: false, cancellation);
+
+    private Task<string?> ImportAsync(Stream images, bool keepsArchive, CancellationToken cancellation) => _machine.HasOwnRoots
+        ? _registryImages.ImportAsync(images, keepsArchive, cancellation)
         : Task.FromResult<string?>($"this drone cannot unpack images ({_machine.RootProblem}); run it as root");
 
     /// <summary>Plain containers run as the drone's user.</summary>

@@ -80,9 +80,9 @@ internal sealed class RegistryImages(ProcessPaths paths, ProcessOptions options,
         Present is not null && Locate(reference) is { } image ? Opened.Puller.ProgressOf(image)?.ToString() : null;
 
     /// <summary>Also removes the images that a push has replaced, once no container has them. Returns null on success.</summary>
-    public Task<string?> ImportAsync(Stream archive, CancellationToken cancellation) => ReportAsync(async () =>
+    public Task<string?> ImportAsync(Stream archive, bool keepsArchive, CancellationToken cancellation) => ReportAsync(async () =>
     {
-        await ImageImport.RunAsync(Opened.Store, archive, Complete, cancellation);
+        await ImageImport.RunAsync(Opened.Store, archive, Complete, keepsArchive, cancellation);
         foreach (StoredImage replaced in Opened.Store.All.Where(image => image.Names.Count == 0)) Remove(replaced.Id);
     });
 

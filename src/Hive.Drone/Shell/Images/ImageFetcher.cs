@@ -6,11 +6,11 @@ using Hive.Objects;
 namespace Hive.Drone.Shell;
 
 /// <summary>
-/// Finds the images of containers, and pulls missing ones with the credentials of their pods. If no
-/// registry has an image, it is fetched from a node to which it was pushed.
+/// Finds the images of containers, and pulls missing ones with the credentials of their pods. The record
+/// of a push goes before any registry. An image that was pushed without a record comes after them.
 /// </summary>
 internal sealed class ImageFetcher(
-    IContainerRuntime runtime, ObjectSources sources, PulledImages pulled, ImagePeers peers, PullEvents events)
+    IContainerRuntime runtime, ObjectSources sources, PulledImages pulled, RecordedImages recorded, ImagePeers peers, PullEvents events)
 {
     public async Task<OrderOutcome> EnsureAsync(Order.EnsureImage order, CancellationToken cancellation)
     {
@@ -20,8 +20,14 @@ internal sealed class ImageFetcher(
             return OrderOutcome.Retry(ImageReasons.InvalidName,
                 $"Failed to apply default image tag \"{name}\": couldn't parse image name \"{name}\": invalid reference format");
         }
-        if (order.Pull) return await events.DuringAsync(order, PullAsync(order, reference, cancellation));
-        if (await runtime.FindImageAsync(name, cancellation) is { } found && (order.Policy != PullPolicy.Always || found.IsBuiltIn))
+        RuntimeImage? found = await runtime.FindImageAsync(name, cancellation);
+        OrderOutcome? pushed = found is { IsBuiltIn: true } ? null : await recorded.EnsureAsync(order, reference, cancellation);
+        if (pushed is { } outcome) return outcome;
+        if (order.Pull && order.Policy != PullPolicy.Never)
+        {
+            return await events.DuringAsync(order, PullAsync(order, reference, cancellation));
+        }
+        if (found is not null && (order.Policy != PullPolicy.Always || found.IsBuiltIn))
         {
             pulled.Used(found.Id);
             return new OrderOutcome(OrderResult.Done, Value: found.Id, Message: $"Container image \"{name}\" already present on machine");
@@ -30,6 +36,10 @@ internal sealed class ImageFetcher(
             ? OrderOutcome.Retry(ImageReasons.NeverPull, $"Container image \"{name}\" is not present with pull policy of Never")
             : OrderOutcome.Retry(ImageReasons.MustPull, "");
     }
+
+    /// <inheritdoc cref="RecordedImages.RefreshAsync"/>
+    public Task<Order.StartContainer> RefreshAsync(Order.StartContainer order, CancellationToken cancellation) =>
+        recorded.RefreshAsync(order, cancellation);
 
     private async Task<OrderOutcome> PullAsync(Order.EnsureImage order, ImageReference reference, CancellationToken cancellation)
     {

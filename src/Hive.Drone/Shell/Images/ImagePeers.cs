@@ -1,5 +1,7 @@
 using System.Net;
 using Hive.Drone.Runtimes;
+using Hive.Images;
+using Hive.Images.Pushed;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 
@@ -47,8 +49,8 @@ internal sealed class ImagePeers : IDisposable
     }
 
     /// <summary>
-    /// Fetches an image from any node to which it was pushed. False if there is no such node or
-    /// none responds.
+    /// Fetches an image from any node to which it was pushed without a record. False if none
+    /// responds, and it was not pushed to this node either.
     /// </summary>
     public async Task<bool> FetchAsync(string name, CancellationToken cancellation)
     {
@@ -57,14 +59,33 @@ internal sealed class ImagePeers : IDisposable
             if (await FetchAsync(name, source, cancellation) is not { } problem) return true;
             _options.Log.ImageNotFetched(name, source.Node, problem);
         }
-        return false;
+        return _shared.Contains(name) && await _runtime.FindImageAsync(name, cancellation) is not null;
     }
 
     /// <summary>Returns null if the image is now on this node, otherwise the error.</summary>
-    public async Task<string?> FetchAsync(string name, ImageSource source, CancellationToken cancellation)
+    public Task<string?> FetchAsync(string name, ImageSource source, CancellationToken cancellation) =>
+        GetAsync(source, "name", name, image => TakeAsync(name, image, cancellation), cancellation);
+
+    /// <summary>Fetches the blobs of a version that this node lacks. Returns null on success, otherwise the error.</summary>
+    public async Task<string?> FetchBlobsAsync(BlobFolder blobs, Digest version, ImageSource source, CancellationToken cancellation)
+    {
+        while (blobs.Reserve(version) is [var missing, ..])
+        {
+            string? problem = await GetAsync(source, "digest", missing.ToString(), async content =>
+            {
+                await blobs.ReceiveAsync(missing, content, cancellation);
+                return null;
+            }, cancellation);
+            if (problem is not null) return problem;
+        }
+        return null;
+    }
+
+    private async Task<string?> GetAsync(
+        ImageSource source, string parameter, string name, Func<Stream, Task<string?>> take, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get,
-            $"http://drone.hive:{source.Port}/images/content?name={Uri.EscapeDataString(name)}");
+            $"http://drone.hive:{source.Port}/images/content?{parameter}={Uri.EscapeDataString(name)}");
         request.Options.Set(SourceKey, source);
         try
         {
@@ -74,9 +95,9 @@ internal sealed class ImagePeers : IDisposable
                 return $"{source.Node} does not send {name}: {(await answer.Content.ReadAsStringAsync(cancellation)).Trim()}";
             }
             await using Stream image = await answer.Content.ReadAsStreamAsync(cancellation);
-            return await TakeAsync(name, image, cancellation);
+            return await take(image);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException
+        catch (Exception failure) when (failure is HttpRequestException or IOException or { InnerException: TimeoutException }
             or System.Security.Authentication.AuthenticationException)
         {
             return $"{name} cannot be fetched from {source.Node}: {failure.Message}";

@@ -17,7 +17,7 @@ internal sealed class SharedImages(string folder)
     /// <summary>Maximum number of listed images, as in a kubelet's node status.</summary>
     private const int Listed = 50;
 
-    /// <summary>Raised when an image was added.</summary>
+    /// <summary>Raised when an image was added or removed.</summary>
     public event Action? Changed;
 
     public void Add(string name, long bytes)
@@ -27,13 +27,21 @@ internal sealed class SharedImages(string folder)
         Changed?.Invoke();
     }
 
+    public void Remove(string name)
+    {
+        if (Contains(name)) File.Delete(PathOf(name));
+        Changed?.Invoke();
+    }
+
+    public IEnumerable<string> Names() => List(int.MaxValue).Select(image => image.Names[0]);
+
     public bool Contains(string name) => File.Exists(PathOf(name));
 
     /// <summary>The images for the node's status, newest first.</summary>
-    public ImmutableArray<ContainerImage> List() => !Directory.Exists(folder) ? [] :
+    public ImmutableArray<ContainerImage> List(int most = Listed) => !Directory.Exists(folder) ? [] :
     [
         .. new DirectoryInfo(folder).EnumerateFiles().Where(file => file.Extension != WholeFiles.Unfinished)
-            .OrderByDescending(file => file.LastWriteTimeUtc).Take(Listed)
+            .OrderByDescending(file => file.LastWriteTimeUtc).Take(most)
             .Select(file => SystemFile.ReadText(file.FullName).Split('\n')).Where(lines => lines.Length == 2)
             .Select(lines => new ContainerImage { Names = [lines[0]], SizeBytes = long.Parse(lines[1], CultureInfo.InvariantCulture) }),
     ];

@@ -64,6 +64,11 @@ public interface IQueenLink : IStorageLink, IAsyncDisposable
     /// <summary>Creates an Event, or updates the count of the one with the same name.</summary>
     Task<LinkAnswer<Event>> PostEventAsync(Event news, CancellationToken cancellation);
 
+    /// <summary>The digests that the records of pushed images have for this node, by the records' names.</summary>
+    /// <param name="image">Empty for all images.</param>
+    Task<LinkAnswer<IReadOnlyDictionary<string, string>>> GetPushedAsync(string node, string image, CancellationToken cancellation) =>
+        Task.FromResult(LinkAnswer<IReadOnlyDictionary<string, string>>.Failed(LinkFate.NotFound, "these queens keep no records"));
+
     /// <summary>A few other nodes to which an image was pushed.</summary>
     Task<ImmutableArray<ImageSource>> FindImageAsync(string node, string image, CancellationToken cancellation) =>
         Task.FromResult<ImmutableArray<ImageSource>>([]);

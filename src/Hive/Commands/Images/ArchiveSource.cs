@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Hive.Configuration;
 using Hive.Drone.Runtimes;
+using Hive.Images.Pushed;
 using Hive.Images.Store;
 
 namespace Hive.Commands.Images;
@@ -44,6 +45,8 @@ internal sealed class ArchiveSource(ImageArchive archive, ArchivedImage image) :
         return archive.Images.SelectMany(one => newName is null ? one.Names : [newName], (one, name) => (one, name))
             .ToLookup(pair => pair.name, pair => pair.one);
     }
+
+    public ArchivedBlobs ReadBlobs() => new(archive, image);
 
     public Task<RuntimeImage?> FindImageAsync(string reference, CancellationToken cancellation) => Task.FromResult<RuntimeImage?>(Image);
 

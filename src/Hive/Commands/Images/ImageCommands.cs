@@ -19,9 +19,10 @@ namespace Hive.Commands.Images;
 internal static class ImageCommands
 {
     /// <summary>Maximum number of nodes that fetch the image from others at the same time.</summary>
-    private const int AtOnce = 4;
+    public const int AtOnce = 4;
 
-    public static Command Create() => new("image", "Copy images to the nodes without a registry") { Push() };
+    public static Command Create() =>
+        new("image", "Copy images to the nodes without a registry") { Push(), ImageListCommand.Create(), ImageRemoveCommand.Create() };
 
     private static Command Push()
     {
@@ -29,7 +30,7 @@ internal static class ImageCommands
         var rename = new Option<string?>("--name") { Description = "Name for the image of an archive" };
         var only = new Option<string[]>("--node")
         {
-            Description = "Only these nodes (default: all that are Ready)",
+            Description = "Send it only to these nodes now (default: all that are Ready)",
             AllowMultipleArgumentsPerToken = true,
         };
         var command = new Command("push",
@@ -99,6 +100,18 @@ internal static class ImageCommands
     private static async Task<int> PushAsync(CommandContext context, IImageSource engine, RuntimeImage local, string image,
         IReadOnlyList<string> nodes, CancellationToken cancellation)
     {
+        using var exported = new ExportedImage();
+        var recorded = new RecordedPush(context.Client, image, await exported.ReadAsync(engine, image, cancellation));
+        if (await recorded.TryRunAsync(nodes, cancellation) is { } code) return code;
+        await Console.Error.WriteLineAsync("warning: this push is not recorded, so a registry's or another node's version may run. "
+            + "A record needs version 0.3.0 on all machines, and the right to push to all nodes");
+        return await PushWholeAsync(context, engine, local, image, nodes, cancellation);
+    }
+
+    /// <summary>The form of a push that releases before 0.3.0 know.</summary>
+    private static async Task<int> PushWholeAsync(CommandContext context, IImageSource engine, RuntimeImage local, string image,
+        IReadOnlyList<string> nodes, CancellationToken cancellation)
+    {
         string? source = null;
         var missing = new Queue<string>();
         foreach (string node in nodes)
@@ -116,7 +129,8 @@ internal static class ImageCommands
         {
             using var progress = new ProgressLine($"{first}: sent");
             ApiAnswer sent = await context.Client.UploadAsync(PathOf(first, image),
-                () => new ImageContent(engine, image, bytes => progress.Tell(bytes, Math.Max(0, local.Bytes - bytes))), cancellation);
+                () => new ImageContent(stop => engine.ExportImageAsync(image, stop), image,
+                    bytes => progress.Tell(bytes, Math.Max(0, local.Bytes - bytes))), cancellation);
             if (Tell(first, sent)) source = first;
             else failed++;
         }
@@ -150,6 +164,11 @@ internal static class ImageCommands
         }
         if (named.Length > 0) return [.. named.Select(name => all.First(node => NameOf(node) == name))];
         JsonObject[] fitting = [.. all.Where(IsReady)];
+        if (fitting.Length > 0 && fitting.Length < all.Length)
+        {
+            string away = string.Join(", ", all.Except(fitting).Select(NameOf));
+            await Console.Error.WriteLineAsync($"not Ready: {away}. Such a node fetches the image from the others when a pod needs it");
+        }
         return fitting.Length > 0
             ? fitting
             : throw new UsageException("no node is Ready; `hive get nodes` shows their states");
@@ -161,13 +180,13 @@ internal static class ImageCommands
         (node["status"]?["conditions"] as JsonArray)?.Any(
             condition => (string?)condition?["type"] == "Ready" && (string?)condition["status"] == "True") == true;
 
-    private static bool Tell(string node, ApiAnswer answer, string? from = null)
+    public static bool Tell(string node, ApiAnswer answer, string? from = null)
     {
         if (answer.Ok) Console.WriteLine(from is null ? $"{node} received the image" : $"{node} received the image from {from}");
         else CommandContext.Complain(answer, node);
         return answer.Ok;
     }
 
-    private static string PathOf(string node, string image) =>
+    public static string PathOf(string node, string image) =>
         $"/hive/v1/nodes/{Uri.EscapeDataString(node)}/image?name={Uri.EscapeDataString(image)}";
 }

@@ -1,14 +1,13 @@
 using System.Net;
-using Hive.Drone.Runtimes;
 
 namespace Hive.Commands.Images;
 
 /// <summary>
-/// Streams an image from an engine. The export starts when the request is sent, and again if
+/// Streams an image or one of its blobs. It is opened when the request is sent, and again if
 /// another queen is tried.
 /// </summary>
 /// <param name="sent">Receives the number of bytes sent so far.</param>
-internal sealed class ImageContent(IImageSource engine, string image, Action<long> sent) : HttpContent
+internal sealed class ImageContent(Func<CancellationToken, Task<Stream?>> open, string image, Action<long> sent) : HttpContent
 {
     private const int BufferBytes = 128 * 1024;
 
@@ -17,7 +16,7 @@ internal sealed class ImageContent(IImageSource engine, string image, Action<lon
 
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
-        await using Stream from = await engine.ExportImageAsync(image, cancellationToken)
+        await using Stream from = await open(cancellationToken)
             ?? throw new IOException($"the image {image} was removed from the engine of this machine");
         byte[] buffer = new byte[BufferBytes];
         long total = 0;

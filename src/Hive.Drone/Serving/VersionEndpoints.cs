@@ -1,0 +1,58 @@
+using System.Text.Json.Nodes;
+using Hive.Drone.Shell;
+using Hive.Images;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Hive.Drone.Serving;
+
+/// <summary>
+/// The requests to <c>/images</c> that have a <c>digest</c>. GET lists the missing blobs of that version.
+/// PUT stores the blob with that digest. POST installs the version, after fetching it if a node is named.
+/// </summary>
+internal sealed class VersionEndpoints(PushedVersions versions, ImagePeers peers)
+{
+    /// <inheritdoc cref="ImageEndpoints.ServeAsync"/>
+    public async Task<(int Code, string Reason)> ServeAsync(HttpContext context, string image, ImageSource? source)
+    {
+        try
+        {
+            var digest = Digest.Parse(context.Request.Query["digest"].ToString());
+            JsonObject? answer = context.Request.Method switch
+            {
+                "GET" => await DescribeAsync(image, digest, context.RequestAborted),
+                "PUT" => await ReceiveAsync(context, digest),
+                "POST" => await InstallAsync(image, digest, source, context.RequestAborted),
+                _ => null,
+            };
+            if (answer is null) return (405, "only GET, PUT and POST are allowed with a digest");
+            await DroneServer.JsonAsync(context, 200, answer);
+            return (0, "");
+        }
+        catch (IOException failure)
+        {
+            return (422, failure.Message);
+        }
+    }
+
+    private async Task<JsonObject> DescribeAsync(string image, Digest version, CancellationToken cancellation) => new()
+    {
+        ["installed"] = await versions.FindInstalledAsync(image, version, cancellation) is not null,
+        ["missing"] = new JsonArray([.. versions.Blobs.Reserve(version).Select(blob => JsonValue.Create(blob.ToString()))]),
+    };
+
+    private async Task<JsonObject> ReceiveAsync(HttpContext context, Digest blob)
+    {
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
+        await versions.Blobs.ReceiveAsync(blob, context.Request.Body, context.RequestAborted);
+        return [];
+    }
+
+    private async Task<JsonObject> InstallAsync(string image, Digest version, ImageSource? source, CancellationToken cancellation)
+    {
+        string? problem = source is null ? null : await peers.FetchBlobsAsync(versions.Blobs, version, source, cancellation);
+        if (problem is not null) throw new IOException(problem);
+        await versions.InstallAsync(image, version, cancellation);
+        return await DescribeAsync(image, version, cancellation);
+    }
+}

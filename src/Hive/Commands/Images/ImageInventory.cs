@@ -1,0 +1,62 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Configuration;
+using Hive.Objects;
+
+namespace Hive.Commands.Images;
+
+/// <summary>A pushed image, with the nodes that list it and the workloads that name it.</summary>
+/// <param name="Record">Null if it was pushed without a record.</param>
+internal sealed record ListedImage(string Name, PushedImage? Record, string[] Nodes, long Bytes, string[] Users);
+
+/// <summary>Reads what the cluster knows about its pushed images.</summary>
+internal sealed class ImageInventory(KubernetesClient client)
+{
+    public async Task<List<ListedImage>> ReadAsync(CancellationToken cancellation)
+    {
+        IReadOnlyList<PushedImage> records = await ListAsync<PushedImage>(cancellation);
+        var copies = (await ListAsync<Node>(cancellation))
+            .SelectMany(node => node.Status.Images.SelectMany(image => image.Names, (image, name) => (Node: node.Name, name, image)))
+            .ToLookup(copy => PushedImages.RecordName(copy.name) ?? "");
+        ILookup<string, string> users = await UsersAsync(cancellation);
+        List<ListedImage> images = [];
+        foreach (string key in records.Select(record => record.Name).Union(copies.Select(group => group.Key)))
+        {
+            PushedImage? record = records.FirstOrDefault(one => one.Name == key);
+            string name = record?.Spec.Image ?? copies[key].First().name;
+            string[] nodes = [.. copies[key].Select(copy => copy.Node).Distinct()];
+            long bytes = copies[key].Select(copy => copy.image.SizeBytes).DefaultIfEmpty().Max();
+            images.Add(new ListedImage(name, record, nodes, bytes, [.. users[key].Distinct()]));
+        }
+        return [.. images.OrderBy(image => image.Name, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Lists a kind in all namespaces. It is empty if the queens do not know the kind yet.</summary>
+    public async Task<IReadOnlyList<T>> ListAsync<T>(CancellationToken cancellation) where T : HiveObject
+    {
+        KindDefinition kind = KindOf<T>.Definition;
+        string root = kind.Group.Length == 0 ? "/api" : $"/apis/{kind.Group}";
+        ApiAnswer answer = await client.GetAsync($"{root}/{kind.Version}/{kind.Plural}", cancellation);
+        if (answer.Code == 404) return [];
+        if (!answer.Ok) throw new UsageException($"the {kind.Plural} cannot be listed: {answer.Message}");
+        IEnumerable<JsonObject> items = (answer.Body?["items"] as JsonArray ?? []).OfType<JsonObject>();
+        return [.. items.Select(item => HiveJson.Read<T>(HiveJson.WriteNode(item)).Value).OfType<T>()];
+    }
+
+    /// <summary>Workloads by the records of their images. Pods count only for an image that no workload names.</summary>
+    private async Task<ILookup<string, string>> UsersAsync(CancellationToken cancellation)
+    {
+        List<HiveObject> workloads =
+        [
+            .. await ListAsync<Deployment>(cancellation),
+            .. await ListAsync<StatefulSet>(cancellation),
+            .. await ListAsync<DaemonSet>(cancellation),
+            .. await ListAsync<CronJob>(cancellation),
+        ];
+        HashSet<string> named = [.. workloads.SelectMany(PushedImages.NamedBy)];
+        return workloads.Concat(await ListAsync<Pod>(cancellation))
+            .SelectMany(PushedImages.NamedBy, (user, record) => (User: user, Record: record))
+            .Where(use => use.User is not Pod || !named.Contains(use.Record))
+            .ToLookup(use => use.Record, use => $"{use.User.Namespace}/{use.User.Kind.ToLowerInvariant()}/{use.User.Name}");
+    }
+}
