@@ -18,6 +18,8 @@ namespace Hive.Drone.Serving;
 /// </summary>
 internal sealed class ImageEndpoints(IContainerRuntime runtime, SharedImages shared, PushedVersions versions, ImagePeers peers)
 {
+    private const int RemovalSeconds = 20;
+
     /// <summary>
     /// Returns 0 if the request was answered, otherwise the HTTP status of the error with its
     /// reason.
@@ -84,7 +86,12 @@ internal sealed class ImageEndpoints(IContainerRuntime runtime, SharedImages sha
 
     private async Task<(int Code, string Reason)> RemoveAsync(HttpContext context, string name)
     {
-        if (!await versions.TryRemoveAsync(name, context.RequestAborted)) return (409, $"a container still has {name}");
+        // A finished pod leaves the API before its node has removed its containers.
+        for (int attempt = 1; !await versions.TryRemoveAsync(name, context.RequestAborted); attempt++)
+        {
+            if (attempt == RemovalSeconds) return (409, $"a container still has {name}");
+            await Task.Delay(TimeSpan.FromSeconds(1), context.RequestAborted);
+        }
         await DroneServer.JsonAsync(context, 200, new JsonObject());
         return (0, "");
     }

@@ -32,7 +32,7 @@ internal sealed class ImageInventory(KubernetesClient client)
     }
 
     /// <summary>Lists a kind in all namespaces. It is empty if the queens do not know the kind yet.</summary>
-    public async Task<IReadOnlyList<T>> ListAsync<T>(CancellationToken cancellation) where T : HiveObject
+    public async Task<IReadOnlyList<T>> ListAsync<T>(CancellationToken cancellation) where T : HiveObject, new()
     {
         KindDefinition kind = KindOf<T>.Definition;
         string root = kind.Group.Length == 0 ? "/api" : $"/apis/{kind.Group}";

@@ -1,0 +1,93 @@
+using System.Text.Json.Nodes;
+using Hive.Drone.Tests.Images;
+using Hive.EndToEnd.World;
+using Hive.Objects;
+using Xunit;
+
+namespace Hive.EndToEnd;
+
+/// <summary>Versions of one image under one name. Each prints its number.</summary>
+public sealed class RecordedPushTests : IAsyncLifetime
+{
+    /// <summary>Its registry is a closed port, and its tag has the pull policy Always.</summary>
+    private const string Image = "localhost:1/shop:latest";
+    private const int LayerBytes = 1_000_000;
+
+    private TestCluster _cluster = null!;
+    private byte[] _base = [];
+    private int _pods;
+
+    public async Task InitializeAsync()
+    {
+        Needs.Root();
+        Needs.Installed("runc", "/bin/busybox");
+        _base = TestLayers.Of([TestLayers.File("busybox", await File.ReadAllBytesAsync("/bin/busybox"), 0b111_101_101)]);
+        _cluster = await TestCluster.StartAsync(queens: 1, drones: 2);
+        await _cluster.Client.UntilNodesAreReadyAsync(2);
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Every_node_runs_the_recorded_version_through_a_push_and_its_undo()
+    {
+        await PushAsync(1);
+        string before = (await _cluster.Client.GetAsync("/api/v1/nodes", default)).ResourceVersion;
+        long stored = StoredBytes("drone-2");
+
+        await PushAsync(2, "--node", "drone-1");
+        await AssertRunsEverywhereAsync(2);
+        Assert.InRange(StoredBytes("drone-2") - stored, LayerBytes, LayerBytes + 20_000);
+        string record = $"pushedimage/{PushedImages.RecordName(Image)}";
+        Assert.Contains(".spec.digests", await HiveAsync("history"), StringComparison.Ordinal);
+
+        await HiveAsync("rollback", record, "--to", before, "--yes");
+        await AssertRunsEverywhereAsync(1);
+        await PushAsync(2);
+        await AssertRunsEverywhereAsync(2);
+
+        await RemovalWaitsForThePodsAsync();
+    }
+
+    private async Task RemovalWaitsForThePodsAsync()
+    {
+        Assert.Matches($"{Image} .* hive-admin +default/pod/run-1", await HiveAsync("image", "list"));
+        (await _cluster.HiveAsync("image", "remove", Image)).MustFail("is used by default/pod/run-1");
+        await _cluster.Client.DeleteAsync($"{ClusterApi.Core}/pods", null, default);
+        await _cluster.Client.UntilAsync($"{ClusterApi.Core}/pods", pods => !pods.Items().Any(), "the pods are gone");
+
+        await HiveAsync("image", "remove", Image);
+
+        Assert.All(_cluster.Drones, node => Assert.Equal(0, StoredBytes(node)));
+        Assert.Empty((await _cluster.Client.GetAsync("/apis/images.hive.io/v1/pushedimages", default)).Body!.Items());
+    }
+
+    private async Task PushAsync(int version, params string[] options)
+    {
+        byte[] top = TestLayers.Of([TestLayers.File("version", $"version {version}\n"), TestLayers.File("ballast", new byte[LayerBytes])]);
+        string archive = Path.Combine(_cluster.Folder, "shop.tar");
+        await using (FileStream file = File.Create(archive)) await TestLayers.Archive(Image, [], _base, top).CopyToAsync(file);
+        await HiveAsync(["image", "push", archive, .. options]);
+    }
+
+    private async Task AssertRunsEverywhereAsync(int version)
+    {
+        foreach (string node in _cluster.Drones)
+        {
+            string name = $"run-{++_pods}";
+            JsonNode pod = JsonNode.Parse($$"""
+                {"metadata": {"name": "{{name}}"}, "spec": {"nodeName": "{{node}}", "restartPolicy": "Never", "hostNetwork": true,
+                 "containers": [{"name": "c", "image": "{{Image}}", "command": ["/busybox", "cat", "/version"]}]} }
+                """)!;
+            Assert.True((await _cluster.Client.CreateAsync($"{ClusterApi.Core}/pods", pod.AsObject(), default)).Ok);
+            await _cluster.Client.UntilPrintsAsync(name, $"version {version}");
+        }
+    }
+
+    /// <summary>The size of the node's blobs and whole archives.</summary>
+    private long StoredBytes(string node) => ((string[])["pushed/blobs", "process/store/archives"])
+        .SelectMany(folder => new DirectoryInfo(Path.Combine(_cluster.Folder, node, folder)).GetFiles())
+        .Sum(file => file.Length);
+
+    private async Task<string> HiveAsync(params string[] words) => (await _cluster.HiveAsync(words)).Must().Output;
+}
