@@ -34,9 +34,9 @@ public sealed class ExampleCluster : IAsyncLifetime
 /// <summary>Each example does what its page says.</summary>
 public sealed class ExampleTests(ExampleCluster cluster) : IClassFixture<ExampleCluster>
 {
-    /// <summary>Every folder is an example. The tasks start a cluster of their own.</summary>
+    /// <summary>Every folder is an example. The tasks and the shop have clusters of their own.</summary>
     public static TheoryData<string> Examples => [.. Directory.EnumerateDirectories(Path.Combine(Tool.Repository, "examples"))
-        .Select(folder => Path.GetFileName(folder)).Where(name => name != "tasks").Order(StringComparer.Ordinal)];
+        .Select(folder => Path.GetFileName(folder)).Where(name => name is not ("tasks" or "shop")).Order(StringComparer.Ordinal)];
 
     [Theory]
     [MemberData(nameof(Examples))]

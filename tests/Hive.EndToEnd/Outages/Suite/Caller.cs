@@ -13,18 +13,20 @@ internal sealed class Caller : IDisposable
     private readonly Site _site;
     private readonly HttpClient _http;
 
-    public Caller(Site site, SslClientAuthenticationOptions? tls = null)
+    /// <param name="address">The address of every host. Without it, each URL has an address.</param>
+    public Caller(Site site, SslClientAuthenticationOptions? tls = null, IPAddress? address = null, TimeSpan? timeout = null)
     {
         _site = site;
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
             SslOptions = tls ?? new(),
-            ConnectTimeout = Timeout,
+            ConnectTimeout = timeout ?? Timeout,
             ConnectCallback = async (to, cancellation) => new NetworkStream(
-                await ConnectAsync(new IPEndPoint(IPAddress.Parse(to.DnsEndPoint.Host), to.DnsEndPoint.Port), cancellation), true),
+                await ConnectAsync(new IPEndPoint(address ?? IPAddress.Parse(to.DnsEndPoint.Host), to.DnsEndPoint.Port), cancellation),
+                true),
         };
-        _http = new HttpClient(handler) { Timeout = Timeout };
+        _http = new HttpClient(handler) { Timeout = timeout ?? Timeout };
     }
 
     /// <returns>The body of a successful answer, or what went wrong.</returns>

@@ -11,6 +11,9 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
 {
     /// <summary>True if queens and drones run under <see cref="SlowSyncs"/>, which needs a compiler and a recent kernel.</summary>
     public bool CanSlowSyncs { get; init; }
+
+    /// <summary>The program for commands, if it differs from that of the machines.</summary>
+    public string? Client { get; init; }
 }
 
 /// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
@@ -127,8 +130,10 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         }
     }
 
-    public Task<ToolResult> HiveAsync(params string[] arguments) => Tool.RunAsync(
-        "nsenter", [$"--net={Site.Place(Site.Client)}", options.Program, .. arguments, "--profile", Profile], timeout: Promises.Start);
+    public Task<ToolResult> HiveAsync(params string[] arguments) => HiveAsync(arguments, Promises.Start);
+
+    public Task<ToolResult> HiveAsync(string[] arguments, TimeSpan timeout) => Tool.RunAsync("nsenter",
+        [$"--net={Site.Place(Site.Client)}", options.Client ?? options.Program, .. arguments, "--profile", Profile], timeout: timeout);
 
     public Task<ToolResult> KubectlAsync(string? input, params string[] arguments) => Tool.RunAsync("nsenter",
         [$"--net={Site.Place(Site.Client)}", "kubectl", "--kubeconfig", Path.Combine(_folder, "first", "kubeconfig"),

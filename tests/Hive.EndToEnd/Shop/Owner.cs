@@ -1,0 +1,89 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.World;
+
+namespace Hive.EndToEnd.Shop;
+
+/// <summary>Has a copy of <c>examples/shop</c>, types commands, and knows what the visitor should see.</summary>
+internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
+{
+    public const string Namespace = "shop";
+    private static readonly string Example = Path.Combine(Tool.Repository, "examples", "shop");
+    private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("hive-shop-");
+    private int _built;
+
+    public Rack Rack => rack;
+
+    /// <summary>The tag in the Compose file, and the version that was pushed under it.</summary>
+    public (string Tag, int Version) Release { get; set; }
+
+    public string SessionKey { get; set; } = "first";
+
+    public string ExpectedAnswer =>
+        $"version {Release.Version} key {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(SessionKey)))[..16]}";
+
+    /// <summary>Ships the first version. Returns the site's certificate.</summary>
+    public async Task<X509Certificate2> OpenShopAsync()
+    {
+        _home.CreateSubdirectory(Namespace);
+        File.Copy(Path.Combine(Example, "compose.yaml"), PathOf("compose.yaml"));
+        (await rack.KubectlAsync(null, "create", "namespace", Namespace)).Must();
+        X509Certificate2 certificate = await AddCertificateAsync();
+        Release = await PushAsync("latest");
+        (await TypeAsync("image", "push", PathOf("images/shop-db.tar"))).Must();
+        (await ApplyAsync(Release.Tag)).Must();
+        return certificate;
+    }
+
+    /// <summary>Builds the next version, and pushes it.</summary>
+    /// <param name="tag">Null for a new one.</param>
+    public async Task<(string Tag, int Version)> PushAsync(string? tag, bool isBroken = false)
+    {
+        int version = ++_built;
+        string[] flaw = isBroken ? ["broken"] : [];
+        (await Tool.RunAsync(Path.Combine(Example, "make-images"), [PathOf("images"), $"{version}", .. flaw])).Must();
+        tag ??= $"{version}";
+        (await TypeAsync("image", "push", PathOf("images/shop.tar"), "--name", $"shop:{tag}")).Must();
+        return (tag, version);
+    }
+
+    /// <summary>Makes the web tier run what was pushed under a tag.</summary>
+    public Task<ToolResult> RollOutAsync(string tag) => tag == Release.Tag ? RestartAsync("web") : ApplyAsync(tag);
+
+    public async Task<ToolResult> ApplyAsync(string tag)
+    {
+        await File.WriteAllTextAsync(PathOf(".env"), $"TAG={tag}\n");
+        await File.WriteAllTextAsync(PathOf("session_key.txt"), SessionKey);
+        return await TypeAsync("apply", "-f", PathOf("compose.yaml"), "--wait");
+    }
+
+    public Task<ToolResult> RestartAsync(string service) => TypeAsync("restart", $"deployment/{service}", "-n", Namespace, "--wait");
+
+    public async Task<ToolResult> TypeAsync(params string[] words)
+    {
+        ToolResult result = await rack.HiveAsync(words, Tool.Timeout);
+        say($"hive {string.Join(' ', words)}: exit code {result.ExitCode}");
+        return result;
+    }
+
+    public void Dispose() => _home.Delete(recursive: true);
+
+    private async Task<X509Certificate2> AddCertificateAsync()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={Visitor.Host}", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName(Visitor.Host);
+        request.CertificateExtensions.Add(names.Build());
+        X509Certificate2 certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(1));
+        await File.WriteAllTextAsync(PathOf("tls.crt"), certificate.ExportCertificatePem());
+        await File.WriteAllTextAsync(PathOf("tls.key"), key.ExportPkcs8PrivateKeyPem());
+        string[] files = ["--cert", PathOf("tls.crt"), "--key", PathOf("tls.key")];
+        (await rack.KubectlAsync(null, ["create", "secret", "tls", $"{Visitor.Host}-tls", "-n", Namespace, .. files])).Must();
+        return certificate;
+    }
+
+    private string PathOf(string file) => Path.Combine(_home.FullName, Namespace, file);
+}

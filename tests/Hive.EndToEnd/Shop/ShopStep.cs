@@ -1,0 +1,41 @@
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.Shop.Steps;
+
+namespace Hive.EndToEnd.Shop;
+
+/// <summary>One thing that an owner does or suffers. No step may cost an acknowledged order.</summary>
+/// <param name="OutageSeconds">The longest time from its first failed request to its last. Zero allows no failure.</param>
+/// <param name="RunAsync">Gets a machine that the seed has chosen.</param>
+internal sealed record ShopStep(string Name, int OutageSeconds, Func<Owner, Machine, Task> RunAsync)
+{
+    public static IReadOnlyList<ShopStep> All { get; } =
+    [
+        new("ship-new-tag", 0, (owner, _) => Shipping.GoodAsync(owner, tag: null)),
+        new("ship-same-tag", 0, (owner, _) => Shipping.GoodAsync(owner, owner.Release.Tag)),
+        new("ship-broken-new-tag", 0, (owner, _) => Shipping.BrokenAsync(owner, tag: null)),
+        new("ship-broken-same-tag", 0, (owner, _) => Shipping.BrokenAsync(owner, owner.Release.Tag)),
+        new("ship-while-a-node-is-away", 60, Shipping.WhileAwayAsync),
+        new("roll-back", 0, (owner, _) => Shipping.RollBackAsync(owner)),
+        new("change-secret", 0, (owner, _) => Upkeep.ChangeSecretAsync(owner)),
+        new("restart-worker", 0, async (owner, _) => (await owner.RestartAsync("worker")).Must()),
+        new("restart-database", 30, (owner, _) => Upkeep.RestartDatabaseAsync(owner)),
+        new("drain", 60, Upkeep.DrainAsync) { EndsServing = false },
+        new("reboot", 90, (_, machine) => Upkeep.RebootAsync(machine)) { EndsServing = false },
+        new("power-cut", 90, Upkeep.CutPowerAsync) { EndsServing = false },
+    ];
+
+    /// <summary>True if its last command says that the shop serves. The very next visits must then succeed.</summary>
+    public bool EndsServing { get; init; } = true;
+
+    /// <summary>All steps in a random order, again and again.</summary>
+    public static IEnumerable<ShopStep> Draw(int seed)
+    {
+        var random = new Random(seed);
+        while (true)
+        {
+            ShopStep[] round = [.. All];
+            random.Shuffle(round);
+            foreach (ShopStep step in round) yield return step;
+        }
+    }
+}

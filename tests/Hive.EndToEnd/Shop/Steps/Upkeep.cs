@@ -1,0 +1,54 @@
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.World;
+
+namespace Hive.EndToEnd.Shop.Steps;
+
+/// <summary>The steps that leave the version as it is.</summary>
+internal static class Upkeep
+{
+    public static async Task ChangeSecretAsync(Owner owner)
+    {
+        owner.SessionKey += "+";
+        (await owner.ApplyAsync(owner.Release.Tag)).Must();
+    }
+
+    /// <summary>The Compose file gives the strategy Recreate. A manifest that is written by hand usually has the default one.</summary>
+    public static async Task RestartDatabaseAsync(Owner owner)
+    {
+        await SetStrategyAsync(owner, "RollingUpdate");
+        (await owner.RestartAsync("db")).Must();
+        await SetStrategyAsync(owner, "Recreate");
+    }
+
+    public static async Task DrainAsync(Owner owner, Machine machine)
+    {
+        (await owner.TypeAsync("node", "drain", machine.Node)).Must();
+        (await owner.TypeAsync("node", "uncordon", machine.Node)).Must();
+    }
+
+    public static Task RebootAsync(Machine machine)
+    {
+        Task PowerOffAsync() => machine.SufferAsync(Trouble.PowerOff, () => Task.CompletedTask);
+        Task StopQueenAsync() => machine.SufferAsync(Trouble.QueenStopped, PowerOffAsync);
+        Task StopDroneAsync() => machine.SufferAsync(Trouble.DroneStopped, StopQueenAsync);
+        return machine.SufferAsync(Trouble.ShuttingDown, StopDroneAsync);
+    }
+
+    public static Task CutPowerAsync(Owner owner, Machine machine) =>
+        machine.SufferAsync(Trouble.PowerOff, () => UntilMissedAsync(owner, machine));
+
+    /// <summary>Waits until the node is not ready, and <c>why</c> names it.</summary>
+    public static Task UntilMissedAsync(Owner owner, Machine machine) => Wait.UntilAsync(async () =>
+    {
+        ClusterView view = owner.Rack.View;
+        view.Avoid(machine.Number);
+        if (await view.GetAsync($"/api/v1/nodes/{machine.Node}") is not { } node || node.IsReady()) return $"{machine.Node} is ready";
+        return $"{await view.GetAsync("/hive/v1/why")}".Contains(machine.Node, StringComparison.Ordinal) ? null : "`why` lacks the node";
+    }, default);
+
+    private static async Task SetStrategyAsync(Owner owner, string type)
+    {
+        string patch = $$"""{"spec": {"strategy": {"type": "{{type}}", "rollingUpdate": null} } }""";
+        (await owner.Rack.KubectlAsync(null, "patch", "deployment/db", "-n", Owner.Namespace, "--type=merge", "-p", patch)).Must();
+    }
+}

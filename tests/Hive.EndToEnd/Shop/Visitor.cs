@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.World;
+
+namespace Hive.EndToEnd.Shop;
+
+/// <param name="Text">The answer, which names its version and key, or what went wrong.</param>
+internal sealed record Visit(int Order, TimeSpan At, bool Ok, string Text);
+
+/// <summary>Stands outside the cluster, knows one address, verifies the certificate, and writes numbered orders all the time.</summary>
+internal sealed class Visitor : IAsyncDisposable
+{
+    public const string Host = "shop.test";
+    private const string Url = $"https://{Host}/cgi-bin/orders";
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(300);
+
+    private readonly ConcurrentQueue<Visit> _visits = [];
+    private readonly PeriodicTimer _timer = new(Pace);
+    private readonly Caller _caller;
+    private readonly Task _ordering;
+
+    /// <param name="patience">A request that takes longer has failed.</param>
+    public Visitor(Site site, X509Certificate2 trusted, TimeSpan patience)
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { trusted },
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
+        _caller = new Caller(site, tls, IPAddress.Parse(Site.Address(1)), patience);
+        _ordering = OrderAsync();
+    }
+
+    public Visit[] Since(TimeSpan time) => [.. _visits.Where(visit => visit.At >= time)];
+
+    /// <summary>Waits for visits that begin from now on.</summary>
+    public async Task<Visit[]> NextAsync(int count)
+    {
+        TimeSpan from = Period.Now;
+        await Poll.UntilAsync(() => Since(from) is var visits && (visits.Length >= count || visits.Any(visit => !visit.Ok)), "visits");
+        return Since(from);
+    }
+
+    /// <summary>The acknowledged orders that the shop no longer lists.</summary>
+    public async Task<int[]> LostOrdersAsync()
+    {
+        int[] acknowledged = [.. _visits.Where(visit => visit.Ok).Select(visit => visit.Order)];
+        (bool ok, string text) = await _caller.AskAsync(Url);
+        if (!ok) throw new InvalidOperationException($"the orders cannot be listed: {text}");
+        HashSet<string> listed = [.. text.Split('\n')];
+        return [.. acknowledged.Where(order => !listed.Contains($"{order}"))];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _timer.Dispose();
+        await _ordering;
+        _caller.Dispose();
+    }
+
+    private async Task OrderAsync()
+    {
+        for (int order = 1; await _timer.WaitForNextTickAsync(); order++)
+        {
+            TimeSpan at = Period.Now;
+            (bool ok, string text) = await _caller.AskAsync(Url, $"{order}");
+            _visits.Enqueue(new Visit(order, at, ok, text));
+        }
+    }
+}
