@@ -23,12 +23,14 @@ internal static class RuleCatalog
         SchedulingRule.Examine,
         RejectedPodRule.Examine,
         ImageRule.Examine,
+        TinyLimitRule.Examine,
         ContainerStartRule.Examine,
         FencingRule.Examine,
         OutOfMemoryRule.Examine,
         ProbeRule.Examine,
         CrashRule.Examine,
         PodSetupRule.Examine,
+        AwaitedServiceRule.Examine,
         UnexplainedPodRule.Examine,
     ];
 

@@ -273,6 +273,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         Sight = _ingress.Look() with
         {
             Pods = pods,
+            Denied = _dns.Denied?.Close() ?? [],
             TakenPorts = _services.TakenPorts,
             Tunnels = [.. tunnelled.Select(path => path.To.Node)],
         };

@@ -29,7 +29,7 @@ public sealed class RuleTests
     [InlineData("node-missing", "node n9 does not exist", Pod + "nodeName: n9}}")]
     [InlineData("evicted", "low on memory", Pod + "}, status: {phase: Failed, reason: Evicted, message: low on memory}}")]
     [InlineData("pod-rejected", "OutOfcpu", Pod + "}, status: {phase: Failed, reason: OutOfcpu}}")]
-    [InlineData("unschedulable", "host port", Pod + Unplaced + "1 node(s) did not have free ports}]}}")]
+    [InlineData("unschedulable", "host port", Pod + Unplaced + SchedulerReasons.Port + "}]}}")]
     [InlineData("unschedulable", "taints of the nodes: n1", Pod + Unplaced + "1 node(s) had untolerated taint}]}}",
         "{kind: Node, metadata: {name: n1}, spec: {taints: [{key: a, effect: NoSchedule}]}, "
         + "status: {conditions: [{type: Ready, status: 'True'}]}}")]

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Hive.Objects;
 
 namespace Hive.Control.Scheduling;
 
@@ -32,13 +33,13 @@ public sealed class FilterSummary
         if (verdict.HasFlag(Verdict.Taint))
         {
             var taint = Feasibility.FirstUntolerated(row, shape)!;
-            yield return $"node(s) had untolerated taint {{{taint.Key}: {taint.Value}}}";
+            yield return $"{SchedulerReasons.Taint} {{{taint.Key}: {taint.Value}}}";
         }
         if (verdict.HasFlag(Verdict.Extended))
         {
             foreach (var (name, amount) in shape.Extended)
             {
-                if (row.FreeExtended.GetValueOrDefault(name) < amount) yield return $"Insufficient {name}";
+                if (row.FreeExtended.GetValueOrDefault(name) < amount) yield return SchedulerReasons.Insufficient(name);
             }
         }
         foreach (var (flag, text) in Texts)
@@ -49,22 +50,22 @@ public sealed class FilterSummary
 
     private static readonly (Verdict Flag, string Text)[] Texts =
     [
-        (Verdict.Cordoned, "node(s) were unschedulable"),
-        (Verdict.Selector, "node(s) didn't match Pod's node affinity/selector"),
-        (Verdict.VolumeElsewhere, "node(s) didn't match PersistentVolume's node affinity"),
+        (Verdict.Cordoned, SchedulerReasons.Cordoned),
+        (Verdict.Selector, SchedulerReasons.Selector),
+        (Verdict.VolumeElsewhere, SchedulerReasons.VolumeElsewhere),
         (Verdict.NoVolume, "node(s) didn't find available persistent volumes to bind"),
         (Verdict.NoStorage, "node(s) did not have enough free storage"),
         (Verdict.VolumeLimit, "node(s) exceed max volume count"),
         (Verdict.OldDrone, "node(s) need an upgrade for pod-level resources"),
-        (Verdict.Cpu, "Insufficient cpu"),
-        (Verdict.Memory, "Insufficient memory"),
-        (Verdict.Ephemeral, "Insufficient ephemeral-storage"),
+        (Verdict.Cpu, SchedulerReasons.Insufficient("cpu")),
+        (Verdict.Memory, SchedulerReasons.Insufficient("memory")),
+        (Verdict.Ephemeral, SchedulerReasons.Insufficient("ephemeral-storage")),
         (Verdict.Pods, "Too many pods"),
         (Verdict.Reserved, "node(s) had their room reserved for pods that displace others"),
-        (Verdict.Port, "node(s) didn't have free ports for the requested pod ports"),
-        (Verdict.Spread, "node(s) didn't match pod topology spread constraints"),
-        (Verdict.Affinity, "node(s) didn't match pod affinity rules"),
-        (Verdict.AntiAffinity, "node(s) didn't match pod anti-affinity rules"),
+        (Verdict.Port, SchedulerReasons.Port),
+        (Verdict.Spread, SchedulerReasons.Spread),
+        (Verdict.Affinity, SchedulerReasons.Affinity),
+        (Verdict.AntiAffinity, SchedulerReasons.AntiAffinity),
     ];
 
     /// <summary><c>0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.</c></summary>

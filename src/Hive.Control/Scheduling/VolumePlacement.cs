@@ -38,7 +38,7 @@ internal sealed class VolumePlacement(
         }
         HashSet<string>? full = new VolumeLimits(view, nodes).FullFor(pod);
         if (bound is null && open is null && full is null) return (null, "");
-        OpenClaim[] bySize = [.. (open ?? []).OrderBy(one => VolumeMatching.SizeOf(one.Claim.Value.Spec.Resources.Requests))];
+        OpenClaim[] bySize = [.. (open ?? []).OrderBy(one => VolumeFit.SizeOf(one.Claim.Value.Spec.Resources.Requests))];
         return (new VolumeRules(bound ?? [], bySize, full), "");
     }
 
@@ -100,7 +100,7 @@ internal sealed class VolumePlacement(
     private Func<Node, bool> RoomFor(PersistentVolumeClaim claim, StorageClass kind)
     {
         if (view.Find<CSIDriver>("", kind.Provisioner) is not { Value.Spec.StorageCapacity: true }) return static _ => true;
-        long wanted = VolumeMatching.SizeOf(claim.Spec.Resources.Requests);
+        long wanted = VolumeFit.SizeOf(claim.Spec.Resources.Requests);
         Selector[] places = [.. view.All<CSIStorageCapacity>().Select(room => room.Value)
             .Where(room => room.StorageClassName == kind.Name && (room.MaximumVolumeSize ?? room.Capacity)?.Value >= wanted)
             .Select(room => room.NodeTopology).OfType<LabelSelector>().Select(topology => Selector.Of(topology))];

@@ -10,6 +10,7 @@ internal static class Repairs
         if (cluster.Now - entry.Time > DiagnosisLimits.StartGrace || entry.Subject is not { } name) return false;
         bool restricts = name.Resource is "networkpolicies" or "resourcequotas" or "limitranges";
         if (entry.Type == EntryType.Deleted && !restricts) return false;
+        if (entry.Type == EntryType.Created && HasMetCreation(past.Trouble, entry)) return false;
         TimelineEntry[] writes = [.. past.WritesOf(name).TakeWhile(one => entry.Time - one.Time < DiagnosisLimits.Suspicion)
             .Take(DiagnosisLimits.Hints)];
         if (writes.Length < 2 || writes[0].Revision != entry.Revision) return false;
@@ -24,6 +25,12 @@ internal static class Repairs
         {
             Remedy = "Wait for the next try.",
         };
+
+    /// <summary>True if the trouble is one of the created object itself, or of pods that have started with it.</summary>
+    private static bool HasMetCreation(Trouble trouble, TimelineEntry creation) =>
+        trouble.Pods.Count > 0
+            ? trouble.Pods.All(pod => pod.Metadata.CreationTimestamp >= Time.From(creation.Time))
+            : trouble.Subject == creation.Subject && !trouble.Finding.IsSymptom;
 
     private static bool AreAlike(HiveObject? one, HiveObject? other, WorkBudget budget) => one is null || other is null
         ? one is null && other is null

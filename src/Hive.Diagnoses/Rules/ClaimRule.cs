@@ -28,9 +28,13 @@ internal static class ClaimRule
         };
 
         if (claim.Status.Phase == "Lost") return Of("claim-lost", $"has lost its volume {claim.Spec.VolumeName}", "Restore the volume.");
+        if (VolumeObstacles.Explain(space, claim) is { } obstacle)
+        {
+            return Of(obstacle.Rule, obstacle.Cause, obstacle.Remedy) with { Evidence = obstacle.Evidence, Blame = _ => Blame.Open() };
+        }
         Event? last = space.EventsOf(claim) is [var newest, ..] ? newest : null;
         string kind = claim.Spec.StorageClassName ?? "";
-        bool isTold = last?.Message == $"storageclass.storage.k8s.io \"{kind}\" not found";
+        bool isTold = last?.Message == StorageClasses.NotFound(kind);
         bool isMissing = cluster.MayRead(KindOf<StorageClass>.Definition, "", kind)
             ? cluster.Lacks<StorageClass>("", kind) && (isTold || kind != StorageClasses.LocalPath)
             : isTold;

@@ -24,6 +24,9 @@ internal static class ClosedPortRule
         Finding finding = isStray
             ? new Finding("second-workload", $"its selector also matches {owner}, which does not listen on port {number}",
                 $"Make the selector match only {working[0]}, or change the labels of {owner}.")
+            : seen.Udp.Contains(number)
+            ? new Finding("target-port", $"connections to port {number} are refused; {owner} listens on {number}/UDP",
+                "Give the Service's port `protocol: UDP`.")
             : new Finding("target-port", $"connections to port {number} are refused; {owner} listens {listens}",
                 isInner ? "Let the program listen on all addresses." : "Correct targetPort, or the port of the program.");
         string share = closed.Length < ready.Length ? $" at {closed.Length} of {ready.Length} pods" : "";
@@ -49,7 +52,7 @@ internal static class ClosedPortRule
         Sights sights = space.Cluster.Sights;
         Pod[] seen = [.. space.PodsOf(service).Where(pod => sights.Of(pod) is not null && IsServing(pod))];
         Pod[] closed = [.. seen.Where(pod => sights.Of(pod)!.Closed.Count > 0)];
-        bool HasSocket(Pod pod) => sights.Of(pod) is { Open.Count: > 0 } or { Loopback.Count: > 0 };
+        bool HasSocket(Pod pod) => sights.Of(pod) is { Open.Count: > 0 } or { Loopback.Count: > 0 } or { Udp.Count: > 0 };
         HashSet<ObjectName> servers = closed.Length == 0 ? [] : [.. seen.Where(HasSocket).Select(pod => OwnerOf(space, pod))];
         bool MayBeStarting(Pod pod) => !HasSocket(pod) && (servers.Count == 0 || servers.Contains(OwnerOf(space, pod)));
         TimeSpan GraceOf(Pod pod) => MayBeStarting(pod) ? DiagnosisLimits.StartGrace : DiagnosisLimits.ShortGrace;

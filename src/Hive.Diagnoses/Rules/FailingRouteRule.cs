@@ -28,7 +28,9 @@ internal static class FailingRouteRule
                 Began = began,
                 Root = isOfOneService ? ClusterView.NameOf<Service>(space.Name, worst.Service) : null,
                 // An expired login or a deleted item also turns a call that has worked into 4xx.
-                NeedsChange = worst.Kind == CallFailure.Rejected,
+                NeedsChange = worst is { Kind: CallFailure.Rejected, HasWorked: true },
+                // The callers may be at fault.
+                Severity = worst is { Kind: CallFailure.Rejected, HasWorked: false } ? Severity.Warning : Severity.Failure,
                 Evidence = [.. seen.Where(one => one.Route.Calls > 0).GroupBy(one => (one.Route.Route, one.Route.Code))
                     .Take(DiagnosisLimits.Names).Select(same => Describe(space, [.. same]))],
             };
@@ -71,6 +73,8 @@ internal static class FailingRouteRule
             CallFailure.NoBackend => ($"{service} has no ready pod for this route", "Give the Service ready pods."),
             CallFailure.Refused => ($"the pods of {service} refuse or close the connection", "Check targetPort and the protocol."),
             CallFailure.NoAnswer => ($"the pods of {service} do not answer in time", "Read their logs, and check the network policies."),
+            CallFailure.Rejected when !route.HasWorked => ($"no call has succeeded, and the pods of {service} answer {route.Code}",
+                "If they speak TLS, give the Ingress the annotation `nginx.ingress.kubernetes.io/backend-protocol: HTTPS`."),
             CallFailure.Rejected => ($"calls that have worked now get {route.Code}", "Check the route's backend and annotations."),
             CallFailure.NoRoute => ($"{gone}, and callers still ask for it", Restore),
             CallFailure.PortClosed => ($"{gone}, though it was in use", Restore),

@@ -19,7 +19,7 @@ internal static class RolloutOverlapRule
     }
 
     /// <summary>Finds a claim that the old and the new pod of a rollout both write. Returns null if there is none.</summary>
-    public static string? FindSharedClaim(NamespaceView space, Deployment deployment)
+    private static string? FindSharedClaim(NamespaceView space, Deployment deployment)
     {
         foreach (string name in RolloutOverlap.ClaimsOf(deployment))
         {

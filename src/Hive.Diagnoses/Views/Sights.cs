@@ -33,6 +33,11 @@ public sealed class Sights(IEnumerable<ReceivedSight> reports)
     internal PodPorts? Of(Pod pod) =>
         _byNode.GetValueOrDefault(pod.Spec.NodeName)?.Sight.Pods.FirstOrDefault(one => one.Uid == pod.Metadata.Uid);
 
+    /// <summary>The Services of the pod's namespace that its node's DNS keeps denying.</summary>
+    internal IEnumerable<string> DeniedTo(Pod pod) => (_byNode.GetValueOrDefault(pod.Spec.NodeName)?.Sight.Denied ?? [])
+        .Where(service => service.Namespace == pod.Namespace)
+        .Select(service => service.Name);
+
     internal IEnumerable<IngressFlaw> Of(Ingress ingress)
     {
         _flaws ??= All.SelectMany(one => one.Sight.Flaws).Distinct().ToLookup(flaw => (flaw.Namespace, flaw.Ingress));

@@ -123,6 +123,13 @@ public static class DnsMessage
     /// <summary>The code in the header of a response.</summary>
     public static DnsCode CodeOf(ReadOnlySpan<byte> response) => (DnsCode)(response[3] & 15);
 
+    /// <summary>The name in the question of a response. Empty if it cannot be read.</summary>
+    public static string NameOf(ReadOnlySpan<byte> response)
+    {
+        int at = HeaderBytes;
+        return TryReadName(response, ref at) ?? "";
+    }
+
     /// <summary>Shortest time-to-live of the records in a response. Null if there are none.</summary>
     public static uint? ShortestLife(ReadOnlySpan<byte> response)
     {

@@ -44,6 +44,8 @@ internal sealed class DnsServer : IAsyncDisposable
     /// </summary>
     public ClusterNames? Names { get; set; }
 
+    public DeniedNames Denied { get; } = new();
+
     public Upstream Upstream => _upstream;
 
     /// <exception cref="SocketException">The address or port is not available.</exception>
@@ -100,7 +102,9 @@ internal sealed class DnsServer : IAsyncDisposable
     {
         try
         {
-            return encoded.TryAnswer(Names, buffer, length);
+            int answer = encoded.TryAnswer(Names, buffer, length);
+            if (answer > 0) Denied.Count(buffer[..answer]);
+            return answer;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -10,6 +10,7 @@ internal readonly record struct RouteCall(string Host, string Path, int Hash);
 /// <summary>
 /// Keeps a tally for each route, and for a while for routes that have worked and are gone. Callers
 /// cannot make it grow. An answer with 4xx is a failure only for a call that has worked before.
+/// The exception is 400 on a route that has never worked, which is how a TLS server answers plain HTTP.
 /// </summary>
 internal sealed class RouteAnswers(TimeProvider clock)
 {
@@ -53,8 +54,12 @@ internal sealed class RouteAnswers(TimeProvider clock)
         if (code < 400) tally?.Succeed(call.Hash);
         else if (code >= 500) tally?.Fail(kind, code);
         else if (tally?.Remembers(call.Hash) == true) tally.Fail(CallFailure.Rejected, code);
-        else if (FindEarlier(call, isUnrouted: tally is null && code == 404) is not { } earlier) tally?.Pass();
-        else earlier.Fail(earlier.GoneAt is null ? CallFailure.Rejected : CallFailure.NoRoute, code);
+        else if (FindEarlier(call, isUnrouted: tally is null && code == 404) is { } earlier)
+        {
+            earlier.Fail(earlier.GoneAt is null ? CallFailure.Rejected : CallFailure.NoRoute, code);
+        }
+        else if (code == 400 && tally is { HasWorked: false }) tally.Fail(CallFailure.Rejected, code);
+        else tally?.Pass();
     }
 
     public void CountHandshake(string host, bool hasCertificate)

@@ -23,6 +23,8 @@ internal sealed class DnsKeeper(NetworkView view, PodNetwork? pods, NodeNetworkO
     /// <summary>This node's server, if it runs.</summary>
     public ImmutableArray<Backend> Own => _address is { } at ? [new Backend(at.Address, at.Port, true)] : [];
 
+    public DeniedNames? Denied => _server?.Denied;
+
     /// <summary>The servers of the other nodes.</summary>
     public ImmutableArray<Backend> Others =>
     [

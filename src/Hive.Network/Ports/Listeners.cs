@@ -15,11 +15,12 @@ internal static class Listeners
 
     /// <summary>Reads on a thread that ends afterwards. Returns null if the namespace cannot be read.</summary>
     /// <param name="space">Null for the machine's own network.</param>
-    public static Task<IPEndPoint[]?> ReadAsync(SafeFileHandle? space) => Task.Factory.StartNew<IPEndPoint[]?>(() =>
+    public static Task<IPEndPoint[]?> ReadAsync(SafeFileHandle? space, bool udp = false) => Task.Factory.StartNew<IPEndPoint[]?>(() =>
     {
         try
         {
             if (space is not null) NetworkNamespaces.Enter($"/proc/self/fd/{space.DangerousGetHandle()}");
+            if (udp) return [.. OfUdp().Take(MostLines)];
             return [.. Tables.Where(File.Exists).SelectMany(table => Parse(SystemFile.EachLine(table)))];
         }
         catch (Exception unread) when (unread is IOException or UnauthorizedAccessException or Win32Exception)

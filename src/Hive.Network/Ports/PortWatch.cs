@@ -62,8 +62,13 @@ internal sealed class PortWatch(string node, IPAddress own, Func<IPAddress, PodN
         pod.Hidden = [.. pod.Hidden.Intersect(asked).Except(isInner[false]), .. byAnswer[SocketError.Success]];
         pod.Refusals = byAnswer[SocketError.ConnectionRefused]
             .ToDictionary(port => port, port => Math.Min(RefusalsInRow, pod.Refusals.GetValueOrDefault(port) + 1));
+        int[] closed = [.. pod.Refusals.Where(one => one.Value == RefusalsInRow).Select(one => one.Key)];
+        IPEndPoint[] udp = closed.Length == 0 ? [] : await Listeners.ReadAsync(space, udp: true) ?? [];
         return new PodPorts(pod.Namespace, pod.Uid, [.. open.Union(pod.Hidden).OrderByDescending(asked.Contains).ThenBy(port => port)],
-            [.. isInner[true].Except(open).Order()], [.. pod.Refusals.Where(one => one.Value == RefusalsInRow).Select(one => one.Key)]);
+            [.. isInner[true].Except(open).Order()], closed)
+        {
+            Udp = [.. closed.Intersect(udp.Select(socket => socket.Port))],
+        };
     }
 
     private static async Task<SocketError> KnockAsync(IPEndPoint port, CancellationToken cancellation)

@@ -24,6 +24,9 @@ public sealed record NodeSight(
     /// <summary>The nodes that this one reaches through a tunnel. A full list stands for all nodes.</summary>
     public IReadOnlyList<string> Tunnels { get; init; } = [];
 
+    /// <summary>The missing Services for which this node's pods keep asking DNS.</summary>
+    public IReadOnlyList<DeniedService> Denied { get; init; } = [];
+
     public TimeSpan RepeatAfter() =>
         Routes.Count + Flaws.Count + Manifests.Count > 0 || Pods.Any(pod => pod.Closed.Count > 0) ? RepeatTroubled : RepeatQuiet;
 
@@ -39,10 +42,11 @@ public sealed record NodeSight(
         [.. Share(Flaws, one => one.Namespace, MostItems).Select(one =>
             one with { Namespace = Cut(one.Namespace), Ingress = Cut(one.Ingress), Source = Cut(one.Source), Text = Cut(one.Text) })],
         [.. Share(Pods, one => one.Namespace, MostPods).Select(one =>
-            new PodPorts(Cut(one.Namespace), Cut(one.Uid), Cut(one.Open), Cut(one.Loopback), Cut(one.Closed)))],
+            new PodPorts(Cut(one.Namespace), Cut(one.Uid), Cut(one.Open), Cut(one.Loopback), Cut(one.Closed)) { Udp = Cut(one.Udp) })],
         [.. Share(Manifests, _ => "", MostItems).Select(one => new ManifestProblem(Cut(one.Name), one.Runs, Cut(one.Text)))])
     {
         TakenPorts = [.. (TakenPorts ?? []).Take(MostPods).Select(Cut)],
+        Denied = [.. Share(Denied, one => one.Namespace, MostItems).Select(one => new DeniedService(Cut(one.Namespace), Cut(one.Name)))],
         Tunnels = [.. (Tunnels ?? []).Take(MostTunnels).Select(Cut)],
     };
 
@@ -110,7 +114,13 @@ public sealed record FailingRoute(
 /// <param name="Loopback">Ports that are open only inside the pod.</param>
 /// <param name="Closed">Ports to which a Service sends, and which keep refusing connections.</param>
 public sealed record PodPorts(
-    string Namespace, string Uid, IReadOnlyList<int> Open, IReadOnlyList<int> Loopback, IReadOnlyList<int> Closed);
+    string Namespace, string Uid, IReadOnlyList<int> Open, IReadOnlyList<int> Loopback, IReadOnlyList<int> Closed)
+{
+    /// <summary>Those of the closed ports on which the pod takes UDP.</summary>
+    public IReadOnlyList<int> Udp { get; init; } = [];
+}
+
+public sealed record DeniedService(string Namespace, string Name);
 
 /// <summary>A manifest file that the drone ignores, or a static pod that runs and that the queens refuse to show.</summary>
 public sealed record ManifestProblem(string Name, bool Runs, string Text);

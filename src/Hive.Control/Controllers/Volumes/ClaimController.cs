@@ -79,7 +79,7 @@ public sealed class ClaimController : IController
         ClaimBinding.Write(plan, claim, volume);
         if (plan.Count > 0) return;
         if (LocalStorage.Owns(volume.Value)) LocalVolumes.Maintain(view, plan, claim, volume);
-        else if (VolumeMatching.SizeOf(claim.Value.Spec.Resources.Requests) > VolumeMatching.SizeOf(volume.Value.Spec.Capacity))
+        else if (VolumeFit.SizeOf(claim.Value.Spec.Resources.Requests) > VolumeFit.SizeOf(volume.Value.Spec.Capacity))
         {
             plan.TellOnce(claim, EventWriting.Normal, "ExternalExpanding", "waiting for an external controller to expand this PVC");
         }
@@ -110,7 +110,7 @@ public sealed class ClaimController : IController
             plan.TellOnce(claim, EventWriting.Warning, FailedBinding, $"volume \"{name}\" already bound to a different claim.");
         }
         // A claim that names its volume and no class gets the default class. Such claims take a volume of any class.
-        else if (VolumeMatching.Mismatch(volume, claim.Value, anyClass: true) is { } mismatch)
+        else if (VolumeFit.Mismatch(volume.Value, claim.Value, anyClass: true) is { } mismatch)
         {
             plan.TellOnce(claim, EventWriting.Warning, "VolumeMismatch", $"Cannot bind to requested volume \"{name}\": {mismatch}");
         }
@@ -137,7 +137,7 @@ public sealed class ClaimController : IController
             plan.TellOnce(claim, EventWriting.Normal, FailedBinding,
                 "no persistent volumes available for this claim and no storage class is set");
         }
-        else plan.TellOnce(claim, EventWriting.Warning, ProvisioningFailed, $"storageclass.storage.k8s.io \"{className}\" not found");
+        else plan.TellOnce(claim, EventWriting.Warning, ProvisioningFailed, StorageClasses.NotFound(className));
     }
 
     /// <summary>A scheduler binds free volumes itself. This is for pods that name their node.</summary>

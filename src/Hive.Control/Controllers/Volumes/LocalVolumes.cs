@@ -14,7 +14,7 @@ internal static class LocalVolumes
         {
             return $"a class of {LocalStorage.Provisioner} needs volumeBindingMode: WaitForFirstConsumer";
         }
-        if (VolumeMatching.IsBlock(claim.Spec.VolumeMode)) return $"{LocalStorage.Provisioner} makes folders, and no block devices";
+        if (VolumeFit.IsBlock(claim.Spec.VolumeMode)) return $"{LocalStorage.Provisioner} makes folders, and no block devices";
         if (claim.Spec.Selector is not null) return "a claim with a selector needs an existing volume that matches it";
         if (SourceOf(claim) is not { } wanted) return null;
         if (wanted is not { ApiGroup: null or "", Kind: "PersistentVolumeClaim" })
@@ -32,7 +32,7 @@ internal static class LocalVolumes
             return $"the claim \"{wanted.Name}\", which it copies, has no volume of {LocalStorage.Provisioner}";
         }
         source = volume.Value;
-        return VolumeMatching.SizeOf(claim.Spec.Resources.Requests) < VolumeMatching.SizeOf(source.Spec.Capacity)
+        return VolumeFit.SizeOf(claim.Spec.Resources.Requests) < VolumeFit.SizeOf(source.Spec.Capacity)
             ? $"it must request at least the size of the claim \"{wanted.Name}\", which it copies"
             : null;
     }
@@ -96,7 +96,7 @@ internal static class LocalVolumes
             var notes = now.Metadata.Annotations.With(LocalStorage.UsedAnnotation, "true");
             now = now with { Metadata = now.Metadata with { Annotations = notes } };
         }
-        if (VolumeMatching.SizeOf(wanted) > VolumeMatching.SizeOf(now.Spec.Capacity))
+        if (VolumeFit.SizeOf(wanted) > VolumeFit.SizeOf(now.Spec.Capacity))
         {
             now = now with { Spec = now.Spec with { Capacity = wanted } };
         }

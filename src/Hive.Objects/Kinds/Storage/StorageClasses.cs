@@ -38,4 +38,7 @@ public static class StorageClasses
     internal static IEnumerable<string> Warnings(ObjectMeta metadata) => metadata.Annotations.ContainsKey(Annotation)
         ? [$"metadata.annotations[{Annotation}]: deprecated since v1.8; use \"storageClassName\" attribute instead"]
         : [];
+
+    /// <summary>The message of the event for a claim whose class is missing.</summary>
+    public static string NotFound(string name) => $"storageclass.storage.k8s.io \"{name}\" not found";
 }

@@ -17,6 +17,8 @@ internal sealed class Application(KubernetesClient client, int seed, Pace pace, 
     private JsonObject[] Objects => Parse(Manifests.Replace("SPACE", Space, StringComparison.Ordinal)
         .Replace("PATIENCE", $"{pace.Call.TotalSeconds}", StringComparison.Ordinal));
 
+    private JsonObject[] Served => [.. Objects.Where(one => $"{one["kind"]}" != "CronJob")];
+
     public static JsonObject NamespaceOf(int seed) => Parse(TroubleCatalog.Object("v1", "Namespace", $"seed-{seed}"))[0];
 
     public static JsonObject[] Parse(string yaml) =>
@@ -29,8 +31,7 @@ internal sealed class Application(KubernetesClient client, int seed, Pace pace, 
     {
         foreach (JsonObject value in Objects.Prepend(NamespaceOf(seed)).Where(one => $"{one["kind"]}" == "CronJob" == cronJob))
         {
-            ApiAnswer answer = await WriteAsync(new Change(null, value, "created"));
-            if (!answer.Ok) throw new InvalidOperationException(answer.Message);
+            await MustWriteAsync(new Change(null, value, "created"));
         }
     }
 
@@ -47,6 +48,33 @@ internal sealed class Application(KubernetesClient client, int seed, Pace pace, 
         }
     }
 
+    /// <summary>Creates the objects with the seed's first valid change of one of them. There is no CronJob.</summary>
+    public async Task<Change> CreateChangedAsync()
+    {
+        await MustWriteAsync(new Change(null, NamespaceOf(seed), "created"));
+        var changes = new Changes(Served, seed);
+        while (true)
+        {
+            Change change = changes.Next();
+            if (change.Before is null || !KindOf(change.Target).Namespaced) continue;
+            if (change.After is not null && !(await WriteAsync(change with { Before = null })).Ok) continue;
+            foreach (JsonObject other in Unchanged(change)) await MustWriteAsync(new Change(null, other, "created"));
+            return change;
+        }
+    }
+
+    /// <summary>Deletes all objects, and creates them as they were.</summary>
+    public async Task CreateAgainAsync(Change change)
+    {
+        JsonObject[] all = [.. Unchanged(change).Append(change.After).OfType<JsonObject>()];
+        foreach (JsonObject value in all) await MustWriteAsync(new Change(value, null, "deleted"));
+        await client.UntilAsync($"/api/v1/namespaces/{Space}/pods", pods => !pods.Items().Any(), "the pods are gone");
+        foreach (JsonObject value in all)
+        {
+            await Poll.UntilAsync(async () => (await WriteAsync(new Change(null, value, "created"))).Ok, "the deleted object is gone");
+        }
+    }
+
     public Task DeleteAsync() => WriteAsync(new Change(NamespaceOf(seed), null, "deleted"));
 
     public async Task<JsonNode[]> BatchAsync(string resource) =>
@@ -57,6 +85,14 @@ internal sealed class Application(KubernetesClient client, int seed, Pace pace, 
 
     public async Task<Told[]> WhyAsync() =>
         [.. (await ReadAsync($"/hive/v1/why?namespace={Space}"))["diagnoses"]!.AsArray().Select(one => new Told(one!))];
+
+    private IEnumerable<JsonObject> Unchanged(Change change) => Served.Where(one => !JsonNode.DeepEquals(one, change.Before));
+
+    private async Task MustWriteAsync(Change change)
+    {
+        ApiAnswer answer = await WriteAsync(change);
+        if (!answer.Ok) throw new InvalidOperationException(answer.Message);
+    }
 
     private Task<JsonNode> ReadAsync(string path) => client.UntilAsync(path, _ => true, "it answers");
 
@@ -78,6 +114,8 @@ internal sealed record Told(JsonNode Json)
     public string Id => $"{Json["id"]}";
 
     public bool IsRed => $"{Json["severity"]}" != "warning";
+
+    public bool IsCalledMended => $"{Json["remedy"]}" == "Wait for the next try.";
 
     public long? Blamed => (long?)Json["since"]?["revision"];
 

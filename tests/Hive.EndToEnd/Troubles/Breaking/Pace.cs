@@ -15,6 +15,9 @@ internal sealed record Pace(TimeSpan Call, TimeSpan Report, TimeSpan Watch, bool
         Tolerance = TimeSpan.FromMinutes(3),
     };
 
+    /// <summary>The manifests have the change from the start.</summary>
+    public bool StartsBroken { get; init; }
+
     /// <summary>Seeds that are watched until they fail, because a busy machine may carry out their change late.</summary>
     public IReadOnlyList<int> Harmful { get; init; } = [];
 

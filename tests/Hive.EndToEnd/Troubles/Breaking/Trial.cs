@@ -11,10 +11,11 @@ internal enum Miss
     BadUndo,
     RepairBlamed,
     FalseAlarm,
+    FalseRepair,
 }
 
 /// <summary>Starts one application, makes the change of one seed, and compares <c>hive why</c> with the oracle.</summary>
-internal sealed class Trial(int seed, Application application, Oracle oracle, Pace pace, CancellationToken cancellation)
+internal sealed partial class Trial(int seed, Application application, Oracle oracle, Pace pace, CancellationToken cancellation)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
@@ -62,7 +63,7 @@ internal sealed class Trial(int seed, Application application, Oracle oracle, Pa
     public override string ToString() => $"seed {seed}: {Change} -> {Failure ?? "keeps working"}"
         + (Failure is not null && ReportedAfter is { } delay ? $", reported after {delay.TotalSeconds:0} s" : "")
         + string.Concat(Misses.Select(miss => $"\n   MISS {miss.Key}: {miss.Value}"))
-        + (Misses.Count > 0 ? $"\n   to repeat it: ./test troubles --changes 1 --seed {seed}" : "");
+        + (Misses.Count > 0 ? $"\n   to repeat it: ./test troubles --changes 1 --seed {seed}{(pace.StartsBroken ? " --first" : "")}" : "");
 
     private void Note(Miss miss, string text) => Misses.TryAdd(miss, text + string.Concat(_told.Select(one => $"\n      {one}")));
 

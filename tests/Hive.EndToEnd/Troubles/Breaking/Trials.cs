@@ -23,7 +23,7 @@ internal static class Trials
         {
             var application = new Application(cluster.Client, seed, pace, stop);
             var trial = new Trial(seed, application, new Oracle(http, application, pace), pace, stop);
-            await trial.RunAsync(words => HiveAsync(site, cluster, words));
+            await (pace.StartsBroken ? trial.RunFirstAsync() : trial.RunAsync(words => HiveAsync(site, cluster, words)));
             done.Add(trial);
             say($"{trial}");
         });
