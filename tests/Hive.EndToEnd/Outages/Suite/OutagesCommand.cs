@@ -26,7 +26,7 @@ internal sealed class OutagesCommand(Invocation call, string logs)
         try
         {
             if (arguments is ["troubles", .. var rest]) return await Troubles.Breaking.TroublesCommand.RunAsync(rest, stop.Token);
-            if (arguments is ["shop", .. var words]) return await Shop.ShopCommand.RunAsync(words, stop.Token);
+            if (arguments is ["shop", .. var words]) return await EndToEnd.Shop.ShopCommand.RunAsync(words, stop.Token);
             var call = Invocation.Parse(arguments);
             Needs.Root();
             string name = string.Create(CultureInfo.InvariantCulture, $"{DateTime.Now:yyyyMMdd-HHmmss}-{Environment.ProcessId}");
