@@ -106,7 +106,7 @@ internal sealed class KubernetesHost(
         var gaps = new GapFiller(Timeline, queen, _storage, _ownApi, () => OtherQueens(queen), TimeProvider.System);
         return
         [
-            new("controllers", run => run.IdleAsync(_control.Completion.WaitAsync(run.Cancellation))) { EndsProcess = true },
+            new("controllers", run => WatchAsync(_control, run)) { EndsProcess = true },
             new("api-announcement", new QueenAnnouncement(queen, self, certificates, log).RunAsync),
             new("encryption-keys", keys.RunAsync),
             new("api-address", new ApiAddressKeeper(queen, shared, log).RunAsync),
@@ -134,6 +134,18 @@ internal sealed class KubernetesHost(
         {
             throw new UsageException($"the audit policy {file} cannot be read: {unreadable.Reason}");
         }
+    }
+
+    /// <summary>The control plane has its own thread. This shows an exception or a hang of that thread to the supervisor.</summary>
+    private static async Task WatchAsync(ControlLoop control, LoopRun run)
+    {
+        while (!control.Completion.IsCompleted)
+        {
+            Task pause = Task.Delay(Beat.UntilNext(LoopLimits.CheckEvery, TimeProvider.System), run.Cancellation);
+            await run.IdleAsync(Task.WhenAny(control.Completion, pause));
+            await control.PingAsync().WaitAsync(run.Cancellation);
+        }
+        await control.Completion;
     }
 
     private static ECDsa LoadAccountsKey(CertificateFolder certificates)

@@ -256,4 +256,26 @@ public sealed class ControlLoopTests
         Assert.Equal((0, 1), (proposals, host.Count(Resources.Pods)));
         Assert.False(loop.Completion.IsCompleted);
     }
+
+    [Fact]
+    public async Task Ping_is_answered_only_between_two_turns()
+    {
+        var host = new Host();
+        await using var loop = new ControlLoop(host, new ControllerCatalog(new Controllers.ReplicaSetController()),
+            ControlLimits.Default, observer: null);
+        loop.Start();
+        var duringTurn = new TaskCompletionSource<(Task Ping, bool WasAnswered)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        host.Proposing = () =>
+        {
+            Task sent = loop.PingAsync();
+            duringTurn.TrySetResult((sent, sent.IsCompleted));
+        };
+        host.Lead();
+        host.Put(Set("a", 1), Resources.ReplicaSets);
+
+        (Task ping, bool wasAnswered) = await duringTurn.Task.WaitAsync(Poll.Limit);
+
+        Assert.False(wasAnswered);
+        await ping.WaitAsync(Poll.Limit);
+    }
 }

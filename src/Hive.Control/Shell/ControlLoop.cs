@@ -59,6 +59,14 @@ public sealed class ControlLoop : IAsyncDisposable
         new Thread(() => Run(ended)) { Name = "hive-control", IsBackground = true }.Start();
     }
 
+    /// <summary>Completes when the loop's thread begins its next turn, or has ended. So a caller can notice a hang.</summary>
+    public Task PingAsync()
+    {
+        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        new LoopContext(this).Post(_ => answered.SetResult(), null);
+        return answered.Task;
+    }
+
     private void Run(TaskCompletionSource ended)
     {
         SynchronizationContext.SetSynchronizationContext(new LoopContext(this));
