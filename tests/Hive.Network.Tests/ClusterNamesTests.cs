@@ -89,6 +89,25 @@ public sealed class ClusterNamesTests
         _ => record.ToString(),
     };
 
+    [Theory]
+    [InlineData("my_db.a", "10.43.0.1 10.43.0.2")]
+    [InlineData("db.inner.a", "10.43.0.1")]
+    [InlineData("two.a", "10.43.0.2")]
+    [InlineData("my_db.b", "")]
+    public void An_alias_counts_in_its_namespace_and_hides_no_Service(string name, string addresses)
+    {
+        static Service Aliased(string name, string address, string aliases) => new()
+        {
+            Metadata = new() { Name = name, Namespace = "a", Annotations = StringMap.Of((DnsAliases.Annotation, aliases)) },
+            Spec = new() { ClusterIP = address },
+        };
+        var names = new ClusterNames([Aliased("one", "10.43.0.1", "My_db, db.inner,two"), Aliased("two", "10.43.0.2", "my_db")], []);
+
+        DnsAnswer answer = names.Find(new DnsQuestion($"{name}.svc.cluster.local", DnsType.A))!;
+
+        Assert.Equal(addresses, string.Join(' ', answer.Records.Select(Show).Order(StringComparer.Ordinal)));
+    }
+
     private static ClusterNames Names() => Known;
 
     private static readonly ClusterNames Known = new(

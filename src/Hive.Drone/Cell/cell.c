@@ -8,6 +8,7 @@
 //   terminal TTY SPEC PID …  the same, on a terminal
 //   true             exits with 0 (used to try what this machine allows)
 //   trial            the program of the trial pod: reads a mounted file, and replaces a folder of its image
+//   fill FROM TO …   copies each folder FROM of its image into the volume TO, if that is empty. "fill --install PATH" copies the cell itself
 //   (none, with CNI_COMMAND set) tells containerd the address of a pod that the drone connects
 //
 // SPEC is a file of NUL-terminated fields, each a key followed by its values; see read_spec.
@@ -22,7 +23,8 @@ enum { SYS_read = 0, SYS_write = 1, SYS_close = 3, SYS_poll = 7, SYS_rt_sigactio
        SYS_fcntl = 72, SYS_chdir = 80, SYS_getpid = 39, SYS_setsid = 112, SYS_setuid = 105, SYS_setgid = 106, SYS_setgroups = 116, SYS_prctl = 157,
        SYS_chroot = 161, SYS_mount = 165, SYS_clock_gettime = 228, SYS_openat = 257, SYS_mkdirat = 258, SYS_renameat = 264, SYS_unshare = 272,
        SYS_pipe2 = 293, SYS_prlimit64 = 302, SYS_setns = 308, SYS_pidfd_open = 434, SYS_ppoll = 271, SYS_shutdown = 48, SYS_ioctl = 16, SYS_unlinkat = 263,
-       SYS_recvmsg = 47 };
+       SYS_recvmsg = 47, SYS_flock = 73, SYS_getdents64 = 217, SYS_fchownat = 260, SYS_symlinkat = 266, SYS_readlinkat = 267, SYS_fchmodat = 268,
+       SYS_utimensat = 280, SYS_syncfs = 306, SYS_statx = 332 };
 static inline i64 sc(i64 n, i64 a, i64 b, i64 c, i64 d, i64 e, i64 f) {
     i64 r; register i64 r10 __asm__("r10") = d; register i64 r8 __asm__("r8") = e; register i64 r9 __asm__("r9") = f;
     __asm__ volatile("syscall" : "=a"(r) : "a"(n), "D"(a), "S"(b), "d"(c), "r"(r10), "r"(r8), "r"(r9) : "rcx", "r11", "memory");
@@ -37,7 +39,8 @@ enum { SYS_read = 63, SYS_write = 64, SYS_close = 57, SYS_rt_sigaction = 134, SY
        SYS_fcntl = 25, SYS_chdir = 49, SYS_getpid = 172, SYS_setsid = 157, SYS_setuid = 146, SYS_setgid = 144, SYS_setgroups = 159, SYS_prctl = 167,
        SYS_chroot = 51, SYS_mount = 40, SYS_clock_gettime = 113, SYS_openat = 56, SYS_mkdirat = 34, SYS_renameat = 38, SYS_unshare = 97,
        SYS_pipe2 = 59, SYS_prlimit64 = 261, SYS_setns = 268, SYS_pidfd_open = 434, SYS_ppoll = 73, SYS_shutdown = 210, SYS_ioctl = 29, SYS_unlinkat = 35,
-       SYS_recvmsg = 212 };
+       SYS_recvmsg = 212, SYS_flock = 32, SYS_getdents64 = 61, SYS_fchownat = 54, SYS_symlinkat = 36, SYS_readlinkat = 78, SYS_fchmodat = 53,
+       SYS_utimensat = 88, SYS_syncfs = 267, SYS_statx = 291 };
 static inline i64 sc(i64 n, i64 a, i64 b, i64 c, i64 d, i64 e, i64 f) {
     register i64 x8 __asm__("x8") = n; register i64 x0 __asm__("x0") = a; register i64 x1 __asm__("x1") = b; register i64 x2 __asm__("x2") = c;
     register i64 x3 __asm__("x3") = d; register i64 x4 __asm__("x4") = e; register i64 x5 __asm__("x5") = f;
@@ -712,6 +715,117 @@ static void trial(void) {
     leave(S(SYS_mkdirat, AT_FDCWD, "/trial/folder", 0755) < 0 ? 11 : 0);
 }
 
+// ---- fill ------------------------------------------------------------------------------------------------------------------------------
+// Copies files, folders and symbolic links with their owners, modes and times. The mark lies in the volume until the copy is durable, so
+// that a copy which was interrupted is not taken for data.
+enum { O_EXCL = 0200, LOCK_EX = 2, AT_SYMLINK_NOFOLLOW = 0x100, STATX_BASIC_STATS = 0x7ff };
+enum { S_IFMT = 0170000, S_IFDIR = 0040000, S_IFREG = 0100000, S_IFLNK = 0120000 };
+struct file_facts { u8 before[20]; u32 user, group; unsigned short mode; u8 between[82]; i64 seconds; u32 nanoseconds; u8 after[132]; };
+struct folder_entry { u64 inode, offset; unsigned short size; u8 type; char name[]; };
+struct listing { i64 folder, at, size; char entries[2048]; };
+static const char fill_mark[] = ".hive-filling";
+
+static i64 demand(i64 result, const char *name) {
+    if (result >= 0) return result;
+    char error[32];
+    copy(number(error, (u64)-result, 0), "\n");
+    say(2, "cannot fill the volume: "); say(2, name); say(2, ": errno "); say(2, error);
+    leave(1);
+    return result;
+}
+static i64 open_in(i64 folder, const char *name) { return demand(S(SYS_openat, folder, name, O_RDONLY, 0), name); }
+// Returns 0 if there is no such file.
+static int type_of(i64 folder, const char *name, struct file_facts *facts) {
+    i64 result = S(SYS_statx, folder, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, facts);
+    if (result == -ENOENT) return 0;
+    demand(result, name);
+    return facts->mode & S_IFMT;
+}
+// Returns 0 after the last name.
+static const char *next_name(struct listing *list) {
+    for (;;) {
+        if (list->at == list->size) {
+            list->at = 0;
+            list->size = demand(S(SYS_getdents64, list->folder, list->entries, sizeof list->entries), "a folder");
+            if (list->size == 0) return 0;
+        }
+        struct folder_entry *entry = (struct folder_entry *)(list->entries + list->at);
+        list->at += entry->size;
+        if (!same(entry->name, ".") && !same(entry->name, "..")) return entry->name;
+    }
+}
+static void copy_file(i64 source, i64 folder, const char *name) {
+    S(SYS_unlinkat, folder, name, 0);
+    i64 target = demand(S(SYS_openat, folder, name, O_WRONLY | O_CREAT | O_EXCL, 0700), name);
+    for (i64 size; (size = demand(S(SYS_read, source, spec_text, SPEC_BYTES), name)) > 0;) {
+        for (i64 done = 0; done < size;) done += demand(S(SYS_write, target, spec_text + done, size - done), name);
+    }
+    demand(S(SYS_close, target), name);
+    S(SYS_close, source);
+}
+static void copy_link(i64 from, i64 to, const char *name) {
+    spec_text[demand(S(SYS_readlinkat, from, name, spec_text, SPEC_BYTES - 1), name)] = 0;
+    S(SYS_unlinkat, to, name, 0);
+    demand(S(SYS_symlinkat, spec_text, to, name), name);
+}
+static void copy_facts(i64 from, i64 to, const char *name) {
+    struct file_facts facts;
+    int type = type_of(from, name, &facts);
+    struct timespec times[2] = { { facts.seconds, facts.nanoseconds }, { facts.seconds, facts.nanoseconds } };
+    demand(S(SYS_fchownat, to, name, facts.user, facts.group, AT_SYMLINK_NOFOLLOW), name);
+    if (type != S_IFLNK) demand(S(SYS_fchmodat, to, name, facts.mode & ~S_IFMT), name);
+    demand(S(SYS_utimensat, to, name, times, AT_SYMLINK_NOFOLLOW), name);
+}
+static void copy_folder(i64 from, i64 to) {
+    struct listing list = { .folder = from };
+    struct file_facts facts;
+    for (const char *name; (name = next_name(&list));) {
+        int type = type_of(from, name, &facts);
+        if (type == S_IFREG) copy_file(open_in(from, name), to, name);
+        else if (type == S_IFLNK) copy_link(from, to, name);
+        else if (type == S_IFDIR) {
+            if (type_of(to, name, &facts) != S_IFDIR) demand(S(SYS_mkdirat, to, name, 0700), name);
+            i64 inner_from = open_in(from, name), inner_to = open_in(to, name);
+            copy_folder(inner_from, inner_to);
+            S(SYS_close, inner_from);
+            S(SYS_close, inner_to);
+        }
+        else continue;
+        copy_facts(from, to, name);
+    }
+}
+static int needs_filling(i64 volume) {
+    struct listing list = { .folder = volume };
+    struct file_facts facts;
+    if (type_of(volume, fill_mark, &facts)) return 1;
+    for (const char *name; (name = next_name(&list));) if (!same(name, "lost+found")) return 0;
+    return 1;
+}
+static void fill_volume(const char *source, const char *target) {
+    i64 from = S(SYS_openat, AT_FDCWD, source, O_RDONLY, 0), to = open_in(AT_FDCWD, target);
+    // Several pods may share the volume. Some network file systems cannot lock a folder, and are filled without the lock.
+    S(SYS_flock, to, LOCK_EX);
+    if (from != -ENOENT && needs_filling(to)) {
+        demand(from, source);
+        i64 mark = demand(S(SYS_openat, to, fill_mark, O_WRONLY | O_CREAT, 0600), target);
+        S(SYS_close, mark);
+        demand(S(SYS_fsync, to), target);
+        copy_folder(from, to);
+        copy_facts(from, to, ".");
+        demand(S(SYS_syncfs, to), target);
+        demand(S(SYS_unlinkat, to, fill_mark, 0), target);
+        demand(S(SYS_fsync, to), target);
+    }
+    S(SYS_close, to);
+}
+static void fill(const char *self, char **pairs) {
+    for (; *pairs; pairs += 2) {
+        if (same(pairs[0], "--install")) copy_file(open_in(AT_FDCWD, self), AT_FDCWD, pairs[1]);
+        else fill_volume(pairs[0], pairs[1]);
+    }
+    leave(0);
+}
+
 __attribute__((used, noreturn)) void entry(i64 *stack) {
     i64 argc = stack[0]; char **argv = (char **)(stack + 1), **env = argv + argc + 1;
     const char *applet = argc > 1 ? argv[1] : "pause", *connect = variable(env, "CNI_COMMAND");
@@ -720,9 +834,10 @@ __attribute__((used, noreturn)) void entry(i64 *stack) {
     if (same(applet, "sample-web")) sample_web(env);
     if (same(applet, "true")) leave(0);
     if (same(applet, "trial")) trial();
+    if (same(applet, "fill") && argc % 2 == 0) fill(argv[0], argv + 2);
     if (same(applet, "shim") && argc == 3) shim(argv[2]);
     if (same(applet, "enter") && argc > 4) enter(0, argv[2], argv[3], argv + 4);
     if (same(applet, "terminal") && argc > 5) enter(argv[2], argv[3], argv[4], argv + 5);
-    say(2, "hive-cell: pause | sample-web | shim SPEC | enter SPEC PID COMMAND... | terminal TTY SPEC PID COMMAND... | true | trial\n");
+    say(2, "hive-cell: pause | sample-web | shim SPEC | enter SPEC PID COMMAND... | terminal TTY SPEC PID COMMAND... | true | trial | fill FROM TO...\n");
     leave(2); for (;;) { }
 }

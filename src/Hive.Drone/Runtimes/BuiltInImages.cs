@@ -23,6 +23,9 @@ public static class BuiltInImages
     /// <summary>The image of the <see cref="TrialPod"/>.</summary>
     internal const string Trial = "hive.io/trial:1";
 
+    /// <summary>Brings the program that fills an empty volume from another image.</summary>
+    internal const string Fill = "hive.io/fill:1";
+
     /// <summary>For the process runtime: the host's file system, with a private layer for changes.</summary>
     public const string Host = "hive.io/host:1";
 
@@ -35,6 +38,7 @@ public static class BuiltInImages
         SampleWeb => "sample-web",
         Pause => "pause",
         Trial => "trial",
+        Fill => "fill",
         _ => null,
     };
 

@@ -260,6 +260,9 @@ public sealed record ContainerSpec
     /// <summary>The image's user as a name or number, if there is a <see cref="Group"/> and no <see cref="User"/>.</summary>
     public string ImageUser { get; init; } = "";
 
+    /// <summary>True if the pod has named <see cref="ImageUser"/> in place of the image's own user.</summary>
+    public bool HasNamedUser { get; init; }
+
     /// <summary>Null: the group of the user in the image's <c>/etc/passwd</c>, or 0.</summary>
     public long? Group { get; init; }
 

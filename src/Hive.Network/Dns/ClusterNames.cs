@@ -14,6 +14,7 @@ public sealed class ClusterNames
     public const string Zone = ClusterDomains.Usual;
     private const string Reverse = ".in-addr.arpa", ReverseIPv6 = ".ip6.arpa";
     private readonly ImmutableDictionary<string, Service> _services;
+    private readonly ILookup<string, Service> _byAlias;
     private readonly ILookup<string, EndpointSlice> _slices;
     private readonly ImmutableDictionary<string, string> _byAddress;
     private readonly ImmutableDictionary<string, IPAddress[]> _nodes;
@@ -28,6 +29,8 @@ public sealed class ClusterNames
         (_zones, _own) = (ClusterDomains.Of(settings), new OwnNames(settings.Get(SettingTable.DnsRecords)));
         _nodes = (nodes ?? []).ToImmutableDictionary(node => node.Name, Routes.NodeRange.AddressesOf, StringComparer.Ordinal);
         _services = services.ToImmutableDictionary(Key, StringComparer.Ordinal);
+        _byAlias = _services.Values.SelectMany(DnsAliases.Of, (service, alias) => (service, alias))
+            .ToLookup(one => $"{one.alias}.{one.service.Namespace}.svc", one => one.service, StringComparer.Ordinal);
         _slices = slices.ToLookup(s => $"{s.Metadata.Namespace}/{s.Metadata.Labels.Get("kubernetes.io/service-name")}",
             StringComparer.Ordinal);
         var names = ImmutableDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
@@ -58,6 +61,7 @@ public sealed class ClusterNames
         {
             if (!DnsNames.IsIn(question.Name, zone)) continue;
             answer = FindIn(zone, question);
+            if (answer.Code == DnsCode.NoSuchName) answer = FindAlias(zone, question);
             if (answer.Code != DnsCode.NoSuchName) break;
         }
         return answer ?? FindAddress(question) ?? _own.Find(question);
@@ -92,6 +96,16 @@ public sealed class ClusterNames
         };
     }
 
+    /// <summary>Answers with the addresses of all Services that have the name as an alias.</summary>
+    private DnsAnswer FindAlias(string zone, DnsQuestion question)
+    {
+        IPAddress[] found = [.. _byAlias[question.Name[..^(zone.Length + 1)]].SelectMany(TargetsOf)];
+        return found.Length == 0 ? DnsAnswer.NoSuchName : Addresses(question, found);
+    }
+
+    private IEnumerable<IPAddress> TargetsOf(Service service) =>
+        IsHeadless(service) ? EndpointsOf(service).Select(e => e.Address) : AddressesOf(service);
+
     /// <summary>The addresses of the node with this name, for a name that the machine's servers do not know. Otherwise null.</summary>
     public DnsAnswer? FindNode(DnsQuestion question) =>
         _nodes.TryGetValue(question.Name, out IPAddress[]? addresses) ? Addresses(question, addresses) : null;
@@ -116,8 +130,7 @@ public sealed class ClusterNames
         if (IsHeadless(service) && !EndpointsOf(service).Any()) return DnsAnswer.NoSuchName;
         return question.Type switch
         {
-            DnsType.A or DnsType.Aaaa or DnsType.Any =>
-                Addresses(question, IsHeadless(service) ? EndpointsOf(service).Select(e => e.Address) : AddressesOf(service)),
+            DnsType.A or DnsType.Aaaa or DnsType.Any => Addresses(question, TargetsOf(service)),
             DnsType.Srv => FindPort(question, service, zone, "*", "*"),
             _ => DnsAnswer.Nothing,
         };

@@ -55,6 +55,8 @@ SIZE(struct sockaddr_ll, 20) AT(struct sockaddr_ll, sll_protocol, 2) AT(struct s
 AT(struct sockaddr_ll, sll_halen, 11) AT(struct sockaddr_ll, sll_addr, 12)
 SIZE(struct sockaddr_nl, 12) AT(struct sockaddr_nl, nl_groups, 8)
 AT(struct nlmsghdr, nlmsg_type, 4) AT(struct nlmsghdr, nlmsg_flags, 6) AT(struct nlmsghdr, nlmsg_seq, 8)
+SIZE(struct statx, 256) AT(struct statx, stx_uid, 20) AT(struct statx, stx_gid, 24) AT(struct statx, stx_mode, 28)
+AT(struct statx, stx_mtime, 112)
 SIZE(struct nlattr, 4) AT(struct nlattr, nla_type, 2)
 SIZE(struct ifinfomsg, 16) AT(struct ifinfomsg, ifi_index, 4) AT(struct ifinfomsg, ifi_flags, 8) AT(struct ifinfomsg, ifi_change, 12)
 SIZE(struct ndmsg, 12) AT(struct ndmsg, ndm_ifindex, 4) AT(struct ndmsg, ndm_state, 8) AT(struct ndmsg, ndm_flags, 10)

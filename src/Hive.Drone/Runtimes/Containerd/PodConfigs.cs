@@ -159,7 +159,7 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
         };
         if (spec.User is { } user) context.RunAsUser = new Cri.Int64Value { Value = user };
         if (spec.Group is { } group) context.RunAsGroup = new Cri.Int64Value { Value = group };
-        if (spec is { User: null, Group: not null })
+        if (spec is { User: null, Group: not null } or { HasNamedUser: true })
         {
             // containerd takes a group only together with a user.
             if (long.TryParse(spec.ImageUser, CultureInfo.InvariantCulture, out long id)) context.RunAsUser = new() { Value = id };

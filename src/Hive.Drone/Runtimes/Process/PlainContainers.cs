@@ -20,6 +20,10 @@ internal sealed class PlainContainers(ProcessMachine machine, ContainerFiles con
             return OrderOutcome.Retry("CreateContainerError",
                 $"the process runtime shows the device {moved.Source} at its own path only, and not at {moved.Target}");
         }
+        if (spec.HasNamedUser)
+        {
+            return OrderOutcome.Retry("CreateContainerError", $"this image needs the number of the user {spec.ImageUser}, not the name");
+        }
         string[] groups = machine.Groups?.Make(id, spec, endsAsWhole: false) ?? [];
         var record = ContainerRecordFile.Of(id, spec, image, groups);
         containers.Write(id, record);

@@ -112,8 +112,9 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
         if (wrong.Length > 0) return Unready(wrong);
         SecurityContext? own = container.SecurityContext;
         PodSecurityContext? shared = pod.Spec.SecurityContext;
-        string imageUser = "";
-        if (UserRules.DependsOnImage(pod, container))
+        string? namedUser = NamedUser.Of(pod, container);
+        string imageUser = namedUser ?? "";
+        if (namedUser is null && UserRules.DependsOnImage(pod, container))
         {
             RuntimeImage? image = await runtime.FindImageAsync(order.ImageId, cancellation)
                 ?? await runtime.FindImageAsync(container.Image, cancellation);
@@ -165,6 +166,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             Group = own?.RunAsGroup ?? shared?.RunAsGroup,
             SupplementalGroups = [.. shared?.SupplementalGroups ?? [], .. shared?.FsGroup is { } group ? new[] { group } : []],
             ImageUser = imageUser.Split(':')[0] is { Length: > 0 } user ? user : "0",
+            HasNamedUser = namedUser is not null,
             StrictGroups = shared?.SupplementalGroupsPolicy == SupplementalGroupsPolicy.Strict,
             SeLinux = FeatureTable.SeLinuxOf(pod.Spec, container),
             UnmaskedProc = own?.ProcMount == ProcMountType.Unmasked,

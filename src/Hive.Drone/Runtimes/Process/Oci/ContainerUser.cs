@@ -16,6 +16,7 @@ internal sealed record ContainerUser(uint User, uint Group, IReadOnlyList<uint> 
     /// <exception cref="ContainerRefusedException">The image names a user or group that it does not have.</exception>
     public static ContainerUser Of(ContainerSpec spec, string imageUser, string passwd, string groups)
     {
+        if (spec.HasNamedUser) imageUser = spec.ImageUser;
         string[] named = spec.User is { } number ? [number.ToString(CultureInfo.InvariantCulture)] : imageUser.Split(':', 2);
         string user = named[0].Length > 0 ? named[0] : "0";
         string[]? account = Entries(passwd).FirstOrDefault(entry => Id(user) is { } id ? Id(entry[2]) == id : entry[0] == user);
