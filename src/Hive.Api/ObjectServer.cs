@@ -174,7 +174,7 @@ internal sealed class ObjectServer : IDisposable
             new PodSubresources(Writer, reviews, Remover, new EvictionBudgets(Storage, Store, Writer, time), limits, time),
             new ScaleSubresource(objects, Store, Writer, negotiation, patches, apply),
             new TokenSubresource(Storage, Store, Credentials.Tokens, reviews, Authorizer, negotiation, time),
-            new PodLog(pods, Dialer, tunnel, limits),
+            new PodLog(pods, Dialer, tunnel, new MergedLog(Storage, Store, Dialer, limits), limits),
             new PodStreams(pods, reviews, tunnel),
             _proxy,
             new Reviews(Authorizer, _policy, Credentials.Authenticator, negotiation, time),

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Hive.Api.Subresources;
 
 /// <summary>GET pods/NAME/log: reads the log from the pod's drone and streams it to the client.</summary>
-public sealed class PodLog(PodLocator pods, DroneDialer dialer, DroneTunnel tunnel, ApiLimits limits)
+public sealed class PodLog(PodLocator pods, DroneDialer dialer, DroneTunnel tunnel, MergedLog merged, ApiLimits limits)
 {
     private static readonly string[] Passed = ["follow", "tailLines", "sinceSeconds", "sinceTime", "timestamps", "previous", "limitBytes"];
     private static readonly string[] Numbers = ["tailLines", "sinceSeconds", "limitBytes"];
@@ -15,6 +15,7 @@ public sealed class PodLog(PodLocator pods, DroneDialer dialer, DroneTunnel tunn
     public async ValueTask<StatusError?> RunAsync(ResourceCall call)
     {
         if (CheckNumbers(call) is { } wrong) return wrong;
+        if (call.Request.Query.Flag("merged")) return await merged.RunAsync(call);
         if (!(await pods.FindAsync(call)).TryGet(out LocatedPod? located, out StatusError? error))
         {
             if (error != PodLocator.Unscheduled(call.Name)) return error;

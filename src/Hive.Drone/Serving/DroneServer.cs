@@ -86,6 +86,9 @@ internal sealed class DroneServer : IAsyncDisposable
     /// <summary>The results of probes. Set when the loop runs.</summary>
     public ProbeFigures? Probes { get; set; }
 
+    /// <summary>Set when the loop runs.</summary>
+    public FormerLogs? FormerLogs { get; set; }
+
     /// <summary>True if this drone can do its work.</summary>
     public Func<bool> IsReady { get; set; } = () => false;
 
@@ -151,6 +154,9 @@ internal sealed class DroneServer : IAsyncDisposable
             case ["containerLogs", var ns, var pod, var container]:
                 await WithPodAsync(context, ns, pod,
                 found => _logs.ServeAsync(context, found, container)); break;
+            case ["mergedLogs", var ns, var pod]:
+                await AnswerAsync(context, MergedLogEndpoint.ServeAsync(context, FormerLogs, ns, pod, _options.Clock.GetUtcNow()));
+                break;
             case ["exec", var ns, var pod, var container]:
                 await WithPodAsync(context, ns, pod,
                 found => _commands.ExecAsync(context, found, container)); break;

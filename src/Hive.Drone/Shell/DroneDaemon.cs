@@ -46,7 +46,8 @@ public sealed class DroneDaemon : IAsyncDisposable
         DroneOptions options, IContainerRuntime runtime, IQueenLink link, ProbeRunner probes, DroneJournal journal,
         DroneServer server, DroneLoop loop,
         EventSender events, NodeKeeper keeper, UsageMeter meter, HealthWatch health, LogLinker logs, DevicePlugins plugins,
-        CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, PressureWatch pressure, RecordedImages images, FileStream @lock)
+        CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, PressureWatch pressure, RecordedImages images, FormerLogs former,
+        FileStream @lock)
     {
         (_runtime, _link, _probes, _journal, _server, _loop, _lock, _options) =
             (runtime, link, probes, journal, server, loop, @lock, options);
@@ -64,6 +65,7 @@ public sealed class DroneDaemon : IAsyncDisposable
             new("node-pressure", pressure.RunAsync) { Deadline = TimeSpan.FromMinutes(10) },
             new("node-health", health.RunAsync),
             new("log-links", logs.RunAsync),
+            BackgroundLoop.Every("log-sweep", FormerLogs.SweepEvery, run => Task.Run(former.Sweep, run.Cancellation)),
             new("device-plugins", plugins.RunAsync) { EndsProcess = true },
             .. csi.Loops,
             new("volume-sweep", run => claims.SweepAsync(options.Log).WaitAsync(run.Cancellation)) { Deadline = TimeSpan.FromHours(1) },
@@ -146,10 +148,13 @@ public sealed class DroneDaemon : IAsyncDisposable
         var events = new EventSender(link, options.NodeName, options.Clock);
         var images = new ImageFetcher(
             runtime, sources, pulled, recorded, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
-        var carrier = new OrderCarrier(runtime, sandboxes, volumes, specs, images, probes, devices, figures, description.HostAddress);
+        var former = new FormerLogs(runtime, options);
+        var carrier = new OrderCarrier(
+            runtime, sandboxes, volumes, specs, images, probes, devices, figures, description.HostAddress, former);
         var identity = new MachineIdentity(bootId, description.HostAddress.Primary, MachineAddress.HardwareOf(MachineAddress.Of(options)));
         var machine = new LocalMachine(identity, journal, deadline, runtime, sandboxes, carrier, figures, options);
         var loop = new DroneLoop(node, machine, link, events.Send, options);
+        former.Pods = () => loop.View;
         devices.Pods = () => loop.View;
         versions.Pods = () => loop.View;
         pulled.Pods = () => loop.View;
@@ -181,9 +186,10 @@ public sealed class DroneDaemon : IAsyncDisposable
         var keeper = new NodeKeeper(link, Describe, loop, options) { TrialProblem = () => trial.Problem };
         shared.Changed += keeper.PostAgain;
         plugins.Changed += keeper.PostAgain;
+        server.FormerLogs = former;
         server.Probes = figures.Probes;
         return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, health,
-            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, recorded, own);
+            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, recorded, former, own);
     }
 
     /// <summary>

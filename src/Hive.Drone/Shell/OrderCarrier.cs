@@ -11,7 +11,7 @@ namespace Hive.Drone.Shell;
 /// </summary>
 internal sealed class OrderCarrier(
     IContainerRuntime runtime, PodSandboxes sandboxes, VolumeKeeper volumes, ContainerSpecs specs, ImageFetcher images, ProbeRunner probes,
-    DeviceKeeper devices, RuntimeFigures figures, AddressPair hostAddress)
+    DeviceKeeper devices, RuntimeFigures figures, AddressPair hostAddress, FormerLogs logs)
 {
     /// <summary>Maximum time for a hook without its own deadline.</summary>
     private static readonly TimeSpan LongestHook = TimeSpan.FromMinutes(10);
@@ -38,7 +38,7 @@ internal sealed class OrderCarrier(
                     hook.Until is { } until ? GracePeriod.Left(until, HostClock.Now()) : LongestHook, cancellation),
                 Order.ReadLastWords words => new OrderOutcome(OrderResult.Done,
                     Message: await LastWords.ReadAsync(runtime, words.RuntimeId, cancellation)),
-                Order.Remove remove => await runtime.RemoveAsync(remove.RuntimeId, cancellation),
+                Order.Remove remove => await RemoveAsync(remove, cancellation),
                 Order.CleanUp clean => await CleanUpAsync(clean, cancellation),
                 _ => throw Invariant.Fail("unknown order"),
             };
@@ -69,6 +69,12 @@ internal sealed class OrderCarrier(
         return limit > 0 && used > limit
             ? OrderOutcome.Retry("ResizeError", $"the container uses {used} bytes of memory, more than the new limit of {limit}")
             : await runtime.ResizeContainerAsync(order.RuntimeId, amounts, cancellation);
+    }
+
+    private async Task<OrderOutcome> RemoveAsync(Order.Remove order, CancellationToken cancellation)
+    {
+        await logs.KeepAsync(order, cancellation);
+        return await runtime.RemoveAsync(order.RuntimeId, cancellation);
     }
 
     private async Task<OrderOutcome> CleanUpAsync(Order.CleanUp order, CancellationToken cancellation)

@@ -146,6 +146,13 @@ public static class SettingTable
         "The most that the timeline takes on each queen's disk. It never takes more than a tenth of that disk.",
         (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.Parse("8Mi") && size <= Quantity.Parse("16Gi"));
 
+    public static readonly Setting<long> KeepLogs = Seconds("keepLogs", "7d", "0s", "3650d",
+        "How long a node keeps the logs of removed containers. 0s turns this off and deletes them.");
+
+    public static readonly Setting<Quantity> KeptLogsSize = new("keptLogsSize", "256Mi", "a size from 8Mi to 4Gi, such as 1Gi",
+        "The most that those logs take on each node. They never take more than a tenth of its free disk space.",
+        (text, out size) => Quantity.TryParse(text, out size) && size >= Quantity.Parse("8Mi") && size <= Quantity.Parse("4Gi"));
+
     public static ImmutableArray<Setting> All { get; } =
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
@@ -153,7 +160,7 @@ public static class SettingTable
         KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, SingleWriter, LoadBalancers,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
-        KeepTimeline, TimelineSize,
+        KeepTimeline, TimelineSize, KeepLogs, KeptLogsSize,
         .. OidcSettings.All,
         .. AcmeSettings.All,
     ];

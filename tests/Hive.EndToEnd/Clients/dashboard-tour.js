@@ -287,6 +287,8 @@ async function broken(admin, deployer) {
   await admin.tab('Logs');
   await admin.page.getByLabel('Previous run').check();
   await admin.sees('.log', 'cannot reach the database postgres');
+  await admin.page.getByLabel('Span of the log').selectOption('last hour');
+  await admin.sees('main', 'present and former containers', 'cannot reach the database postgres');
   await admin.open('#/timeline');
   await admin.sees('.entry.crashed', 'cannot reach the database postgres', 'more like this');
   await admin.sees('.entry.changed', 'by deployer', 'postgres');

@@ -131,6 +131,7 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("drone GET /pods", "queen"),
         ("drone GET /stats/summary", "queen"),
         ("drone POST /do_task", "queen"),
+        ("drone GET /mergedLogs/default/nothing", "queen"),
         ("drone GET /containerLogs/default/nothing/main", "queen"),
         ("drone GET /exec/default/nothing/main", "queen"),
         ("drone GET /attach/default/nothing/main", "queen"),

@@ -1,12 +1,13 @@
 // The logs of all containers of a pod or a workload, merged by time, in their own colours.
-import { follow, listIfAllowed, source, time } from '../api.js';
+import { follow, get, listIfAllowed, queryOf, source, time } from '../api.js';
 import { make } from '../dom.js';
-import { alertOf, clock, soft } from '../parts.js';
+import { alertOf, clock, count, soft } from '../parts.js';
 import { podQuery } from '../selectors.js';
 import { repeat, throttled } from '../timing.js';
 
 const ASK_EVERY = 3000, DRAW_EVERY = 100;
 const STREAMS = 24, PODS = 200, FIRST_LINES = 500, KEPT_LINES = 5000, LONGEST_LINE = 16384;
+const SPANS = [['', 'live'], ['3600', 'last hour'], ['86400', 'last day'], ['604800', 'last week']];
 const ESCAPE = String.fromCharCode(27);
 const CODES = new RegExp(`${ESCAPE}\\[([0-9;?]*)([A-Za-z])`);
 
@@ -96,7 +97,8 @@ export async function logs(place, about, signal) {
     options('initContainers', ' (init)'), options('containers', ''), options('ephemeralContainers', ' (ephemeral)'));
   const previous = make('input', { type: 'checkbox' }), output = make('div');
   const filter = make('input', { type: 'search', placeholder: 'Filter ( / )', ariaLabel: 'Filter lines' });
-  place.append(make('div', { className: 'row' }, choice, make('label', {}, previous, ' Previous run'), filter), output);
+  const span = make('select', { ariaLabel: 'Span of the log' }, SPANS.map(([value, title]) => make('option', { value }, title)));
+  place.append(make('div', { className: 'row' }, choice, span, make('label', {}, previous, ' Previous run'), filter), output);
   let reading = new AbortController();
   const read = () => {
     reading.abort();
@@ -105,10 +107,38 @@ export async function logs(place, about, signal) {
     view.show(filter.value);
     filter.addEventListener('input', () => view.show(filter.value), { signal: until });
     output.replaceChildren(state, view.element);
+    previous.disabled = Boolean(span.value);
+    if (span.value) return readMerged(view, state, about, { container: choice.value, sinceSeconds: span.value }, until);
     return followAll(view, state, about, choice.value, previous.checked, until);
   };
-  for (const control of [choice, previous]) control.addEventListener('change', read);
+  for (const control of [choice, span, previous]) control.addEventListener('change', read);
   await read();
+}
+
+/** @type {(about: any, pod: string, container: string) => string} */
+const originOf = (about, pod, container) =>
+  about.resource.kind === 'Pod' ? container : `${pod.replace(`${about.object}-`, '')}/${container}`;
+
+/**
+ * Shows the lines of all runs, also those of pods that are gone.
+ * @type {(view: LogView, state: HTMLElement, about: any, filters: object, signal: AbortSignal) => Promise<void>}
+ */
+async function readMerged(view, state, about, filters, signal) {
+  const isPod = about.resource.kind === 'Pod', numbers = new Map();
+  const query = queryOf({ ...filters, ...isPod ? {} : podQuery(about.resource.kind, about.value), merged: true, tailLines: KEPT_LINES });
+  try {
+    const { lines, notes } = await get(`/api/v1/namespaces/${about.space}/pods/${isPod ? about.object : '-'}/log?${query}`, { signal });
+    for (const line of lines) {
+      const origin = originOf(about, line.pod, line.container);
+      if (!numbers.has(origin)) numbers.set(origin, numbers.size);
+      view.add(`${line.time} ${line.text.slice(0, LONGEST_LINE)}`, origin, numbers.get(origin));
+    }
+    const amount = `${lines.length === KEPT_LINES ? 'The newest ' : ''}${count(lines.length, 'line')}`;
+    state.replaceChildren(soft(`${amount} of present and former containers.`));
+    for (const note of notes) state.append(soft(`Note: ${note}.`));
+  } catch (problem) {
+    if (!signal.aborted) state.replaceChildren(alertOf(problem));
+  }
 }
 
 /** @type {(view: LogView, state: HTMLElement, about: any, container: string, previous: boolean, signal: AbortSignal) => Promise<void>} */
@@ -121,7 +151,7 @@ function followAll(view, state, about, container, previous, signal) {
     if (!pods) throw new Error('Listing the pods is forbidden for you.');
     const runs = runsOf(pods, container, previous).filter(run => !begun.has(run.key)), taken = runs.slice(0, STREAMS - open);
     for (const run of taken) {
-      const { name } = run.pod.metadata, origin = isPod ? run.container : `${name.replace(`${about.object}-`, '')}/${run.container}`;
+      const origin = originOf(about, run.pod.metadata.name, run.container);
       const number = begun.add(run.key).size;
       open++;
       stream(run, signal, line => view.add(line, origin, number))
