@@ -1,0 +1,77 @@
+namespace Hive.Compose;
+
+/// <summary>Translates the names by which a service is found, and how it finds others.</summary>
+internal static class NameResolution
+{
+    public static void Translate(ServiceScope service, ServicePorts ports)
+    {
+        string[] aliases = [.. NamesOf(service)
+            .Select(name => name.ToLowerInvariant())
+            .Except([service.Name])
+            .Order(StringComparer.Ordinal)];
+        StringMap annotations = aliases.Length == 0 ? StringMap.Empty : StringMap.Of((DnsAliases.Annotation, string.Join(',', aliases)));
+        if (aliases.Length > DnsAliases.Most) throw service.Source.Mistake($"has more than {DnsAliases.Most} aliases");
+        service.Add(service.Name, new Service { Metadata = new() { Annotations = annotations }, Spec = SpecOf(service, ports) });
+        service.Pod = service.Pod with
+        {
+            Hostname = HostnameOf(service),
+            HostAliases = [.. HostsOf(service)],
+            DnsConfig = ResolverOf(service),
+        };
+    }
+
+    /// <summary>As under Compose, the name leads to the pods themselves: to every port, and also while they are unhealthy.</summary>
+    private static ServiceSpec SpecOf(ServiceScope service, ServicePorts ports)
+    {
+        Element? mode = service["deploy"]?["endpoint_mode"];
+        if (mode?.OneOf("vip", "dnsrr") != "vip")
+        {
+            return new() { Selector = service.Selector, ClusterIP = "None", PublishNotReadyAddresses = true };
+        }
+        if (!ports.All.Any()) throw mode.Mistake("a lasting address has only the ports of expose and ports. Name one");
+        return new() { Selector = service.Selector, Ports = [.. ports.All.Select(port => port.ServedAt(port.Number))] };
+    }
+
+    private static IEnumerable<string> NamesOf(ServiceScope service)
+    {
+        yield return service.Source.Key;
+        if (service["container_name"] is { } container) yield return container.Text;
+        if (service["hostname"] is { } hostname) yield return hostname.Text;
+        foreach (string alias in service.Source.EntriesOf("networks").SelectMany(network => network.TextsOf("aliases"))) yield return alias;
+        foreach (string link in service.Project.Services.SelectMany(other => other.Source.TextsOf("links")))
+        {
+            if (link.Split(':') is [var target, var alias] && target == service.Source.Key) yield return alias;
+        }
+    }
+
+    private static string HostnameOf(ServiceScope service)
+    {
+        if (service["hostname"] is not { Text.Length: > 0 } written) return "";
+        if (Names.Label(written.Text) is null) return written.Text;
+        string name = ComposeNames.Of(written.Text.Split('.')[0]);
+        service.Remarks.Warn(written, $"the container calls itself {name}. Other services find it by the whole name");
+        return name;
+    }
+
+    private static IEnumerable<HostAlias> HostsOf(ServiceScope service)
+    {
+        foreach (var entries in service.Source.ItemsOf("extra_hosts").GroupBy(entry => entry.Text.Split('=')[1]))
+        {
+            if (AddressText.Address(entries.Key) is null) throw entries.First().Mistake($"Hive needs an IP address, not {entries.Key}");
+            yield return new() { Ip = entries.Key, Hostnames = [.. entries.Select(entry => entry.Text.Split('=')[0].ToLowerInvariant())] };
+        }
+    }
+
+    private static PodDNSConfig? ResolverOf(ServiceScope service)
+    {
+        if (service["dns"] is { } servers)
+        {
+            service.Remarks.Warn(servers, "has no effect: the setting dnsForwarders names the servers for all pods");
+        }
+        string[] searches = service.Source.TextsOf("dns_search");
+        PodDNSConfigOption[] options = [.. service.Source.TextsOf("dns_opt")
+            .Select(option => option.Split(':', 2))
+            .Select(sides => new PodDNSConfigOption { Name = sides[0], Value = sides.ElementAtOrDefault(1) })];
+        return searches.Length + options.Length == 0 ? null : new() { Searches = searches, Options = options };
+    }
+}

@@ -1,0 +1,64 @@
+namespace Hive.Compose;
+
+/// <summary>Translates <c>image</c>, <c>build</c> and <c>pull_policy</c>.</summary>
+internal static class Images
+{
+    private static readonly (string Key, string Option)[] Values =
+        [("target", "--target"), ("network", "--network"), ("shm_size", "--shm-size")];
+
+    private static readonly (string Key, string Option)[] Lists =
+        [("cache_from", "--cache-from"), ("cache_to", "--cache-to"), ("tags", "--tag"), ("ssh", "--ssh")];
+
+    public static ImageBuild? Translate(ServiceScope service)
+    {
+        string image = service["image"]?.Text is { Length: > 0 } named
+            ? named
+            : $"{service.Project.Source.Name}-{service.Source.Key}".ToLowerInvariant();
+        string? built = service.Project.BuiltImages.GetValueOrDefault(image);
+        string policy = PullPolicy(service);
+        service.Container = service.Container with
+        {
+            Image = built ?? image,
+            ImagePullPolicy = built is null ? policy : "IfNotPresent",
+        };
+        if (service.Option("pull_secret") is { } secret)
+        {
+            service.Pod = service.Pod with { ImagePullSecrets = [new() { Name = secret.Text }] };
+        }
+        if (service["build"] is not { } build) return null;
+        return new ImageBuild(image, build.Require("context").Text, [.. Options(service, build)], build["dockerfile_inline"]?.Text);
+    }
+
+    private static string PullPolicy(ServiceScope service) =>
+        service["pull_policy"]?.OneOf("always", "never", "missing", "if_not_present", "build") switch
+        {
+            "always" => "Always",
+            "never" => "Never",
+            _ => "IfNotPresent",
+        };
+
+    private static IEnumerable<string> Options(ServiceScope service, Element build)
+    {
+        string context = build.Require("context").Text;
+        if (build["dockerfile"] is { Text: not "Dockerfile" } file)
+        {
+            yield return "--file=" + (Path.IsPathRooted(context) ? LongForms.CleanPath(file.Text, context) : file.Text);
+        }
+        foreach ((string key, string option) in Values)
+        {
+            if (build[key] is { } value) yield return $"{option}={value.Text}";
+        }
+        foreach ((string key, string option) in Lists)
+        {
+            foreach (string item in build.TextsOf(key)) yield return $"{option}={item}";
+        }
+        foreach (Element argument in build.EntriesOf("args")) yield return $"--build-arg={argument.Key}={argument.Text}";
+        foreach (Element label in build.EntriesOf("labels")) yield return $"--label={label.Key}={label.Text}";
+        if (build["no_cache"].IsOn()) yield return "--no-cache";
+        if (build["pull"].IsOn()) yield return "--pull";
+
+        string[] platforms = build.TextsOf("platforms");
+        if (service["platform"] is { } only) platforms = [only.Text];
+        if (platforms.Length > 0) yield return "--platform=" + string.Join(',', platforms);
+    }
+}

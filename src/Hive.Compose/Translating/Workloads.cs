@@ -1,0 +1,109 @@
+namespace Hive.Compose;
+
+/// <summary>Puts the finished pod into a Deployment, a DaemonSet or a Job.</summary>
+internal static class Workloads
+{
+    /// <summary>An old pod serves this much longer, until every node has stopped sending visitors to it.</summary>
+    private const int DrainSeconds = 2;
+
+    private const int UsualJobRetries = 6;
+
+    public static void Translate(ServiceScope service, ServicePorts ports)
+    {
+        var metadata = new ObjectMeta { Annotations = service.Project.Annotations(service["deploy"]?.EntriesOf("labels") ?? []) };
+        if (service.Option("job").IsOn() || Dependencies.IsAwaitedToComplete(service))
+        {
+            // The template of a Job cannot change, so each version is another Job.
+            service.AddVersioned(service.Name, new Job { Metadata = metadata, Spec = JobOf(service) });
+            return;
+        }
+        if (RetriesOf(service) is not null)
+        {
+            service.Remarks.Warn(service.Source.Require("restart"),
+                "Hive restarts the service whenever it ends. To run it once, add x-hive: {job: true}");
+        }
+        var selector = new LabelSelector { MatchLabels = service.Selector };
+        service.Add(service.Name, service.IsGlobal
+            ? new DaemonSet { Metadata = metadata, Spec = new() { Selector = selector, Template = TemplateOf(service) } }
+            : new Deployment { Metadata = metadata, Spec = DeploymentOf(service, ports) with { Selector = selector } });
+    }
+
+    private static JobSpec JobOf(ServiceScope service)
+    {
+        service.Pod = service.Pod with { RestartPolicy = "Never" };
+        return new JobSpec
+        {
+            Completions = service.Replicas,
+            Parallelism = service.Replicas,
+            BackoffLimit = service["restart"] is null ? 0 : RetriesOf(service) ?? UsualJobRetries,
+            Template = TemplateOf(service),
+        };
+    }
+
+    /// <summary>Returns null if the file sets no end to the restarts.</summary>
+    private static int? RetriesOf(ServiceScope service) => service["restart"] is not { } restart ? null : restart.Text.Split(':') switch
+    {
+        ["always" or "unless-stopped"] => null,
+        ["no"] => 0,
+        ["on-failure"] => UsualJobRetries,
+        ["on-failure", var count] => restart.NewText(count).AsCount(),
+        _ => throw restart.Mistake("must be no, always, on-failure or unless-stopped"),
+    };
+
+    private static DeploymentSpec DeploymentOf(ServiceScope service, ServicePorts ports)
+    {
+        bool stopsFirst = StopsFirst(service, ports);
+        if (!stopsFirst) AddDrain(service);
+        return new DeploymentSpec
+        {
+            Replicas = service.Replicas,
+            Strategy = new() { Type = stopsFirst ? DeploymentStrategyType.Recreate : DeploymentStrategyType.RollingUpdate },
+            Template = TemplateOf(service),
+        };
+    }
+
+    /// <summary>Compose never runs two versions together. Hive does so only if visitors gain by it, and no files can suffer.</summary>
+    private static bool StopsFirst(ServiceScope service, ServicePorts ports)
+    {
+        Element? order = service["deploy"]?["update_config"]?["order"];
+        bool mustBeAlone = service.Pod.HostNetwork || WritesLastingFiles(service);
+        if (order is null) return mustBeAlone || (ports.Open.Count == 0 && service.Replicas <= 1);
+        if (order.OneOf("start-first", "stop-first") == "stop-first") return true;
+        if (mustBeAlone) service.Remarks.Warn(order, "the old pod stops first, because both would use one volume or one node's ports");
+        return mustBeAlone;
+    }
+
+    private static bool WritesLastingFiles(ServiceScope service)
+    {
+        IEnumerable<string> lasting = service.Pod.Volumes
+            .Where(volume => volume.PersistentVolumeClaim is not null || volume.HostPath is not null)
+            .Select(volume => volume.Name);
+        return service.Pod.InitContainers.Append(service.Container)
+            .SelectMany(container => container.VolumeMounts)
+            .Any(mount => !mount.ReadOnly && lasting.Contains(mount.Name));
+    }
+
+    private static void AddDrain(ServiceScope service)
+    {
+        Lifecycle lifecycle = service.Container.Lifecycle ?? new();
+        if (lifecycle.PreStop is not null) return;
+        lifecycle = lifecycle with { PreStop = new() { Sleep = new() { Seconds = DrainSeconds } } };
+        service.Container = service.Container with { Lifecycle = lifecycle };
+        service.Pod = service.Pod with { TerminationGracePeriodSeconds = service.Pod.TerminationGracePeriodSeconds + DrainSeconds };
+    }
+
+    private static PodTemplateSpec TemplateOf(ServiceScope service)
+    {
+        Element[] labels = [.. service.Source.EntriesOf("labels"), .. service.Source.EntriesOf("annotations")];
+        if (labels.FirstOrDefault(label => label.Key.StartsWith("traefik.", StringComparison.Ordinal)) is { } route)
+        {
+            service.Remarks.Warn(route, "no proxy reads labels here. Use x-hive: {host: NAME}");
+        }
+        var metadata = new ObjectMeta
+        {
+            Labels = StringMap.FromPairs(service.Selector.Concat(service.PodLabels)),
+            Annotations = StringMap.FromPairs(service.Project.Annotations(labels).Concat(service.PodAnnotations)),
+        };
+        return new() { Metadata = metadata, Spec = service.Pod with { Containers = [service.Container] } };
+    }
+}

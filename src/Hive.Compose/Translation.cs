@@ -1,0 +1,30 @@
+using Hive.Objects.Yaml;
+
+namespace Hive.Compose;
+
+/// <summary>The objects of a project, and the work that a client does around them.</summary>
+/// <param name="Services">In the order of their start.</param>
+public sealed record Translation(Manifest Namespace, IReadOnlyList<ClaimPlan> Claims, IReadOnlyList<ServicePlan> Services)
+{
+    public IEnumerable<Manifest> Objects =>
+        [Namespace, .. Claims.Select(claim => claim.Claim), .. Services.SelectMany(service => service.Objects)];
+}
+
+/// <param name="Objects">The workload is last, so that its policy and its files exist when it starts.</param>
+public sealed record ServicePlan(string Name, IReadOnlyList<Manifest> Objects, IReadOnlyList<Prerequisite> Needs, ImageBuild? Build)
+{
+    public Manifest Workload => Objects[^1];
+}
+
+/// <summary>A service that must run before another one is applied.</summary>
+/// <param name="MustBeReady">It must also be healthy or, as a Job, complete.</param>
+public sealed record Prerequisite(string Service, bool MustBeReady, bool IsRequired);
+
+/// <param name="Source">The file or folder of the user's machine that fills the new claim. Null if there is none.</param>
+/// <param name="Companions">The claims that must be on the same node.</param>
+/// <param name="NodeSelector">The labels that this node must have.</param>
+public sealed record ClaimPlan(Manifest Claim, string? Source, IReadOnlyList<string> Companions, StringMap NodeSelector);
+
+/// <param name="Image">The name that the Compose file gives to the image.</param>
+/// <param name="Options">For the build command of Docker or Podman.</param>
+public sealed record ImageBuild(string Image, string Context, IReadOnlyList<string> Options, string? InlineDockerfile);
