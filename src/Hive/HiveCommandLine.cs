@@ -32,68 +32,100 @@ internal static class HiveCommandLine
 {
     public static RootCommand Create()
     {
-        var root = new RootCommand("Hive turns a few Linux machines into one cluster that speaks Kubernetes and etcd.")
-        {
-            DemoCommand.Create(),
-            UpCommand.Create(),
-            DevCommand.Create(),
-            HostCommands.CreateQueen(),
-            HostCommands.CreateDrone(),
-            HostCommands.CreateLarve(),
-            EtcdCommand.Create(),
-            JoinCommand.Create(),
-            TokenCommands.Create(),
-            NodeCommands.Create(),
-            ConfigCommands.Create(),
-            EncryptionCommands.Create(),
-            CertificatesCommand.Create(),
-            RecoverCommand.Create(),
-            ApplyCommand.Create(),
-            PlanCommand.Create(),
-            GetCommand.Create(),
-            DescribeCommand.Create(),
-            WhyCommand.Create(),
-            AlertCommands.Create(),
-            DiffCommand.Create(),
-            HistoryCommand.Create(),
-            RollbackCommands.CreateRollback(),
-            RollbackCommands.CreateUndelete(),
-            KubeconfigCommand.Create(),
-            LoginCommand.Create(),
-            LoginCommand.Logout(),
-            UiCommand.Create(),
-            ObjectCommands.CreateDelete(),
-            ObjectCommands.CreateLogs(),
-            ExecCommand.Create(),
-            PortForwardCommand.Create(),
-            ObjectCommands.CreatePatch(),
-            ObjectCommands.CreateScale(),
-            RestartCommand.Create(),
-            ImageCommands.Create(),
-            VolumeCommands.Create(),
-            KvCommands.Create(),
-            BackupCommands.Create(),
-            SnapshotCommands.Create(),
-            ArchiveCommand.Create(),
-            ImportCommand.Create(),
-            ExportCommand.Create(),
-            MemberCommands.Create(),
-            StatusCommand.CreateTask(),
-            StatusCommand.Create(),
-            InstallCommand.Create(),
-            UpgradeCommand.Create(),
-            MachineUpgradeCommand.Create(),
-            UninstallCommand.Create(),
-            ShellCompletion.Create(),
-            ShellCompletion.CreateAnswer(),
-            DoctorCommand.Create(),
-            VersionCommand.Create(),
-        };
+        var root = new RootCommand("Hive turns a few Linux machines into one cluster that speaks Kubernetes and etcd.");
+        CommandGroup[] groups = CreateGroups();
+        foreach (Command command in groups.SelectMany(group => group.Commands)) root.Add(command);
+        root.Options.OfType<HelpOption>().Single().Action = new GroupedHelp(groups);
         root.Options.Add(ClusterChoice.Profile);
         root.Options.Add(ClusterChoice.Kubeconfig);
         root.Options.Add(ClusterChoice.Context);
         return root;
     }
+
+    private static CommandGroup[] CreateGroups() =>
+    [
+        new("Run applications",
+        [
+            ApplyCommand.Create(),
+            PlanCommand.Create(),
+            RestartCommand.Create(),
+            RollbackCommands.CreateRollback(),
+            ObjectCommands.CreateScale(),
+            SecretCommand.Create(),
+            ImageCommands.Create(),
+            ObjectCommands.CreatePatch(),
+            ObjectCommands.CreateDelete(),
+            ConvertCommand.Create(),
+        ]),
+        new("Look and debug",
+        [
+            GetCommand.Create(),
+            WhyCommand.Create(),
+            ObjectCommands.CreateLogs(),
+            DescribeCommand.Create(),
+            HistoryCommand.Create(),
+            DiffCommand.Create(),
+            ExecCommand.Create(),
+            CopyCommand.Create(),
+            PortForwardCommand.Create(),
+            UiCommand.Create(),
+        ]),
+        new("Keep and move data",
+        [
+            VolumeCommands.Create(),
+            RollbackCommands.CreateUndelete(),
+            BackupCommands.Create(),
+            SnapshotCommands.Create(),
+            ArchiveCommand.Create(),
+            ImportCommand.Create(),
+            ExportCommand.Create(),
+            KvCommands.Create(),
+        ]),
+        new("Try Hive on this machine",
+        [
+            DemoCommand.Create(),
+            DevCommand.Create(),
+            UpCommand.Create(),
+        ]),
+        new("Set up machines",
+        [
+            InstallCommand.Create(),
+            TokenCommands.Create(),
+            JoinCommand.Create(),
+            UpgradeCommand.Create(),
+            MachineUpgradeCommand.Create(),
+            UninstallCommand.Create(),
+            DoctorCommand.Create(),
+        ]),
+        new("Operate the cluster",
+        [
+            StatusCommand.Create(),
+            NodeCommands.Create(),
+            ConfigCommands.Create(),
+            AlertCommands.Create(),
+            MemberCommands.Create(),
+            EncryptionCommands.Create(),
+            CertificatesCommand.Create(),
+            RecoverCommand.Create(),
+            StatusCommand.CreateTask(),
+        ]),
+        new("Run one process",
+        [
+            HostCommands.CreateQueen(),
+            HostCommands.CreateDrone(),
+            HostCommands.CreateLarve(),
+            EtcdCommand.Create(),
+        ]),
+        new("Set up this client",
+        [
+            LoginCommand.Create(),
+            LoginCommand.Logout(),
+            KubeconfigCommand.Create(),
+            ShellCompletion.Create(),
+            ShellCompletion.CreateAnswer(),
+            VersionCommand.Create(),
+        ]),
+    ];
 
     /// <summary>Runs one command line and returns its exit code.</summary>
     public static async Task<int> RunAsync(string[] words)
@@ -104,7 +136,7 @@ internal static class HiveCommandLine
         RootCommand root = Create();
         if (words.Length == 0) words = ["--help"];
         ParseResult parsed = root.Parse(words);
-        if (parsed.Action is not HelpAction && parsed.Errors.Count == 0 && FindUnknownOption(parsed, words) is { } unknown)
+        if (parsed.Action is not GroupedHelp && parsed.Errors.Count == 0 && FindUnknownOption(parsed, words) is { } unknown)
         {
             await Console.Error.WriteLineAsync(
                 $"hive: unknown option \"{unknown}\". {HelpFor(parsed)} lists all options. Put arguments that begin with a dash after --");
@@ -117,7 +149,7 @@ internal static class HiveCommandLine
             await Console.Error.WriteLineAsync($"{HelpFor(parsed)} shows how it is used.");
             return CommandContext.Misused;
         }
-        if (parsed.Action is not HelpAction && SystemLibraries.FindMissing(CommandPath(parsed)) is { } missing)
+        if (parsed.Action is not GroupedHelp && SystemLibraries.FindMissing(CommandPath(parsed)) is { } missing)
         {
             await Console.Error.WriteLineAsync($"hive: {missing}");
             return CommandContext.Misused;

@@ -3,7 +3,7 @@ namespace Hive.Diagnoses;
 /// <summary>A ConfigMap or a Secret that a pod uses.</summary>
 /// <param name="Key">Empty if the pod uses all keys.</param>
 /// <param name="Use">Such as <c>variable TOKEN</c>.</param>
-internal readonly record struct Reference(KindDefinition Kind, string Name, string Key, bool IsOptional, string Use)
+public readonly record struct Reference(KindDefinition Kind, string Name, string Key, bool IsOptional, string Use)
 {
     /// <summary>True if a change of the ConfigMap or Secret concerns the keys that are used.</summary>
     public bool Reads(FieldChange change) => Fields.Touches(change, PathIn(".data")) || Fields.Touches(change, PathIn(".binaryData"));
@@ -16,7 +16,7 @@ internal readonly record struct Reference(KindDefinition Kind, string Name, stri
 }
 
 /// <summary>Finds the ConfigMaps and Secrets in a pod's specification.</summary>
-internal static class References
+public static class References
 {
     /// <summary>Every pod mounts it, and a controller makes it in every namespace.</summary>
     private const string RootAuthority = "kube-root-ca.crt";

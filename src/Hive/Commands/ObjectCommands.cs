@@ -22,17 +22,25 @@ internal static class ObjectCommands
     {
         var files = new Option<string[]>("--filename", "-f")
         {
-            Description = "Delete the objects in these manifests",
+            Description = "Delete the objects in these manifests, or the services of a Compose file",
             AllowMultipleArgumentsPerToken = true,
         };
         var grace = new Option<int?>("--grace-period") { Description = "Seconds that a pod has to stop by itself" };
-        var command = new Command("delete", "Delete objects") { What, files, CommandContext.Namespace, grace };
+        var command = new Command("delete", "Delete objects") { What, files, CommandContext.Namespace, grace, GivenFiles.RemoveOrphans };
+        GivenFiles.AddOptionsTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
+            var given = GivenFiles.Read(parsed, parsed.GetValue(files) ?? []);
+            if (given.Project is { } project)
+            {
+                if (parsed.GetValue(What) is [_, ..]) throw new UsageException("-f deletes all services of a Compose file; name none");
+                if (parsed.GetValue(grace) is not null) throw new UsageException("a Compose file has stop_grace_period for --grace-period");
+                return await ComposeRemoval.RunAsync(context, project, parsed.GetValue(GivenFiles.RemoveOrphans), cancellation);
+            }
             var options = new JsonObject { ["propagationPolicy"] = "Background" };
             if (parsed.GetValue(grace) is { } seconds) options["gracePeriodSeconds"] = seconds;
             int code = 0;
-            foreach ((string label, string path) in await TargetsAsync(context, parsed, parsed.GetValue(files) ?? [], cancellation))
+            foreach ((string label, string path) in await TargetsAsync(context, parsed, given.Objects, cancellation))
             {
                 ApiAnswer answer = await context.Client.DeleteAsync(path, options, cancellation);
                 if (answer.Ok) Console.WriteLine($"{label} deleted");
@@ -118,7 +126,11 @@ internal static class ObjectCommands
         var tail = new Option<int?>("--tail") { Description = "Print only this many of the last lines" };
         var previous = new Option<bool>("--previous", "-p") { Description = "Show the log of the previous run" };
         var timestamps = new Option<bool>("--timestamps") { Description = "With times" };
-        var command = new Command("logs", "Show the output of a container")
+        var since = new Option<string?>("--since")
+        {
+            Description = "Merge the lines of all present and former pods from this time on, such as 10m, 2d or 03:00",
+        };
+        var command = new Command("logs", "Show the output of a container, or of all pods that a workload has had")
         {
             pod,
             CommandContext.Namespace,
@@ -127,30 +139,40 @@ internal static class ObjectCommands
             tail,
             previous,
             timestamps,
+            since,
         };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             string @namespace = context.NamespaceOf(parsed);
-            string name = await PodOfAsync(context, parsed.GetValue(pod) ?? "", @namespace, cancellation);
+            string word = parsed.GetValue(pod) ?? "";
             var query = new List<string>();
-            if (parsed.GetValue(follow)) query.Add("follow=true");
             if (parsed.GetValue(container) is { } c) query.Add("container=" + Uri.EscapeDataString(c));
             if (parsed.GetValue(tail) is { } lines) query.Add("tailLines=" + lines.ToString(CultureInfo.InvariantCulture));
+            if (parsed.GetValue(since) is { } when) query.Add(MergedLogs.SinceFilter(when));
+            var merged = new MergedLogs(context, @namespace, [.. query], parsed.GetValue(timestamps));
+            bool isOfOneRun = parsed.GetValue(since) is null || parsed.GetValue(follow) || parsed.GetValue(previous);
+            if (!isOfOneRun) return await merged.PrintAsync(word, cancellation);
+
+            string name = await PodOfAsync(context, word, @namespace, cancellation);
+            if (name != word.Split('/')[^1]) await Console.Error.WriteLineAsync($"This is the pod {name}. --since alone merges all pods.");
+            if (parsed.GetValue(follow)) query.Add("follow=true");
             if (parsed.GetValue(previous)) query.Add("previous=true");
             if (parsed.GetValue(timestamps)) query.Add("timestamps=true");
             string path =
                 $"/api/v1/namespaces/{Uri.EscapeDataString(@namespace)}/pods/{Uri.EscapeDataString(name)}/log?{string.Join('&', query)}";
-            return await StreamAsync(context, path, name, cancellation);
+            return await StreamAsync(context, path, name, merged, cancellation);
         }));
         return command;
     }
 
-    private static async Task<int> StreamAsync(CommandContext context, string path, string name, CancellationToken cancellation)
+    private static async Task<int> StreamAsync(
+        CommandContext context, string path, string name, MergedLogs merged, CancellationToken cancellation)
     {
         var opened = await context.Client.OpenAsync(HttpMethod.Get, path, null, KubernetesClient.Json,
             "application/json, */*", cancellation);
         if (opened.Response is null) return CommandContext.Complain(new ApiAnswer(0, null, opened.Fate, opened.Problem), name);
         using HttpResponseMessage response = opened.Response;
+        if ((int)response.StatusCode == 404 && await merged.TryPrintFormerAsync(name, cancellation)) return 0;
         if (!response.IsSuccessStatusCode)
         {
             string text = await response.Content.ReadAsStringAsync(cancellation);
@@ -184,7 +206,7 @@ internal static class ObjectCommands
         }
     }
 
-    /// <summary>The pod with this name, or the first pod that a workload selects.</summary>
+    /// <summary>The pod with this name, or one that a workload selects. A running one comes first.</summary>
     internal static async Task<string> PodOfAsync(CommandContext context, string word, string @namespace, CancellationToken cancellation)
     {
         string[] parts = word.Split('/', 2);
@@ -198,18 +220,19 @@ internal static class ObjectCommands
         string query = string.Join(',', labels.Select(l => $"{l.Key}={l.Value}"));
         ApiAnswer pods = await context.Client.GetAsync(
             $"/api/v1/namespaces/{@namespace}/pods?labelSelector={Uri.EscapeDataString(query)}", cancellation);
-        return (string?)pods.Body?["items"]?.AsArray().FirstOrDefault()?["metadata"]?["name"]
+        static bool Stays(JsonNode? pod) => (string?)pod?["status"]?["phase"] == "Running" && pod["metadata"]?["deletionTimestamp"] is null;
+        return (string?)pods.Body?["items"]?.AsArray().OrderByDescending(Stays).FirstOrDefault()?["metadata"]?["name"]
             ?? throw new UsageException($"{word} has no pods");
     }
 
     public static async Task<IReadOnlyList<(string Label, string Path)>> TargetsAsync(
-        CommandContext context, ParseResult parsed, string[] files, CancellationToken cancellation)
+        CommandContext context, ParseResult parsed, IReadOnlyList<Objects.Yaml.Manifest> manifests, CancellationToken cancellation)
     {
         string @namespace = context.NamespaceOf(parsed);
-        if (files.Length > 0)
+        if (manifests.Count > 0)
         {
             ResourceCatalog catalog = await context.CatalogAsync(cancellation);
-            return [.. Manifests.Load(files).Select(manifest =>
+            return [.. manifests.Select(manifest =>
             {
                 ApiResource resource = catalog.FindKind(manifest.ApiVersion, manifest.Kind)
                     ?? throw new UsageException($"the server has no kind \"{manifest.Kind}\"");

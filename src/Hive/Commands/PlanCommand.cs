@@ -4,7 +4,6 @@ using Hive.Client.Kubernetes;
 using Hive.Commands.Applying;
 using Hive.Configuration;
 using Hive.Context;
-using Hive.Objects.Yaml;
 using Hive.Terminal;
 
 namespace Hive.Commands;
@@ -20,7 +19,7 @@ internal static class PlanCommand
     {
         var files = new Option<string[]>("--filename", "-f")
         {
-            Description = "Manifest, folder of manifests, or - for standard input",
+            Description = GivenFiles.Description,
             AllowMultipleArgumentsPerToken = true,
         };
         var lost = new Option<string[]>("--lose-node")
@@ -36,20 +35,28 @@ internal static class PlanCommand
             lost,
             CommandContext.Namespace,
             form,
+            GivenFiles.RemoveOrphans,
         };
+        GivenFiles.AddOptionsTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             string[] manifests = parsed.GetValue(files) ?? [], nodes = parsed.GetValue(lost) ?? [];
             if (manifests.Length + nodes.Length == 0) throw new UsageException("use -f for manifests, or --lose-node for nodes");
-            IReadOnlyList<Manifest> documents =
-                manifests.Length == 0 ? [] : Manifests.Load(manifests, parsed.GetValue(ApplyCommand.Recursive));
+            var given = GivenFiles.Read(parsed, manifests, parsed.GetValue(ApplyCommand.Recursive));
+            ComposeApply? compose = given.Project is { } project
+                ? await ComposeApply.PrepareAsync(context, project, parsed.GetValue(GivenFiles.RemoveOrphans), cancellation)
+                : null;
+            compose?.MentionBuilds();
             await CheckNodesAsync(context, nodes, cancellation);
             return await ClusterBranch.WithAsync(context, "", "the plan", async branch =>
             {
                 OutputForm chosen = Output.ParseForm(parsed.GetValue(form) ?? "table");
                 var applied = new List<AppliedObject>();
                 var applier = new ManifestApplier(branch, parsed.GetValue(CommandContext.Namespace), TextWriter.Null) { Applied = applied };
-                if (await applier.ApplyAsync(documents, cancellation) is var refused and not 0) return refused;
+                int refused = compose is null
+                    ? await applier.ApplyAsync(given.Objects, cancellation)
+                    : await compose.RehearseAsync(branch, applied, cancellation);
+                if (refused != 0) return refused;
                 ApiAnswer ran = await branch.Client.SendAsync(HttpMethod.Post,
                     $"?{string.Join('&', nodes.Select(node => $"lose={Uri.EscapeDataString(node)}"))}", null, KubernetesClient.Json,
                     KubernetesClient.Json, cancellation);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Commands.Waiting;
 using Hive.Context;
 using Hive.Terminal;
 
@@ -19,14 +20,17 @@ internal static class RestartCommand
             ObjectCommands.What,
             CommandContext.Namespace,
         };
+        WaitOptions.AddTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
+            var wait = WaitOptions.Of(parsed);
+            var restarted = new List<WaitTarget>();
             int code = 0;
             foreach ((string label, string path) in await ObjectCommands.TargetsAsync(context, parsed, [], cancellation))
             {
-                code = Math.Max(code, await RestartAsync(context.Client, label, path, cancellation));
+                code = Math.Max(code, await RestartAsync(context.Client, label, path, restarted, cancellation));
             }
-            return code;
+            return await RolloutWait.FinishAsync(context, code, restarted, wait, cancellation);
         }));
         return command;
     }
@@ -54,7 +58,9 @@ internal static class RestartCommand
         return isOrdered && !isUpdating && ((int?)status?["readyReplicas"] ?? 0) < (int?)status?["replicas"];
     }
 
-    private static async Task<int> RestartAsync(KubernetesClient client, string label, string path, CancellationToken cancellation)
+    /// <param name="restarted">Gets the workload if its rollout has begun.</param>
+    public static async Task<int> RestartAsync(
+        KubernetesClient client, string label, string path, List<WaitTarget> restarted, CancellationToken cancellation)
     {
         ApiAnswer present = await client.GetAsync(path, cancellation);
         if (!present.Ok || present.Body is null) return CommandContext.Complain(present, label);
@@ -71,6 +77,7 @@ internal static class RestartCommand
         CommandContext.ShowWarnings(answer);
         if (!answer.Ok) return CommandContext.Complain(answer, label);
         Console.WriteLine($"{label} is being restarted");
+        restarted.Add(WaitTarget.Of(present.Body));
         return 0;
     }
 }

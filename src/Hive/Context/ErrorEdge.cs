@@ -32,7 +32,7 @@ internal static class ErrorEdge
     private static (string? Line, int ExitCode) Explain(Exception failure) => failure switch
     {
         UsageException or ClientProfileException or UserFileException => (failure.Message, CommandContext.Misused),
-        BackupException or VolumeFailure or UpgradeException => (failure.Message, CommandContext.Failed),
+        BackupException or VolumeFailure or UpgradeException or RefusalException => (failure.Message, CommandContext.Failed),
         MountsKeptException or MemberCommandException or ReadFailure => (failure.Message, CommandContext.Failed),
         _ => (FileRefusal.Explain(failure), CommandContext.Misused),
     };

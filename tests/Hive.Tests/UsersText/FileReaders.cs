@@ -56,6 +56,8 @@ internal static class FileReaders
     {
         ["Manifests"] = new(Maps, Word + Word, "#", Delivery.Folder, Applied),
         ["Manifests in JSON"] = new(MapAsJson, Word, null, Delivery.Folder, Applied),
+        ["Manifests of Compose"] = new(ComposeWith(Word), Word, "#", Delivery.Bytes, path => Composed(path)),
+        ["LocalProjectFiles"] = new($"A=1\nWORD={Word}", Word, "#", Delivery.Path, OfEnvFile),
         ["PastedManifests"] = new(Maps, Word + Word, "#", Delivery.Bytes, Pasted),
         ["ManifestFolder"] = new(Pod, Word, "#", Delivery.Folder, StaticPod),
         ["ClusterFileReader"] = new(Cluster, Word, "//", Delivery.Path, path => ClusterFileReader.Load(path, _ => { }).Data),
@@ -94,6 +96,7 @@ internal static class FileReaders
         ["ArchiveCommands"] = "an archive is no text",
         ["SnapshotFile"] = "a snapshot is no text",
         ["GivenPrograms"] = "an executable is no text",
+        ["SecretInput"] = "a secret may be binary, so no encoding is wrong",
         ["KvCommands"] = "a value is stored byte for byte",
         ["BackupRun"] = "it copies the policy that KubernetesHost reads",
         ["YamlText"] = "it decodes requests, which kubectl has written",
@@ -127,6 +130,20 @@ internal static class FileReaders
           user:
             {{user}}
         """;
+
+    private static string ComposeWith(string user) => $"name: a\nservices:\n  a:\n    image: a\n    user: {user}";
+
+    private static string Composed(string path, params string[] options)
+    {
+        ParseResult parsed = ConvertCommand.Create().Parse(["-f", path, .. options]);
+        return $"{GivenFiles.Read(parsed, [path]).Project!.Source.ToJson()["services"]!["a"]!["user"]}";
+    }
+
+    private static string OfEnvFile(string path)
+    {
+        File.WriteAllText(path + ".compose", ComposeWith("$WORD"));
+        return Composed(path + ".compose", "--env-file", path);
+    }
 
     private static string Applied(string path) => Values(Manifests.Load([Path.GetDirectoryName(path)!]).Select(one => one.Document));
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Hive.Commands.Waiting;
 using Hive.Configuration;
 using Hive.Context;
-using Hive.Objects.Yaml;
 
 namespace Hive.Commands.Applying;
 
@@ -12,7 +12,7 @@ internal static class ApplyCommand
 
     private static readonly Option<string[]> Files = new("--filename", "-f")
     {
-        Description = "Manifest, folder of manifests, or - for standard input",
+        Description = GivenFiles.Description,
         Required = true,
         AllowMultipleArgumentsPerToken = true,
     };
@@ -27,20 +27,24 @@ internal static class ApplyCommand
 
     public static Command Create()
     {
-        var command = new Command("apply", "Create or change objects so that they match the manifests")
+        var command = new Command("apply", "Create or change objects so that they match manifests or a Compose file")
         {
             Files,
             Recursive,
             Pretend,
             Atomic,
             CommandContext.Namespace,
+            GivenFiles.NoBuild,
+            GivenFiles.RemoveOrphans,
         };
+        GivenFiles.AddOptionsTo(command);
+        WaitOptions.AddTo(command);
         command.SetAction((parsed, cancellation) =>
             CommandContext.RunAsync(parsed, context => ExecuteAsync(context, parsed, cancellation)));
         return command;
     }
 
-    private static Task<int> ExecuteAsync(CommandContext context, ParseResult parsed, CancellationToken cancellation)
+    private static async Task<int> ExecuteAsync(CommandContext context, ParseResult parsed, CancellationToken cancellation)
     {
         DryRun dryRun = parsed.GetResult(Pretend) is null ? DryRun.None : parsed.GetValue(Pretend) switch
         {
@@ -49,11 +53,26 @@ internal static class ApplyCommand
             "none" => DryRun.None,
             var other => throw new UsageException($"--dry-run takes client, server or none, not \"{other}\""),
         };
-        IReadOnlyList<Manifest> manifests = Manifests.Load(parsed.GetValue(Files) ?? [], parsed.GetValue(Recursive));
+        var given = GivenFiles.Read(parsed, parsed.GetValue(Files) ?? [], parsed.GetValue(Recursive));
+        var wait = WaitOptions.Of(parsed, dryRun != DryRun.None, waitsAnyway: given.Project is not null);
+        bool isAtomic = parsed.GetValue(Atomic);
+        if (isAtomic && dryRun != DryRun.None)
+        {
+            throw new UsageException("--atomic cannot be combined with --dry-run; `hive plan` tries all objects together");
+        }
+        if (given.Project is { } project)
+        {
+            if (isAtomic) throw new UsageException("a Compose file is checked as a whole and then applied in steps; leave out --atomic");
+            ComposeApply apply = await ComposeApply.PrepareAsync(context, project, parsed.GetValue(GivenFiles.RemoveOrphans), cancellation);
+            return dryRun == DryRun.None
+                ? await apply.RunAsync(!parsed.GetValue(GivenFiles.NoBuild), wait, cancellation)
+                : await apply.PretendAsync(dryRun, cancellation);
+        }
         string? space = parsed.GetValue(CommandContext.Namespace);
-        if (!parsed.GetValue(Atomic)) return new ManifestApplier(context, space, Console.Out, dryRun).ApplyAsync(manifests, cancellation);
-        return dryRun == DryRun.None
-            ? AtomicApply.RunAsync(context, manifests, space, cancellation)
-            : throw new UsageException("--atomic cannot be combined with --dry-run; `hive plan` tries all objects together");
+        var applier = new ManifestApplier(context, space, Console.Out, dryRun);
+        int code = isAtomic
+            ? await AtomicApply.RunAsync(context, given.Objects, space, applier.Written, cancellation)
+            : await applier.ApplyAsync(given.Objects, cancellation);
+        return await RolloutWait.FinishAsync(context, code, applier.Written, wait, cancellation);
     }
 }

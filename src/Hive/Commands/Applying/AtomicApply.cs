@@ -1,5 +1,6 @@
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Commands.Waiting;
 using Hive.Context;
 using Hive.Objects.Yaml;
 
@@ -17,23 +18,25 @@ internal static class AtomicApply
     /// <summary>The result of an attempt that must be repeated. It is no exit code.</summary>
     private const int Conflict = -1;
 
-    public static async Task<int> RunAsync(
-        CommandContext context, IReadOnlyList<Manifest> manifests, string? givenNamespace, CancellationToken cancellation)
+    /// <param name="written">Gets the objects of the transaction that has succeeded.</param>
+    public static async Task<int> RunAsync(CommandContext context, IReadOnlyList<Manifest> manifests, string? givenNamespace,
+        List<WaitTarget> written, CancellationToken cancellation)
     {
         for (int attempt = 1; ; attempt++)
         {
             int code = await ClusterBranch.WithAsync(context, "?transaction=true", "the transaction",
-                branch => TryAsync(branch, manifests, givenNamespace, attempt == Tries, cancellation), cancellation);
+                branch => TryAsync(branch, manifests, givenNamespace, written, attempt == Tries, cancellation), cancellation);
             if (code != Conflict) return code;
             await Task.Delay(attempt * TimeSpan.FromMilliseconds(100), cancellation);
         }
     }
 
-    private static async Task<int> TryAsync(
-        CommandContext branch, IReadOnlyList<Manifest> manifests, string? givenNamespace, bool isLast, CancellationToken cancellation)
+    private static async Task<int> TryAsync(CommandContext branch, IReadOnlyList<Manifest> manifests, string? givenNamespace,
+        List<WaitTarget> written, bool isLast, CancellationToken cancellation)
     {
         await using var lines = new StringWriter();
-        if (await new ManifestApplier(branch, givenNamespace, lines).ApplyAsync(manifests, cancellation) is var refused and not 0)
+        var applier = new ManifestApplier(branch, givenNamespace, lines);
+        if (await applier.ApplyAsync(manifests, cancellation) is var refused and not 0)
         {
             await Console.Error.WriteLineAsync("hive: nothing was changed");
             return refused;
@@ -44,6 +47,7 @@ internal static class AtomicApply
         if (committed.Code == 409 && !isLast) return Conflict;
         if (committed.Ok)
         {
+            written.AddRange(applier.Written);
             Console.Write(lines.ToString());
             return 0;
         }

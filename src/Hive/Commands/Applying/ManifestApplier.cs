@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
+using Hive.Commands.Waiting;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Objects.Yaml;
@@ -33,6 +34,11 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
 
     /// <summary>Gets each object that was applied, with its changed fields.</summary>
     public List<AppliedObject>? Applied { get; init; }
+
+    /// <summary>The objects that the server has accepted, changed or not.</summary>
+    public List<WaitTarget> Written { get; } = [];
+
+    public bool ShowsWarnings { get; init; } = true;
 
     private string Query => "?fieldManager=hive-apply&fieldValidation=Strict" + (dryRun == DryRun.Server ? "&dryRun=All" : "");
 
@@ -70,13 +76,14 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
                 : await context.Client.GetAsync(resource.ObjectPath(space, manifest.Name), cancellation);
             var (answer, result) = await WriteAsync(resource, space, manifest.Name, live, wanted, cancellation);
             if (answer.Code == 409 && attempt < Tries && manifest.Name.Length > 0) continue;
-            CommandContext.ShowWarnings(answer);
+            if (ShowsWarnings) CommandContext.ShowWarnings(answer);
             string label = $"{resource.QualifiedSingular}/{answer.Body?["metadata"]?["name"] ?? manifest.Name}";
             if (!answer.Ok) return CommandContext.Complain(answer, label);
             if (manifest.Kind == "CustomResourceDefinition" && dryRun == DryRun.None)
             {
                 _definedKinds.Add($"{answer.Body?["spec"]?["names"]?["kind"]}");
             }
+            if (answer.Body is { } stored) Written.Add(WaitTarget.Of(stored));
             Applied?.Add(new AppliedObject(label, resource.Namespaced ? space : "", live is not { Ok: true },
                 live is { Ok: true, Body: { } before } && answer.Body is { } after ? FieldChanges.OfObject(before, after) : []));
             string suffix = dryRun switch { DryRun.Client => " (dry run)", DryRun.Server => " (server dry run)", _ => "" };

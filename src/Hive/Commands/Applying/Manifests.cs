@@ -5,6 +5,9 @@ using Hive.Platform;
 
 namespace Hive.Commands.Applying;
 
+/// <summary>The content of a file or of standard input.</summary>
+internal sealed record NamedText(string Name, UserText Text);
+
 /// <summary>Finds and reads the manifests that a command names.</summary>
 internal static class Manifests
 {
@@ -13,11 +16,20 @@ internal static class Manifests
 
     /// <summary>Reads all objects from files, folders (sorted by name) or standard input.</summary>
     /// <exception cref="UsageException">A source is missing or wrong, or all are empty.</exception>
-    public static IReadOnlyList<Manifest> Load(IEnumerable<string> sources, bool isRecursive = false)
+    public static IReadOnlyList<Manifest> Load(IEnumerable<string> sources, bool isRecursive = false) =>
+        Read(sources.SelectMany(source => TextsOf(source, isRecursive)));
+
+    public static IEnumerable<NamedText> TextsOf(string source, bool isRecursive) =>
+        source == "-" ? [new("standard input", StandardInput())] : FilesOf(source, isRecursive).Select(TextOf);
+
+    public static NamedText TextOf(string file) => new(file, UserFile.Read(file));
+
+    public static bool HasObjects(NamedText file) => ManifestFile.Read(file.Text, Bounds).Objects.Count > 0;
+
+    /// <exception cref="UsageException">A text is wrong, or all are empty.</exception>
+    public static IReadOnlyList<Manifest> Read(IEnumerable<NamedText> files)
     {
-        List<Manifest> all = [.. sources.SelectMany(source => source == "-"
-            ? Read(StandardInput(), "standard input")
-            : FilesOf(source, isRecursive).SelectMany(file => Read(UserFile.Read(file), file)))];
+        List<Manifest> all = [.. files.SelectMany(file => Read(file.Text, file.Name))];
         return all.Count > 0 ? all : throw new UsageException("the manifests contain no objects");
     }
 

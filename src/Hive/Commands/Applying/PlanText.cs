@@ -16,6 +16,7 @@ internal static class PlanText
     public static void WriteChanges(TextWriter output, IReadOnlyList<AppliedObject> applied)
     {
         if (applied.Count == 0) return;
+        foreach (AppliedObject one in applied.Where(one => one.IsDeleted)) output.WriteLine($"- {one.Label} would be deleted");
         // Changed objects come first, because they may break what runs.
         AppliedObject[] changed = [.. applied.Where(one => one.IsNew || one.Changes.Count > 0).OrderBy(one => one.IsNew)];
         int fieldsEach = Math.Max(1, MostFields / Math.Max(1, changed.Count(one => !one.IsNew)));
@@ -30,7 +31,7 @@ internal static class PlanText
             if (lines.Length > fieldsEach) output.WriteLine($"    ... and {lines.Length - fieldsEach} more lines");
         }
         if (changed.Length > MostObjects) output.WriteLine($"... and {changed.Length - MostObjects} more; {Rest}");
-        int same = applied.Count - changed.Length;
+        int same = applied.Count(one => !one.IsDeleted) - changed.Length;
         if (same > 0) output.WriteLine($"{same} object{(same == 1 ? "" : "s")} would not change");
         output.WriteLine();
     }

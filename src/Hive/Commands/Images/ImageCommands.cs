@@ -61,6 +61,14 @@ internal static class ImageCommands
         ? reference.Name
         : throw new UsageException($"\"{name}\" is not a valid name of an image");
 
+    /// <summary>Pushes the image of an archive under a name to all ready nodes. Returns an exit code.</summary>
+    public static async Task<int> PushArchiveAsync(
+        CommandContext context, ImageArchive archive, string name, CancellationToken cancellation)
+    {
+        JsonObject[] nodes = await NodesAsync(context, [], cancellation);
+        return await PushArchiveAsync(context, archive, ArchiveSource.ByName(archive, name), nodes, cancellation);
+    }
+
     /// <summary>Each node gets the images for its own architecture.</summary>
     private static async Task<int> PushArchiveAsync(CommandContext context, ImageArchive archive, ILookup<string, ArchivedImage> named,
         JsonObject[] nodes, CancellationToken cancellation)

@@ -15,7 +15,8 @@ namespace Hive.Commands.Streams;
 /// </summary>
 internal static class ExecCommand
 {
-    private const int Input = 0, Output = 1, Errors = 2, Status = 3, Size = 4, Channels = 5, BufferBytes = 16 * 1024;
+    public const string Protocol = "v5.channel.k8s.io";
+    public const int Input = 0, Output = 1, Errors = 2, Status = 3, Size = 4, Channels = 5, BufferBytes = 16 * 1024;
 
     public static Command Create()
     {
@@ -38,13 +39,8 @@ internal static class ExecCommand
             string @namespace = context.NamespaceOf(parsed),
                 name = await ObjectCommands.PodOfAsync(context, parsed.GetValue(pod) ?? "", @namespace, cancellation);
             bool takesInput = parsed.GetValue(input), onTerminal = parsed.GetValue(terminal);
-            var query = new List<string> { "stdout=true", onTerminal ? "tty=true" : "stderr=true" };
-            if (takesInput) query.Add("stdin=true");
-            if (parsed.GetValue(container) is { } chosen) query.Add("container=" + Uri.EscapeDataString(chosen));
-            query.AddRange((parsed.GetValue(words) ?? []).Select(word => "command=" + Uri.EscapeDataString(word)));
-            string path =
-                $"/api/v1/namespaces/{Uri.EscapeDataString(@namespace)}/pods/{Uri.EscapeDataString(name)}/exec?{string.Join('&', query)}";
-            (WebSocket? socket, ApiAnswer answer) = await context.Client.OpenSocketAsync(path, "v5.channel.k8s.io", cancellation);
+            string path = PathOf(@namespace, name, parsed.GetValue(container), parsed.GetValue(words) ?? [], takesInput, onTerminal);
+            (WebSocket? socket, ApiAnswer answer) = await context.Client.OpenSocketAsync(path, Protocol, cancellation);
             if (socket is null) return CommandContext.Complain(answer, name);
             await using var channels = new WebSocketChannels(socket, Channels, tellsEnd: true);
             using LocalTerminal? local = onTerminal && takesInput ? LocalTerminal.TryTake() : null;
@@ -52,6 +48,15 @@ internal static class ExecCommand
             return await CarryAsync(channels, takesInput, cancellation);
         }));
         return command;
+    }
+
+    public static string PathOf(string space, string pod, string? container, string[] words, bool takesInput, bool onTerminal)
+    {
+        var query = new List<string> { "stdout=true", onTerminal ? "tty=true" : "stderr=true" };
+        if (takesInput) query.Add("stdin=true");
+        if (container is not null) query.Add("container=" + Uri.EscapeDataString(container));
+        query.AddRange(words.Select(word => "command=" + Uri.EscapeDataString(word)));
+        return $"/api/v1/namespaces/{Uri.EscapeDataString(space)}/pods/{Uri.EscapeDataString(pod)}/exec?{string.Join('&', query)}";
     }
 
     private static async Task<int> CarryAsync(WebSocketChannels channels, bool takesInput, CancellationToken cancellation)
@@ -95,7 +100,7 @@ internal static class ExecCommand
         }
     }
 
-    private static int ExitCode(string text)
+    public static int ExitCode(string text)
     {
         JsonNode? status = text.Length == 0 ? null : DeepJson.Parse(text);
         if ((string?)status?["status"] == "Success") return 0;

@@ -87,8 +87,7 @@ internal static class HistoryCommand
         }
         ObjectKey? single = keys is [{ Resource: not { Group: "", Plural: "namespaces" } } one] ? one : null;
         string selection = single is { } key
-            ? $"namespace={Uri.EscapeDataString(key.Namespace)}&group={key.Resource.Group}&resource={key.Resource.Plural}"
-                + $"&name={Uri.EscapeDataString(key.Name)}"
+            ? SelectionOf(key)
             : $"namespace={Uri.EscapeDataString(isAll ? "" : keys is [var space] ? space.Name : context.NamespaceOf(parsed))}";
         ApiAnswer answer = await ReadEntriesAsync(context, selection + times, parsed.GetValue(Limit), cancellation);
         // A queen of an earlier release has no timeline.
@@ -113,6 +112,11 @@ internal static class HistoryCommand
         return versions is not null && !VersionsOf(versions).Any() ? CommandContext.Failed : 0;
     }
 
+    /// <summary>The query for the timeline of one object.</summary>
+    public static string SelectionOf(ObjectKey key) =>
+        $"namespace={Uri.EscapeDataString(key.Namespace)}&group={key.Resource.Group}&resource={key.Resource.Plural}"
+        + $"&name={Uri.EscapeDataString(key.Name)}";
+
     private static string Bound(string name, string? when)
     {
         if (when is null) return "";
@@ -122,7 +126,7 @@ internal static class HistoryCommand
     }
 
     /// <summary>Reads pages until the limit is reached, and joins their entries.</summary>
-    private static async Task<ApiAnswer> ReadEntriesAsync(CommandContext context, string query, int limit, CancellationToken cancellation)
+    public static async Task<ApiAnswer> ReadEntriesAsync(CommandContext context, string query, int limit, CancellationToken cancellation)
     {
         JsonArray entries = [];
         for (string cursor = ""; ;)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Commands.Waiting;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Terminal;
@@ -28,7 +29,10 @@ internal static class RollbackCommands
 
     public static Command CreateRollback()
     {
-        var to = new Option<string>("--to") { Description = $"The point in time to restore: {MomentText.Forms}", Required = true };
+        var to = new Option<string?>("--to")
+        {
+            Description = $"The point in time to restore: {MomentText.Forms}. Default: before the object's last change",
+        };
         var prune = new Option<bool>("--prune")
         {
             Description = "Also delete objects that were created in the namespace since then, except claims",
@@ -44,11 +48,13 @@ internal static class RollbackCommands
         {
             What, to, CommandContext.Namespace, prune, pruneClaims, alone, NewVolumes, DryRun, Yes,
         };
+        WaitOptions.AddTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
-            CommandContext past = PastCluster.Open(context, parsed.GetValue(to));
-            ApiAnswer kept = await PastCluster.CheckAsync(past, cancellation);
-            if (!kept.Ok) return CommandContext.Complain(kept, "the past");
+            var wait = WaitOptions.Of(parsed, parsed.GetValue(DryRun));
+            CommandContext? past = parsed.GetValue(to) is { } when ? PastCluster.Open(context, when) : null;
+            ApiAnswer? kept = past is null ? null : await PastCluster.CheckAsync(past, cancellation);
+            if (kept is { Ok: false }) return CommandContext.Complain(kept, "the past");
             Pruning pruning = (parsed.GetValue(prune) ? Pruning.Objects : 0) | (parsed.GetValue(pruneClaims) ? Pruning.Claims : 0);
             IReadOnlyList<ObjectKey> keys = await HistoryCommand.KeysAsync(context, parsed, parsed.GetValue(What) ?? [], cancellation);
             if (pruning != Pruning.None && parsed.GetValue(alone)) throw new UsageException("--without-content leaves nothing to prune");
@@ -57,12 +63,23 @@ internal static class RollbackCommands
                 await Console.Error.WriteLineAsync("Warning: nothing is pruned, because no namespace/NAME is given");
             }
             var source = new UndoSource(context, pruning, cancellation) { WithContent = !parsed.GetValue(alone) };
-            foreach (ObjectKey key in keys) await source.AddAsync(key, past);
+            foreach (ObjectKey key in keys)
+            {
+                await source.AddAsync(key, past ?? PastCluster.Open(context, await PreviousVersion.FindAsync(context, key, cancellation)));
+            }
             var dialog = new UndoDialog(parsed.GetValue(DryRun), parsed.GetValue(Yes), parsed.GetValue(NewVolumes));
-            return await dialog.RunAsync(context, await source.PlanAsync(), cancellation);
+            CopyPlan plan = await source.PlanAsync();
+            int code = await dialog.RunAsync(context, plan, cancellation);
+            return await RolloutWait.FinishAsync(context, code, TargetsOf(plan), wait, cancellation);
         }));
         return command;
     }
+
+    /// <summary>The objects that the plan restores or finds as they were. Their pods are judged with them.</summary>
+    private static IEnumerable<WaitTarget> TargetsOf(CopyPlan plan) => plan.Steps
+        .Where(step => step.Saved is not null && (step.Action == CopyAction.Keep || plan.Changes.Contains(step)))
+        .Where(step => step.Object.Json["metadata"]?["ownerReferences"] is null || step.Object.Type is not ("Pod" or "ReplicaSet.apps"))
+        .Select(step => WaitTarget.Of(step.Object.Json));
 
     public static Command CreateUndelete()
     {

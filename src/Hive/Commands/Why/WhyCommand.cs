@@ -62,7 +62,7 @@ internal static class WhyCommand
         _ => null,
     };
 
-    private static string Question(string space, string group, string resource, string name) =>
+    public static string Question(string space, string group, string resource, string name) =>
         $"/hive/v1/why?namespace={Uri.EscapeDataString(space)}&group={group}&resource={resource}&name={Uri.EscapeDataString(name)}";
 
     private static async Task<string> ObjectQuestionAsync(CommandContext context, string space, string[] words,

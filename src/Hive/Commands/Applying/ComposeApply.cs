@@ -1,0 +1,136 @@
+using Hive.Commands.Waiting;
+using Hive.Compose;
+using Hive.Context;
+using Hive.Objects;
+using Hive.Objects.Yaml;
+
+namespace Hive.Commands.Applying;
+
+/// <summary>Does for a Compose project what <c>docker compose up</c> does: builds, makes volumes, and starts services in order.</summary>
+internal sealed class ComposeApply
+{
+    private readonly CommandContext _context;
+    private readonly ComposeInput _input;
+    private readonly LiveProject _live;
+    private readonly HiveObject[] _orphans;
+    private Translation _translation;
+
+    private ComposeApply(CommandContext context, ComposeInput input, LiveProject live, Translation translation, bool removesOrphans)
+    {
+        (_context, _input, _live, _translation) = (context, input, live, translation);
+        _orphans = live.Orphans(removesOrphans);
+        live.CheckOwnership(translation);
+        live.CheckWriters(translation, _orphans);
+    }
+
+    /// <summary>Reads the files and the cluster, and changes nothing.</summary>
+    public static async Task<ComposeApply> PrepareAsync(
+        CommandContext context, ComposeInput input, bool removesOrphans, CancellationToken cancellation)
+    {
+        Translation unbuilt = input.Translate([]);
+        LiveProject live = await LiveProject.ReadAsync(context.Client, input, cancellation);
+        Dictionary<string, string> images = live.BuiltImages(unbuilt);
+        return new(context, input, live, images.Count == 0 ? unbuilt : input.Translate(images), removesOrphans);
+    }
+
+    /// <summary>Names what an apply does besides writing the objects.</summary>
+    public static IEnumerable<string> ClientSteps(Translation translation)
+    {
+        foreach (ImageBuild build in BuildsOf(translation)) yield return $"build the image {build.Image}";
+        foreach (ClaimPlan plan in translation.Claims.Where(plan => plan.Source is not null))
+        {
+            yield return $"copy {plan.Source} into the claim {plan.Claim.Name}";
+        }
+        if (translation.Services.Any(service => service.Needs.Count > 0)) yield return "start the services in the order of depends_on";
+    }
+
+    public void MentionBuilds()
+    {
+        foreach (ImageBuild build in BuildsOf(_translation))
+        {
+            Console.Error.WriteLine($"Warning: the image {build.Image} is not built now, so a change of its sources does not show");
+        }
+    }
+
+    /// <summary>Makes all changes on a copy of the cluster.</summary>
+    /// <param name="applied">Gets the changes.</param>
+    public async Task<int> RehearseAsync(CommandContext branch, List<AppliedObject> applied, CancellationToken cancellation)
+    {
+        foreach (HiveObject value in _translation.Services.SelectMany(_live.Replaced).Concat(_orphans))
+        {
+            await LiveProject.DeleteAsync(branch.Client, value, waits: false, cancellation);
+            applied.Add(new AppliedObject(ObjectReader.TitleOf(value), value.Namespace, IsNew: false, []) { IsDeleted = true });
+        }
+        var applier = new ManifestApplier(branch, null, TextWriter.Null) { Applied = applied };
+        return await applier.ApplyAsync([.. _translation.Objects.Where(_live.NeedsWrite)], cancellation);
+    }
+
+    /// <summary>Prints what an apply would write and delete.</summary>
+    public async Task<int> PretendAsync(DryRun dryRun, CancellationToken cancellation)
+    {
+        MentionBuilds();
+        if (dryRun == DryRun.Server && !await IsAcceptedAsync(cancellation)) return CommandContext.Failed;
+        foreach (HiveObject value in _translation.Services.SelectMany(_live.Replaced).Concat(_orphans))
+        {
+            Console.WriteLine($"{ObjectReader.TitleOf(value)} deleted (dry run)");
+        }
+        var applier = new ManifestApplier(_context, null, Console.Out, DryRun.Client);
+        return await applier.ApplyAsync([.. _translation.Objects.Where(_live.NeedsWrite)], cancellation);
+    }
+
+    public async Task<int> RunAsync(bool builds, WaitOptions wait, CancellationToken cancellation)
+    {
+        if (!await IsAcceptedAsync(cancellation)) throw new RefusalException("nothing was changed");
+        if (builds && BuildsOf(_translation) is [_, ..] wanted)
+        {
+            _translation = _input.Translate(await ImageBuilder.BuildAndPushAsync(_context, wanted, cancellation));
+        }
+        var applier = new ManifestApplier(_context, null, Console.Out);
+        Manifest[] ground = [_translation.Namespace, .. _translation.Claims.Select(ClaimFiller.Held)];
+        if (await applier.ApplyAsync([.. ground.Where(_live.NeedsWrite)], cancellation) != 0) return CommandContext.Failed;
+        await new ClaimFiller(_context.Client, _input.Namespace, cancellation).FillAsync(_translation.Claims);
+        await ComposeRemoval.DeleteAsync(_context, _orphans, cancellation);
+
+        foreach (ServicePlan service in _translation.Services)
+        {
+            await AwaitNeedsAsync(service, wait, cancellation);
+            await ComposeRemoval.DeleteAsync(_context, [.. _live.Replaced(service)], cancellation);
+            // The workload must not start without its network policy.
+            if (await applier.ApplyAsync([.. service.Objects.SkipLast(1)], cancellation) != 0) return CommandContext.Failed;
+            if (await applier.ApplyAsync([service.Workload], cancellation) != 0) return CommandContext.Failed;
+            await ComposeRemoval.DeleteAsync(_context, [.. _live.UnusedFiles(service)], cancellation);
+        }
+        return await RolloutWait.FinishAsync(_context, 0, applier.Written, wait, cancellation);
+    }
+
+    private static ImageBuild[] BuildsOf(Translation translation) =>
+        [.. translation.Services.Select(service => service.Build).OfType<ImageBuild>().DistinctBy(build => build.Image)];
+
+    /// <summary>Lets the server check each object before the first one is written.</summary>
+    private async Task<bool> IsAcceptedAsync(CancellationToken cancellation)
+    {
+        HiveObject[] replaced = [.. _translation.Services.SelectMany(_live.Replaced)];
+        Manifest[] checkable = [.. _translation.Objects.Where(one => _live.NeedsWrite(one) && !replaced.Contains(_live.Find(one)))];
+        Task<int> CheckAsync(CommandContext place, DryRun dryRun) =>
+            new ManifestApplier(place, null, TextWriter.Null, dryRun) { ShowsWarnings = false }.ApplyAsync(checkable, cancellation);
+
+        // A dry run needs the namespace, so a new project is tried on a copy of the cluster.
+        int code = _live.NeedsWrite(_translation.Namespace)
+            ? await ClusterBranch.WithAsync(_context, "", "the trial", branch => CheckAsync(branch, DryRun.None), cancellation)
+            : await CheckAsync(_context, DryRun.Server);
+        return code == 0;
+    }
+
+    private async Task AwaitNeedsAsync(ServicePlan service, WaitOptions wait, CancellationToken cancellation)
+    {
+        foreach (Prerequisite need in service.Needs)
+        {
+            var target = WaitTarget.Of(_translation.Services.Single(other => other.Name == need.Service).Workload.Document);
+            WaitGoal goal = need.MustBeReady ? WaitGoal.Ready : WaitGoal.Started;
+            bool isMet = await RolloutWait.UntilAsync(_context, [target], goal, wait, cancellation);
+            if (isMet || !need.IsRequired) continue;
+            IEnumerable<string> left = _input.Source.Services.SkipWhile(name => name != service.Name);
+            throw new RefusalException($"{service.Name} depends on {need.Service}. Not applied: {string.Join(", ", left)}");
+        }
+    }
+}

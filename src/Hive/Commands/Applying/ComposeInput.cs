@@ -1,0 +1,47 @@
+using Hive.Compose;
+using Hive.Configuration;
+using Hive.Objects;
+
+namespace Hive.Commands.Applying;
+
+/// <summary>The Compose project of a command. It prints each remark once.</summary>
+internal sealed class ComposeInput
+{
+    private readonly Remarks _remarks = new();
+    private readonly HashSet<Remark> _printed = [];
+
+    /// <exception cref="UsageException">The files have a mistake.</exception>
+    public ComposeInput(ComposeRequest request, string? givenNamespace)
+    {
+        Source = Checked(ComposeProject.Read(request, _remarks));
+        Namespace = givenNamespace ?? Label;
+        if (Names.Label(Namespace) is { } problem) throw new UsageException($"\"{Namespace}\" cannot be a namespace: {problem}");
+    }
+
+    public ComposeProject Source { get; }
+
+    public string Namespace { get; }
+
+    /// <summary>The value of the project's label on its objects.</summary>
+    public string Label => ComposeNames.Of(Source.Name);
+
+    /// <exception cref="UsageException">A remark stops the project.</exception>
+    public Translation Translate(Dictionary<string, string> builtImages) =>
+        Checked(Translator.Translate(Source, Namespace, builtImages, _remarks));
+
+    private T Checked<T>(T? result) where T : class
+    {
+        foreach (Remark remark in _remarks.InOrder.Where(one => !one.Stops))
+        {
+            if (_printed.Add(remark)) Console.Error.WriteLine($"Warning: {LineOf(remark)}");
+        }
+        return result ?? throw new UsageException(string.Join('\n', _remarks.InOrder.Where(one => one.Stops).Select(LineOf)));
+    }
+
+    private static string LineOf(Remark remark)
+    {
+        string near = Path.GetRelativePath(".", remark.Place.File);
+        string file = near.StartsWith("..", StringComparison.Ordinal) ? remark.Place.File : near;
+        return TerminalText.Line($"{file}: line {remark.Place.Line}: {remark.Text}");
+    }
+}

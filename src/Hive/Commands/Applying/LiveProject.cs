@@ -1,0 +1,149 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Compose;
+using Hive.Context;
+using Hive.Diagnoses;
+using Hive.Objects;
+using Hive.Objects.Yaml;
+
+namespace Hive.Commands.Applying;
+
+/// <summary>The objects in the namespace of a Compose project, and which of them the project may change or delete.</summary>
+internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOnlyList<HiveObject> objects)
+{
+    public IEnumerable<PersistentVolumeClaim> Claims => objects.OfType<PersistentVolumeClaim>().Where(IsOwn);
+
+    /// <summary>The objects that an apply has made for services. Claims are not among them, so no claim is ever deleted.</summary>
+    private IEnumerable<HiveObject> OfServices => objects.Where(one => IsOwn(one) && ServiceOf(one) is not null
+        && one is not (PersistentVolumeClaim or ReplicaSet or Pod)
+        && one.Metadata.OwnerReferences.Count == 0);
+
+    public static async Task<LiveProject> ReadAsync(KubernetesClient client, ComposeInput input, CancellationToken cancellation)
+    {
+        // The editor of a namespace may have no right to read the namespace itself.
+        ApiAnswer space = await client.GetAsync($"/api/v1/namespaces/{input.Namespace}", cancellation);
+        if (space.Code == 404) return new(input, hasNamespace: false, []);
+        var reader = new ObjectReader(client, input.Namespace, cancellation);
+        return new(input, hasNamespace: true,
+        [
+            .. await reader.ListAsync<Ingress>(),
+            .. await reader.ListAsync<Service>(),
+            .. await reader.ListAsync<Deployment>(),
+            .. await reader.ListAsync<DaemonSet>(),
+            .. await reader.ListAsync<Job>(),
+            .. await reader.ListAsync<ReplicaSet>(),
+            .. await reader.ListAsync<Pod>(),
+            .. await reader.ListAsync<Secret>(),
+            .. await reader.ListAsync<ConfigMap>(),
+            .. await reader.ListAsync<NetworkPolicy>(),
+            .. await reader.ListAsync<PersistentVolumeClaim>(),
+        ]);
+    }
+
+    public HiveObject? Find(Manifest manifest) => objects.FirstOrDefault(one => one.Kind == manifest.Kind && one.Name == manifest.Name);
+
+    /// <summary>An existing namespace or claim is never written again.</summary>
+    public bool NeedsWrite(Manifest manifest) => manifest.Kind switch
+    {
+        "Namespace" => !hasNamespace,
+        "PersistentVolumeClaim" => Find(manifest) is null,
+        _ => true,
+    };
+
+    /// <summary>Refuses to overwrite the objects of others. A claim that the user has prepared is welcome.</summary>
+    public void CheckOwnership(Translation translation)
+    {
+        foreach (HiveObject present in translation.Objects.Select(Find).OfType<HiveObject>())
+        {
+            string title = $"{ObjectReader.TitleOf(present)} in the namespace {input.Namespace}";
+            if (present.Metadata.DeletionTimestamp is not null) throw new RefusalException($"{title} is still being deleted");
+            bool isPrepared = present is PersistentVolumeClaim && !present.Metadata.Labels.ContainsKey(ComposeNames.ProjectLabel);
+            if (IsOwn(present) || isPrepared) continue;
+            throw new RefusalException($"{title} is not of the project {input.Source.Name}. Delete it, or use another namespace with -n");
+        }
+    }
+
+    /// <summary>The images that earlier builds have given to the services, by their names in the file.</summary>
+    public Dictionary<string, string> BuiltImages(Translation translation)
+    {
+        var images = new Dictionary<string, string>();
+        foreach (ServicePlan service in translation.Services)
+        {
+            string? image = OfService(service).Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>()
+                .Select(template => template.Spec.Containers[0].Image).FirstOrDefault();
+            if (service.Build is { } build && image is not null && ImageBuilder.IsVersionOf(build, image)) images[build.Image] = image;
+        }
+        return images;
+    }
+
+    /// <summary>The objects of a service that must go before its new ones come. Two workloads would write one volume.</summary>
+    public IEnumerable<HiveObject> Replaced(ServicePlan service) => OfService(service).Where(present =>
+    {
+        Manifest? wanted = service.Objects.FirstOrDefault(manifest => ReferenceEquals(Find(manifest), present));
+        if (wanted is null) return present is not (Secret or ConfigMap);
+        return present switch
+        {
+            Job job => job.Status.Conditions.Any(one => one is { Type: "Failed", Status: "True" }),
+            Service old => (old.Spec.ClusterIP == "None") != (wanted.Document["spec"]?["clusterIP"] is not null),
+            _ => false,
+        };
+    });
+
+    /// <summary>Former versions of a service's files that neither a pod nor a rollback needs.</summary>
+    public IEnumerable<HiveObject> UnusedFiles(ServicePlan service)
+    {
+        HashSet<string> used = [.. objects.Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>()
+            .SelectMany(template => References.Of(template.Spec))
+            .Select(reference => reference.Name)];
+        used.UnionWith(service.Objects.Select(manifest => manifest.Name));
+        return OfService(service).Where(one => one is Secret or ConfigMap && !used.Contains(one.Name));
+    }
+
+    public IEnumerable<HiveObject> OfActiveServices() =>
+        OfServices.Where(one => input.Source.Services.Select(ComposeNames.Of).Contains(ServiceOf(one)));
+
+    /// <summary>Returns the objects of services that the files no longer have, if they shall go. Otherwise it warns of them.</summary>
+    public HiveObject[] Orphans(bool shallGo)
+    {
+        HiveObject[] orphans = [.. OfServices.Where(IsOrphan)];
+        if (shallGo || orphans.Length == 0) return orphans;
+        string names = string.Join(", ", orphans.Select(ServiceOf).Distinct());
+        Console.Error.WriteLine($"Warning: these services stay, though the files do not have them: {names}. --remove-orphans deletes them");
+        return [];
+    }
+
+    /// <summary>Refuses a service that was renamed while its former self still writes the volume.</summary>
+    public void CheckWriters(Translation translation, IEnumerable<HiveObject> leaving)
+    {
+        foreach (Deployment orphan in OfServices.Except(leaving).OfType<Deployment>().Where(IsOrphan))
+        {
+            IEnumerable<string?> claims = orphan.Spec.Template.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName);
+            if (claims.Intersect(translation.Claims.Select(plan => plan.Claim.Name)).FirstOrDefault() is not { } shared) continue;
+            throw new RefusalException($"the former service {orphan.Name} still uses the volume {shared}, and two writers can destroy it. "
+                + "Add --remove-orphans, or name the file that has this service");
+        }
+    }
+
+    /// <param name="waits">Keeps a workload visible until its pods have ended.</param>
+    public static async Task DeleteAsync(KubernetesClient client, HiveObject value, bool waits, CancellationToken cancellation)
+    {
+        Invariant.Check(value is not (PersistentVolumeClaim or Namespace));
+        var options = new JsonObject
+        {
+            ["propagationPolicy"] = waits ? "Foreground" : "Background",
+            ["preconditions"] = new JsonObject { ["uid"] = value.Metadata.Uid },
+        };
+        ApiAnswer answer = await client.DeleteAsync(ObjectReader.PathOf(value), options, cancellation);
+        if (answer.Code != 404) RefusalException.Demand(answer);
+    }
+
+    private static string? ServiceOf(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ServiceLabel);
+
+    private bool IsOrphan(HiveObject value) =>
+        !input.Source.Services.Concat(input.Source.InactiveServices).Select(ComposeNames.Of).Contains(ServiceOf(value));
+
+    private bool IsOwn(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ProjectLabel) == input.Label;
+
+    private IEnumerable<HiveObject> OfService(ServicePlan service) =>
+        OfServices.Where(one => ServiceOf(one) == ComposeNames.Of(service.Name));
+}

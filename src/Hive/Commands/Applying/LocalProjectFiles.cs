@@ -1,0 +1,57 @@
+using Hive.Compose;
+using Hive.Platform;
+
+namespace Hive.Commands.Applying;
+
+/// <summary>Gives the translation of a Compose file the files of this machine.</summary>
+internal sealed class LocalProjectFiles : IProjectFiles
+{
+    public PathKind KindOf(string path) => HostCalls.TypeOf(path) switch
+    {
+        UnixFileType.None => Missing(path),
+        UnixFileType.Regular => PathKind.File,
+        UnixFileType.Directory => PathKind.Folder,
+        _ => PathKind.Special,
+    };
+
+    public UserText ReadText(string path) => UserFile.Read(path);
+
+    public byte[] ReadBytes(string path) => UserFile.ReadBytes(path);
+
+    public IEnumerable<ProjectFile> List(string path) => KindOf(path) switch
+    {
+        PathKind.File => [Describe(path)],
+        PathKind.Folder => Directory.GetFileSystemEntries(path).SelectMany(ListEntry),
+        _ => [],
+    };
+
+    /// <summary>Follows links to their end.</summary>
+    public static string Resolve(string path) => File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
+
+    /// <summary>Throws if a folder on the way is closed to the user. Data behind it must not be taken for missing.</summary>
+    private static PathKind Missing(string path)
+    {
+        try
+        {
+            File.GetUnixFileMode(path);
+            return PathKind.Special;
+        }
+        catch (IOException absent) when (absent is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return PathKind.Missing;
+        }
+    }
+
+    private static ProjectFile Describe(string path)
+    {
+        var file = new FileInfo(Resolve(path));
+        return new ProjectFile(path, file.Length, file.UnixFileMode);
+    }
+
+    /// <summary>A link inside a folder is not followed, because it may lead to files that the container would not see.</summary>
+    private IEnumerable<ProjectFile> ListEntry(string path)
+    {
+        var other = new ProjectFile(path, 0, UnixFileMode.None, IsRegular: false);
+        return new FileInfo(path).LinkTarget is null ? List(path).DefaultIfEmpty(other) : [other];
+    }
+}

@@ -1,0 +1,145 @@
+using Hive.Objects;
+
+namespace Hive.Commands.Waiting;
+
+/// <summary>Judges the objects of one namespace at one moment. Only pods of the wanted version count, for good and for bad.</summary>
+/// <param name="needsOnlyStart">It is enough that a container of the wanted version has started.</param>
+internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needsOnlyStart = false)
+{
+    private const string RevisionAnnotation = "deployment.kubernetes.io/revision", RevisionLabel = "controller-revision-hash";
+
+    public RolloutState Judge(WaitTarget target)
+    {
+        HiveObject? value = objects.FirstOrDefault(one => WaitTarget.Of(one) == target);
+        if (value is null or { Metadata.DeletionTimestamp: not null }) return new(target, RolloutStage.Failed, "is deleted");
+        RolloutState state = value switch
+        {
+            Deployment deployment => OfDeployment(deployment),
+            StatefulSet set => OfStatefulSet(set),
+            DaemonSet set => OfDaemonSet(set),
+            ReplicaSet set => OfPods(set, set.Spec.Replicas ?? 1, PodsOf(set), old: 0),
+            Job job => OfJob(job),
+            Pod { Status.Phase: PodPhase.Succeeded } => State(value, RolloutStage.Done, "has completed"),
+            Pod { Status.Phase: PodPhase.Failed } => State(value, RolloutStage.Failed, "has failed"),
+            Pod pod => OfPods(pod, 1, [pod], old: 0),
+            Service service => OfService(service),
+            Ingress ingress => OfIngress(ingress),
+            _ => throw Invariant.Fail($"no rule for {target}"),
+        };
+        bool isEnough = needsOnlyStart && state.Pods.Any(HasStarted);
+        return isEnough ? new(target, RolloutStage.Done, "has started") : state;
+    }
+
+    public static IEnumerable<ContainerStatus> ContainersOf(Pod pod) =>
+        pod.Status.InitContainerStatuses.Concat(pod.Status.ContainerStatuses);
+
+    private static RolloutState State(HiveObject value, RolloutStage stage, string text) => new(WaitTarget.Of(value), stage, text);
+
+    private static RolloutState Unseen(HiveObject value) => State(value, RolloutStage.Underway, "waits for its controller");
+
+    private RolloutState OfDeployment(Deployment deployment)
+    {
+        DeploymentStatus status = deployment.Status;
+        if (status.ObservedGeneration < deployment.Metadata.Generation) return Unseen(deployment);
+        ReplicaSet[] sets = [.. Owned<ReplicaSet>(deployment)];
+        string? revision = deployment.Metadata.Annotations.Get(RevisionAnnotation);
+        // Until the old pods of a Recreate are gone, the annotation still names their revision.
+        bool IsWanted(ReplicaSet set) => status.UpdatedReplicas > 0 && set.Metadata.Annotations.Get(RevisionAnnotation) == revision;
+        Pod[] current = [.. sets.Where(IsWanted).SelectMany(PodsOf)];
+        int wanted = deployment.Spec.Replicas ?? 1;
+        bool isFirstStart = wanted > 0 && status.Replicas == 0;
+        RolloutState state = OfPods(deployment, wanted, current, old: isFirstStart ? 0 : sets.Sum(CountRunning) - current.Length);
+        if (state.Stage != RolloutStage.Underway) return state;
+        if (deployment.Spec.Paused) return state with { Stage = RolloutStage.Hindered, Text = "is paused" };
+
+        DeploymentCondition? stuck = status.Conditions.FirstOrDefault(one => one is { Type: "ReplicaFailure", Status: "True" });
+        return stuck is null ? state : state with { Stage = RolloutStage.Hindered, Text = stuck.Message };
+    }
+
+    private RolloutState OfStatefulSet(StatefulSet set)
+    {
+        if (set.Status.ObservedGeneration < set.Metadata.Generation) return Unseen(set);
+        int firstUpdated = (set.Spec.Ordinals?.Start ?? 0) + (set.Spec.UpdateStrategy.RollingUpdate?.Partition ?? 0);
+        bool IsKept(Pod pod) => int.TryParse(pod.Name.Split('-')[^1], out int ordinal) && ordinal < firstUpdated;
+        Pod[] current = [.. PodsOf(set).Where(pod => IsKept(pod) || pod.Metadata.Labels.Get(RevisionLabel) == set.Status.UpdateRevision)];
+        return OfPods(set, set.Spec.Replicas ?? 1, current, CountRunning(set) - current.Length);
+    }
+
+    private RolloutState OfDaemonSet(DaemonSet set)
+    {
+        if (set.Status.ObservedGeneration < set.Metadata.Generation) return Unseen(set);
+        if (set.Status.DesiredNumberScheduled == 0) return State(set, RolloutStage.Hindered, "no node suits it");
+        string? revision = Owned<ControllerRevision>(set).MaxBy(one => one.Revision)?.Metadata.Labels.Get(RevisionLabel);
+        Pod[] current = [.. PodsOf(set).Where(pod => pod.Metadata.Labels.Get(RevisionLabel) == revision)];
+        return OfPods(set, set.Status.DesiredNumberScheduled, current, CountRunning(set) - current.Length);
+    }
+
+    private RolloutState OfJob(Job job)
+    {
+        bool Has(string type) => job.Status.Conditions.Any(one => one.Type == type && one.Status == ConditionStatus.True);
+        if (Has("Complete")) return State(job, RolloutStage.Done, "has completed");
+        if (Has("Failed")) return State(job, RolloutStage.Failed, "has failed");
+        return Unfinished(job, "has not completed yet", PodsOf(job));
+    }
+
+    private RolloutState OfService(Service service)
+    {
+        if (service.Spec.Type == ServiceType.LoadBalancer)
+        {
+            Condition? pending = service.Status.Conditions.FirstOrDefault(one => one is { Type: "LoadBalancerPending", Status: "True" });
+            if (pending is not null) return State(service, RolloutStage.Hindered, pending.Message);
+            if (service.Status.LoadBalancer.Ingress.Count == 0) return State(service, RolloutStage.Underway, "has no address yet");
+        }
+        var selector = LabelQuery.OfPairs(service.Spec.Selector);
+        bool HasPods(HiveObject one) => Context.ObjectReader.TemplateOf(one) is { } made && selector.Matches(made.Metadata.Labels);
+        if (!service.Spec.Selector.IsEmpty && !objects.Any(HasPods)) return State(service, RolloutStage.Hindered, "selects no pod");
+        Pod[] pods = [.. objects.OfType<Pod>().Where(pod => !service.Spec.Selector.IsEmpty && HasPods(pod) && !HasEnded(pod))];
+        bool needsPod = service.Spec.ClusterIP != "None" && pods.Length > 0;
+        if (needsPod && !pods.Any(IsReady)) return State(service, RolloutStage.Underway, "has no ready pod");
+        if (service.Status.LoadBalancer.Ingress is not [var first, ..]) return State(service, RolloutStage.Done, "");
+        string ports = string.Join(", ", service.Spec.Ports.Select(port => port.Port).Distinct());
+        return State(service, RolloutStage.Done, $"has the address {first.Ip}{first.Hostname}, port {ports}");
+    }
+
+    private static RolloutState OfIngress(Ingress ingress) => ingress.Status.LoadBalancer.Ingress is [var first, ..]
+        ? State(ingress, RolloutStage.Done, $"has the address {first.Ip}{first.Hostname}")
+        : State(ingress, RolloutStage.Underway, "has no address yet");
+
+    private static RolloutState OfPods(HiveObject owner, int wanted, Pod[] current, int old)
+    {
+        int ready = current.Count(IsReady);
+        string text = $"{ready} of {wanted} ready" + (old > 0 ? $", {old} old left" : "");
+        bool isDone = ready >= wanted && old == 0;
+        return isDone ? State(owner, RolloutStage.Done, text) with { Pods = current } : Unfinished(owner, text, current);
+    }
+
+    private static RolloutState Unfinished(HiveObject owner, string text, Pod[] pods)
+    {
+        string? obstacle = pods.Select(ObstacleOf).FirstOrDefault(found => found is not null);
+        RolloutState state = obstacle is null
+            ? State(owner, RolloutStage.Underway, text)
+            : State(owner, RolloutStage.Hindered, $"{text} ({obstacle})");
+        return state with { Pods = pods };
+    }
+
+    private static string? ObstacleOf(Pod pod) => ContainersOf(pod)
+        .Select(container => container.State.Waiting?.Reason)
+        .Concat(pod.Status.Conditions.Select(one => one.Reason).Where(reason => reason == "Unschedulable"))
+        .FirstOrDefault(reason => reason is not (null or "" or "ContainerCreating" or "PodInitializing"));
+
+    private static bool HasStarted(Pod pod) =>
+        pod.Status.ContainerStatuses.Any(one => one.State.Waiting is null || one.LastState.Terminated is not null);
+
+    private static bool HasEnded(Pod pod) => pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
+
+    private IEnumerable<T> Owned<T>(HiveObject owner) where T : HiveObject =>
+        objects.OfType<T>().Where(one => one.Metadata.OwnerReferences.Any(reference => reference.Uid == owner.Metadata.Uid));
+
+    private Pod[] PodsOf(HiveObject owner) => [.. Owned<Pod>(owner).Where(pod => pod.Metadata.DeletionTimestamp is null && !HasEnded(pod))];
+
+    /// <summary>A deleted pod counts only while it is ready. One on a lost node would stay for long.</summary>
+    private int CountRunning(HiveObject owner) =>
+        Owned<Pod>(owner).Count(pod => !HasEnded(pod) && (pod.Metadata.DeletionTimestamp is null || IsReady(pod)));
+
+    public static bool IsReady(Pod pod) => pod.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" });
+}

@@ -1,0 +1,98 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Context;
+using Hive.Objects;
+
+namespace Hive.Commands.Waiting;
+
+/// <summary>How much a wait demands. Each goal includes those before it.</summary>
+internal enum WaitGoal { Started, Ready, Serving }
+
+/// <summary>Asks the cluster how far objects have come: by their status, their ports, and the rules of <c>hive why</c>.</summary>
+internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, CancellationToken cancellation)
+{
+    private readonly PortTrial _ports = new(context.Client, cancellation);
+    private Client.Kubernetes.ResourceCatalog? _catalog;
+
+    public static bool CanJudge(WaitTarget target) => (target.ApiVersion, target.Kind)
+        is ("apps/v1", "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet")
+        or ("batch/v1", "Job")
+        or ("v1", "Pod" or "Service")
+        or ("networking.k8s.io/v1", "Ingress");
+
+    /// <summary>Returns a state for each target, and for each Service that leads to their pods.</summary>
+    /// <param name="targets">All are in one namespace.</param>
+    public async Task<List<RolloutState>> LookAsync(IReadOnlyList<WaitTarget> targets)
+    {
+        try
+        {
+            List<HiveObject> objects = await ReadAsync(targets);
+            List<RolloutState> states = [.. targets.Select(new RolloutRules(objects, goal == WaitGoal.Started).Judge)];
+            // Until the rollout has ended, a diagnosis may be about the version that it replaces.
+            bool isRolledOut = states.All(state => state.Stage == RolloutStage.Done);
+            return goal == WaitGoal.Serving && isRolledOut ? await ExamineAsync(states, objects) : states;
+        }
+        catch (RefusalException refusal) when (refusal.IsPassing)
+        {
+            return [.. targets.Select(target => new RolloutState(target, RolloutStage.Underway, "no queen tells its state"))];
+        }
+    }
+
+    public async Task<JsonObject[]> DiagnoseAsync(WaitTarget target)
+    {
+        _catalog ??= await context.CatalogAsync(cancellation);
+        ApiResource resource = _catalog.FindKind(target.ApiVersion, target.Kind)!;
+        string question = WhyCommand.Question(target.Namespace, resource.Group, resource.Plural, target.Name);
+        JsonObject report = RefusalException.Demand(await context.Client.GetAsync(question, cancellation));
+        return [.. (report["diagnoses"] as JsonArray ?? []).OfType<JsonObject>()];
+    }
+
+    private async Task<List<RolloutState>> ExamineAsync(List<RolloutState> states, List<HiveObject> objects)
+    {
+        Pod[] pods = [.. states.SelectMany(state => state.Pods)];
+        bool LeadsToPods(Service service) =>
+            !service.Spec.Selector.IsEmpty && pods.Any(pod => LabelQuery.OfPairs(service.Spec.Selector).Matches(pod.Metadata.Labels));
+        Service[] services = [.. objects.OfType<Service>()];
+        IEnumerable<RolloutState> further = services.Where(LeadsToPods)
+            .Select(one => new RolloutState(WaitTarget.Of(one), RolloutStage.Done, ""));
+        Pod[] serving = [.. objects.OfType<Pod>().Where(pod => pod.Metadata.DeletionTimestamp is null && RolloutRules.IsReady(pod))];
+
+        var examined = new List<RolloutState>();
+        foreach (RolloutState state in states.UnionBy(further, one => one.Target))
+        {
+            examined.Add(await ExamineAsync(state, services.FirstOrDefault(one => WaitTarget.Of(one) == state.Target), serving));
+        }
+        return examined;
+    }
+
+    private async Task<RolloutState> ExamineAsync(RolloutState state, Service? service, Pod[] pods)
+    {
+        JsonObject? failure = (await DiagnoseAsync(state.Target)).FirstOrDefault(one => $"{one["severity"]}" != "warning");
+        if (failure is not null)
+        {
+            bool passesByItself = $"{failure["rule"]}" == "certificate-waits";
+            return state with { Stage = passesByItself ? RolloutStage.Underway : RolloutStage.Hindered, Text = $"{failure["summary"]}" };
+        }
+        string? closed = service is null ? null : await _ports.FindClosedAsync(service, pods);
+        return closed is null ? state : state with { Stage = RolloutStage.Underway, Text = closed };
+    }
+
+    /// <summary>Reads owners before what they own, so that no pod is older than the status that it is compared with.</summary>
+    private async Task<List<HiveObject>> ReadAsync(IReadOnlyList<WaitTarget> targets)
+    {
+        var reader = new ObjectReader(context.Client, targets[0].Namespace, cancellation);
+        var objects = new List<HiveObject>();
+        bool Has(string kind) => targets.Any(target => target.Kind == kind);
+
+        if (Has("Deployment")) objects.AddRange(await reader.ListAsync<Deployment>());
+        if (Has("Deployment") || Has("ReplicaSet")) objects.AddRange(await reader.ListAsync<ReplicaSet>());
+        if (Has("StatefulSet")) objects.AddRange(await reader.ListAsync<StatefulSet>());
+        if (Has("DaemonSet")) objects.AddRange(await reader.ListAsync<DaemonSet>());
+        if (Has("DaemonSet")) objects.AddRange(await reader.ListAsync<ControllerRevision>());
+        if (Has("Job")) objects.AddRange(await reader.ListAsync<Job>());
+        if (Has("Ingress")) objects.AddRange(await reader.ListAsync<Ingress>());
+        objects.AddRange(await reader.ListAsync<Service>());
+        objects.AddRange(await reader.ListAsync<Pod>());
+        return objects;
+    }
+}

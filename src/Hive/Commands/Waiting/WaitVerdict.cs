@@ -1,0 +1,56 @@
+using Hive.Objects;
+
+namespace Hive.Commands.Waiting;
+
+/// <summary>Decides from a series of looks when a wait ends. It has no clock of its own.</summary>
+internal sealed class WaitVerdict(WaitOptions options)
+{
+    /// <summary>A program may end a few times until its database is up, and a registry may fail once.</summary>
+    public static readonly TimeSpan LongestHindrance = TimeSpan.FromSeconds(30);
+    public const int MostRestarts = 2;
+
+    private readonly Dictionary<string, int> _firstRestarts = [];
+    private Dictionary<WaitTarget, TimeSpan> _hinderedSince = [];
+    private TimeSpan? _wellSince;
+    private string _runs = "";
+
+    public bool IsSettled { get; private set; }
+
+    /// <summary>The states that have ended the wait. Empty while there is hope.</summary>
+    public IReadOnlyList<RolloutState> Failures { get; private set; } = [];
+
+    /// <param name="now">The time since the wait began.</param>
+    public void Observe(IReadOnlyList<RolloutState> states, TimeSpan now)
+    {
+        Pod[] pods = [.. states.SelectMany(state => state.Pods)];
+        foreach (Pod pod in pods) _firstRestarts.TryAdd(pod.Metadata.Uid, RestartsOf(pod));
+        _hinderedSince = states.Where(state => state.Stage == RolloutStage.Hindered)
+            .ToDictionary(state => state.Target, state => _hinderedSince.GetValueOrDefault(state.Target, now));
+
+        // A container may end and start again between two looks.
+        string runs = string.Join(' ', pods.Select(pod => $"{pod.Metadata.Uid}/{RestartsOf(pod)}"));
+        bool isWell = states.All(state => state.Stage == RolloutStage.Done);
+        bool isDisturbed = isWell && _wellSince is not null && runs != _runs;
+        if (!isWell || isDisturbed) _wellSince = null;
+        if (isWell) _wellSince ??= now;
+        _runs = runs;
+
+        Failures = [.. states.Select(state => FindFailure(state, now, isDisturbed)).OfType<RolloutState>()];
+        IsSettled = Failures.Count == 0 && now - _wellSince >= options.Settle;
+    }
+
+    private RolloutState? FindFailure(RolloutState state, TimeSpan now, bool isDisturbed)
+    {
+        if (state.Stage == RolloutStage.Failed) return state;
+        if (state.Pods.Any(pod => RestartsOf(pod) - _firstRestarts[pod.Metadata.Uid] > MostRestarts))
+        {
+            return state with { Text = "keeps restarting" };
+        }
+        if (_hinderedSince.TryGetValue(state.Target, out TimeSpan since) && now - since >= LongestHindrance) return state;
+        // What is well when the time is over may still settle.
+        bool isUnfinished = state.Stage != RolloutStage.Done || (isDisturbed && state.Pods.Count > 0);
+        return now >= options.Timeout && isUnfinished ? state with { Text = $"{state.Text}; --timeout is over" } : null;
+    }
+
+    private static int RestartsOf(Pod pod) => RolloutRules.ContainersOf(pod).Sum(container => container.RestartCount);
+}

@@ -1,0 +1,45 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Objects;
+
+namespace Hive.Context;
+
+/// <summary>Reads built-in objects of one namespace as records.</summary>
+internal sealed class ObjectReader(KubernetesClient client, string space, CancellationToken cancellation)
+{
+    public static string PathOf(HiveObject value) =>
+        $"{CollectionOf(value, value.Namespace)}/{Uri.EscapeDataString(value.Name)}";
+
+    /// <summary>As in <c>deployment/web</c>.</summary>
+    public static string TitleOf(HiveObject value) => $"{value.Kind.ToLowerInvariant()}/{value.Name}";
+
+    /// <summary>Returns null for a kind that makes no pods.</summary>
+    public static PodTemplateSpec? TemplateOf(HiveObject value) => value switch
+    {
+        Deployment deployment => deployment.Spec.Template,
+        ReplicaSet set => set.Spec.Template,
+        StatefulSet set => set.Spec.Template,
+        DaemonSet set => set.Spec.Template,
+        Job job => job.Spec.Template,
+        CronJob job => job.Spec.JobTemplate.Spec.Template,
+        Pod pod => new() { Metadata = pod.Metadata, Spec = pod.Spec },
+        _ => null,
+    };
+
+    /// <exception cref="RefusalException">The server has refused, or does not answer.</exception>
+    public async Task<T[]> ListAsync<T>(string selector = "") where T : HiveObject, new()
+    {
+        string path = $"{CollectionOf(new T(), space)}?labelSelector={Uri.EscapeDataString(selector)}";
+        JsonObject list = RefusalException.Demand(await client.GetAsync(path, cancellation));
+        return [.. (list["items"] as JsonArray ?? []).Select(Transfer.Volumes.VolumeObjects.Read<T>)];
+    }
+
+    private static string CollectionOf(HiveObject sample, string space)
+    {
+        bool isBuiltIn = KindCatalog.BuiltIn.TryFindKind(sample.ApiVersion, sample.Kind, out KindDefinition? kind);
+        Invariant.Check(isBuiltIn && kind is not null);
+        string root = sample.ApiVersion == "v1" ? "/api/v1" : $"/apis/{sample.ApiVersion}";
+        string plural = kind.QualifiedResource.Split('.')[0];
+        return kind.Namespaced ? $"{root}/namespaces/{Uri.EscapeDataString(space)}/{plural}" : $"{root}/{plural}";
+    }
+}

@@ -1,0 +1,151 @@
+using System.Formats.Tar;
+using System.Text.Json.Nodes;
+using Hive.Drone.Tests.Images;
+using Hive.EndToEnd.Systems;
+using Hive.EndToEnd.World;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Hive.EndToEnd.Composing;
+
+/// <summary>An owner ships <c>compose.yaml</c> to a real node. A script stands in for the engine that builds.</summary>
+public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
+{
+    private const string Apply = "apply -f compose.yaml --wait --settle 2s";
+    private const int Clerk = 1000;
+
+    private LoneMachine _machine = null!;
+
+    private string Folder => Path.Combine(_machine.Folder, "project");
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        if (_machine is not null) await _machine.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_Compose_file_runs_and_keeps_its_data_through_versions()
+    {
+        _machine = await LoneMachine.StartAsync(Environment.GetEnvironmentVariable("HIVE_COMPOSE_ENGINE") ?? "runc");
+        await PrepareAsync();
+
+        Assert.Contains("would start", await MustAsync("plan -f compose.yaml"), StringComparison.Ordinal);
+        await MustAsync(Apply);
+        Assert.Equal(("version 1", "version 1"), (await VisitAsync(8080), await VisitAsync(80)));
+        await CheckInsideAsync();
+        await CopyAsync();
+
+        await ShellAsync("order-db", "echo -n sold >/data/stock");
+        Write("uploads/photo", "changed at home");
+        Assert.DoesNotMatch("created|configured|deleted|copying", await MustAsync(Apply));
+
+        await ShipAndRollBackAsync();
+
+        await MustAsync("delete -f compose.yaml");
+        Assert.Empty((await _machine.Client.GetAsync("/api/v1/namespaces/shop/pods", default)).Body!.Items());
+        await MustAsync("apply -f compose.yaml");
+        Assert.Equal("soldphoto", await ShellAsync("order-db", "cat /data/stock /uploads/photo"));
+    }
+
+    private async Task CheckInsideAsync()
+    {
+        const string Report = "echo $(id -u) $WORD $(cat /run/secrets/key /settings/a/b) $(wget -q -O - http://db.inner:9000/stock)";
+        Assert.Equal("1000 $(se$$ame) $(se$$ame)blue apples\n", await ShellAsync("web", Report));
+
+        const string Calls = "wget -q -O - http://web:8000/; timeout 1 wget -q -O - http://order_db:9000/stock; true";
+        Assert.Equal("version 1", await ShellAsync("stranger", Calls));
+    }
+
+    private async Task CopyAsync()
+    {
+        string large = new('x', 3 << 20);
+        Write("out/inner/large file", large);
+
+        await MustAsync("cp -n shop out deploy/order-db:/data");
+        await MustAsync("cp -n shop deploy/order-db:/data/out back");
+        await MustAsync("cp -n shop deploy/web:/settings/a/b back");
+
+        Assert.Equal(large, await File.ReadAllTextAsync($"{Folder}/back/inner/large file"));
+        Assert.Equal("blue", await File.ReadAllTextAsync($"{Folder}/back/b"));
+        (await RunAsync("cp -n shop out deploy/web:/settings")).MustFail("not complete");
+    }
+
+    private async Task ShipAndRollBackAsync()
+    {
+        Build("www", "version 2");
+        Assert.Contains("deployment.apps/order-db unchanged", await MustAsync(Apply), StringComparison.Ordinal);
+        Assert.Equal("version 2", await VisitAsync(8080));
+
+        Build("elsewhere", "version 3");
+        await MustAsync("apply -f compose.yaml");
+        await _machine.Client.UntilSaysAsync("/hive/v1/why?namespace=shop", "change directory");
+        ToolResult broken = await RunAsync(Apply + " --timeout 0s");
+        Assert.Equal(1, broken.ExitCode);
+        Assert.Contains("can't change directory", broken.Output, StringComparison.Ordinal);
+
+        await MustAsync("rollback -n shop deploy/web --yes --wait --settle 0s");
+        Assert.Equal("version 2", await VisitAsync(80));
+        Assert.Contains("can't change directory", await MustAsync("logs -n shop deploy/web --since 1h"), StringComparison.Ordinal);
+    }
+
+    private async Task PrepareAsync()
+    {
+        Write(".env", "WORD='$(se$$ame)'\n");
+        Write("settings/a/b", "blue");
+        Write("uploads/photo", "photo");
+        File.Copy($"{Tool.Repository}/tests/Hive.EndToEnd/Composing/compose.yaml", $"{Folder}/compose.yaml");
+        Platform.ProgramFile.Write($"{Folder}/docker", """
+            #!/bin/sh
+            case $1 in build) cp "$4/source.tar" built.tar ;; save) mv built.tar "${2#--output=}" ;; *) exit 1 ;; esac
+            """u8.ToArray());
+        Build("www", "version 1");
+        await _machine.Client.UntilNodesAreReadyAsync(1);
+        await MustAsync("image push ./source.tar --name store");
+    }
+
+    private void Build(string folder, string page)
+    {
+        byte[] system = TestLayers.Of(
+        [
+            TestLayers.File("bin/busybox", File.ReadAllBytes("/bin/busybox"), 0b111_101_101),
+            .. "sh cat httpd id sleep tar timeout wget".Split(' ')
+                .Select(name => TestLayers.Link(TarEntryType.SymbolicLink, "bin/" + name, "busybox")),
+            TestLayers.File("etc/passwd", $"root:x:0:0::/:/bin/sh\nclerk:x:{Clerk}:{Clerk}::/:/bin/sh\n"),
+            new PaxTarEntry(TarEntryType.Directory, "data") { Uid = Clerk },
+            new PaxTarEntry(TarEntryType.RegularFile, "data/stock") { Uid = Clerk, DataStream = new MemoryStream("apples"u8.ToArray()) },
+            TestLayers.File($"{folder}/index.html", page),
+        ]);
+        using FileStream file = File.Create($"{Folder}/source.tar");
+        TestLayers.Archive("shop:latest", new JsonObject { ["Env"] = new JsonArray("PATH=/bin") }, system).CopyTo(file);
+    }
+
+    private void Write(string name, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName($"{Folder}/{name}")!);
+        File.WriteAllText($"{Folder}/{name}", text);
+    }
+
+    /// <summary>Asks once, because the command before it has promised that the shop serves.</summary>
+    private async Task<string> VisitAsync(int port)
+    {
+        using var visitor = new HttpClient(Probe.Handler(null, _machine.Place));
+        visitor.DefaultRequestHeaders.Host = "shop.test";
+        return await visitor.GetStringAsync($"http://{_machine.Address}:{port}/");
+    }
+
+    private async Task<string> ShellAsync(string service, string script) =>
+        (await _machine.HiveAsync("exec", "-n", "shop", $"deploy/{service}", "--", "sh", "-c", script)).Output;
+
+    private async Task<string> MustAsync(string line) => (await RunAsync(line)).Must().Output;
+
+    private async Task<ToolResult> RunAsync(string line)
+    {
+        var variables = new Dictionary<string, string> { ["PATH"] = $"{Folder}:{Environment.GetEnvironmentVariable("PATH")}" };
+        string[] words = [$"--net={_machine.Place}", Tool.Hive, "--kubeconfig", $"{_machine.Folder}/state/kubeconfig", .. line.Split(' ')];
+        ToolResult result = await Tool.RunAsync("nsenter", words, variables, folder: Folder);
+        output.WriteLine($"$ hive {line}\n{result.All}");
+        return result;
+    }
+}

@@ -1,0 +1,73 @@
+using Hive.Commands.Waiting;
+using Hive.Objects;
+using Xunit;
+
+namespace Hive.Tests.Daily;
+
+/// <summary>When <c>--wait</c> ends, and how.</summary>
+public sealed class WaitVerdictTests
+{
+    private static readonly WaitTarget Web = new("apps/v1", "Deployment", "a", "web");
+
+    /// <param name="looks">One for each 10 s: Underway, Hindered, Failed or Done, and the restarts so far.</param>
+    [Theory]
+    [InlineData("U0 D0 D0 D0", true)]
+    [InlineData("D0 D0 D1 D1 D1", true)]
+    [InlineData("D0 D0 U0 D0 D0 D0", true)]
+    [InlineData("D9 D9 D9", true)]
+    [InlineData("H0 H0 H0 U0 H0 H0 D0 D0 D0", true)]
+    [InlineData("D0 D1 D2 D3", false)]
+    [InlineData("U0 H0 H0 H0 H0", false)]
+    [InlineData("U0 U0 U0 U0 U0 U0 U0 D0 D0 D0", true)]
+    [InlineData("U0 U0 U0 U0 U0 U0 U0 D0 D1", false)]
+    [InlineData("U0 F0", false)]
+    [InlineData("U0 U0 U0 U0 U0 U0 U0 U0", false)]
+    public void The_wait_ends_at_the_last_look(string looks, bool succeeds)
+    {
+        var verdict = new WaitVerdict(new(IsWanted: true, TimeSpan.FromSeconds(70), TimeSpan.FromSeconds(12)));
+
+        foreach ((int index, string look) in looks.Split(' ').Index())
+        {
+            Assert.False(verdict.IsSettled || verdict.Failures.Count > 0);
+            var pod = new Pod { Status = new() { ContainerStatuses = [new() { RestartCount = look[1] - '0' }] } };
+            RolloutStage stage = Enum.GetValues<RolloutStage>().Single(one => $"{one}"[0] == look[0]);
+            verdict.Observe([new(Web, stage, "") { Pods = [pod] }], TimeSpan.FromSeconds(10 * index));
+        }
+
+        Assert.Equal((succeeds, !succeeds), (verdict.IsSettled, verdict.Failures.Count > 0));
+    }
+
+    [Theory]
+    [InlineData(2, 1, "2", "", "Done")]
+    [InlineData(1, 1, "2", "", "Underway")]
+    [InlineData(2, 0, "2", "", "Underway")]
+    [InlineData(2, 1, "1", "", "Underway")]
+    [InlineData(2, 1, "1", "CrashLoopBackOff", "Underway")]
+    [InlineData(2, 1, "2", "CrashLoopBackOff", "Hindered")]
+    public void Only_pods_of_the_wanted_version_count(int observed, int updated, string revision, string waiting, string stage)
+    {
+        static ObjectMeta Metadata(string name, string owner, string revision) => new()
+        {
+            Name = name,
+            Namespace = "a",
+            Uid = name,
+            Generation = 2,
+            OwnerReferences = [new() { Uid = owner }],
+            Annotations = StringMap.Of(("deployment.kubernetes.io/revision", revision)),
+        };
+        var status = new PodStatus
+        {
+            Conditions = [new() { Type = "Ready", Status = waiting.Length == 0 ? "True" : "False" }],
+            ContainerStatuses = [new() { State = new() { Waiting = new() { Reason = waiting } } }],
+        };
+        var progress = new DeploymentStatus { ObservedGeneration = observed, UpdatedReplicas = updated };
+        HiveObject[] objects =
+        [
+            new Deployment { Metadata = Metadata("web", "", "2"), Status = progress },
+            new ReplicaSet { Metadata = Metadata("set", "web", revision) },
+            new Pod { Metadata = Metadata("pod", "set", ""), Status = status },
+        ];
+
+        Assert.Equal(stage, $"{new RolloutRules(objects).Judge(Web).Stage}");
+    }
+}
