@@ -72,6 +72,10 @@ public sealed class ComposeProject
             .Select(document => document.Mapping is null ? null : document["name"])
             .LastOrDefault(name => name is not null);
         string? inFile = written is null ? null : new Interpolation(_variables.LookUp, remarks).Expand(written.Text, written.Place);
+        if (inFile is not null && CleanName(inFile).Length < inFile.Length)
+        {
+            remarks.Warn(written!, "loses all characters except a to z, digits, dashes and underscores, as in Docker Compose");
+        }
         string?[] candidates = [_variables.LookUp(NameVariable), inFile, Path.GetFileName(Folder)];
         return candidates.OfType<string>().Select(CleanName).FirstOrDefault(name => name.Length > 0)
             ?? throw new ComposeException(new(sources[0].Path, 1), "the project needs a name. Add a line such as \"name: shop\"");

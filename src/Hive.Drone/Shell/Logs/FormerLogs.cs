@@ -48,8 +48,7 @@ internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options
             await ReadPresentAsync(desired.Name, container, MostLines, window.Add, limit.Token);
             if (window.Lines.Any()) Write(PathOf(pod, container), desired.Pod.Metadata, window);
         }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested
-            && failure is IOException or UnauthorizedAccessException or RuntimeUnavailableException or OperationCanceledException)
+        catch (Exception failure) when (!cancellation.IsCancellationRequested && failure is not InvariantViolation)
         {
             options.Log.Notice($"the log of {desired.Namespace}/{desired.Name} is not kept: {failure.Message}");
         }

@@ -37,7 +37,9 @@ internal static class RolloutWait
         {
             var states = new List<RolloutState>();
             foreach (var together in targets.GroupBy(target => target.Namespace)) states.AddRange(await survey.LookAsync([.. together]));
-            foreach (RolloutState state in states) Show(state, shown);
+            // A Service without a text of its own is only as ready as the workloads behind it.
+            bool isWell = states.All(state => state.Stage == RolloutStage.Done);
+            foreach (RolloutState state in states.Where(one => isWell || one.Text.Length > 0)) Show(state, shown);
 
             verdict.Observe(states, TimeProvider.System.GetElapsedTime(start));
             if (verdict.IsSettled) return true;

@@ -137,7 +137,7 @@ async function readMerged(view, state, about, filters, signal) {
     state.replaceChildren(soft(`${amount} of present and former containers.`));
     for (const note of notes) state.append(soft(`Note: ${note}.`));
   } catch (problem) {
-    if (!signal.aborted) state.replaceChildren(alertOf(problem));
+    if (!signal.aborted) state.replaceChildren(alertOf(/** @type {Error} */ (problem)));
   }
 }
 
