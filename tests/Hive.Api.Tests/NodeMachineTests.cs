@@ -176,6 +176,23 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
         Assert.Equal(isRefused, verdict == ClaimVerdict.Refused);
     }
 
+    [Theory]
+    [InlineData(Original, false, 0, false)]
+    [InlineData(Copy, false, 4, true)]
+    [InlineData(Copy, false, 5, false)]
+    [InlineData(Copy, true, 184, true)]
+    [InlineData(Copy, true, 185, false)]
+    public async Task Other_machine_waits_until_the_fenced_pods_are_dead(string address, bool isAbsent, int silentSeconds, bool waits)
+    {
+        if (isAbsent) await AnnounceAsync();
+        Time since = NodeObservations.TimeOf(Storage.Local);
+        var silent = new NodeCondition { Type = NodeConditionType.Ready, Status = ConditionStatus.Unknown, LastTransitionTime = since };
+        Node node = Node with { Status = Node.Status with { Conditions = [silent] } };
+        var claim = new SessionRequest(_uid, "b/disk") { Address = address };
+
+        Assert.Equal(waits, NameClaims.MustAwaitFence(node, claim, since.AddSeconds(silentSeconds)));
+    }
+
     [Fact]
     public void Machines_share_no_connections()
     {

@@ -20,6 +20,9 @@ internal static class NameClaims
 {
     private const int MostClaims = 16;
 
+    /// <summary>Within this time after the end of its session, a drone has killed its fenced pods.</summary>
+    private const int FencedSeconds = 4;
+
     /// <param name="live">The node's session. Null if it has none.</param>
     /// <param name="hasVolumes">Tells whether the node has local volumes, which a copy has in an older state.</param>
     public static ClaimVerdict Judge(Node node, SessionRecord? live, SessionRequest claim, Time now, Func<bool> hasVolumes)
@@ -47,12 +50,24 @@ internal static class NameClaims
             return ranTogether ? ClaimVerdict.Refused : ClaimVerdict.Waits;
         }
         // The node's machine may have rebooted, or have a new address. With both, it may be a copy.
-        bool hasSameBoot = claim.BootId!.StartsWith(node.Status.NodeInfo.BootID + "/", StringComparison.Ordinal);
-        if (holder is null || claim.Address is null || claim.Address == holder || hasSameBoot) return ClaimVerdict.Granted;
+        if (!IsOtherMachine(node, claim)) return ClaimVerdict.Granted;
         // A folder of an earlier release does not know its hardware.
         bool mayBeOtherHardware = claim.IsOnOtherHardware ?? claim.Hardware is not null;
         if (NodeDispute.Of(node) is not null || (mayBeOtherHardware && hasVolumes())) return ClaimVerdict.Refused;
         return isRestarting ? ClaimVerdict.Waits : ClaimVerdict.Granted;
+    }
+
+    /// <summary>True if the node has no session, but another machine may still run its fenced pods.</summary>
+    public static bool MustAwaitFence(Node node, SessionRequest claim, Time now)
+    {
+        if (!IsOtherMachine(node, claim)) return false;
+        NodeCondition? ready = node.Status.Conditions.Find(NodeConditionType.Ready);
+        if (ready is not { Status: ConditionStatus.Unknown, LastTransitionTime: { } since }) return true;
+        // An administrator who chooses a machine knows that the absent one is off.
+        bool isAbsent = NodeAbsence.Until(node) is not null && NodeDispute.ChoiceOf(node) is null;
+        int seconds = FencedSeconds + (isAbsent ? NodeAbsence.Seconds : 0);
+        // A time far ahead comes from a wrong clock.
+        return Math.Abs(now.UnixSeconds - since.UnixSeconds) <= seconds;
     }
 
     /// <summary>True if an administrator has chosen a machine with another address.</summary>
@@ -81,6 +96,12 @@ internal static class NameClaims
 
     /// <summary>True if a waiting machine differs from that of the session only by its boot. It need not hold back its pods.</summary>
     public static bool IsReboot(SessionRecord live, SessionRequest claim) => HasSameHardware(live, claim) && live.Address == claim.Address;
+
+    private static bool IsOtherMachine(Node node, SessionRequest claim)
+    {
+        if (NodeDispute.HolderOf(node) is not { } holder || claim.Address is null || claim.Address == holder) return false;
+        return !claim.BootId!.StartsWith(node.Status.NodeInfo.BootID + "/", StringComparison.Ordinal);
+    }
 
     private static bool IsOwner(SessionRecord session, SessionRequest claim)
     {

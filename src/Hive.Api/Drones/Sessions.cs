@@ -80,6 +80,11 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
                         $"a drone with boot id {live.BootId} is running with this name; it must stop before another can use the name");
                     return NameClaims.IsReboot(live, request) ? taken with { Reason = SessionRequest.EarlierBoot } : taken;
             }
+            if (live is null && NameClaims.MustAwaitFence(known.Value, request, now) && HasFencedPods(at, node))
+            {
+                return Conflict(node, $"the machine at {NodeDispute.HolderOf(known.Value)} may still run fenced pods; "
+                    + $"wait, or if it is off, run {ShellCommand.Cite($"hive node keep {node} {request.Address}")}");
+            }
             // If the node was deleted and registered again, its drone replaces its own session.
             if (lease is { } running && live?.NodeUid == request.NodeUid)
             {
@@ -112,6 +117,9 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
 
     private bool HasVolumes(StoreSnapshot at, string node) =>
         storage.Scan<PersistentVolume>(at, "").Any(volume => LocalStorage.NodeOf(volume) == node);
+
+    private bool HasFencedPods(StoreSnapshot at, string node) =>
+        storage.Scan<Pod>(at, "").Any(pod => pod.Spec.NodeName == node && Fencing.IsFenced(pod));
 
     private static long SecondsAt(StoreSnapshot at) => StoredSettings.Read(at).Get(SettingTable.NodeTimeout);
 
