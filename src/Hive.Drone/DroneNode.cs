@@ -114,7 +114,7 @@ public sealed class DroneNode
         {
             case DroneInput.Wanted { Message: DesiredMessage.Complete complete }: TakeComplete(complete); break;
             case DroneInput.Wanted { Message: DesiredMessage.Delta delta }: TakeDelta(delta); break;
-            case DroneInput.Manifests manifests: _static.Take(manifests.Pods); break;
+            case DroneInput.Manifests manifests: TakeManifests(manifests); break;
             case DroneInput.Evicted evicted: TakeEvicted(evicted); break;
             case DroneInput.Conditions conditions: TakeConditions(conditions); break;
             case DroneInput.SourceChanged changed: TakeSource(changed); break;
@@ -150,7 +150,7 @@ public sealed class DroneNode
         foreach (PodState state in _pods.Values.ToArray())
         {
             bool isRefused = _standing == NameStanding.Refused;
-            bool fenced = isRefused || (state.Desired is { Unique: true } && _clock.Passed(_now.Host));
+            bool fenced = isRefused || state.MayBeReplaced || (state.Desired is { Unique: true } && _clock.Passed(_now.Host));
             if (fenced != state.Memory.Fenced)
             {
                 state.Memory = state.Memory with { Fenced = fenced };
@@ -271,8 +271,7 @@ public sealed class DroneNode
         }
         if (_finished.Contains(pod.Uid)) return;
         PodState? state = _pods.GetValueOrDefault(pod.Uid);
-        // An observation creates a state too, but without a specification.
-        bool isNew = _node.Mutant == DroneMutant.ObservedPodForgetsItsEnd ? state is null : state?.Desired is null;
+        bool ignoresEnd = state is not null && _node.Mutant == DroneMutant.ObservedPodForgetsItsEnd;
         state ??= _pods[pod.Uid] = new PodState(pod.Uid)
         {
             // Only orders of this drone create containers. So the last observation holds for a pod that is new to the drone, and the pod
@@ -283,10 +282,10 @@ public sealed class DroneNode
         // Most changes of a pod are caused by the drone's own status. They are not written to the journal.
         bool same = state.Desired is { } old && old.Deleting == pod.Deleting && old.Grace == pod.Grace && state.Wanted
             && HiveJson.Write(old.Pod.Spec).AsSpan().SequenceEqual(HiveJson.Write(pod.Pod.Spec));
-        bool hasEnded = isNew && pod.Pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
+        bool hasEnded = pod.Pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed && !ignoresEnd;
         if (hasEnded && state.Memory.Record.Terminal is null)
         {
-            // This drone has lost its disk. Containers that had ended must not run again.
+            // The journal is lost or old. Containers that had ended must not run again.
             PodStatus ended = pod.Pod.Status;
             state.Memory = state.Memory with
             {
@@ -346,6 +345,13 @@ public sealed class DroneNode
             || old.AsOf < state.Memory.TrustFrom;
         state.Observed = pod;
         state.Dirty |= changed;
+    }
+
+    private void TakeManifests(DroneInput.Manifests manifests)
+    {
+        _static.Take(manifests.Pods);
+        // Unknown static pods were left alone until now.
+        foreach (PodState state in _pods.Values) state.Dirty |= state.Desired is null;
     }
 
     private void TakeConditions(DroneInput.Conditions conditions)
@@ -409,6 +415,7 @@ public sealed class DroneNode
         foreach (PodState state in _pods.Values)
         {
             if (_clock.IsRenewed && state.Acknowledged is not null) state.Acknowledged = [];
+            state.MayBeReplaced |= state.Desired is { Unique: true } && _clock.Passed(_now.Host);
         }
     }
 
@@ -420,7 +427,7 @@ public sealed class DroneNode
         {
             if (_pods.Values.FirstOrDefault(d => d.SentAs == outcome.Uid) is not { Sent: { } sent } state) continue;
             state.Sent = null;
-            if (outcome.Fate == ReportFate.Committed) state.Acknowledged = sent;
+            if (outcome.Fate == ReportFate.Committed) (state.Acknowledged, state.MayBeReplaced) = (sent, false);
             if (outcome.Fate == ReportFate.Gone && state.Desired is { IsStatic: true }) _static.Hide(outcome.Uid);
             else if (outcome.Fate == ReportFate.Gone) Drop(state);
             if (outcome.Fate == ReportFate.Fenced) (_session, _renewAt) = (LeaseId.None, null);
@@ -439,6 +446,7 @@ public sealed class DroneNode
         state.WakeAt = null;
         // Plan nothing before the first observation of the runtime. Treat no pod as unknown before the first complete set.
         if (state.Observed is not { } observed || (state.Desired is null && !_completed)) return;
+        if (state.Desired is null && DesiredPod.IsStaticUid(state.Uid) && _static.Manifests is null) return;
         PodPlan plan = PodPlanner.Plan(state.Desired, state.Wanted, observed, state.Memory, FactsFor(state), _now);
         state.Memory = plan.Memory;
         state.WakeAt = plan.LookAgainAt;
@@ -491,7 +499,8 @@ public sealed class DroneNode
             if (reports.Count == DroneLimits.StatusesPerBatch) break;
             if (state.Desired is not { } desired || !state.Wanted || state.Status is not { } status || state.Memory.Released) continue;
             bool removed = desired.Deleting && state.Memory.Record.Stage >= PodStage.Stopped;
-            if (!removed && state.Acknowledged is { } last && last.AsSpan().SequenceEqual(state.Shown)) continue;
+            bool isShown = state.Acknowledged is { } last && last.AsSpan().SequenceEqual(state.Shown);
+            if (isShown && !removed && !state.MayBeReplaced) continue;
             // A pod from the journal: its status in the API is not known yet, and is needed to compute the new one.
             if (!desired.IsStatic && state.Acknowledged is null) continue;
             if ((desired.IsStatic ? _static.MirrorOf(desired) : state.Uid) is not { } known) continue;
@@ -527,6 +536,12 @@ public sealed class DroneNode
 
         /// <summary>The UID of the pod in the API. For a manifest pod, the UID of its mirror.</summary>
         public PodUid SentAs { get; set; }
+
+        /// <summary>
+        /// True for a fenced pod after a gap between two sessions, until the queens accept its status.
+        /// They may have started it elsewhere, and the watch of pods may not have said so yet.
+        /// </summary>
+        public bool MayBeReplaced { get; set; }
         public bool Dirty { get; set; } = true;
         public HostTime? WakeAt { get; set; }
     }

@@ -185,6 +185,25 @@ public sealed class DroneNodeTests
         Assert.Equal(("u", after.Host + DroneLimits.KillBudget), (stop.Pod.Value, stop.KillAt));
     }
 
+    [Theory]
+    [InlineData(ReportFate.Committed, true)]
+    [InlineData(ReportFate.Gone, false)]
+    public void Unique_pod_starts_after_a_gap_between_sessions_only_if_the_queens_still_have_it(ReportFate fate, bool starts)
+    {
+        static bool IsStart(Order order) => order is Order.StartSandbox { Pod.Value: "u" };
+        DroneNode node = WithUniquePodAndAnother();
+        DroneNow later = After(TimeSpan.FromMinutes(1));
+        node.Step(new DroneInput.Seen(1, []), later);
+        node.Step(new DroneInput.SessionOpened(new LeaseId(8)), later);
+        node.Step(new DroneInput.Renewed(node.TakeRenewal()!.Value.Sequence, TimeSpan.FromSeconds(4)), later);
+        DroneReady waiting = node.TakeReady();
+        Assert.DoesNotContain(waiting.Orders, IsStart);
+
+        node.Step(new DroneInput.Reported(waiting.Report!.Number, [new ReportOutcome(new PodUid("u"), fate)]), later);
+
+        Assert.Equal(starts, node.TakeReady().Orders.Any(IsStart));
+    }
+
     [Fact]
     public void Order_to_start_a_unique_pod_expires_with_its_session()
     {

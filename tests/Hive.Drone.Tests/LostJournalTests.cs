@@ -64,6 +64,32 @@ public sealed class LostJournalTests
         Assert.DoesNotContain(node.TakeReady().Orders, order => order is Order.StopContainer);
     }
 
+    [Fact]
+    public void Unknown_static_pod_is_stopped_only_after_the_manifests_were_read()
+    {
+        DroneNode node = Start(new JournalState());
+        node.Step(Seen(Wanted with { Uid = new PodUid(DesiredPod.StaticPrefix + "p") }, ContainerPhase.Running), Now);
+        node.Step(Listed(), Now);
+        Assert.Empty(node.TakeReady().Orders);
+
+        node.Step(new DroneInput.Manifests([]), Now);
+
+        Assert.IsType<Order.StopContainer>(Assert.Single(node.TakeReady().Orders));
+    }
+
+    [Fact]
+    public void Finished_pod_does_not_run_again_with_a_journal_from_before_its_end()
+    {
+        var journal = new JournalState();
+        journal.Apply(new JournalEntry.Accepted(Succeeded with { Pod = Succeeded.Pod with { Status = Wanted.Pod.Status } }));
+        DroneNode node = Start(journal);
+
+        node.Step(Listed(Succeeded), Now);
+        node.Step(new DroneInput.Seen(1, []), Now);
+
+        Assert.Empty(node.TakeReady().Orders);
+    }
+
     private static DroneNode Start(JournalState journal) => new(new NodeFacts("n1", "10.0.0.1", "sim"), journal, null, Now);
 
     private static DroneInput.Wanted Listed(params DesiredPod[] pods) => new(new DesiredMessage.Complete(new Revision(5), [.. pods]));

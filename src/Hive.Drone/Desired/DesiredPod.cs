@@ -13,7 +13,7 @@ public sealed record DesiredPod(PodUid Uid, Pod Pod, Revision At)
     public const string StaticPrefix = "static-";
 
     /// <summary>True for a pod from this node's manifests. The API only shows a mirror of it.</summary>
-    public bool IsStatic => Uid.Value.StartsWith(StaticPrefix, StringComparison.Ordinal);
+    public bool IsStatic => IsStaticUid(Uid);
 
     public string Namespace => Pod.Metadata.Namespace;
     public string Name => Pod.Metadata.Name;
@@ -34,6 +34,8 @@ public sealed record DesiredPod(PodUid Uid, Pod Pod, Revision At)
 
     /// <summary>Namespace and name, for messages.</summary>
     public string FullName => $"{Namespace}/{Name}";
+
+    internal static bool IsStaticUid(PodUid uid) => uid.Value.StartsWith(StaticPrefix, StringComparison.Ordinal);
 }
 
 /// <summary>

@@ -65,6 +65,7 @@ internal static class ProbeRules
         if (!well) context.Tell(true, "Unhealthy", $"{MessageParts.Probe($"{order.Kind}")} failed: {outcome.Message}", order.Container);
         if (failed && order.Kind != ProbeKind.Readiness && memory.StopReason is null)
         {
+            StopCauses.Record(context, order.Container, StopCause.Replacement);
             memory = memory with
             {
                 StopReason =
