@@ -6,9 +6,6 @@ namespace Hive.DataModel;
 /// <summary>What a user sees of a command.</summary>
 internal sealed record Answer(bool IsOk, string Text);
 
-/// <summary>A folder of a drone. The node is empty for a <c>hostPath</c>.</summary>
-internal sealed record Place(string Node, string Name);
-
 /// <summary>A cluster with two nodes, their disks, and a repository of backups.</summary>
 internal interface IWorld : IAsyncDisposable
 {

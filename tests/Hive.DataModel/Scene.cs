@@ -3,6 +3,9 @@ using Hive.Objects;
 
 namespace Hive.DataModel;
 
+/// <summary>A folder of a drone. The node is empty for a <c>hostPath</c>.</summary>
+internal sealed record Place(string Node, string Name);
+
 /// <summary>The objects of a cluster and the rows in its folders, at one moment.</summary>
 internal sealed record Scene(IReadOnlyList<HiveObject> Objects, ImmutableDictionary<Place, ImmutableHashSet<string>> Folders)
 {

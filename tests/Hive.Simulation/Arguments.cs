@@ -18,6 +18,14 @@ internal sealed record Arguments
     public int Threads { get; init; } = Environment.ProcessorCount;
     public bool Trace { get; init; }
 
+    /// <summary>Each seed runs twice, and the traces are compared.</summary>
+    public bool Twice { get; init; }
+
+    /// <summary>A series goes on after a broken promise. No failing run is reduced.</summary>
+    public bool KeepsGoing { get; init; }
+
+    public RunResult Execute(RunOptions options) => Twice ? Run.Twice(options) : Run.Execute(options);
+
     /// <summary>For the table of mutants: how many times each must be found, with different seeds.</summary>
     public int Trials { get; init; } = 5;
 
@@ -71,6 +79,8 @@ internal sealed record Arguments
                     "--threads" => (parsed with { Threads = int.Parse(value, CultureInfo.InvariantCulture) }, true),
                     "--trials" => (parsed with { Trials = int.Parse(value, CultureInfo.InvariantCulture) }, true),
                     "--trace" => (parsed with { Trace = true }, false),
+                    "--twice" => (parsed with { Twice = true }, false),
+                    "--keep-going" => (parsed with { KeepsGoing = true }, false),
                     _ => throw new FormatException(args[i]),
                 };
                 if (tookValue) i++;

@@ -127,7 +127,7 @@ internal enum Faults : long
     /// </summary>
     LostOutcomes = 1L << 38,
 
-    /// <summary>Events of the runtime are lost, and results arrive twice.</summary>
+    /// <summary>Events of the runtime are lost.</summary>
     LostEvents = 1L << 39,
 
     /// <summary>Reading the state of the runtime takes long and returns an old state.</summary>
@@ -145,8 +145,38 @@ internal enum Faults : long
     /// <summary>A webhook refuses the controllers' updates of nodes.</summary>
     RefusingWebhook = 1L << 45,
 
+    /// <summary>A person removes the journal of a drone.</summary>
+    LostJournal = 1L << 46,
+
+    /// <summary>A node has disk pressure, and evicts a pod.</summary>
+    Eviction = 1L << 47,
+
+    /// <summary>Mounts fail, manifests cannot be read, and a machine boots without the disk of its volumes.</summary>
+    FailingMounts = 1L << 48,
+
+    /// <summary>The runtime fails some types of orders, and answers all else.</summary>
+    FailingOrders = 1L << 49,
+
+    /// <summary>Sandboxes end or are removed, or the engine stops all containers.</summary>
+    LostSandbox = 1L << 50,
+
+    /// <summary>A drone stops in order, and its machine may shut down afterwards.</summary>
+    Absence = 1L << 51,
+
+    /// <summary>A drone is cut off until just after the end of its session.</summary>
+    ShortFence = 1L << 52,
+
+    /// <summary>A second machine starts with a copy of a drone's folder.</summary>
+    CopiedMachine = 1L << 53,
+
+    /// <summary>A machine gets another address, or a drone's disk moves to another machine.</summary>
+    MovedMachine = 1L << 54,
+
+    /// <summary>The queens are restored, and have forgotten the machines.</summary>
+    Restore = 1L << 55,
+
     /// <summary>All faults of the scenario "pods".</summary>
-    OfPods = (1L << 46) - 1 - OfQueens,
+    OfPods = (1L << 56) - 1 - OfQueens,
 }
 
 /// <summary>Which members answer reads by lease and make the necessary promises.</summary>

@@ -1,3 +1,4 @@
+using Hive.Drone;
 using Hive.Journal;
 using Hive.Queen;
 using Hive.Raft;
@@ -7,7 +8,7 @@ namespace Hive.Simulation;
 
 /// <summary>
 /// Known bugs, which are switched on one at a time. The simulation must find each of them. Those of
-/// <see cref="RaftMutant"/>, <see cref="StoreMutant"/> and <see cref="JournalMutant"/> have the
+/// <see cref="RaftMutant"/>, <see cref="StoreMutant"/>, <see cref="DroneMutant"/> and <see cref="JournalMutant"/> have the
 /// same names there; the others are in the simulated shell.
 /// </summary>
 internal enum Mutant
@@ -121,6 +122,7 @@ internal enum Mutant
     EveryStatefulSetIsFenced,
     PodOfSilentNodeIsForgotten,
     WebhooksJudgeFacts,
+    FreedRoomWakesNobody,
 
     // In drones.
     JournalForgotten,
@@ -130,6 +132,17 @@ internal enum Mutant
     RemovalIsToldTooEarly,
     OldListIsBelieved,
     EndedSessionGoesOn,
+    RefusalIsIgnored,
+    DeletedVolumesExpireAtOnce,
+    SuccessWithoutSandboxIsTrusted,
+    ShortFenceIsForgotten,
+    RemovedSandboxInterruptsNothing,
+    ObservedStaticPodIsUnknown,
+    ObservedPodForgetsItsEnd,
+    LateHookResultCounts,
+    SidecarsDoNotCountForReadiness,
+    SandboxStopRepeatsAtOnce,
+    WaitingInitContainerIsReady,
 
     // In sessions.
     SessionsExpireByLogTime,
@@ -167,6 +180,8 @@ internal static class Mutations
         { Result = new CommandResults([.. batch.Results.Reverse()]) } : result;
 
     public static RaftMutant InConsensus(Mutant mutant) => Of<RaftMutant>(mutant);
+
+    public static DroneMutant InDrone(Mutant mutant) => Of<DroneMutant>(mutant);
 
     public static StoreMutant InStore(Mutant mutant) => Of<StoreMutant>(mutant);
 

@@ -48,6 +48,9 @@ internal sealed record RunResult(
     /// </summary>
     public const string Crashed = "crash";
 
+    /// <summary>Null in a scenario that does not measure it.</summary>
+    public Pods.Checkers.Coverage? Coverage { get; init; }
+
     public ulong Seed => Options.Seed;
 }
 
@@ -61,6 +64,14 @@ internal interface IRun
 
 internal static class Run
 {
+    /// <summary>Runs a seed twice. Different traces are a broken promise too.</summary>
+    public static RunResult Twice(RunOptions options)
+    {
+        RunResult first = Execute(options), second = Execute(options);
+        if (first.Digest == second.Digest) return first;
+        return first with { Broken = "runs-are-repeatable", Detail = $"the digests are {first.Digest:x16} and {second.Digest:x16}" };
+    }
+
     /// <summary>
     /// Runs a seed. The result contains a broken promise or a broken invariant of production code.
     /// </summary>
