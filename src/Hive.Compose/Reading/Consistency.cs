@@ -28,6 +28,11 @@ internal static class Consistency
         {
             if (mount["source"] is { } source) Demand("volumes", source.Text, source);
         }
+        string[] targets = [.. service.ItemsOf("volumes").Select(mount => mount.Require("target").Text)];
+        foreach (Element folder in service.ItemsOf("tmpfs"))
+        {
+            if (targets.Contains(folder.Text.Split(':')[0])) throw folder.Mistake("a volume is mounted at the same path");
+        }
         foreach (Element secret in service.ItemsOf("secrets")) Demand("secrets", secret.Require("source").Text, secret);
         foreach (Element config in service.ItemsOf("configs")) Demand("configs", config.Require("source").Text, config);
         foreach (Element needed in service.EntriesOf("depends_on").Where(one => one["required"].IsOn()))

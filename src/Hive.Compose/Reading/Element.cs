@@ -15,7 +15,7 @@ internal sealed record Element(SourceLine Place)
 
     public string? Scalar { get; init; }
 
-    /// <summary>How the file spells a path or a value without quotes. Null for other values.</summary>
+    /// <summary>How the file spells a path, a port, a short mount or a value without quotes. Null for other values.</summary>
     public string? Spelling { get; init; }
 
     public List<Element>? Sequence { get; init; }

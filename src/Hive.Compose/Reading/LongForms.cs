@@ -96,7 +96,7 @@ internal sealed class LongForms(string folder, string? home, Remarks remarks)
         Element mount = MountSyntax.ExpandVolume(written, remarks);
         if (mount.Require("type").Text == "bind") mount.Change("source", Absolute);
         mount.Change("target", target => Path.IsPathRooted(target.Text) ? target.NewText(CleanPath(target.Text)) : target);
-        return mount;
+        return mount with { Spelling = written.Scalar };
     }
 
     private static Element ExpandSecret(Element written)

@@ -17,7 +17,7 @@ internal static class Merging
         if (lower is null || upper.Tag != MergeTag.None) return upper;
         if (upper.Mapping is null && IsKey("command", "entrypoint", "test")) return upper;
         if (upper.IsNull) return lower;
-        if (lower.Sequence is not null) return upper.NewList([.. lower.Items, .. upper.Items]);
+        if (lower.Sequence is not null) return Append(lower, upper);
         if (lower.Mapping is null || (IsKey("logging") && HasOtherDriver(lower, upper))) return upper;
         if (upper.Scalar is not null && depth > ServiceDepth + 1) return upper;
 
@@ -35,7 +35,7 @@ internal static class Merging
     /// <summary>Drops what <c>!reset</c> names, and the items that a later one replaces.</summary>
     public static Element Finish(Element merged)
     {
-        Element document = merged.Copy(one => one.Tag == MergeTag.Reset ? null : one with { Tag = MergeTag.None });
+        Element document = merged.Copy(one => one.Tag == MergeTag.Reset ? null : Settled(one));
         foreach (Element service in document.EntriesOf("services"))
         {
             foreach (string key in Sets) KeepLast(service, key, item => item.Text);
@@ -49,6 +49,19 @@ internal static class Merging
         }
         return document;
     }
+
+    /// <summary>An item that the lower list has in the same spelling is not added again.</summary>
+    private static Element Append(Element lower, Element upper)
+    {
+        static string AsWritten(Element item) => item.Scalar ?? item.Spelling ?? $"{item.ToJson()}";
+
+        HashSet<string> present = [.. lower.Items.Select(AsWritten)];
+        return upper.NewList([.. lower.Items, .. upper.Items.Where(item => !present.Contains(AsWritten(item)))]);
+    }
+
+    /// <summary>The next file meets neither tags nor short forms.</summary>
+    private static Element Settled(Element value) =>
+        value with { Tag = MergeTag.None, Spelling = value.Mapping is null ? value.Spelling : null };
 
     private static bool HasOtherDriver(Element lower, Element upper) =>
         lower["driver"] is { } before && upper["driver"] is { } after && before.Text != after.Text;

@@ -7,13 +7,14 @@ internal static class PortSyntax
 {
     public static IEnumerable<Element> Expand(Element port)
     {
+        string spelling = $"{port.ToJson()}";
         List<Element> ports = port.Mapping is null ? Parse(port) : [port];
         foreach (Element one in ports)
         {
             one.SetDefault("protocol", "tcp");
             one.SetDefault("mode", "ingress");
         }
-        return ports;
+        return ports.Select(one => one with { Spelling = spelling });
     }
 
     /// <summary>The ports of <c>80</c> or <c>80-89</c>.</summary>
