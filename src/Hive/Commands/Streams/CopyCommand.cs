@@ -66,8 +66,9 @@ internal static class CopyCommand
         string name = NameOf(isIntoFolder ? source : target);
         string folder = isIntoFolder ? target : Path.GetDirectoryName(target)!;
         string resolved = LocalProjectFiles.Resolve(Path.TrimEndingDirectorySeparator(source));
-        // With -o, the files belong to the container's user.
-        return await container.RunAsync(["tar", "-xof", "-", "-C", folder],
+        // With -o, the files belong to the container's user. With containerd, a command hangs if it leaves input unread.
+        const string Unpack = "tar -xof - -C \"$0\"; code=$?; cat >/dev/null; exit $code";
+        return await container.RunAsync(["sh", "-c", Unpack, folder],
             write: archive => CopyArchive.PackAsync(resolved, name, archive, cancellation));
     }
 
