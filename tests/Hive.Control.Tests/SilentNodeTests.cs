@@ -88,6 +88,8 @@ public sealed class SilentNodeTests
         _cluster.Run(3, _drones.Work);
         var standIn = _cluster.LivingPods.Single(PodRules.IsReady);
         _drones.Return(old.Spec.NodeName);
+        // For the drone, the pod has been ready all the time.
+        _cluster.Change<Pod>("default", old.Name, pod => pod with { Status = old.Status });
         _cluster.Run(12, _drones.Work);
 
         _drones.Lose(old.Spec.NodeName);

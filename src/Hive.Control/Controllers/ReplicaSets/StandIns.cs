@@ -61,7 +61,7 @@ public sealed class StandIns
             bool holdsOn = isReplaced || (isAwaited && standIns.IsOnReadyNode(newest));
             int steadySeconds = isAwaited ? Math.Max(minReadySeconds, SteadySeconds) : 0;
             var returned = replica.Find(
-                pod => pod != newest && standIns.IsOnReadyNode(pod) && (!holdsOn || PodRules.IsAvailable(pod, steadySeconds, plan)));
+                pod => pod != newest && standIns.IsOnReadyNode(pod) && (!holdsOn || standIns.IsSteady(pod, steadySeconds)));
             var kept = returned ?? newest;
             // A returned pod can be a stand-in itself. The pods before it stay until it is available.
             bool isAvailable = returned is null ? isReplaced : PodRules.IsAvailable(returned, minReadySeconds, plan);
@@ -126,6 +126,14 @@ public sealed class StandIns
         Time? failed = node.Value.Spec.Taints.FirstOrDefault(NodeTaints.IsDraining)?.TimeAdded;
         bool hasFailedAgain = failed?.UnixSeconds > created.UnixSeconds;
         return !hasFailedAgain && !_plan.Timers.HasWaited(standIn, created, ReturnSeconds);
+    }
+
+    /// <summary>A returned drone reports its pods as ready since before the gap. So the time of the node counts too.</summary>
+    private bool IsSteady(Stored<Pod> pod, int seconds)
+    {
+        Stored<Node> node = _view.Find<Node>("", pod.Value.Spec.NodeName)!;
+        Time returned = node.Value.Status.Conditions.Find(NodeConditionType.Ready)?.LastTransitionTime ?? default;
+        return PodRules.IsAvailable(pod, seconds, _plan) && _plan.Timers.HasWaited(node, returned, Math.Min(seconds, SteadySeconds));
     }
 
     private bool IsOnReadyNode(Stored<Pod> pod) =>
