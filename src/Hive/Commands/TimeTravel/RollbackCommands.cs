@@ -69,6 +69,7 @@ internal static class RollbackCommands
             }
             var dialog = new UndoDialog(parsed.GetValue(DryRun), parsed.GetValue(Yes), parsed.GetValue(NewVolumes));
             CopyPlan plan = await source.PlanAsync();
+            await PushNotes.PrintAsync(context.Client, plan, cancellation);
             int code = await dialog.RunAsync(context, plan, cancellation);
             return await RolloutWait.FinishAsync(context, code, TargetsOf(plan), wait, cancellation);
         }));

@@ -25,6 +25,11 @@ internal static partial class Shipping
         string cause = tag is null ? $"to shop:{pushed}" : $"hive-admin pushed shop:{tag}";
         Match undo = UndoCommand().Match(why.Output);
         Assert.True(why.Output.Contains(cause, StringComparison.Ordinal) && undo.Success, $"`why` lacks \"{cause}\" or an undo: {why.All}");
+        if (tag is not null)
+        {
+            ToolResult ofWorkload = await owner.TypeAsync("rollback", "deployment/web", "-n", Owner.Namespace, "--dry-run");
+            Assert.Contains(undo.Value.Trim(), ofWorkload.Error, StringComparison.Ordinal);
+        }
         (await owner.TypeAsync([.. undo.Value.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--yes"])).Must();
     }
 
