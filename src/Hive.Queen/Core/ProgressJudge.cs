@@ -117,6 +117,8 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
     private void AskWhenDue()
     {
         _sinceAnswer++;
+        // In an idle cluster, a caller's own write is the first sign of a stalled disk. That caller must not wait for the next question.
+        if (_writes.Age == limits.SlowWriteTicks) _sinceAnswer = Math.Max(_sinceAnswer, _limit / 2);
         if (raft.Leader.IsNone) _leaderless++;
         else if (Unanswered >= 0 && Unanswered % _retry == 0) raft.ReadIndex(Question);
     }

@@ -134,7 +134,9 @@ public sealed class QueenCore
         if (Stall.RefusesCalls) _reads.RefuseAll();
         _batches.Tick();
         TimeSpan expired = _now - DiskAllowance();
-        _proposals.Expire(expired);
+        // The callers of a stalled follower learn the outcome sooner from another member.
+        bool givesUp = Stall.RefusesCalls && _raft.Role != RaftRole.Leader;
+        _proposals.Expire(givesUp ? TimeSpan.MaxValue : expired);
         _proposals.TryParked();
         _reads.Repeat(_now);
         _reads.Expire(expired);
