@@ -230,6 +230,16 @@ public sealed class StoreBugSimulationTests
         Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
 }
 
+public sealed class DroneBugSimulationTests
+{
+    [Theory]
+    [InlineData(nameof(Mutant.RemovedSandboxInterruptsNothing))]
+    [InlineData(nameof(Mutant.ObservedStaticPodIsUnknown))]
+    [InlineData(nameof(Mutant.LateHookResultCounts))]
+    public void Known_bug_is_found(string mutant) =>
+        Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
+}
+
 public sealed class ControlBugSimulationTests
 {
     [Theory]
