@@ -19,15 +19,16 @@ public sealed class HangRuleTests
     }
 
     [Theory]
-    [InlineData(30, false)]
-    [InlineData(90, true)]
-    public void Completed_slow_turn_excuses_long_turns_for_a_minute(int begin, bool hangs)
+    [InlineData(30, 8, false)]
+    [InlineData(30, 9, true)]
+    [InlineData(90, 8, true)]
+    public void Completed_slow_turn_excuses_twice_its_length_for_a_minute(int begin, int seconds, bool hangs)
     {
         _rule.BeginTurn(At(0));
-        _rule.EndTurn(At(2));
+        _rule.EndTurn(At(4));
         _rule.BeginTurn(At(begin));
 
-        Assert.Equal(hangs, _rule.Hangs(At(begin + 8), isQueenSlow: false));
+        Assert.Equal(hangs, _rule.Hangs(At(begin + seconds), isQueenSlow: false));
     }
 
     [Fact]

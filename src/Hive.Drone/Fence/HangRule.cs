@@ -6,28 +6,28 @@ namespace Hive.Drone.Fence;
 /// </summary>
 public sealed class HangRule
 {
-    /// <summary>A turn of this length shows a disk that is slow, but completes its writes.</summary>
-    private static readonly TimeSpan SlowTurn = TimeSpan.FromSeconds(1);
-
     /// <summary>How long a slow turn is remembered.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
     private HostTime? _turnBegan;
-    private HostTime? _slowTurnEnded;
+    private (TimeSpan Length, HostTime Ended) _slowest;
 
     public void BeginTurn(HostTime now) => _turnBegan = now;
 
     public void EndTurn(HostTime now)
     {
-        if (_turnBegan is { } began && now - began >= SlowTurn) _slowTurnEnded = now;
+        if (_turnBegan is { } began && now - began > SlowestBefore(began)) _slowest = (now - began, now);
         _turnBegan = null;
     }
 
     public bool Hangs(HostTime now, bool isQueenSlow)
     {
         if (_turnBegan is not { } began) return false;
-        bool wasSlow = _slowTurnEnded is { } ended && began - ended < Memory;
-        TimeSpan limit = isQueenSlow || wasSlow ? DroneLimits.LongestSlowTurn : DroneLimits.LongestTurn;
-        return now - began > limit;
+        TimeSpan waited = now - began;
+        if (waited > DroneLimits.LongestSlowTurn) return true;
+        bool isUsual = waited <= DroneLimits.LongestTurn || waited <= 2 * SlowestBefore(began);
+        return !isUsual && !isQueenSlow;
     }
+
+    private TimeSpan SlowestBefore(HostTime time) => time - _slowest.Ended < Memory ? _slowest.Length : TimeSpan.Zero;
 }
