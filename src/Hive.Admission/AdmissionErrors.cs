@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Admission;
 
@@ -9,7 +10,7 @@ public static class AdmissionErrors
     {
         string name = call.New.Metadata.Name;
         string subject = name.Length == 0 ? call.Kind.QualifiedResource : $"{call.Kind.QualifiedResource} \"{name}\"";
-        return Failure(403, StatusReason.Forbidden, $"{subject} is forbidden: {why}", new StatusDetails
+        return Failure(403, StatusReason.Forbidden, $"{subject}{MessageParts.Forbidden}{why}", new StatusDetails
         {
             Name = name,
             Group = call.Kind.Group,

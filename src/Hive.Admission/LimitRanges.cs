@@ -1,5 +1,6 @@
 using System.Globalization;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Admission;
 
@@ -104,7 +105,7 @@ public sealed class LimitRanges : IAdmissionRule
     {
         foreach (var (resource, least) in limit.Min)
         {
-            string rule = $"minimum {resource} usage per {limit.Type} is {least}";
+            string rule = $"minimum {resource} usage {MessageParts.Per(limit.Type)} is {least}";
             if (!requests.TryGetValue(resource, out var request)) yield return $"{rule}. No request is specified";
             else if (request < least) yield return $"{rule}, but request is {request}";
             else if (limits is not null && limits.TryGetValue(resource, out var most) && most < least)
@@ -114,14 +115,15 @@ public sealed class LimitRanges : IAdmissionRule
         }
         foreach (var (resource, most) in limit.Max)
         {
-            string rule = $"maximum {resource} usage per {limit.Type} is {most}", what = limits is null ? "request" : "limit";
+            string rule = $"maximum {resource} usage {MessageParts.Per(limit.Type)} is {most}";
+            string what = limits is null ? "request" : "limit";
             if (!(limits ?? requests).TryGetValue(resource, out var amount)) yield return $"{rule}. No {what} is specified";
             else if (amount > most) yield return $"{rule}, but {what} is {amount}";
             else if (requests.TryGetValue(resource, out var request) && request > most) yield return $"{rule}, but request is {request}";
         }
         foreach (var (resource, ratio) in limits is null ? [] : limit.MaxLimitRequestRatio)
         {
-            string rule = $"{resource} max limit to request ratio per {limit.Type} is {ratio}";
+            string rule = $"{resource} max limit to request ratio {MessageParts.Per(limit.Type)} is {ratio}";
             if (!requests.TryGetValue(resource, out var request) || request.IsZero)
             {
                 yield return $"{rule}, but no request is specified or request is 0";

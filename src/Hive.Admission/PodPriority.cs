@@ -21,7 +21,7 @@ public sealed class PodPriority : IAdmissionRule
         var chosen = spec.PriorityClassName.Length == 0 ? Default(call.Cluster) : Find(call.Cluster, spec.PriorityClassName);
         if (chosen is null && spec.PriorityClassName.Length > 0)
         {
-            return AdmissionErrors.Forbidden(call, $"no PriorityClass with name {spec.PriorityClassName} was found");
+            return AdmissionErrors.Forbidden(call, $"no {nameof(PriorityClass)} with name {spec.PriorityClassName} was found");
         }
         int priority = chosen?.Value ?? 0;
         if (spec.Priority is { } given && given != priority)

@@ -14,7 +14,7 @@ public sealed class RuntimeClasses : IAdmissionRule
         if (pod.Metadata.Annotations.ContainsKey(MirrorPod.Annotation)) return null;
         if (call.Cluster.Find<RuntimeClass>("", spec.RuntimeClassName) is not { } chosen)
         {
-            return AdmissionErrors.Forbidden(call, $"pod rejected: RuntimeClass \"{spec.RuntimeClassName}\" not found");
+            return AdmissionErrors.Forbidden(call, $"pod rejected: {nameof(RuntimeClass)} \"{spec.RuntimeClassName}\" not found");
         }
         if (chosen.Overhead?.PodFixed is { Count: > 0 } overhead)
         {

@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Admission;
 
@@ -74,7 +75,7 @@ public sealed class PodSecurity : IAdmissionRule
         string[] found = [.. PodSecurityChecks.Run(spec, restricted: level != Baseline, version)];
         return found.Length == 0
             ? null
-            : $"PodSecurity \"{level}:{version ?? "latest"}\": {string.Join(", ", found)}";
+            : $"{MessageParts.PodSecurity} \"{level}:{version ?? "latest"}\": {string.Join(", ", found)}";
     }
 
     private static Status? BadLabel(AdmissionCall call, StringMap labels)

@@ -174,7 +174,7 @@ public sealed class EtcdClient(QueenPool pool) : IDisposable
     }
 
     /// <summary>What the member that answers knows about its own health. Null if no member answers.</summary>
-    public async Task<MemberReport?> ReportAsync(CancellationToken cancellation)
+    internal async Task<MemberReport?> ReportAsync(CancellationToken cancellation)
     {
         PoolResult result = await pool.SendAsync(queen => MemberReportCodec.Request(new Uri(queen, "/metrics")), true, cancellation);
         using HttpResponseMessage? response = result.Response;

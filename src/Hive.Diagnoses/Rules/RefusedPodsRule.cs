@@ -76,9 +76,8 @@ internal static class RefusedPodsRule
 
     public static Finding Refused(NamespaceView space, string message, Time? refused)
     {
-        const string Forbidden = " is forbidden: ";
-        int at = message.IndexOf(Forbidden, StringComparison.Ordinal);
-        string cause = Words.Quote(at < 0 ? message : message[(at + Forbidden.Length)..]);
+        int at = message.IndexOf(MessageParts.Forbidden, StringComparison.Ordinal);
+        string cause = Words.Quote(at < 0 ? message : message[(at + MessageParts.Forbidden.Length)..]);
         bool Says(string text) => message.Contains(text, StringComparison.Ordinal);
 
         Finding Of(string rule, string remedy, string[] fields, Func<Inquiry, IEnumerable<Suspect?>> others) => new(rule, cause, remedy)
@@ -105,19 +104,19 @@ internal static class RefusedPodsRule
                     && (blame.Entry?.Subject?.Resource == "resourcequotas" || IsNear(since, refused)) ? blame : Blame.Nobody,
             };
         }
-        if (Says("PodSecurity"))
+        if (Says(MessageParts.PodSecurity))
         {
             return Of("pod-security", "Give the pods the securityContext that the namespace's level asks for.",
                 ["securityContext", "hostNetwork", "hostPID", "hostIPC", "hostPath", "hostPort", "volumes"],
                 past => [past.Changed(ClusterView.NameOf<Namespace>("", space.Name),
                     change => $"{change}".Contains("pod-security.kubernetes.io/enforce", StringComparison.Ordinal))]);
         }
-        if (Says(" per Container") || Says(" per Pod"))
+        if (Says(MessageParts.Per("Container")) || Says(MessageParts.Per("Pod")))
         {
             return Of("limit-range", "Keep requests and limits within the LimitRange of the namespace.", ["resources"],
                 past => Tightened(past, space.All<LimitRange>(), change => Fields.Touches(change, ".spec")));
         }
-        return Says("PriorityClass") || Says("RuntimeClass")
+        return Says(nameof(PriorityClass)) || Says(nameof(RuntimeClass))
             ? Of("missing-class", "Create the class, or correct its name.", ["priorityClassName", "runtimeClassName"], past =>
                 past.Deleted<PriorityClass>("").Concat(past.Deleted<RuntimeClass>("")).Where(gone => Says(gone.Entry.Subject!.Name)))
             : new Finding("pods-refused", cause, "Correct what the message names.") { Would = $"not get its pods: {cause}" };

@@ -8,11 +8,19 @@ public static class MessageParts
 {
     public const string ExceededQuota = "exceeded quota", FailedQuota = "failed quota";
 
+    /// <summary>Stands between a refused object and the reason.</summary>
+    public const string Forbidden = " is forbidden: ";
+
+    public const string PodSecurity = "PodSecurity";
+
     /// <summary>An autoscaler needs a resource request that a container lacks.</summary>
     public const string MissingRequest = "missing request";
 
     /// <summary>The HTTP status follows.</summary>
     public const string ProbeStatus = "HTTP probe failed with statuscode: ";
+
+    /// <summary>In a refusal by a LimitRange.</summary>
+    public static string Per(string limitType) => $"per {limitType}";
 
     /// <summary>Starts the event about a probe's result.</summary>
     /// <param name="kind">Liveness, Readiness or Startup.</param>
