@@ -44,7 +44,7 @@ internal static class ImageBuilder
         }
         finally
         {
-            folder.Delete(recursive: true);
+            Platform.FileTree.Delete(folder.FullName);
         }
     }
 
