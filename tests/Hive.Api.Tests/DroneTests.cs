@@ -59,6 +59,8 @@ public sealed class DroneTests(ApiFixture api) : IClassFixture<ApiFixture>
     public async Task Renewal_at_an_outdated_queen_is_refused_and_still_keeps_the_session()
     {
         (HttpClient drone, string lease) = await RegisterAsync("waits");
+        // An outdated queen closes the connections of all but Hive's own clients, such as drones.
+        drone.DefaultRequestHeaders.UserAgent.ParseAdd("hive/test");
         Task<JsonNode> RenewAsync(HttpStatusCode expected) => ApiFixture.SendAsync(
             drone, HttpMethod.Post, "/hive/v1/drones/waits/renew", $$"""{"lease":"{{lease}}","sequence":1}""", expected);
         api.Queen.Advance(TimeSpan.FromSeconds(3));

@@ -24,6 +24,8 @@ public sealed class RaceRuleTests
         // A slow disk, a slow write, or the length of a fault.
         "Hive.Api.Tests/Hosting/LocalQueen.cs", "Hive.Queen.Tests/SlowDiskTests.cs", "Hive.EndToEnd/Outages/Suite/Rounds.cs",
         "Hive.EndToEnd/Outages/Suite/Scene.cs",
+        // Their clock is simulated.
+        "Hive.Simulation/Pods/Drones/SimLink.cs", "Hive.Simulation/Pods/Drones/SimMachine.cs",
         // The pace of a load.
         "Hive.Api.Tests/BranchLimitTests.cs", "Hive.EndToEnd/MemoryQuotaTests.cs",
         "Hive.EndToEnd/World/SteadyWriter.cs", "Hive.Releases/Upgrades/ConditionalWriters.cs", "Hive.Releases/Upgrades/ServiceScene.cs",
