@@ -35,7 +35,7 @@ public sealed class NftServiceProxy : IServiceProxy
     public static async Task<(NftServiceProxy? Proxy, string? Problem)> TryCreateAsync(
         NodeNames names, CancellationToken cancellation, AddressFamily family = AddressFamily.InterNetwork, Repairs? repairs = null)
     {
-        string? problem = await NftCommand.ApplyAsync($"table {NftFamily.Of(family).Table} {names.Table("services")}\n", cancellation);
+        string? problem = await NftCommand.ProbeAsync($"table {NftFamily.Of(family).Table} {names.Table("services")}\n", cancellation);
         return problem is null ? (new NftServiceProxy(names, family, repairs ?? new Repairs()), null) : (null, problem);
     }
 
