@@ -81,7 +81,8 @@ internal sealed class CertificateNameKeeper(IQueen queen, ClusterFile cluster, s
 
     private void Warn(string problem, string remedy)
     {
-        if (problem != _lastProblem) log.CertificateOutdated(self, problem, remedy);
-        _lastProblem = problem;
+        string report = $"{problem}; {remedy}";
+        if (report != _lastProblem) log.CertificateOutdated(self, problem, remedy);
+        _lastProblem = report;
     }
 }

@@ -19,11 +19,11 @@ internal sealed class ClientFiles(CurrentCluster current, QueenEntry self, Certi
         while (true)
         {
             await run.NextBeatAsync(LookEvery);
-            Update();
+            Update(run);
         }
     }
 
-    private void Update()
+    private void Update(LoopRun run)
     {
         if (!certificates.Has(ClusterCertificates.Admin)) return;
         (ClusterFile cluster, bool isComplete) = current.Read();
@@ -44,6 +44,8 @@ internal sealed class ClientFiles(CurrentCluster current, QueenEntry self, Certi
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ClientProfileException)
         {
             log.ClientFilesNotWritten(failure.Message);
+            // An administrator may remove the profile on purpose.
+            if (failure is not ClientProfileException) run.Fail(failure.Message);
         }
     }
 

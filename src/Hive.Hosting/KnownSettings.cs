@@ -21,7 +21,7 @@ internal sealed class KnownSettings
     private volatile ClusterSettings _current = ClusterSettings.Defaults;
     private readonly Channel<bool> _asked = Channel.CreateBounded<bool>(1);
     private volatile bool _isHeard, _isRefused;
-    private bool _isUnwritten;
+    private string? _writeProblem;
 
     public KnownSettings(string dataFolder, RenewalNews news, TimeProvider time, ILogger log)
     {
@@ -64,12 +64,13 @@ internal sealed class KnownSettings
             if (answer.Code is 403 or 404) _isRefused = true;
             if (before != (_isHeard, _isRefused)) changed();
             bool isAnswered = answer.Ok || answer.Code is 403 or 404;
-            bool IsCurrent() => answer.Ok && revision is not null && _news.SettingsRevision == revision;
+            if (_writeProblem is not null) run.Fail(_writeProblem);
+            bool isStored = answer.Ok && revision is not null && _writeProblem is null;
             do
             {
                 await PauseAsync(isAnswered ? AskEvery : RetryAfter, run);
             }
-            while (IsCurrent());
+            while (isStored && _news.SettingsRevision == revision);
         }
     }
 
@@ -90,16 +91,16 @@ internal sealed class KnownSettings
             Take(json);
             changed();
         }
-        if (!isNew && !_isUnwritten) return;
+        if (!isNew && _writeProblem is null) return;
         try
         {
             WholeFiles.Write(_file, json);
-            _isUnwritten = false;
+            _writeProblem = null;
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {
-            if (!_isUnwritten) _log.SettingsNotKept(unwritable.Message);
-            _isUnwritten = true;
+            if (_writeProblem is null) _log.SettingsNotKept(unwritable.Message);
+            _writeProblem = unwritable.Message;
         }
     }
 

@@ -18,6 +18,7 @@ public sealed class RenewalNewsTests : HttpMessageHandler
     private readonly FakeTimeProvider _clock = new();
     private readonly RenewalNews _news = new(new FakeTimeProvider());
     private int _requests, _steps;
+    private string _answer = """{"chosen":{},"wanted":true}""";
 
     [Theory]
     [InlineData(true)]
@@ -53,6 +54,25 @@ public sealed class RenewalNewsTests : HttpMessageHandler
     }
 
     [Fact]
+    public async Task Failed_write_of_the_settings_is_repeated_without_further_news()
+    {
+        using KubernetesClient client = Connect();
+        _news.Hear(WithNews);
+        _answer = """{"chosen":{"maxPods":50}}""";
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("hive-settings-");
+        string file = folder.CreateSubdirectory("settings.json").FullName;
+        var settings = new KnownSettings(folder.FullName, _news, _clock, NullLogger.Instance);
+        await using LoopGroup running = Start(new("settings", run => settings.FollowAsync(client, () => { }, run)));
+        await _clock.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () => _steps > 2, "the failed write");
+
+        Directory.Delete(file);
+
+        await _clock.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () => File.Exists(file), "the repeated write");
+        Assert.Contains("maxPods", await File.ReadAllTextAsync(file), StringComparison.Ordinal);
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
     public void News_expires_without_renewals()
     {
         var news = new RenewalNews(_clock);
@@ -66,7 +86,7 @@ public sealed class RenewalNewsTests : HttpMessageHandler
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _requests);
-        var body = new StringContent("""{"chosen":{},"wanted":true}""", System.Text.Encoding.UTF8, "application/json");
+        var body = new StringContent(_answer, System.Text.Encoding.UTF8, "application/json");
         return Task.FromResult(new HttpResponseMessage { Content = body });
     }
 

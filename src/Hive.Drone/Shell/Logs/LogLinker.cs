@@ -54,6 +54,7 @@ internal sealed class LogLinker(DroneLoop loop, RuntimeFigures runtime, KnownPat
             {
                 if (problem.Length == 0) options.Log.Notice($"log collectors may miss the logs of pods: {failure.Message}");
                 problem = failure.Message;
+                run.Fail(problem);
             }
         }
     }
