@@ -68,6 +68,21 @@ public sealed class SingleWriterTests
         Assert.Equal(1, _mostWriters);
     }
 
+    [Fact]
+    public void Deployment_with_other_labels_waits_for_the_pod_of_the_deleted_one()
+    {
+        Start(Database("db:1"));
+        Deployment next = Database("db:2");
+        var labels = StringMap.FromPairs([KeyValuePair.Create("app", "pg")]);
+        PodTemplateSpec template = next.Spec.Template with { Metadata = new() { Labels = labels } };
+
+        _cluster.Remove<Deployment>("default", "db");
+        _cluster.Put(next with { Spec = next.Spec with { Selector = new() { MatchLabels = labels }, Template = template } });
+
+        Assert.Equal("db:2", Settled().Spec.Containers[0].Image);
+        Assert.Equal(1, _mostWriters);
+    }
+
     private static Deployment Database(string image, string surge = "25%")
     {
         PodTemplateSpec template = Samples.Template(image);

@@ -17,10 +17,9 @@ internal static class SingleWriter
         if (StrandedPods.OwnerOf(view, set) is not Deployment deployment) return null;
         string[] claims = [.. GuardedClaims(view, deployment)];
         if (claims.Length == 0) return null;
-        var selector = Selector.Of(deployment.Spec.Selector);
         foreach (Stored<Pod> pod in view.All<Pod>(deployment.Namespace))
         {
-            if (PodRules.IsFinished(pod.Value) || !selector.Matches(pod.Metadata.Labels)) continue;
+            if (PodRules.IsFinished(pod.Value)) continue;
             if (!RolloutOverlap.WrittenClaims(pod.Value.Spec).Any(claims.Contains)) continue;
             if (pod.IsTerminating || HasLostOwner(view, pod.Value)) return pod.Value;
         }
