@@ -36,6 +36,19 @@ public sealed class CopyArchiveTests : IDisposable
         Assert.Equal("old", await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(_folder))));
     }
 
+    [Fact]
+    public async Task A_replaced_private_file_stays_private()
+    {
+        const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        await File.WriteAllTextAsync($"{_folder}/file", "old");
+        File.SetUnixFileMode($"{_folder}/file", Private);
+        using MemoryStream archive = ArchiveOf("file");
+
+        await CopyArchive.UnpackAsync(archive, $"{_folder}/file", isFolder: false, default);
+
+        Assert.Equal(Private, File.GetUnixFileMode($"{_folder}/file"));
+    }
+
     private static MemoryStream ArchiveOf(string name)
     {
         var archive = new MemoryStream();

@@ -64,10 +64,11 @@ internal static class CopyArchive
         return path;
     }
 
-    /// <summary>An existing file is replaced only by a whole one.</summary>
+    /// <summary>An existing file is replaced only by a whole one, which gets no wider rights.</summary>
     private static async Task WriteAsync(Stream content, long length, UnixFileMode mode, string path, CancellationToken cancellation)
     {
         if (HostCalls.TypeOf(path) is not (UnixFileType.None or UnixFileType.Regular)) throw new IOException($"{path} is not a plain file");
+        if (File.Exists(path)) mode = File.GetUnixFileMode(path);
         string unfinished = Path.Combine(Path.GetDirectoryName(path)!, $".hive-cp-{Environment.ProcessId}");
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = mode & Permissions };
         try
