@@ -47,6 +47,38 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Empty((await _machine.Client.GetAsync("/api/v1/namespaces/shop/pods", default)).Body!.Items());
         await MustAsync("apply -f compose.yaml");
         Assert.Equal("soldphoto", await ShellAsync("order-db", "cat /data/stock /uploads/photo"));
+
+        await RefuseHarmToVolumesAsync();
+        await ShipUnderTheSameTagAsync();
+    }
+
+    private async Task RefuseHarmToVolumesAsync()
+    {
+        Write("renamed/compose.yaml", """
+            name: shop
+            services: {pg: {image: store, volumes: ["orders:/data"]}}
+            volumes: {orders: {external: true}}
+            """);
+        (await RunAsync("apply -f renamed/compose.yaml")).MustFail("two writers");
+
+        Write("covered/compose.yaml", """
+            name: shop
+            services: {order_db: {image: store, volumes: ["../settings:/uploads:ro"]}}
+            """);
+        (await RunAsync("apply -f covered/compose.yaml")).MustFail("read-only files");
+    }
+
+    private async Task ShipUnderTheSameTagAsync()
+    {
+        Write("tool/compose.yaml", "services: {tool: {image: store, command: sleep 3600, stop_signal: SIGKILL}}");
+        const string ApplyTool = "apply -f tool/compose.yaml -n shop --wait --settle 0s";
+        await MustAsync(ApplyTool);
+
+        Build("www", "version 4");
+        await MustAsync("image push ./source.tar --name store");
+        await MustAsync(ApplyTool);
+
+        Assert.Equal("version 4", await ShellAsync("tool", "cat /www/index.html"));
     }
 
     private async Task CheckInsideAsync()

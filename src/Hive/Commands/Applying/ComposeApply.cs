@@ -21,6 +21,7 @@ internal sealed class ComposeApply
         _orphans = live.Orphans(removesOrphans);
         live.CheckOwnership(translation);
         live.CheckWriters(translation, _orphans);
+        foreach (ServicePlan service in translation.Services) live.CheckMounts(service);
     }
 
     /// <summary>Reads the files and the cluster, and changes nothing.</summary>
@@ -30,7 +31,9 @@ internal sealed class ComposeApply
         Translation unbuilt = input.Translate([]);
         LiveProject live = await LiveProject.ReadAsync(context.Client, input, cancellation);
         Dictionary<string, string> images = live.BuiltImages(unbuilt);
-        return new(context, input, live, images.Count == 0 ? unbuilt : input.Translate(images), removesOrphans);
+        Translation translation = images.Count == 0 ? unbuilt : input.Translate(images);
+        await PushedVersionStamp.AddAsync(context.Client, translation, live, cancellation);
+        return new(context, input, live, translation, removesOrphans);
     }
 
     /// <summary>Names what an apply does besides writing the objects.</summary>
@@ -84,6 +87,7 @@ internal sealed class ComposeApply
         if (builds && BuildsOf(_translation) is [_, ..] wanted)
         {
             _translation = _input.Translate(await ImageBuilder.BuildAndPushAsync(_context, wanted, cancellation));
+            await PushedVersionStamp.AddAsync(_context.Client, _translation, _live, cancellation);
         }
         var applier = new ManifestApplier(_context, null, Console.Out);
         Manifest[] ground = [_translation.Namespace, .. _translation.Claims.Select(ClaimFiller.Held)];

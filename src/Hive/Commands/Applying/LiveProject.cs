@@ -42,6 +42,9 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
 
     public HiveObject? Find(Manifest manifest) => objects.FirstOrDefault(one => one.Kind == manifest.Kind && one.Name == manifest.Name);
 
+    public PodTemplateSpec? FindTemplate(ServicePlan service) =>
+        Find(service.Workload) is { } workload ? ObjectReader.TemplateOf(workload) : null;
+
     /// <summary>An existing namespace or claim is never written again.</summary>
     public bool NeedsWrite(Manifest manifest) => manifest.Kind switch
     {
@@ -115,12 +118,28 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     /// <summary>Refuses a service that was renamed while its former self still writes the volume.</summary>
     public void CheckWriters(Translation translation, IEnumerable<HiveObject> leaving)
     {
-        foreach (Deployment orphan in OfServices.Except(leaving).OfType<Deployment>().Where(IsOrphan))
+        string[] wanted = [.. translation.Services.Select(PodOf).SelectMany(ClaimsOf)];
+        foreach (HiveObject orphan in OfServices.Except(leaving).Where(one => one is Deployment or DaemonSet && IsOrphan(one)))
         {
-            IEnumerable<string?> claims = orphan.Spec.Template.Spec.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName);
-            if (claims.Intersect(translation.Claims.Select(plan => plan.Claim.Name)).FirstOrDefault() is not { } shared) continue;
+            IEnumerable<string> claims = ClaimsOf(ObjectReader.TemplateOf(orphan)!.Spec);
+            if (claims.Intersect(wanted).FirstOrDefault() is not { } shared) continue;
             throw new RefusalException($"the former service {orphan.Name} still uses the volume {shared}, and two writers can destroy it. "
                 + "Add --remove-orphans, or name the file that has this service");
+        }
+    }
+
+    /// <summary>Refuses to cover a service's volume with read-only files. One new local file can change the form of a bind mount.</summary>
+    public void CheckMounts(ServicePlan service)
+    {
+        if (FindTemplate(service)?.Spec is not { } present) return;
+        PodSpec wanted = PodOf(service);
+        foreach (string path in present.Containers[0].VolumeMounts.Where(mount => !mount.ReadOnly).Select(mount => mount.MountPath))
+        {
+            string? claim = FindVolume(present, path)?.PersistentVolumeClaim?.ClaimName;
+            if (claim is null || FindVolume(wanted, path)?.Secret is null) continue;
+            string deletion = $"hive delete {service.Workload.Kind.ToLowerInvariant()}/{service.Workload.Name} -n {input.Namespace}";
+            throw new RefusalException($"{service.Name} writes {path} to the claim {claim}, and would get read-only files there. "
+                + $"To keep the claim, add x-hive: {{mounts: {{{path}: volume}}}}. To use the files, first run `{deletion}`");
         }
     }
 
@@ -135,6 +154,18 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         };
         ApiAnswer answer = await client.DeleteAsync(ObjectReader.PathOf(value), options, cancellation);
         if (answer.Code != 404) RefusalException.Demand(answer);
+    }
+
+    private static PodSpec PodOf(ServicePlan service) =>
+        HiveJson.Read<PodSpec>(HiveJson.WriteNode(service.Workload.Document["spec"]!["template"]!["spec"]!)).Value!;
+
+    private static IEnumerable<string> ClaimsOf(PodSpec pod) =>
+        pod.Volumes.Select(volume => volume.PersistentVolumeClaim?.ClaimName).OfType<string>();
+
+    private static Volume? FindVolume(PodSpec pod, string mountPath)
+    {
+        VolumeMount? mount = pod.Containers[0].VolumeMounts.FirstOrDefault(one => one.MountPath == mountPath);
+        return pod.Volumes.FirstOrDefault(volume => volume.Name == mount?.Name);
     }
 
     private static string? ServiceOf(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ServiceLabel);
