@@ -63,7 +63,28 @@ public static class ServiceTargets
             bool ready = service.Spec.PublishNotReadyAddresses || (serving && !pod.IsTerminating);
             targets.Add(new ServiceTarget(pod, ready, serving, pod.IsTerminating, PortsOf(service, pod.Value)) { Zone = ZoneOf(node) });
         }
+        bool needsLocalPods = service.Spec.ExternalTrafficPolicy == "Local" || service.Spec.InternalTrafficPolicy == "Local";
+        if (!needsLocalPods && !service.Spec.PublishNotReadyAddresses) PreferStandIns(view, targets);
         return targets;
+    }
+
+    /// <summary>
+    /// Keeps traffic from a returned pod while its stand-in is ready, because its node may fail again.
+    /// A stand-in is younger than its pod, so the youngest ready pod always keeps its traffic.
+    /// </summary>
+    private static void PreferStandIns(IView view, List<ServiceTarget> targets)
+    {
+        HashSet<string> covered = [];
+        foreach (ServiceTarget target in targets)
+        {
+            if (!target.Ready || target.Pod.Metadata.Annotations.Get(StandIns.Annotation) is not { } name) continue;
+            Stored<Pod>? original = view.Find<Pod>(target.Pod.Key.Namespace, name);
+            if (original is not null && original.CreatedAt < target.Pod.CreatedAt) covered.Add(name);
+        }
+        for (int i = 0; i < targets.Count; i++)
+        {
+            if (covered.Contains(targets[i].Pod.Key.Name)) targets[i] = targets[i] with { Ready = false };
+        }
     }
 
     /// <summary>
