@@ -34,7 +34,7 @@ internal sealed class ImageRecords(IQueen queen, ObjectStorage storage, StoreCli
         await CatchUpAsync(cancellation);
         StoreSnapshot at = storage.Local;
         if (ArchitectureOf(at, node) is not { Length: > 0 } architecture) return StatusErrors.NotFound("nodes", "", node);
-        IEnumerable<PushedImage?> records = image.Length == 0 ? storage.Scan<PushedImage>(at, "") : new[] { Find(at, image)?.Value };
+        PushedImage?[] records = image.Length == 0 ? [.. storage.Scan<PushedImage>(at, "")] : [Find(at, image)?.Value];
         JsonObject digests = [];
         foreach (PushedImage record in records.OfType<PushedImage>())
         {

@@ -10,7 +10,6 @@ namespace Hive.Images.Store;
 /// <summary>A user's archive of images: of <c>docker save</c> or in OCI's layout, plain or compressed with gzip or zstd.</summary>
 public sealed class ImageArchive : IDisposable
 {
-    private readonly ArchivedFiles _files;
     private string? _scratch;
 
     /// <exception cref="IOException">The file is no such archive.</exception>
@@ -18,8 +17,8 @@ public sealed class ImageArchive : IDisposable
     {
         try
         {
-            _files = new ArchivedFiles(Plain(path, cancellation));
-            Images = ArchivedImage.All(_files);
+            Files = new ArchivedFiles(Plain(path, cancellation));
+            Images = ArchivedImage.All(Files);
             if (Images.Count == 0) throw new ImageException("the archive has no image for Linux");
         }
         catch
@@ -31,19 +30,19 @@ public sealed class ImageArchive : IDisposable
 
     public IReadOnlyList<ArchivedImage> Images { get; }
 
-    internal ArchivedFiles Files => _files;
+    internal ArchivedFiles Files { get; }
 
-    public string IdOf(ArchivedImage image) => ImageConfig.Parse(_files.Read(image.Config), image.Layers.Count).Id.ToString();
+    public string IdOf(ArchivedImage image) => ImageConfig.Parse(Files.Read(image.Config), image.Layers.Count).Id.ToString();
 
-    public long SizeOf(ArchivedImage image) => image.Layers.Sum(_files.SizeOf);
+    public long SizeOf(ArchivedImage image) => image.Layers.Sum(Files.SizeOf);
 
     /// <summary>Such as <c>amd64</c>. Empty if the image does not say.</summary>
     public string ArchitectureOf(ArchivedImage image) =>
-        JsonParts.Read(_files.Read(image.Config), "the image's configuration", root => root.Member("architecture").Text());
+        JsonParts.Read(Files.Read(image.Config), "the image's configuration", root => root.Member("architecture").Text());
 
     /// <summary>Writes one image under one name as <c>docker save</c> does, because every runtime reads that.</summary>
     public Task WriteAsync(ArchivedImage image, string name, Stream to, CancellationToken cancellation) =>
-        WriteAsync(image, _files.Open, name, to, cancellation);
+        WriteAsync(image, Files.Open, name, to, cancellation);
 
     internal static async Task WriteAsync(
         ArchivedImage image, Func<string, Stream> open, string name, Stream to, CancellationToken cancellation)
