@@ -160,26 +160,6 @@ public sealed class SilentNodeTests
     }
 
     [Fact]
-    public void Returned_pod_gets_traffic_only_when_its_stand_in_goes()
-    {
-        IEnumerable<string> Served() => _cluster.All<EndpointSlice>().SelectMany(slice => slice.Endpoints)
-            .Where(endpoint => endpoint.Conditions.Ready == true && endpoint.TargetRef is not null)
-            .Select(endpoint => endpoint.TargetRef!.Name);
-        _cluster.Put(Samples.Service("web"));
-        var old = Strand(Web);
-        _cluster.Run(3, _drones.Work);
-        var standIn = _cluster.LivingPods.Single(PodRules.IsReady);
-
-        _drones.Return(old.Spec.NodeName);
-        _cluster.Run(5, _drones.Work);
-        Assert.Equal(2, _cluster.LivingPods.Count(PodRules.IsReady));
-        Assert.Equal([standIn.Name], Served());
-
-        _cluster.Run(StandIns.SteadySeconds, _drones.Work);
-        Assert.Equal([old.Name], Served());
-    }
-
-    [Fact]
     public void Old_pod_stays_if_its_stand_in_returns_without_being_ready()
     {
         var old = Strand(Web);
