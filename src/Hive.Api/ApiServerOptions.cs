@@ -81,7 +81,7 @@ public sealed record ApiServerOptions
 
     /// <summary>Key prefixes that a copy of the cluster contains.</summary>
     public ImmutableArray<string> BranchPrefixes { get; init; } = [RegistryKeys.Root, HiveKeys.Sessions,
-        HiveKeys.Queens, HiveKeys.ClusterCa];
+        HiveKeys.Queens, HiveKeys.ClusterCa, HiveKeys.Settings];
 
     /// <summary>How objects are stored. Must be the same as for this queen's control plane.</summary>
     public StorageCodec Storage { get; init; } = new(EncryptionKeys.None, new RecentParts());
