@@ -18,7 +18,9 @@ public sealed class RenewalNewsTests : HttpMessageHandler
     private readonly FakeTimeProvider _clock = new();
     private readonly RenewalNews _news = new(new FakeTimeProvider());
     private int _requests, _steps;
-    private string _answer = """{"chosen":{},"wanted":true}""";
+
+    /// <summary>By default the settings of a new cluster, which a drone need not write.</summary>
+    private string _answer = """{"chosen":{"controllerAccounts":"true","singleWriter":"true"},"wanted":true}""";
 
     [Theory]
     [InlineData(true)]
