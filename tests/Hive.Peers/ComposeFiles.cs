@@ -12,7 +12,7 @@ internal static class ComposeFiles
 
     private static readonly Gen<string> Command = Joined("", Words("a|b| | |'c d'|\"e 'f'\"|\\ |\\\"|''|$$X|--g=|\"\\\\\"|'\\'|\n|;|1"));
 
-    private static readonly Gen<string> Variables = Joined("",
+    private static Gen<string> Variables { get; } = Joined("",
         from name in Words("A=|B=|export A=|B = |SET=|C: |# A=")
         from quote in Words("||'|\"")
         from value in Template
