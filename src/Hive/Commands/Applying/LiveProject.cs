@@ -137,9 +137,10 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         {
             string? claim = FindVolume(present, path)?.PersistentVolumeClaim?.ClaimName;
             if (claim is null || FindVolume(wanted, path)?.Secret is null) continue;
-            string deletion = $"hive delete {service.Workload.Kind.ToLowerInvariant()}/{service.Workload.Name} -n {input.Namespace}";
+            string kind = service.Workload.Kind.ToLowerInvariant();
+            string deletion = ShellCommand.Cite($"hive delete {kind}/{service.Workload.Name} -n {input.Namespace}");
             throw new RefusalException($"{service.Name} writes {path} to the claim {claim}, and would get read-only files there. "
-                + $"To keep the claim, add x-hive: {{mounts: {{{path}: volume}}}}. To use the files, first run `{deletion}`");
+                + $"To keep the claim, add x-hive: {{mounts: {{{path}: volume}}}}. To use the files, first run {deletion}");
         }
     }
 

@@ -61,7 +61,8 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            Output.Error($"{node} has not answered within {FirstAnswerWithin.TotalSeconds:0} s; see `hive why node/{node}`");
+            string why = ShellCommand.Cite($"hive why node/{node}");
+            Output.Error($"{node} has not answered within {FirstAnswerWithin.TotalSeconds:0} s; see {why}");
             return null;
         }
     }
