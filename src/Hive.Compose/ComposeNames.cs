@@ -8,6 +8,9 @@ public static class ComposeNames
 {
     public const string ProjectLabel = "compose.hive.io/project", ServiceLabel = "compose.hive.io/service";
 
+    /// <summary>On a pod: the <c>VOLUME</c> paths of its image that have a claim, though the file names none.</summary>
+    public const string ImageVolumesAnnotation = "compose.hive.io/image-volumes";
+
     internal const string GroupLabel = "compose.hive.io/volumes", HostnameLabel = "kubernetes.io/hostname";
 
     /// <summary>A name of at most 63 characters has room for a word and a hash after this.</summary>

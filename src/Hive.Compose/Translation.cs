@@ -14,6 +14,9 @@ public sealed record Translation(Manifest Namespace, IReadOnlyList<ClaimPlan> Cl
 public sealed record ServicePlan(string Name, IReadOnlyList<Manifest> Objects, IReadOnlyList<Prerequisite> Needs, ImageBuild? Build)
 {
     public Manifest Workload => Objects[^1];
+
+    /// <summary>True if its pod waits until each <c>VOLUME</c> of its image has a mount.</summary>
+    public bool KeepsImageVolumes { get; init; }
 }
 
 /// <summary>A service that must run before another one is applied.</summary>

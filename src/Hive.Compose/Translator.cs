@@ -6,9 +6,7 @@ namespace Hive.Compose;
 public static class Translator
 {
     /// <summary>Translates all services. Returns null if a remark stops the project.</summary>
-    /// <param name="images">The built version for each <see cref="ImageBuild.Image"/>, as far as it is known.</param>
-    public static Translation? Translate(
-        ComposeProject project, string @namespace, IReadOnlyDictionary<string, string> images, Remarks remarks)
+    public static Translation? Translate(ComposeProject project, string @namespace, KnownImages images, Remarks remarks)
     {
         try
         {
@@ -46,6 +44,6 @@ public static class Translator
         new PodVolumes(service, storage).Translate();
         Prerequisite[] needs = [.. Dependencies.Translate(service, earlier)];
         Workloads.Translate(service, ports);
-        return new ServicePlan(service.Source.Key, service.Objects, needs, build);
+        return new ServicePlan(service.Source.Key, service.Objects, needs, build) { KeepsImageVolumes = ImageVolumes.AreKept(service) };
     }
 }

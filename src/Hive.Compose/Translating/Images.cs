@@ -14,7 +14,7 @@ internal static class Images
         string image = service["image"]?.Text is { Length: > 0 } named
             ? named
             : $"{service.Project.Source.Name}-{service.Source.Key}".ToLowerInvariant();
-        string? built = service.Project.BuiltImages.GetValueOrDefault(image);
+        string? built = service.Project.Images.Built.GetValueOrDefault(image);
         string policy = PullPolicy(service);
         service.Container = service.Container with
         {

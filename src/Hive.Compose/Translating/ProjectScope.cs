@@ -8,9 +8,9 @@ internal sealed class ProjectScope
 {
     private readonly Dictionary<(string Kind, string Name), Element> _origins = [];
 
-    public ProjectScope(ComposeProject project, string @namespace, IReadOnlyDictionary<string, string> images, Remarks remarks)
+    public ProjectScope(ComposeProject project, string @namespace, KnownImages images, Remarks remarks)
     {
-        (Source, Namespace, BuiltImages, Remarks) = (project, @namespace, images, remarks);
+        (Source, Namespace, Images, Remarks) = (project, @namespace, images, remarks);
         Document = project.Document.Copy();
         Labels = StringMap.Of((ComposeNames.ProjectLabel, ComposeNames.Of(Document.Require("name").Text)));
         Services = [.. project.Services.Select(name => new ServiceScope(this, Document.Require("services").Require(name)))];
@@ -21,7 +21,7 @@ internal sealed class ProjectScope
     /// <summary>A copy in which only this translation has read keys.</summary>
     public Element Document { get; }
 
-    public IReadOnlyDictionary<string, string> BuiltImages { get; }
+    public KnownImages Images { get; }
 
     public string Namespace { get; }
 

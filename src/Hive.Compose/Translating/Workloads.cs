@@ -8,10 +8,12 @@ internal static class Workloads
 
     private const int UsualJobRetries = 6;
 
+    public static bool IsJob(ServiceScope service) => service.Option("job").IsOn() || Dependencies.IsAwaitedToComplete(service);
+
     public static void Translate(ServiceScope service, ServicePorts ports)
     {
         var metadata = new ObjectMeta { Annotations = service.Project.Annotations(service["deploy"]?.EntriesOf("labels") ?? []) };
-        if (service.Option("job").IsOn() || Dependencies.IsAwaitedToComplete(service))
+        if (IsJob(service))
         {
             // The template of a Job cannot change, so each version is another Job.
             service.AddVersioned(service.Name, new Job { Metadata = metadata, Spec = JobOf(service) });

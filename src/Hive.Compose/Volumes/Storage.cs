@@ -26,6 +26,7 @@ internal sealed class Storage
         var rules = new BindRules(project.Source, project.Remarks);
         foreach (ServiceScope service in project.Services)
         {
+            ImageVolumes.Add(service);
             _mounts[service] = [.. service.Source.ItemsOf("volumes").Select(written => Read(service, written, rules))];
         }
         Mount[] copied = [.. _mounts.Values.SelectMany(mounts => mounts).Where(mount => mount.Form == BindForm.Volume)];
@@ -105,7 +106,10 @@ internal sealed class Storage
     {
         string[] parts = reference.Text.Split(':');
         ServiceScope lender = _project.FindService(parts[0]) ?? throw reference.Mistake($"there is no service {parts[0]}");
-        _project.Remarks.Warn(reference, "shares only the volumes that the Compose file names, and not those of the image");
+        if (!ImageVolumes.AreKept(lender))
+        {
+            _project.Remarks.Warn(reference, "shares only the volumes that the Compose file names, and not those of the image");
+        }
         return _mounts[lender].Select(mount => mount with { IsReadOnly = mount.IsReadOnly || parts is [_, "ro"] });
     }
 

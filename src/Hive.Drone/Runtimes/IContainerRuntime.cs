@@ -144,7 +144,11 @@ public sealed class RuntimeUnavailableException(string message, Exception? inner
 /// <param name="User">The user as whom it runs: a name or number, optionally with a group after a
 /// colon. Empty means root.</param>
 /// <param name="IsBuiltIn">True if the image is part of Hive, so no registry has a newer version.</param>
-public sealed record RuntimeImage(string Id, string User, long Bytes, bool IsBuiltIn);
+public sealed record RuntimeImage(string Id, string User, long Bytes, bool IsBuiltIn)
+{
+    /// <summary>The path of each <c>VOLUME</c> of the image.</summary>
+    public ImmutableArray<string> Volumes { get; init; } = [];
+}
 
 /// <summary>User name and password for a registry.</summary>
 public sealed record RegistryCredential(string Server, string User, string Password);

@@ -50,6 +50,7 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
 
         await RefuseHarmToVolumesAsync();
         await ShipUnderTheSameTagAsync();
+        await KeepVolumeOfImageAsync();
     }
 
     private async Task RefuseHarmToVolumesAsync()
@@ -79,6 +80,25 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         await MustAsync(ApplyTool);
 
         Assert.Equal("version 4", await ShellAsync("tool", "cat /www/index.html"));
+    }
+
+    private async Task KeepVolumeOfImageAsync()
+    {
+        const string ApplyCache = "apply -f cache/compose.yaml --wait --settle 0s";
+        Write("cache/compose.yaml", """
+            name: shop
+            services:
+              cache: {image: cache, command: httpd -f -p 9000 -h /data, ports: ["8081:9000"], stop_signal: SIGKILL}
+            """);
+        Build("www", "version 5", volumes: new JsonObject { ["/data"] = new JsonObject() });
+        await MustAsync("image push ./source.tar --name cache");
+        await MustAsync(ApplyCache);
+
+        await ShellAsync("cache", "echo -n ' and pears' >>/data/stock");
+        Assert.DoesNotMatch("created|configured", await MustAsync(ApplyCache));
+        await MustAsync("restart -n shop deploy/cache --wait --settle 0s");
+
+        Assert.Equal("apples and pears", await ShellAsync("cache", "cat /data/stock"));
     }
 
     private async Task CheckInsideAsync()
@@ -137,7 +157,7 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         await MustAsync("image push ./source.tar --name store");
     }
 
-    private void Build(string folder, string page)
+    private void Build(string folder, string page, JsonObject? volumes = null)
     {
         byte[] system = TestLayers.Of(
         [
@@ -150,7 +170,8 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
             TestLayers.File($"{folder}/index.html", page),
         ]);
         using FileStream file = File.Create($"{Folder}/source.tar");
-        TestLayers.Archive("shop:latest", new JsonObject { ["Env"] = new JsonArray("PATH=/bin") }, system).CopyTo(file);
+        var defaults = new JsonObject { ["Env"] = new JsonArray("PATH=/bin"), ["Volumes"] = volumes };
+        TestLayers.Archive("shop:latest", defaults, system).CopyTo(file);
     }
 
     private void Write(string name, string text)

@@ -23,6 +23,8 @@ public sealed partial class SampleProject : IProjectFiles
 
     public Dictionary<string, string> Files { get; }
 
+    public KnownImages Images { get; } = new();
+
     public Remarks Remarks { get; } = new();
 
     public IEnumerable<string> Sources =>
@@ -39,7 +41,7 @@ public sealed partial class SampleProject : IProjectFiles
         new([.. Sources.Select(file => new ComposeSource(file, ReadText(file)))], this, Shell.GetValueOrDefault), Remarks);
 
     public Translation? Translate() =>
-        Read() is { } project ? Translator.Translate(project, "shop", new Dictionary<string, string>(), Remarks) : null;
+        Read() is { } project ? Translator.Translate(project, "shop", Images, Remarks) : null;
 
     public void Save()
     {

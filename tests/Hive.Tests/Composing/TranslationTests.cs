@@ -162,6 +162,36 @@ public sealed class TranslationTests
         Assert.Equal(("cpu=1500m,memory=256Mi", "cpu=0,memory=0"), ($"{amounts.Limits}", $"{amounts.Requests}"));
     }
 
+    [Theory]
+    [InlineData("tty: true", 1, true)]
+    [InlineData("volumes: [data:/data]", 1, true)]
+    [InlineData("volumes: [/dev:/data], x-hive: {mounts: {/data: skip}}", 1, true)]
+    [InlineData("tmpfs: [/data]", 0, true)]
+    [InlineData("x-hive: {image_volumes: false}", 0, false)]
+    [InlineData("scale: 2", 0, false)]
+    public void A_VOLUME_of_the_image_gets_a_claim_unless_the_file_decides(string keys, int claims, bool isGuarded)
+    {
+        SampleProject sample = Web(keys, Data);
+        sample.Images.Volumes["web"] = ["/data"];
+
+        PodTemplateSpec template = All<Deployment>(sample)[0].Spec.Template;
+
+        Assert.Equal(claims, template.Spec.Volumes.Count(volume => volume.PersistentVolumeClaim is not null));
+        Assert.Equal(isGuarded, template.Metadata.Annotations.ContainsKey(ImageVolumeGuard.Annotation));
+    }
+
+    [Theory]
+    [InlineData("/data/", false)]
+    [InlineData("/tmp", false)]
+    [InlineData("/data/inner", true)]
+    [InlineData("/runs", true)]
+    public void A_container_waits_for_a_mount_at_each_lasting_VOLUME(string volume, bool waits)
+    {
+        Container container = PodOf(Web("volumes: [data:/data]", Data)).Containers[0];
+
+        Assert.Equal(waits, ImageVolumeGuard.FindProblem(container, [volume]) is not null);
+    }
+
     [Fact]
     public void An_awaited_service_is_a_Job_that_comes_first()
     {

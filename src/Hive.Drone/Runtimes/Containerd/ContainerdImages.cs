@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.IO.Pipelines;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Hive.Objects;
+using Hive.Primitives;
 
 namespace Hive.Drone.Runtimes.Containerd;
 
@@ -133,15 +135,22 @@ internal sealed class ContainerdImages(ContainerdConnection containerd) : IImage
     private async Task<RuntimeImage?> InspectAsync(string reference, CancellationToken cancellation)
     {
         ContainerdAnswer<Cri.ImageStatusResponse> answer = await containerd.AskAsync(containerd.PodImages.ImageStatusAsync,
-            new Cri.ImageRequest { Image = Spec(reference) }, cancellation);
+            new Cri.ImageStatusRequest { Image = Spec(reference), Verbose = true }, cancellation);
         if (answer.Value is not { } status)
         {
             throw new RuntimeUnavailableException($"containerd cannot say whether it has {reference}: {answer.Message}");
         }
-        return status.Image is { } image
-            ? new RuntimeImage(image.Id, image.Uid is { } user ? user.Value.ToString(CultureInfo.InvariantCulture) : image.Username,
-                (long)image.Size, false)
-            : null;
+        if (status.Image is not { } image) return null;
+        string user = image.Uid is { } number ? number.Value.ToString(CultureInfo.InvariantCulture) : image.Username;
+        return new RuntimeImage(image.Id, user, (long)image.Size, false) { Volumes = [.. VolumesOf(status)] };
+    }
+
+    /// <summary>Reads the image's configuration, which containerd adds to a verbose answer.</summary>
+    private static IEnumerable<string> VolumesOf(Cri.ImageStatusResponse status)
+    {
+        if (!status.Info.TryGetValue("info", out string? info) || info is not ['{', ..]) return [];
+        JsonObject volumes = DeepJson.Parse(info)?["imageSpec"]?["config"]?["Volumes"] as JsonObject ?? [];
+        return volumes.Select(volume => volume.Key);
     }
 
     private async Task<RuntimeImage> MakeAsync(string reference, string applet, CancellationToken cancellation)

@@ -122,7 +122,7 @@ public sealed class ProcessRuntime : IContainerRuntime
         _plainImages.Find(reference) is { } plain
             ? new RuntimeImage(plain.Id, HostCalls.UserId.ToString(CultureInfo.InvariantCulture), 0, true)
             : _registryImages.Find(reference) is { } stored
-                ? new RuntimeImage(stored.Id, stored.Defaults.User, stored.Bytes, false)
+                ? new RuntimeImage(stored.Id, stored.Defaults.User, stored.Bytes, false) { Volumes = [.. stored.Defaults.Volumes] }
                 : null);
 
     /// <summary>Images that users have created as folders are never removed.</summary>

@@ -116,12 +116,13 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
         string imageUser = namedUser ?? "";
         if (namedUser is null && UserRules.DependsOnImage(pod, container))
         {
-            RuntimeImage? image = await runtime.FindImageAsync(order.ImageId, cancellation)
-                ?? await runtime.FindImageAsync(container.Image, cancellation);
+            RuntimeImage? image = await FindImageAsync(order, cancellation);
             if (image is null) return Unready($"the image {container.Image} was removed from this node, so its user cannot be verified");
             imageUser = image.User;
         }
         if (UserRules.Problem(order.Of, container, imageUser) is { } refused) return Unready(refused);
+        string? unmounted = await CheckImageVolumesAsync(order, cancellation);
+        if (unmounted is not null) return Unready(unmounted);
         SeccompProfile? profile = own?.SeccompProfile ?? shared?.SeccompProfile;
         if (LoadSeccomp(seccompFolder, profile, out string? seccomp) is { } unusable)
         {
@@ -178,6 +179,17 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             DeadlineFile = order.Of.Unique ? deadlineFile : null,
             StartBefore = order.StartBefore,
         }, OrderOutcome.Done with { Warnings = features.Warnings, HasRecursiveMounts = isRecursive });
+    }
+
+    private async Task<RuntimeImage?> FindImageAsync(Order.StartContainer order, CancellationToken cancellation) =>
+        await runtime.FindImageAsync(order.ImageId, cancellation) ?? await runtime.FindImageAsync(order.Container.Image, cancellation);
+
+    /// <summary>Returns null if the container may start. Without its image, the start fails anyway.</summary>
+    private async Task<string?> CheckImageVolumesAsync(Order.StartContainer order, CancellationToken cancellation)
+    {
+        if (!ImageVolumeGuard.AppliesTo(order.Of.Pod, order.Container)) return null;
+        RuntimeImage? image = await FindImageAsync(order, cancellation);
+        return ImageVolumeGuard.FindProblem(order.Container, image?.Volumes ?? []);
     }
 
     /// <summary>A profile of type Localhost is a file in the drone's folder for profiles.</summary>

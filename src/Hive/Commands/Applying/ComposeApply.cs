@@ -11,8 +11,8 @@ internal sealed class ComposeApply
 {
     private readonly CommandContext _context;
     private readonly ComposeInput _input;
-    private readonly LiveProject _live;
-    private readonly HiveObject[] _orphans;
+    private LiveProject _live;
+    private HiveObject[] _orphans;
     private Translation _translation;
 
     private ComposeApply(CommandContext context, ComposeInput input, LiveProject live, Translation translation, bool removesOrphans)
@@ -24,14 +24,17 @@ internal sealed class ComposeApply
         foreach (ServicePlan service in translation.Services) live.CheckMounts(service);
     }
 
+    private enum PassResult { Written, Refused, FoundImageVolumes }
+
     /// <summary>Reads the files and the cluster, and changes nothing.</summary>
     public static async Task<ComposeApply> PrepareAsync(
         CommandContext context, ComposeInput input, bool removesOrphans, CancellationToken cancellation)
     {
-        Translation unbuilt = input.Translate([]);
+        Translation unbuilt = input.Translate();
         LiveProject live = await LiveProject.ReadAsync(context.Client, input, cancellation);
-        Dictionary<string, string> images = live.BuiltImages(unbuilt);
-        Translation translation = images.Count == 0 ? unbuilt : input.Translate(images);
+        input.Images.Built = live.BuiltImages(unbuilt);
+        foreach (ServicePlan service in unbuilt.Services) input.Images.Volumes[service.Name] = live.ImageVolumes(service);
+        Translation translation = input.Translate();
         await PushedVersionStamp.AddAsync(context.Client, translation, live, cancellation);
         return new(context, input, live, translation, removesOrphans);
     }
@@ -86,26 +89,65 @@ internal sealed class ComposeApply
         if (!await IsAcceptedAsync(cancellation)) throw new RefusalException("nothing was changed");
         if (builds && BuildsOf(_translation) is [_, ..] wanted)
         {
-            _translation = _input.Translate(await ImageBuilder.BuildAndPushAsync(_context, wanted, cancellation));
-            await PushedVersionStamp.AddAsync(_context.Client, _translation, _live, cancellation);
+            _input.Images.Built = await ImageBuilder.BuildAndPushAsync(_context, wanted, cancellation);
+            await TranslateAgainAsync(cancellation);
         }
         var applier = new ManifestApplier(_context, null, Console.Out);
+        var search = new ImageVolumeSearch(_context, wait, cancellation);
+        PassResult result = await WriteAsync(applier, search, wait, cancellation);
+        // The search looks at each service only once, so this ends.
+        while (result == PassResult.FoundImageVolumes)
+        {
+            _live = await LiveProject.ReadAsync(_context.Client, _input, cancellation);
+            _orphans = [];
+            await TranslateAgainAsync(cancellation);
+            result = await WriteAsync(applier, search, wait, cancellation);
+        }
+        if (result == PassResult.Refused) return CommandContext.Failed;
+        return await RolloutWait.FinishAsync(_context, 0, applier.Written, wait, cancellation);
+    }
+
+    private async Task<PassResult> WriteAsync(
+        ManifestApplier applier, ImageVolumeSearch search, WaitOptions wait, CancellationToken cancellation)
+    {
         Manifest[] ground = [_translation.Namespace, .. _translation.Claims.Select(ClaimFiller.Held)];
-        if (await applier.ApplyAsync([.. ground.Where(_live.NeedsWrite)], cancellation) != 0) return CommandContext.Failed;
+        if (await applier.ApplyAsync([.. ground.Where(_live.NeedsWrite)], cancellation) != 0) return PassResult.Refused;
         await new ClaimFiller(_context.Client, _input.Namespace, cancellation).FillAsync(_translation.Claims);
         await ComposeRemoval.DeleteAsync(_context, _orphans, cancellation);
 
         foreach (ServicePlan service in _translation.Services)
         {
+            bool hasLearned = await LearnImageVolumesAsync(search, service.Needs.Select(ServiceOf));
+            if (hasLearned) return PassResult.FoundImageVolumes;
             await AwaitNeedsAsync(service, wait, cancellation);
             await ComposeRemoval.DeleteAsync(_context, [.. _live.Replaced(service)], cancellation);
             // The workload must not start without its network policy.
-            if (await applier.ApplyAsync([.. service.Objects.SkipLast(1)], cancellation) != 0) return CommandContext.Failed;
-            if (await applier.ApplyAsync([service.Workload], cancellation) != 0) return CommandContext.Failed;
+            if (await applier.ApplyAsync([.. service.Objects.SkipLast(1)], cancellation) != 0) return PassResult.Refused;
+            if (await applier.ApplyAsync([service.Workload], cancellation) != 0) return PassResult.Refused;
             await ComposeRemoval.DeleteAsync(_context, [.. _live.UnusedFiles(service)], cancellation);
         }
-        return await RolloutWait.FinishAsync(_context, 0, applier.Written, wait, cancellation);
+        return await LearnImageVolumesAsync(search, _translation.Services) ? PassResult.FoundImageVolumes : PassResult.Written;
     }
+
+    /// <summary>Returns true if one of the applied services needs a further claim.</summary>
+    private async Task<bool> LearnImageVolumesAsync(ImageVolumeSearch search, IEnumerable<ServicePlan> applied)
+    {
+        Dictionary<string, string[]> found = await search.RunAsync(applied);
+        foreach ((string service, string[] paths) in found)
+        {
+            Console.WriteLine($"{service}: adding a claim for each VOLUME of its image: {TerminalText.Line(ImageVolumeGuard.Join(paths))}");
+            _input.Images.Volumes[service] = [.. _input.Images.Volumes[service].Union(paths)];
+        }
+        return found.Count > 0;
+    }
+
+    private async Task TranslateAgainAsync(CancellationToken cancellation)
+    {
+        _translation = _input.Translate();
+        await PushedVersionStamp.AddAsync(_context.Client, _translation, _live, cancellation);
+    }
+
+    private ServicePlan ServiceOf(Prerequisite need) => _translation.Services.Single(service => service.Name == need.Service);
 
     private static ImageBuild[] BuildsOf(Translation translation) =>
         [.. translation.Services.Select(service => service.Build).OfType<ImageBuild>().DistinctBy(build => build.Image)];
@@ -129,7 +171,7 @@ internal sealed class ComposeApply
     {
         foreach (Prerequisite need in service.Needs)
         {
-            var target = WaitTarget.Of(_translation.Services.Single(other => other.Name == need.Service).Workload.Document);
+            var target = WaitTarget.Of(ServiceOf(need).Workload.Document);
             WaitGoal goal = need.MustBeReady ? WaitGoal.Ready : WaitGoal.Started;
             bool isMet = await RolloutWait.UntilAsync(_context, [target], goal, wait, cancellation);
             if (isMet || !need.IsRequired) continue;

@@ -22,12 +22,13 @@ internal sealed class ComposeInput
 
     public string Namespace { get; }
 
+    public KnownImages Images { get; } = new();
+
     /// <summary>The value of the project's label on its objects.</summary>
     public string Label => ComposeNames.Of(Source.Name);
 
     /// <exception cref="UsageException">A remark stops the project.</exception>
-    public Translation Translate(Dictionary<string, string> builtImages) =>
-        Checked(Translator.Translate(Source, Namespace, builtImages, _remarks));
+    public Translation Translate() => Checked(Translator.Translate(Source, Namespace, Images, _remarks));
 
     private T Checked<T>(T? result) where T : class
     {

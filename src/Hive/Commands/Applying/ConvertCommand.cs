@@ -23,7 +23,7 @@ internal static class ConvertCommand
         {
             ComposeInput project = GivenFiles.Read(parsed, parsed.GetValue(files) ?? []).Project
                 ?? throw new UsageException("these are manifests already. A Compose file has the key services");
-            Print(project.Translate([]));
+            Print(project.Translate());
             return Task.FromResult(0);
         }));
         return command;

@@ -79,6 +79,10 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         return images;
     }
 
+    /// <summary>The <c>VOLUME</c> paths of the service's image for which an earlier apply has made claims.</summary>
+    public string[] ImageVolumes(ServicePlan service) =>
+        ImageVolumeGuard.Split(FindTemplate(service)?.Metadata.Annotations.Get(ComposeNames.ImageVolumesAnnotation) ?? "");
+
     /// <summary>The objects of a service that must go before its new ones come. Two workloads would write one volume.</summary>
     public IEnumerable<HiveObject> Replaced(ServicePlan service) => OfService(service).Where(present =>
     {

@@ -50,7 +50,8 @@ internal static class RolloutWait
         return false;
     }
 
-    private static void Show(RolloutState state, Dictionary<WaitTarget, string> shown)
+    /// <summary>Prints a state if it differs from the last one that was shown.</summary>
+    public static void Show(RolloutState state, Dictionary<WaitTarget, string> shown)
     {
         bool isNew = shown.GetValueOrDefault(state.Target, "") != state.Text;
         if (isNew) Console.WriteLine($"{state.Target}: {(state.Text.Length > 0 ? state.Text : "is ready")}");

@@ -1,0 +1,45 @@
+namespace Hive.Compose;
+
+/// <summary>
+/// Gives each <c>VOLUME</c> of an image a volume without a name, as Docker does. Only a node knows
+/// the image, so <see cref="ImageVolumeGuard"/> holds the pod back until all of them are known.
+/// </summary>
+internal static class ImageVolumes
+{
+    public static bool AreKept(ServiceScope service)
+    {
+        bool isDeclined = service.Option("image_volumes").IsOff();
+        return !isDeclined && service.Replicas <= 1 && !service.IsGlobal && !Workloads.IsJob(service);
+    }
+
+    /// <summary>Adds the known paths to the service's key <c>volumes</c>.</summary>
+    public static void Add(ServiceScope service)
+    {
+        Element source = service.Source;
+        string[] paths = [.. service.Project.Images.Volumes.GetValueOrDefault(source.Key, []).Except(MountedTargets(service))];
+        string listed = ImageVolumeGuard.Join(paths);
+        if (!AreKept(service))
+        {
+            if (paths.Length > 0) service.Remarks.Warn(source, $"no longer mounts the claim for {listed}. The claim keeps its files");
+            return;
+        }
+        service.PodAnnotations = service.PodAnnotations.With(ImageVolumeGuard.Annotation, ImageVolumeGuard.MustBeMounted);
+        if (paths.Length == 0) return;
+
+        service.PodAnnotations = service.PodAnnotations.With(ComposeNames.ImageVolumesAnnotation, listed);
+        IEnumerable<Element> added = paths.Select(path => source.NewMapping().Set("type", "volume").Set("target", path));
+        source.Set("volumes", source.NewList([.. added, .. source.ItemsOf("volumes")]));
+    }
+
+    private static IEnumerable<string> MountedTargets(ServiceScope service)
+    {
+        Element source = service.Source;
+        foreach (Element mount in source.ItemsOf("volumes"))
+        {
+            string target = mount.Require("target").Text;
+            bool isSkipped = mount.Require("type").Text == "bind" && BindRules.ChosenBy(service, target) == BindForm.Skip;
+            if (!isSkipped) yield return target;
+        }
+        foreach (string folder in source.TextsOf("tmpfs")) yield return LongForms.CleanPath(folder.Split(':')[0]);
+    }
+}
