@@ -80,9 +80,7 @@ internal static class Workloads
         IEnumerable<string> lasting = service.Pod.Volumes
             .Where(volume => volume.PersistentVolumeClaim is not null || volume.HostPath is not null)
             .Select(volume => volume.Name);
-        return service.Pod.InitContainers.Append(service.Container)
-            .SelectMany(container => container.VolumeMounts)
-            .Any(mount => !mount.ReadOnly && lasting.Contains(mount.Name));
+        return service.Container.VolumeMounts.Any(mount => !mount.ReadOnly && lasting.Contains(mount.Name));
     }
 
     private static void AddDrain(ServiceScope service)

@@ -29,7 +29,7 @@ internal static class ImageFill
         };
         Container fill = install with
         {
-            Name = "hive-fill",
+            Name = RolloutOverlap.FillContainer,
             Image = service.Container.Image,
             ImagePullPolicy = service.Container.ImagePullPolicy,
             Command = [Program, "fill"],

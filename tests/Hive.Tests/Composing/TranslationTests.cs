@@ -55,6 +55,7 @@ public sealed class TranslationTests
     [InlineData("ports: [80:80], volumes: [data:/data]", "Recreate")]
     [InlineData("ports: [80:80], volumes: [./new:/data]", "Recreate")]
     [InlineData("volumes: [data:/data], deploy: {update_config: {order: start-first}}", "Recreate")]
+    [InlineData("ports: [80:80], volumes: [data:/data:ro]", "RollingUpdate")]
     [InlineData("command: worker", "Recreate")]
     public void Only_a_service_with_visitors_and_without_data_has_two_versions_at_once(string keys, string strategy) =>
         Assert.Equal(strategy, All<Deployment>(Web(keys, Data))[0].Spec.Strategy.Type);
@@ -191,6 +192,10 @@ public sealed class TranslationTests
 
         Assert.Equal(waits, ImageVolumeGuard.FindProblem(container, [volume]) is not null);
     }
+
+    [Fact]
+    public void Filling_a_read_only_volume_does_not_count_as_writing() =>
+        Assert.Empty(RolloutOverlap.WrittenClaims(PodOf(Web("volumes: [data:/data:ro]", Data))));
 
     [Fact]
     public void An_awaited_service_is_a_Job_that_comes_first()

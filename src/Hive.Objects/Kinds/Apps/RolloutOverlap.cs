@@ -24,6 +24,9 @@ public static class RolloutOverlap
     public const string Remedy = "Set `strategy: {type: Recreate}`. If the program is made for two writers, "
         + $"add the annotation `{AcceptAnnotation}: {Rule}`.";
 
+    /// <summary>The init container that fills an empty volume from its image. It locks the volume, so it is no second writer.</summary>
+    public const string FillContainer = "hive-fill";
+
     private const string AcceptAnnotation = "hive.io/accept";
 
     /// <summary>The claims that get a second writer only during a rollout. Several replicas share their claims on purpose.</summary>
@@ -51,7 +54,8 @@ public static class RolloutOverlap
     public static IEnumerable<string> WrittenClaims(PodSpec pod)
     {
         if (pod.Volumes.All(volume => volume.PersistentVolumeClaim is null)) return [];
-        HashSet<string> written = [.. pod.Containers.Concat(pod.InitContainers).SelectMany(WrittenVolumes)];
+        IEnumerable<Container> initContainers = pod.InitContainers.Where(container => container.Name != FillContainer);
+        HashSet<string> written = [.. pod.Containers.Concat(initContainers).SelectMany(WrittenVolumes)];
         return pod.Volumes
             .Where(volume => volume.PersistentVolumeClaim is { ReadOnly: false } && written.Contains(volume.Name))
             .Select(volume => volume.PersistentVolumeClaim!.ClaimName);
