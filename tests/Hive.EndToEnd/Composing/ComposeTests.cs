@@ -162,7 +162,7 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         byte[] system = TestLayers.Of(
         [
             TestLayers.File("bin/busybox", File.ReadAllBytes("/bin/busybox"), 0b111_101_101),
-            .. "sh cat httpd id sleep tar timeout wget".Split(' ')
+            .. "sh cat httpd id mkdir mv rm sleep tar timeout wget".Split(' ')
                 .Select(name => TestLayers.Link(TarEntryType.SymbolicLink, "bin/" + name, "busybox")),
             TestLayers.File("etc/passwd", $"root:x:0:0::/:/bin/sh\nclerk:x:{Clerk}:{Clerk}::/:/bin/sh\n"),
             new PaxTarEntry(TarEntryType.Directory, "data") { Uid = Clerk },

@@ -8,12 +8,6 @@ internal static class CopyArchive
 {
     private const UnixFileMode Permissions = (UnixFileMode)0b111_111_111;
 
-    public static async Task PackAsync(string source, string name, Stream archive, CancellationToken cancellation)
-    {
-        await using var tar = new TarWriter(archive, TarEntryFormat.Gnu, leaveOpen: true);
-        await AddAsync(tar, source, name, cancellation);
-    }
-
     /// <param name="isFolder">If false, the archive's first file becomes the target.</param>
     public static async Task UnpackAsync(Stream archive, string target, bool isFolder, CancellationToken cancellation)
     {
@@ -39,17 +33,6 @@ internal static class CopyArchive
             }
             else await Console.Error.WriteLineAsync($"Warning: {entry.Name} is a link or a device, and is not copied");
             if (!isFolder) return;
-        }
-    }
-
-    private static async Task AddAsync(TarWriter tar, string path, string name, CancellationToken cancellation)
-    {
-        // An existing folder that gets only the content keeps its own mode.
-        if (name != ".") await tar.WriteEntryAsync(path, name, cancellation);
-        if (new DirectoryInfo(path) is not { Exists: true, LinkTarget: null }) return;
-        foreach (string inner in Directory.GetFileSystemEntries(path))
-        {
-            await AddAsync(tar, inner, $"{name}/{Path.GetFileName(inner)}", cancellation);
         }
     }
 

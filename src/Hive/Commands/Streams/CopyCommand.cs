@@ -40,7 +40,7 @@ internal static class CopyCommand
             int code = toPod is null
                 ? await DownloadAsync(container, source, target, cancellation)
                 : await UploadAsync(container, source, target, cancellation);
-            if (code != 0) throw new RefusalException($"the copy is not complete: tar in the pod {pod} has failed");
+            if (code != 0) throw new RefusalException($"the copy is not complete: a command in the pod {pod} has failed");
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException)
         {
@@ -66,10 +66,11 @@ internal static class CopyCommand
         string name = NameOf(isIntoFolder ? source : target);
         string folder = isIntoFolder ? target : Path.GetDirectoryName(target)!;
         string resolved = LocalProjectFiles.Resolve(Path.TrimEndingDirectorySeparator(source));
-        // With -o, the files belong to the container's user. With containerd, a command hangs if it leaves input unread.
-        const string Unpack = "tar -xof - -C \"$0\"; code=$?; cat >/dev/null; exit $code";
-        return await container.RunAsync(["sh", "-c", Unpack, folder],
-            write: archive => CopyArchive.PackAsync(resolved, name, archive, cancellation));
+        // An existing folder may be a volume whose parent is read-only, so the files are unpacked inside it.
+        bool isMerged = Directory.Exists(resolved) && await HasAsync(container, "-d", Path.Combine(folder, name));
+        if (isMerged) (folder, name) = (Path.Combine(folder, name), ".");
+        return await container.RunAsync(CopyUpload.CommandFor(folder),
+            write: archive => CopyUpload.PackAsync(resolved, name, archive, cancellation));
     }
 
     private static async Task<int> DownloadAsync(ContainerProgram container, string source, string target, CancellationToken cancellation)
