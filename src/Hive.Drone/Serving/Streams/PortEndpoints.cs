@@ -94,10 +94,12 @@ internal sealed class PortEndpoints(IContainerRuntime runtime)
         BinaryPrimitives.WriteUInt16LittleEndian(number, (ushort)port);
         try
         {
+            // The connection comes first, so that a client cannot take a slow attempt for a success.
+            Opened<Socket> opened = await runtime.DialAsync(sandbox, port, cancellation);
+            using Socket? socket = opened.Value;
             await data.WriteAsync(number, cancellation);
             await errors.WriteAsync(number, cancellation);
-            Opened<Socket> opened = await runtime.DialAsync(sandbox, port, cancellation);
-            if (opened.Value is not { } socket)
+            if (socket is null)
             {
                 await errors.WriteAsync(Encoding.UTF8.GetBytes(
                     $"error forwarding port {port} to pod {sandbox.RuntimeId}: {opened.Problem}"), cancellation);

@@ -12,7 +12,7 @@ internal sealed class PortTrial(KubernetesClient client, CancellationToken cance
     /// <summary>Each channel begins with the number of its port.</summary>
     private const int NumberBytes = 2;
 
-    /// <summary>A drone reports a refusal at once, and says nothing about a success.</summary>
+    /// <summary>A drone reports a refusal directly after that number, and says nothing about a success.</summary>
     private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(1);
 
     private readonly HashSet<(string Pod, int Port)> _open = [];
