@@ -16,18 +16,22 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
     /// <summary>A node asks first for the manifest, and then for the blobs that the manifest names.</summary>
     private const int Rounds = 2;
 
-    private static readonly TimeSpan FirstAnswerWithin = TimeSpan.FromSeconds(30);
-
     private readonly HashSet<string> _installed = [];
 
     /// <summary>Returns the exit code. Returns null, and changes nothing, if a queen or node takes only whole archives.</summary>
     public async Task<int?> TryRunAsync(IReadOnlyList<string> nodes, CancellationToken cancellation)
     {
+        Task<ApiAnswer> AskAsync(string node, CancellationToken stop) => client.GetAsync(PathOf(node, blobs.Version), stop);
+
+        IReadOnlyDictionary<string, ApiAnswer> states = await NodePoll.AskAllAsync(nodes, AskAsync, TimeProvider.System, cancellation);
         List<string> answering = [];
         foreach (string node in nodes)
         {
-            ApiAnswer? answer = await AskAsync(node, cancellation);
-            if (answer is not { } state) continue;
+            if (!states.TryGetValue(node, out var state))
+            {
+                Output.Error($"{node} does not answer; see {ShellCommand.Cite($"hive why node/{node}")}");
+                continue;
+            }
             answering.Add(node);
             if (state.Code is 404 or 501 || (state.Ok && state.Body?["missing"] is null)) return null;
             if (state.Ok && (bool?)state.Body?["installed"] == true) _installed.Add(node);
@@ -48,23 +52,6 @@ internal sealed class RecordedPush(KubernetesClient client, string image, Archiv
         if (failures == 0) return 0;
         if (source is not null) Output.Error($"new containers run this version of {image}, and wait on a node until it can fetch it");
         return CommandContext.Failed;
-    }
-
-    /// <summary>Asks what a node has of this version. Returns null if it hangs, so that the other nodes get the push.</summary>
-    private async Task<ApiAnswer?> AskAsync(string node, CancellationToken cancellation)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(FirstAnswerWithin);
-        try
-        {
-            return await client.GetAsync(PathOf(node, blobs.Version), timeout.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            string why = ShellCommand.Cite($"hive why node/{node}");
-            Output.Error($"{node} has not answered within {FirstAnswerWithin.TotalSeconds:0} s; see {why}");
-            return null;
-        }
     }
 
     private async Task<bool> UploadAsync(string node, CancellationToken cancellation)

@@ -1,0 +1,35 @@
+using System.Collections.Concurrent;
+
+namespace Hive.Commands.Images;
+
+/// <summary>Asks all nodes together, and leaves out those that hang. A node hangs if it is much slower than the others.</summary>
+internal static class NodePoll
+{
+    /// <summary>How long the remaining nodes get after an answer.</summary>
+    public static readonly TimeSpan LongestLag = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan FirstAnswerWithin = TimeSpan.FromMinutes(3);
+
+    public static async Task<IReadOnlyDictionary<string, T>> AskAllAsync<T>(
+        IEnumerable<string> nodes, Func<string, CancellationToken, Task<T>> ask, TimeProvider time, CancellationToken cancellation)
+    {
+        var answers = new ConcurrentDictionary<string, T>();
+        using var timeout = new CancellationTokenSource(FirstAnswerWithin, time);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        try
+        {
+            await Task.WhenAll(nodes.Select(AskAsync));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // The caller names the nodes without an answer.
+        }
+        return answers;
+
+        async Task AskAsync(string node)
+        {
+            answers[node] = await ask(node, stop.Token);
+            timeout.CancelAfter(LongestLag);
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using Hive.Commands.Images;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace Hive.Tests.Daily;
+
+/// <summary>Which nodes a push waits for.</summary>
+public sealed class NodePollTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly TaskCompletionSource<int> _late = new();
+
+    [Fact]
+    public async Task A_hanging_node_is_left_out()
+    {
+        var poll = NodePoll.AskAllAsync(["late", "quick"], AskAsync, _time, default);
+
+        _time.Advance(NodePoll.LongestLag);
+
+        Assert.Equal(["quick"], (await poll).Keys);
+    }
+
+    [Fact]
+    public async Task Equally_slow_nodes_are_awaited()
+    {
+        var poll = NodePoll.AskAllAsync(["late", "late too"], AskAsync, _time, default);
+
+        _time.Advance(NodePoll.LongestLag * 2);
+        _late.SetResult(1);
+
+        Assert.Equal(2, (await poll).Count);
+    }
+
+    private Task<int> AskAsync(string node, CancellationToken stop) => node == "quick" ? Task.FromResult(1) : _late.Task.WaitAsync(stop);
+}
