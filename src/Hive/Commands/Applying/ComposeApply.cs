@@ -35,7 +35,8 @@ internal sealed class ComposeApply
         input.Images.Built = live.BuiltImages(unbuilt);
         foreach (ServicePlan service in unbuilt.Services) input.Images.Volumes[service.Name] = live.ImageVolumes(service);
         Translation translation = input.Translate();
-        await PushedVersionStamp.AddAsync(context.Client, translation, live, cancellation);
+        bool seesPushes = await PushedVersionStamp.AddAsync(context.Client, translation, live, cancellation);
+        if (!seesPushes) await Console.Error.WriteLineAsync(PushedVersionStamp.NoRight);
         return new(context, input, live, translation, removesOrphans);
     }
 

@@ -172,15 +172,25 @@ internal static class ImageCommands
         }
         if (named.Length > 0) return [.. named.Select(name => all.First(node => NameOf(node) == name))];
         JsonObject[] fitting = [.. all.Where(IsReady)];
-        if (fitting.Length > 0 && fitting.Length < all.Length)
-        {
-            string away = string.Join(", ", all.Except(fitting).Select(NameOf));
-            await Console.Error.WriteLineAsync($"not Ready: {away}. Such a node fetches the image from the others when a pod needs it");
-        }
+        if (fitting.Length > 0) MentionAbsent(all.Except(fitting));
         return fitting.Length > 0
             ? fitting
             : throw new UsageException("no node is Ready; `hive get nodes` shows their states");
     }
+
+    private static void MentionAbsent(IEnumerable<JsonObject> absent)
+    {
+        foreach (IGrouping<bool, string> nodes in absent.GroupBy(IgnoresRecords, NameOf))
+        {
+            string outlook = nodes.Key
+                ? "A node of a release before 0.3.0 keeps its former version, so push again when it is back"
+                : "Such a node fetches the image from the others when a pod needs it";
+            Console.Error.WriteLine($"not Ready: {string.Join(", ", nodes)}. {outlook}");
+        }
+    }
+
+    private static bool IgnoresRecords(JsonObject node) =>
+        HiveRelease.FromKubernetes((string?)node["status"]?["nodeInfo"]?["kubeletVersion"]).Version is "0.1.0" or "0.2.0";
 
     private static string NameOf(JsonObject node) => $"{node["metadata"]?["name"]}";
 
