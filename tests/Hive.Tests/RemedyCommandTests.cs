@@ -64,6 +64,10 @@ public sealed class RemedyCommandTests(SmallCluster small) : IClassFixture<Small
     [InlineData("{'metadata':{}}", 1, "--force")]
     [InlineData("{'metadata':{},'status':{'phase':'Succeeded'}}", 1, "^$")]
     [InlineData("{'metadata':{" + Owned + "},'spec':{'volumes':[{'name':'v','emptyDir':{}}]}}", 1, "--delete-emptydir-data")]
+    [InlineData("{'metadata':{" + Owned + "},'spec':{'volumes':[{'name':'v','emptyDir':{}}],"
+        + "'initContainers':[{'volumeMounts':[{'name':'v'}]}]}}", 1, "^$")]
+    [InlineData("{'metadata':{" + Owned + "},'spec':{'volumes':[{'name':'v','emptyDir':{}}],"
+        + "'initContainers':[{'restartPolicy':'Always','volumeMounts':[{'name':'v'}]}]}}", 1, "--delete-emptydir-data")]
     [InlineData("{'metadata':{'ownerReferences':[{'kind':'DaemonSet','controller':true}]}}", 0, "^$")]
     [InlineData("{'metadata':{'annotations':{'kubernetes.io/config.mirror':'x'}}}", 0, "^$")]
     public void A_drain_loses_nothing_without_a_flag(string json, int evicted, string refusal)

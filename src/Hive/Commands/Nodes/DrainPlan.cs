@@ -16,7 +16,7 @@ internal sealed record DrainPlan(IReadOnlyList<Pod> Evicted, IReadOnlyList<strin
             {
                 refusals.Add($"no controller would bring back {NameOf(pod)}; --force allows that");
             }
-            if (!losesFiles && pod.Spec.Volumes.Any(volume => volume.EmptyDir is not null))
+            if (!losesFiles && pod.Spec.Volumes.Any(volume => volume.EmptyDir is not null && !ServesOnlyTheStart(pod, volume)))
             {
                 refusals.Add($"{NameOf(pod)} would lose the files of an emptyDir; --delete-emptydir-data allows that");
             }
@@ -25,6 +25,15 @@ internal sealed record DrainPlan(IReadOnlyList<Pod> Evicted, IReadOnlyList<strin
     }
 
     public static string NameOf(Pod pod) => $"pod {pod.Namespace}/{pod.Name}";
+
+    /// <summary>True if only init containers mount the volume. The next pod runs them again.</summary>
+    private static bool ServesOnlyTheStart(Pod pod, Volume volume)
+    {
+        bool Mounts(Container container) => container.VolumeMounts.Any(mount => mount.Name == volume.Name);
+
+        IEnumerable<Container> sidecars = pod.Spec.InitContainers.Where(container => container.RestartPolicy == "Always");
+        return pod.Spec.InitContainers.Any(Mounts) && !pod.Spec.Containers.Concat(sidecars).Any(Mounts);
+    }
 
     private static bool IsAtWork(Pod pod) =>
         pod.Metadata.DeletionTimestamp is null && pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed);
