@@ -19,6 +19,9 @@ internal sealed record CopyChoices
     /// <summary>The namespaces in which an object that is not saved counts as created later.</summary>
     public HashSet<string> WholeNamespaces { get; init; } = [];
 
+    /// <summary>Single objects that were created later, and are deleted without pruning.</summary>
+    public HashSet<(string Type, string Namespace, string Name)> Surplus { get; init; } = [];
+
     public Pruning Pruning { get; init; }
 }
 

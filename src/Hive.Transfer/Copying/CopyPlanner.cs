@@ -30,7 +30,8 @@ internal sealed class CopyPlanner
     public static CopyPlan Plan(IReadOnlyList<SavedObject> saved, PresentCluster cluster, CopyChoices choices)
     {
         var planner = new CopyPlanner(saved, cluster, choices);
-        IEnumerable<SavedObject> later = cluster.Objects.Where(item => choices.WholeNamespaces.Contains(item.Namespace))
+        IEnumerable<SavedObject> later = cluster.Objects
+            .Where(item => choices.WholeNamespaces.Contains(item.Namespace) || choices.Surplus.Contains(item.Key))
             .ExceptBy(saved.Select(item => item.Key), item => item.Key);
         CopyStep[] steps = [.. saved.DistinctBy(item => item.Key).Select(planner.OfSaved).Concat(later.Select(planner.OfLater))];
         steps = [.. GuardedWorkloads.Mark(steps).OrderBy(CopyOrder.StageOf).ThenBy(step => $"{step.Object}", StringComparer.Ordinal)];
@@ -135,7 +136,7 @@ internal sealed class CopyPlanner
         bool isOfController = present.Controller is not null && !present.IsClaim;
         bool isWritten = present.Type == "Pod" || present.IsJoinToken || !_derivedNow.Contains(present);
         if (isOfController || !isWritten || present.IsLeaving) return delete.Stopped(CopyAction.Derive);
-        if (_releases.Contains(ReleaseOf(present))) return delete;
+        if (_releases.Contains(ReleaseOf(present)) || _choices.Surplus.Contains(present.Key)) return delete;
         if (_choices.Pruning.HasFlag(present.IsClaim ? Pruning.Claims : Pruning.Objects)) return delete;
         return delete.Stopped(CopyAction.Leave, present.IsClaim
             ? "was created later and may hold data; --prune-claims deletes it with its volume"

@@ -113,7 +113,7 @@ internal static class HistoryCommand
     }
 
     /// <summary>The query for the timeline of one object.</summary>
-    public static string SelectionOf(ObjectKey key) =>
+    private static string SelectionOf(ObjectKey key) =>
         $"namespace={Uri.EscapeDataString(key.Namespace)}&group={key.Resource.Group}&resource={key.Resource.Plural}"
         + $"&name={Uri.EscapeDataString(key.Name)}";
 

@@ -63,13 +63,20 @@ internal static class RollbackCommands
                 await Console.Error.WriteLineAsync("Warning: nothing is pruned, because no namespace/NAME is given");
             }
             var source = new UndoSource(context, pruning, cancellation) { WithContent = !parsed.GetValue(alone) };
+            var targets = new List<RollbackTarget>();
             foreach (ObjectKey key in keys)
             {
-                await source.AddAsync(key, past ?? PastCluster.Open(context, await PreviousVersion.FindAsync(context, key, cancellation)));
+                RollbackTarget target = past is null
+                    ? await RollbackTarget.FindPreviousAsync(context, key, cancellation)
+                    : await RollbackTarget.FindAsync(context, key, parsed.GetValue(to)!, past, cancellation);
+                await source.AddAsync(key, target.Past);
+                if (target.Parts is { } parts) await source.AddPartsAsync(key.Namespace, parts, target.Past);
+                targets.Add(target);
             }
             var dialog = new UndoDialog(parsed.GetValue(DryRun), parsed.GetValue(Yes), parsed.GetValue(NewVolumes));
             CopyPlan plan = await source.PlanAsync();
-            await PushNotes.PrintAsync(context.Client, plan, cancellation);
+            var notes = new InputNotes(context, plan, cancellation);
+            foreach (RollbackTarget target in targets) await notes.PrintAsync(target);
             int code = await dialog.RunAsync(context, plan, cancellation);
             return await RolloutWait.FinishAsync(context, code, TargetsOf(plan), wait, cancellation);
         }));

@@ -44,6 +44,29 @@ internal sealed class UndoSource(CommandContext context, Pruning pruning, Cancel
         else if (now is null || then.IsWorkload) await AddCompanionsAsync([then], key.Resource.Namespaced ? key.Namespace : null, past);
     }
 
+    /// <summary>Adds the other objects of a Compose service. Later ones go, except for files, which running pods still use.</summary>
+    public async Task AddPartsAsync(string space, ComposeParts parts, CommandContext past)
+    {
+        ApiResource[] kinds = [.. (await KindsAsync(past)).Where(ComposeParts.IsOfParts)];
+        var content = new NamespaceContent(kinds, space) { MayAllBeForbidden = true };
+        List<SavedObject> then = await content.ReadAsync(past, cancellation);
+        List<SavedObject> now = await content.ReadAsync(context, cancellation);
+        if (content.Forbidden is { } skipped) Console.WriteLine($"! not restored with it, because you may not list them: {skipped}");
+        _present.AddRange(now);
+        foreach (SavedObject part in then.Where(parts.Contains))
+        {
+            SavedObject? present = now.Find(item => item.Key == part.Key);
+            if (present is not null && !parts.Contains(present)) Console.WriteLine($"! {part.Title}: no longer belongs to it, and stays");
+            else if (present is null || !ComposeParts.IsFile(part)) _saved.Add(part);
+        }
+        IEnumerable<SavedObject> later = now.ExceptBy(then.Select(item => item.Key), item => item.Key);
+        foreach (SavedObject part in later.Where(item => parts.Contains(item) && !ComposeParts.IsFile(item)))
+        {
+            Invariant.Check(!part.HoldsData);
+            _choices.Surplus.Add(part.Key);
+        }
+    }
+
     private static SavedObject? ObjectOf(ObjectKey key, ApiAnswer answer) => answer.Ok ? new SavedObject(answer.Body!)
         : answer.Code == 404 ? null : throw new UsageException($"{key} cannot be read: {answer.Message}");
 

@@ -1,0 +1,56 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.Context;
+using Hive.Objects;
+using Hive.Timeline;
+using Hive.Transfer.Copying;
+
+namespace Hive.Commands.TimeTravel;
+
+/// <summary>A creation, change or deletion of an object, as the timeline tells it.</summary>
+internal sealed record PastWrite(ObjectName Subject, EntryType Type, long Revision, DateTimeOffset Time, string User)
+{
+    /// <summary>The paths of the changed fields.</summary>
+    public IReadOnlyList<string> Fields { get; init; } = [];
+
+    /// <summary>Scaling makes no new version, because an autoscaler does it too.</summary>
+    public bool IsScaling => Fields is [".spec.replicas"];
+
+    public static ObjectName NameOf(KindDefinition kind, string space, string name) =>
+        new(kind.Group, kind.Version, kind.Plural, kind.Kind, space, name);
+
+    /// <summary>Reads the writes that the user may see, newest first.</summary>
+    /// <param name="subject">An empty name stands for all objects of the kind.</param>
+    public static async Task<PastWrite[]> ReadAsync(CommandContext context, ObjectName subject, CancellationToken cancellation)
+    {
+        string query = $"namespace={Uri.EscapeDataString(subject.Namespace)}&group={subject.Group}&resource={subject.Resource}";
+        if (subject.Name.Length > 0) query += $"&name={Uri.EscapeDataString(subject.Name)}";
+        ApiAnswer answer = await HistoryCommand.ReadEntriesAsync(context, query, limit: 0, cancellation);
+        // A queen of an earlier release has no timeline.
+        if (answer.Code is 403 or 404) return [];
+        IEnumerable<JsonObject> entries = RefusalException.Demand(answer).Items("entries");
+        return [.. entries.Select(entry => Parse(entry, subject)).OfType<PastWrite>()];
+    }
+
+    public bool IsAfter(Moment moment) => Revision > moment.Revision || Time > moment.Time;
+
+    /// <summary>Reads the object as it was before this write. Returns null if that is not possible.</summary>
+    public async Task<SavedObject?> ReadBeforeAsync(CommandContext context, CancellationToken cancellation)
+    {
+        CommandContext past = PastCluster.Open(context, $"{Revision - 1}");
+        ApiAnswer answer = await past.Client.GetAsync(Subject.Path, cancellation);
+        return answer is { Ok: true, Body: { } body } ? new SavedObject(body) : null;
+    }
+
+    private static PastWrite? Parse(JsonObject entry, ObjectName asked)
+    {
+        if ($"{entry["type"]}" is not ("created" or "changed" or "deleted")) return null;
+        EntryType type = Enum.Parse<EntryType>($"{entry["type"]}", ignoreCase: true);
+        ObjectName subject = asked with { Name = $"{entry["object"]?["name"]}" };
+        var time = DateTimeOffset.Parse($"{entry["time"]}", System.Globalization.CultureInfo.InvariantCulture);
+        return new PastWrite(subject, type, (long)entry["revision"]!, time, $"{entry["user"]}")
+        {
+            Fields = [.. entry.Items("changes").Select(change => $"{change["path"]}")],
+        };
+    }
+}
