@@ -6,7 +6,7 @@ using Xunit;
 namespace Hive.Tests.Daily;
 
 /// <summary>The commands of an application's owner, on a node without isolation.</summary>
-public sealed class DailyCommandTests(SmallCluster small) : IClassFixture<SmallCluster>
+public sealed partial class DailyCommandTests(SmallCluster small) : IClassFixture<SmallCluster>
 {
     private const string Sleeper = "image: hive.io/host:1, command: [sleep, '600']";
 

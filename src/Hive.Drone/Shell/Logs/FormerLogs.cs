@@ -25,6 +25,9 @@ internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options
     private const int DiskParts = 10;
     private const int LongestLine = 64 << 10, MostLines = 20_000;
 
+    /// <summary>The first line of a log that was cut. It stands where the gap is, also among the lines of other pods.</summary>
+    private const string CutNote = "[hive: earlier lines were not kept. A removed container keeps at most 20,000 lines and 2 MiB]";
+
     private readonly string _folder = Path.Combine(options.DataDirectory, "former-logs");
     private readonly Lock _changing = new();
     private long _bytesSinceSweep;
@@ -44,9 +47,12 @@ internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options
         limit.CancelAfter(CopyTimeout);
         try
         {
-            var window = new LogWindow();
-            await ReadPresentAsync(desired.Name, container, MostLines, window.Add, limit.Token);
-            if (window.Lines.Any()) Write(PathOf(pod, container), desired.Pod.Metadata, window);
+            var window = new LogWindow(MostLines);
+            int pieces = await ReadPresentAsync(desired.Name, container, MostLines + 1, window.Add, limit.Token);
+            List<PodLogLine> lines = [.. window.Lines];
+            if (lines.Count == 0) return;
+            if (pieces > MostLines || window.IsCut) lines.Insert(0, lines[0] with { Text = CutNote });
+            Write(PathOf(pod, container), desired.Pod.Metadata, lines);
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested && failure is not InvariantViolation)
         {
@@ -93,7 +99,7 @@ internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options
         }
     }
 
-    /// <summary>Returns the number of lines. Joins the pieces in which a runtime stores a long line.</summary>
+    /// <summary>Joins the pieces in which a runtime stores a long line. Returns the number of pieces.</summary>
     private async Task<int> ReadPresentAsync(
         string pod, ObservedContainer container, int? tail, Action<PodLogLine> take, CancellationToken cancellation)
     {
@@ -105,11 +111,11 @@ internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options
             string text = Encoding.UTF8.GetString(pieces.WrittenSpan).TrimEnd('\r').ReplaceLineEndings(" ");
             take(new PodLogLine(time, pod, container.Name, text));
             pieces.ResetWrittenCount();
-            count++;
         }
 
         await foreach (LogLine piece in runtime.ReadLogAsync(container.RuntimeId, follow: false, tail, cancellation))
         {
+            count++;
             time = piece.At;
             pieces.Write(piece.Text.Span);
             if (piece.Whole || pieces.WrittenCount >= LongestLine) EndLine();
@@ -133,12 +139,12 @@ internal sealed class FormerLogs(IContainerRuntime runtime, DroneOptions options
         }
     }
 
-    private void Write(string path, ObjectMeta pod, LogWindow window)
+    private void Write(string path, ObjectMeta pod, List<PodLogLine> lines)
     {
         var origin = new ObjectMeta { Name = pod.Name, Labels = pod.Labels, CreationTimestamp = pod.CreationTimestamp };
         lock (_changing)
         {
-            string text = $"{Encoding.UTF8.GetString(HiveJson.Write(origin))}\n{string.Join('\n', window.Lines)}\n";
+            string text = $"{Encoding.UTF8.GetString(HiveJson.Write(origin))}\n{string.Join('\n', lines)}\n";
             PrivateFiles.CreateFolder(Path.GetDirectoryName(path)!);
             WholeFiles.Write(path, text, durability: NotSynced);
             _bytesSinceSweep += Math.Max(text.Length, LogRetention.LeastBytes);
