@@ -94,6 +94,18 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
         At = at;
     }
 
+    /// <summary>Makes a model of decoded built-in objects, for questions that need no revisions.</summary>
+    internal static ClusterModel Of(IEnumerable<HiveObject> objects)
+    {
+        var model = new ClusterModel();
+        foreach (HiveObject value in objects)
+        {
+            var key = new ObjectKey(KindCatalog.BuiltIn.Of(value).QualifiedResource, value.Namespace, value.Name);
+            model.Replace(key, null, RecordDecoding.Take(key, Revision.Zero, Revision.Zero, value));
+        }
+        return model;
+    }
+
     public Stored? Find(in ObjectKey key) => _byKey.TryGetValue(key, out var stored) ? stored : null;
 
     /// <summary>The object with this UID, of any kind.</summary>
@@ -145,7 +157,9 @@ public sealed class ClusterModel(StorageCodec? storage = null, DecodedObjects? s
     private Stored? Decode(in ObjectKey key, KeyValue pair, Stored? before, KeyValue? previous)
     {
         string storeKey = Encoding.UTF8.GetString(pair.Key.Span);
-        var own = _decoded.Take(storeKey, pair.Value) is { } known ? RecordDecoding.Take(key, pair, known) : null;
+        var own = _decoded.Take(storeKey, pair.Value) is { } known
+            ? RecordDecoding.Take(key, pair.CreateRevision, pair.ModRevision, known)
+            : null;
         (Stored, ReadOnlyMemory<byte>)? earlier =
             before is not null && previous?.ModRevision == before.ModifiedAt ? (before, previous.Value) : null;
         if ((own ?? RecordDecoding.Read(key, pair, _storage, earlier)) is { } stored)

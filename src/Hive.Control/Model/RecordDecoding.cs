@@ -24,7 +24,7 @@ internal static class RecordDecoding
         /// Like <see cref="Read"/>, for an object that is already decoded. Null if it has another
         /// type.
         /// </summary>
-        public virtual Stored? Take(in ObjectKey key, KeyValue pair, HiveObject value) => null;
+        public virtual Stored? Take(in ObjectKey key, Revision created, Revision modified, HiveObject value) => null;
     }
 
     private sealed class EventReader(RecordReader inner) : RecordReader
@@ -35,7 +35,8 @@ internal static class RecordDecoding
                 ? new Stored<Event>(key, pair.CreateRevision, pair.ModRevision, unread)
                 : inner.Read(key, pair, storage, null);
 
-        public override Stored? Take(in ObjectKey key, KeyValue pair, HiveObject value) => inner.Take(key, pair, value);
+        public override Stored? Take(in ObjectKey key, Revision created, Revision modified, HiveObject value) =>
+            inner.Take(key, created, modified, value);
     }
 
     private sealed class ObjectReader<T>(KindDefinition kind) : RecordReader where T : HiveObject
@@ -57,8 +58,8 @@ internal static class RecordDecoding
             return new Stored<T>(key, pair.CreateRevision, pair.ModRevision, (T)named);
         }
 
-        public override Stored? Take(in ObjectKey key, KeyValue pair, HiveObject value) =>
-            value is T known ? new Stored<T>(key, pair.CreateRevision, pair.ModRevision, known) : null;
+        public override Stored? Take(in ObjectKey key, Revision created, Revision modified, HiveObject value) =>
+            value is T known ? new Stored<T>(key, created, modified, known) : null;
     }
 
     private sealed class RecordOf<T>(Func<ReadOnlyMemory<byte>, T?> read) : RecordReader where T : class
@@ -93,8 +94,8 @@ internal static class RecordDecoding
     }
 
     /// <summary>Makes the record of an object that this process has encoded itself.</summary>
-    public static Stored? Take(in ObjectKey key, KeyValue pair, HiveObject value) =>
-        Readers.GetValueOrDefault(key.Resource)?.Take(key, pair, value);
+    public static Stored? Take(in ObjectKey key, Revision created, Revision modified, HiveObject value) =>
+        Readers.GetValueOrDefault(key.Resource)?.Take(key, created, modified, value);
 
     private static Dictionary<string, RecordReader> AllReaders()
     {

@@ -11,6 +11,8 @@ namespace Hive.Control.Scheduling;
 public sealed class FilterSummary
 {
     private readonly SortedDictionary<string, int> _reasons = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _scarce = [];
+    private Verdict _verdicts;
     private int _nodes;
 
     /// <summary>
@@ -22,8 +24,26 @@ public sealed class FilterSummary
     public void Add(NodeColumns nodes, int slot, PodShape shape, Verdict verdict)
     {
         _nodes++;
+        _verdicts |= verdict;
+        if (verdict.HasFlag(Verdict.Extended)) _scarce.UnionWith(ScarceExtended(nodes.At(slot)!, shape));
         AnyFits |= verdict == Verdict.Fits;
         foreach (string reason in Reasons(nodes, slot, shape, verdict)) _reasons[reason] = _reasons.GetValueOrDefault(reason) + 1;
+    }
+
+    public PlacementObstacles ToObstacles() => new(_verdicts, _scarce, ToString());
+
+    /// <summary>Reads the obstacles back from the message that this class or kube-scheduler has written for a pod.</summary>
+    public static PlacementObstacles Read(string message, PodSpec pod)
+    {
+        bool Says(string text) => message.Contains(text, StringComparison.Ordinal);
+
+        Verdict reasons = Says(SchedulerReasons.Taint) ? Verdict.Taint : Verdict.Fits;
+        foreach (var (flag, text) in Texts)
+        {
+            if (Says(text)) reasons |= flag;
+        }
+        string[] scarce = [.. PodResources.Requests(pod).Keys.Where(name => Says(SchedulerReasons.Insufficient(name)))];
+        return new PlacementObstacles(reasons, scarce, message);
     }
 
     /// <summary>The texts for a node's verdict. Empty if the pod fits.</summary>
@@ -37,14 +57,19 @@ public sealed class FilterSummary
         }
         if (verdict.HasFlag(Verdict.Extended))
         {
-            foreach (var (name, amount) in shape.Extended)
-            {
-                if (row.FreeExtended.GetValueOrDefault(name) < amount) yield return SchedulerReasons.Insufficient(name);
-            }
+            foreach (string name in ScarceExtended(row, shape)) yield return SchedulerReasons.Insufficient(name);
         }
         foreach (var (flag, text) in Texts)
         {
             if (verdict.HasFlag(flag)) yield return text;
+        }
+    }
+
+    private static IEnumerable<string> ScarceExtended(NodeColumns.Row row, PodShape shape)
+    {
+        foreach (var (name, amount) in shape.Extended)
+        {
+            if (row.FreeExtended.GetValueOrDefault(name) < amount) yield return name;
         }
     }
 

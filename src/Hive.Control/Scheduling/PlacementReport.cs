@@ -25,25 +25,9 @@ public sealed record PlacementReport(string Best, IReadOnlyList<NodeVerdict> Nod
     /// that the view does not show yet.</param>
     public static PlacementReport Of(IView view, Pod pod, IReadOnlyCollection<Stored<Pod>> assumed)
     {
-        var nodes = new NodeColumns();
-        var shapes = new ParkedPods();
-        var placedWithRules = 0;
-        foreach (var node in view.All<Node>()) nodes.Upsert(node, Revision.Zero);
-        foreach (var space in view.All<Namespace>()) nodes.SetNamespace(space.Key.Name, space.Metadata.Labels);
-        foreach (var other in view.All<Pod>().Concat(assumed))
-        {
-            if (other.Uid == pod.Metadata.Uid) continue;
-            if (other.Value is { Spec.NodeName: "", Status.NominatedNodeName.Length: > 0 })
-            {
-                nodes.Reserve(PlacedPod.Of(other.Key, other.Value, shapes.ShapeOf(other.Value), other.Value.Status.NominatedNodeName));
-            }
-            if (!PodRules.HoldsResources(other.Value)) continue;
-            var placed = PlacedPod.Of(other.Key, other.Value, shapes.ShapeOf(other.Value), other.Value.Spec.NodeName);
-            nodes.Place(placed);
-            if (placed.Shape.HasTerms) placedWithRules++;
-        }
-        var shape = shapes.ShapeOf(pod).With(new VolumePlacement(view, nodes, static _ => false).Of(pod).Rules);
-        var others = shape.LooksAtOtherPods || placedWithRules > 0 ? PodTopology.Of(nodes, shape) : null;
+        var survey = new PlacementSurvey(view, view.All<Pod>().Concat(assumed).Where(other => other.Uid != pod.Metadata.Uid));
+        var nodes = survey.Nodes;
+        var (shape, others) = survey.RulesOf(pod, new VolumePlacement(view, nodes, static _ => false).Of(pod).Rules);
         var best = Placement.Best(nodes, pod.Metadata.Uid, shape, others, view.At);
         var zones = Placement.ZonesOf(nodes, shape);
         var pulls = Placement.PullsOf(nodes, shape, others, view.At);
