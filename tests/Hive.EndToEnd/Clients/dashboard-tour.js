@@ -2,7 +2,7 @@
 // Arguments: the program hive, the cluster's folder, a folder for the pictures, and the process ids of the three queens.
 const assert = require('node:assert/strict');
 const { execFileSync, spawnSync } = require('node:child_process');
-const { writeFileSync } = require('node:fs');
+const { readFileSync, writeFileSync } = require('node:fs');
 const { launch } = require('./browser');
 
 const [program, folder, pictures, ...queens] = process.argv.slice(2);
@@ -146,7 +146,7 @@ async function healthy(admin) {
   await admin.open('#/upkeep', 'no backup is set up', 'Certificates');
   await admin.sees('tr:has(progress)', 'drone-1', 'cores');
   await admin.sees('tr:has(progress)', 'queen-2', 'iB of');
-  await admin.sees('tr', 'authority', / in [\d,]+ days/);
+  await admin.sees('tr', 'the authority', / in [\d,]+ days/);
   await admin.pictures('upkeep');
   must(ADMIN, 'config', 'set', 'maxPods', '99');
   await admin.open('#/timeline');
@@ -243,6 +243,25 @@ async function editing(visitor) {
   assert.equal(await visitor.page.inputValue('textarea'), text);
 }
 
+async function secrets(visitor) {
+  kubectl('create', 'secret', 'generic', 'mail', '--from-literal=USER=postmaster');
+  await visitor.page.click('nav a:text-is("Secrets")');
+  await visitor.page.click('td a:text-is("mail")');
+  await visitor.sees('tr', 'USER', '10 bytes');
+  assert.doesNotMatch(await visitor.page.content(), /postmaster/);
+  await visitor.press('Set a value');
+  await visitor.page.fill('dialog input', 'PASSWORD');
+  await visitor.press('Set it');
+  await visitor.sees('dialog [role=alert]', 'The value is empty');
+  await visitor.page.fill('dialog textarea', 'sésame');
+  await visitor.pictures('secret');
+  await visitor.press('Set it');
+  await visitor.sees('.grid', 'PASSWORD', '7 bytes', 'USER');
+  await visitor.press('Show');
+  await visitor.sees('dialog pre', 'sésame');
+  await visitor.press('Close');
+}
+
 /** The deployer has the role edit in the shop, and nothing else. */
 async function withFewRights(deployer) {
   await deployer.sees('#user', 'deployer');
@@ -256,6 +275,7 @@ async function withFewRights(deployer) {
   await scaling(deployer);
   await planning(deployer);
   await editing(deployer);
+  await secrets(deployer);
 }
 
 async function broken(admin, deployer) {
@@ -289,6 +309,12 @@ async function broken(admin, deployer) {
   await admin.sees('.log', 'cannot reach the database postgres');
   await admin.page.getByLabel('Span of the log').selectOption('last hour');
   await admin.sees('main', 'present and former containers', 'cannot reach the database postgres');
+  await admin.pictures('log-span');
+  const [file] = await Promise.all([admin.page.waitForEvent('download'), admin.press('Download')]);
+  assert.match(readFileSync(await file.path(), 'utf8'), /^\d{4}-\S+Z api .*cannot reach the database postgres/m);
+  await admin.open('#/list//pods');
+  await admin.sees('thead', /Status.*Trouble/);
+  await admin.pictures('pods');
   await admin.open('#/timeline');
   await admin.sees('.entry.crashed', 'cannot reach the database postgres', 'more like this');
   await admin.sees('.entry.changed', 'by deployer', 'postgres');

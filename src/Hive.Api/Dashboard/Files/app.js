@@ -23,7 +23,7 @@ const MENU = [
   ['StatefulSets', '#/list/apps/statefulsets', 's'], ['DaemonSets', '#/list/apps/daemonsets'], ['Jobs', '#/list/batch/jobs', 'b'],
   ['CronJobs', '#/list/batch/cronjobs'],
   ['Network and data'], ['Services', '#/list//services', 'v'], ['Ingresses', '#/list/networking.k8s.io/ingresses', 'i'],
-  ['Claims', '#/list//persistentvolumeclaims', 'c'], ['ConfigMaps', '#/list//configmaps'],
+  ['Claims', '#/list//persistentvolumeclaims', 'c'], ['ConfigMaps', '#/list//configmaps'], ['Secrets', '#/list//secrets'],
   ['Cluster'], ['Nodes', '#/list//nodes', 'n'], ['Upkeep', '#/upkeep', 'u'], ['Events', '#/list//events', 'e'], ['Store', '#/store', 't'],
   ['All kinds', '#/all', 'a'],
 ];

@@ -158,7 +158,11 @@ export function applications(objects, pods, troubles) {
     for (const { service } of backends) if (service) graph.link(box, graph.box('Service', namespace, service.name));
     Object.assign(box, { mood: worst(box.next.map(next => next.mood)), text: [...new Set(backends.map(one => one.host))].join(', ') });
   }
-  for (const box of graph.boxes.values()) box.mood = troubles.moodOf(box.object, box.mood);
+  for (const box of graph.boxes.values()) {
+    const hasReadyPods = box.object.kind === 'Service' && box.mood === 'good';
+    box.mood = troubles.moodOf(box.object, box.mood);
+    if (hasReadyPods && box.mood === 'bad') box.text = box.text.replace(/serves?$/, 'ready, but failing');
+  }
   return components([...graph.boxes.values()]);
 }
 

@@ -10,8 +10,8 @@ const ROW = 32;
 const MARGIN = 12;
 const AGES_EVERY = 10000;
 const SORT_EVERY = 100;
-/** The index of the column that the diagnoses fill. */
-const TROUBLE = -1;
+/** The indexes of the columns that the diagnoses fill. */
+const TROUBLE = -1, FAILED_CALLS = -2;
 
 const isEmpty = value => value === null || value === undefined || value === '' || value === '<none>' || value === '<unknown>';
 const nameOf = row => `${row.object.metadata.namespace ?? ''}/${row.object.metadata.name}`;
@@ -76,6 +76,7 @@ export class ResourceTable {
   }
 
   #cell(row, index) {
+    if (index === FAILED_CALLS) return this.#troubles.failedCallsOf(this.#nameOf(row));
     return index === TROUBLE ? this.#troubles.of(this.#nameOf(row))?.cause ?? '' : row.cells[index];
   }
 
@@ -83,7 +84,13 @@ export class ResourceTable {
   #chooseColumns(rows) {
     const columns = this.#live.columns.map((column, index) => ({ ...column, index })).filter(({ priority, index }) => !priority
       || rows.some(row => !isEmpty(row.cells[index])));
-    if (rows.some(row => this.#cell(row, TROUBLE))) columns.splice(1, 0, { name: 'Trouble', index: TROUBLE });
+    const diagnosed = [
+      { name: 'Failed calls', index: FAILED_CALLS, description: 'Of the routes that keep failing, since they began to' },
+      { name: 'Trouble', index: TROUBLE },
+    ].filter(({ index }) => rows.some(row => this.#cell(row, index)));
+    // They follow the state, which would otherwise be out of sight on a phone.
+    const state = columns.slice(0, 3).findLastIndex(({ name }) => name === 'Ready' || name === 'Status');
+    columns.splice(Math.max(state, 0) + 1, 0, ...diagnosed);
     if (columns.map(column => column.name).join() === this.#columns.map(column => column.name).join()) return;
     this.#columns = columns;
     const cells = columns.map(column => {

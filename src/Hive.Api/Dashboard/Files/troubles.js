@@ -21,6 +21,8 @@ export class Troubles {
   #isComplete = false;
   /** @type {Set<string>} The namespaces with failures that affect more objects than they name. Empty for the cluster's. */
   #abridged = new Set();
+  /** @type {Map<string, string>} The counts of each Ingress whose calls keep failing. */
+  #failedCalls = new Map();
 
   /** @param {any} report Null if it is unknown. */
   take(report) {
@@ -29,6 +31,9 @@ export class Troubles {
     const mildestFirst = [...all.filter(one => !isFailure(one)), ...failures];
     this.#byObject = new Map(mildestFirst.flatMap(one => [one.object, ...one.affected].map(name => [keyOf(name), one])));
     this.#abridged = new Set(failures.filter(one => one.affectedCount > one.affected.length).map(one => one.object.namespace ?? ''));
+    /** @type {any[]} */
+    const counts = report?.failedCalls ?? [];
+    this.#failedCalls = new Map(counts.filter(one => one.calls > 0).map(one => [keyOf(one.object), `${one.failed} of ${one.calls}`]));
     this.#isComplete = Boolean(report) && !report.cut && report.verdict !== 'unknown' && !/left out/.test(report.note);
   }
 
@@ -38,7 +43,8 @@ export class Troubles {
     let known = '';
     const take = (/** @type {any} */ report) => {
       this.take(report);
-      const state = JSON.stringify([this.#isComplete, [...this.#byObject].map(([key, one]) => [key, one.severity, one.cause])]);
+      const causes = [...this.#byObject].map(([key, one]) => [key, one.severity, one.cause]);
+      const state = JSON.stringify([this.#isComplete, causes, [...this.#failedCalls]]);
       if (state !== known) changed();
       known = state;
     };
@@ -48,6 +54,11 @@ export class Troubles {
   /** @param {Name} name */
   of(name) {
     return this.#byObject.get(keyOf(name));
+  }
+
+  /** @param {Name} name */
+  failedCallsOf(name) {
+    return this.#failedCalls.get(keyOf(name)) ?? '';
   }
 
   /**

@@ -3,6 +3,7 @@ import { get, may, send, source, time } from '../api.js';
 import { make } from '../dom.js';
 import { ask, button, count, grid, openDialog, soft } from '../parts.js';
 import { repeat } from '../timing.js';
+import { askForValue } from './secrets.js';
 
 const MERGE = 'application/merge-patch+json', PODS = { group: '', name: 'pods' };
 const MOST_REPLICAS = 2 ** 31 - 1, EVICT_EVERY = 2000;
@@ -25,6 +26,12 @@ export async function actions(about) {
       const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
       await merge(path, { spec: { template: { metadata: { annotations } } } });
       return `The pods of ${object} are replaced one after the other, as far as its update strategy allows.`;
+    }),
+    canPatch && resource.kind === 'Secret' && !resource.group && !value.immutable && button('Set a value', async () => {
+      const patch = await askForValue(about.value);
+      if (!patch) return '';
+      await merge(path, patch);
+      return `${object} has the new value.`;
     }),
     canPatch && isNode && button(isClosed ? 'Uncordon' : 'Cordon', async () => {
       await merge(path, { spec: { unschedulable: !isClosed } });

@@ -1,7 +1,7 @@
 // The logs of all containers of a pod or a workload, merged by time, in their own colours.
 import { follow, get, listIfAllowed, queryOf, source, time } from '../api.js';
 import { make } from '../dom.js';
-import { alertOf, clock, count, soft } from '../parts.js';
+import { alertOf, button, clock, count, soft } from '../parts.js';
 import { podQuery } from '../selectors.js';
 import { repeat, throttled } from '../timing.js';
 
@@ -98,7 +98,8 @@ export async function logs(place, about, signal) {
   const previous = make('input', { type: 'checkbox' }), output = make('div');
   const filter = make('input', { type: 'search', placeholder: 'Filter ( / )', ariaLabel: 'Filter lines' });
   const span = make('select', { ariaLabel: 'Span of the log' }, SPANS.map(([value, title]) => make('option', { value }, title)));
-  place.append(make('div', { className: 'row' }, choice, span, make('label', {}, previous, ' Previous run'), filter), output);
+  const save = button('Download', async () => download(output, `${about.object}.log`));
+  place.append(make('div', { className: 'row' }, choice, span, make('label', {}, previous, ' Previous run'), filter, save), output);
   let reading = new AbortController();
   const read = () => {
     reading.abort();
@@ -113,6 +114,20 @@ export async function logs(place, about, signal) {
   };
   for (const control of [choice, span, previous]) control.addEventListener('change', read);
   await read();
+}
+
+/**
+ * Saves the lines that pass the filter as a file, each with its full time.
+ * @type {(output: HTMLElement, name: string) => void}
+ */
+function download(output, name) {
+  const lines = [...output.querySelectorAll('.log > div:not([hidden])')].map((/** @type {any} */ line) => {
+    const text = line.textContent.slice(line.firstChild.textContent.length);
+    return `${new Date(line.at).toISOString()} ${text}\n`;
+  });
+  const href = URL.createObjectURL(new Blob(lines, { type: 'text/plain' }));
+  make('a', { href, download: name }).click();
+  URL.revokeObjectURL(href);
 }
 
 /** @type {(about: any, pod: string, container: string) => string} */

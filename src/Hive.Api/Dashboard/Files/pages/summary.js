@@ -6,6 +6,7 @@ import { conditionMood, healthOf } from '../health.js';
 import { age } from '../live.js';
 import { addressOf, badge, clock, count, grid, labelText, linkOf, pairs } from '../parts.js';
 import { selectorText } from '../selectors.js';
+import { showButton } from './secrets.js';
 
 /** @type {(resource: string, namespace: string, name: string, group?: string) => any} */
 const link = (resource, namespace, name, group = '') => name && make('a', { href: addressOf({ group, resource, namespace, name }) }, name);
@@ -173,6 +174,7 @@ const DETAILS = {
   ConfigMap: ({ data = {} }) => ({ parts: Object.entries(data).map(([key, text]) => [make('h2', {}, key), make('pre', {}, text)]) }),
   Secret: ({ type, data = {} }) => ({
     facts: [['Type', type]],
-    parts: section('Data', ['Key', 'Size'], Object.entries(data).map(([key, text]) => [key, count(atob(text ?? '').length, 'byte')])),
+    parts: section('Data', ['Key', 'Size', 'Value'], Object.entries(data)
+      .map(([key, text]) => [key, count(atob(text ?? '').length, 'byte'), showButton(key, text ?? '')])),
   }),
 };

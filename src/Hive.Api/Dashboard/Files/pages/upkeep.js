@@ -43,7 +43,8 @@ function endOf(end) {
 
 /** @param {{ certificates: any[] }} facts */
 const certificatesOf = ({ certificates }) => grid(['Certificate of', 'Ends'], certificates
-  .toSorted((a, b) => `${a.notAfter}`.localeCompare(`${b.notAfter}`)).map(one => [`${one.kind} ${one.name}`, endOf(one.notAfter)]));
+  .toSorted((a, b) => `${a.notAfter}`.localeCompare(`${b.notAfter}`))
+  .map(one => [one.kind === one.name ? `the ${one.kind}` : `${one.kind} ${one.name}`, endOf(one.notAfter)]));
 
 /** @param {[any[] | null, any[] | null]} lists The nodes and their metrics. */
 function capacityOf([nodes, metrics]) {
