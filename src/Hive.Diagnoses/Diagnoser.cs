@@ -18,7 +18,7 @@ public static class Diagnoser
         Report report;
         try
         {
-            report = examine() with { Unexamined = cluster.Unexamined };
+            report = examine() with { Unexamined = cluster.Unexamined, FailedCalls = cluster.FailedCalls };
         }
         catch (BudgetSpentException)
         {
@@ -38,6 +38,7 @@ public static class Diagnoser
     {
         NamespaceView[] spaces = space.Length > 0 ? [cluster.In(space)] : [.. cluster.Namespaces()];
         List<Trouble> troubles = Confirmed(cluster, timeline, Find(cluster, spaces, space.Length == 0));
+        RemoveFaded(cluster, timeline, troubles);
         var notes = new List<string>();
         bool seesPods = spaces.Any(one => one.MayList<Pod>());
         if (!seesPods) notes.Add($"You may not list pods {(space.Length > 0 ? $"in {space}" : "in any namespace")}.");
@@ -58,7 +59,7 @@ public static class Diagnoser
         .Where(one => one.Object is not Job && DownWorkloadRule.IsDown(space, one)).Select(space.SubjectOf);
 
     /// <summary>Scripts ask the verdict whether a rollout has gone well, so a warning about a workload's pods counts too.</summary>
-    private static bool IsTroubling(Trouble trouble) => trouble.IsFailure || trouble.Workload is not null;
+    private static bool IsTroubling(Trouble trouble) => trouble.IsFailure || trouble is { Workload: not null, IsStandby: false };
 
     internal static Report ExamineOne(ClusterView cluster, ITimeline timeline, HiveObject subject)
     {
@@ -122,6 +123,15 @@ public static class Diagnoser
             return isHarmed ? trouble : trouble.Weighing(Severity.Warning);
         }
         return [.. troubles.Where(one => !one.Finding.NeedsChange || HasChange(one)).Select(Weigh).Where(one => !IsAccepted(cluster, one))];
+    }
+
+    /// <summary>A question about the object itself still gets such a warning.</summary>
+    private static void RemoveFaded(ClusterView cluster, ITimeline timeline, List<Trouble> troubles)
+    {
+        static bool MayFade(Trouble trouble) => trouble is { IsFailure: false, Finding.Fades: true, Symptom: null };
+        var blames = new Blames(cluster, timeline, troubles.Where(MayFade));
+        bool IsOld(Blame? blame) => blame is not null && (blame.Since is null || cluster.Now - blame.Since.Time >= DiagnosisLimits.Habit);
+        troubles.RemoveAll(trouble => MayFade(trouble) && IsOld(blames.Find(trouble)));
     }
 
     private static bool IsAccepted(ClusterView cluster, Trouble trouble) => !trouble.IsFailure
@@ -199,6 +209,7 @@ public static class Diagnoser
         {
             Severity = trouble.Finding.Severity,
             Evidence = [.. trouble.Finding.Evidence, .. blame.Evidence],
+            Log = trouble.Finding.Log,
             Affected = Ordered(trouble.Affected.Concat(trouble.Pods.Select(cluster.NameOf)), trouble.Subject),
             Since = blame.Since,
             Undo = blame.Undo,

@@ -36,6 +36,9 @@ public sealed record Diagnosis(string Id, string Rule, ObjectName Subject, strin
 
     public IReadOnlyList<string> Evidence { get; init; } = [];
 
+    /// <summary>A log whose last lines belong to the evidence.</summary>
+    public RunningLog? Log { get; init; }
+
     /// <summary>Pods come last.</summary>
     public IReadOnlyList<ObjectName> Affected { get; init; } = [];
 

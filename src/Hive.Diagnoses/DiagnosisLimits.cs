@@ -54,6 +54,9 @@ public static class DiagnosisLimits
     /// <summary>For a wait without any sign of failure, such as a large image.</summary>
     public static readonly TimeSpan LongGrace = TimeSpan.FromMinutes(5);
 
+    /// <summary>After this time, an unused port or a workload without replicas counts as intended.</summary>
+    public static readonly TimeSpan Habit = TimeSpan.FromDays(1);
+
     /// <summary>Maximum time between a change and a failure, if nothing else connects the two.</summary>
     public static readonly TimeSpan Suspicion = TimeSpan.FromMinutes(10);
 }

@@ -10,6 +10,12 @@ public enum Health : byte
     Unknown,
 }
 
+/// <summary>The calls of an Ingress's failing routes on all nodes, since they began to fail.</summary>
+public sealed record FailedCalls(ObjectName Ingress, long Failed, long Calls)
+{
+    public JsonObject ToJson() => new() { ["object"] = Ingress.ToJson(), ["failed"] = Failed, ["calls"] = Calls };
+}
+
 /// <summary>The answer to "why?".</summary>
 /// <param name="Note">What the diagnoses do not tell, in whole sentences. May be empty.</param>
 /// <param name="Unreadable">Resources that were skipped, because the caller may not read them.</param>
@@ -27,10 +33,13 @@ public sealed record Report(IReadOnlyList<Diagnosis> Diagnoses, Health Verdict, 
     /// <summary>The namespaces with a workload that has neither a ready pod nor a failure yet.</summary>
     public IReadOnlyList<string> Undecided { get; init; } = [];
 
+    public IReadOnlyList<FailedCalls> FailedCalls { get; init; } = [];
+
     /// <summary>The form in the answers of the API server.</summary>
     public JsonObject ToJson() => new()
     {
         ["diagnoses"] = new JsonArray([.. Diagnoses.Select(diagnosis => diagnosis.ToJson())]),
+        ["failedCalls"] = new JsonArray([.. FailedCalls.Take(DiagnosisLimits.Troubles).Select(calls => calls.ToJson())]),
         ["verdict"] = Verdict.ToString().ToLowerInvariant(),
         ["note"] = Note,
         ["cut"] = IsCut,

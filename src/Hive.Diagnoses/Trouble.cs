@@ -13,6 +13,12 @@ internal sealed record Finding(string Rule, string Cause, string Remedy)
 
     public IReadOnlyList<string> Evidence { get; init; } = [];
 
+    /// <summary>A log whose last lines belong to the evidence.</summary>
+    public RunningLog? Log { get; init; }
+
+    /// <summary>Owners often want this state. As a warning, it is listed only until <see cref="DiagnosisLimits.Habit"/>.</summary>
+    public bool Fades { get; init; }
+
     /// <summary>The object in which the cause lies, if it is not the one that suffers. It may be missing.</summary>
     public ObjectName? Root { get; init; }
 
@@ -58,6 +64,9 @@ internal sealed record Trouble(ObjectName Subject, string Summary, Finding Findi
 
     /// <summary>The first symptom that this trouble explains.</summary>
     public Trouble? Symptom { get; init; }
+
+    /// <summary>The pods may be unready by design. See <see cref="Standbys"/>.</summary>
+    public bool IsStandby { get; init; }
 
     public bool IsFailure => Finding.Severity == Severity.Failure;
 

@@ -87,16 +87,111 @@ public sealed class FirstDeploymentTests
         Assert.Contains("8080/UDP", told.Cause, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Route_that_has_only_ever_got_400_is_a_warning()
+    [Theory]
+    [InlineData(400, "backend-protocol")]
+    [InlineData(404, "pathType")]
+    public void Route_whose_calls_were_all_rejected_is_a_warning(int code, string remedy)
     {
         Serve();
-        var route = new FailingRoute("shop", "site", "shop.test/", "web", CallFailure.Rejected, 400, 9, 9, 10, HasWorked: false);
+        var route = new FailingRoute("shop", "site", "shop.test/", "web", CallFailure.Rejected, code, 9, 9, 10, HasWorked: false);
 
         Diagnosis told = Assert.Single(Seeing(NodeSight.Empty with { Routes = [route] }));
 
         Assert.Equal(Severity.Warning, told.Severity);
-        Assert.Contains("backend-protocol", told.Remedy, StringComparison.Ordinal);
+        Assert.Contains(remedy, told.Remedy, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "wait")]
+    [InlineData("log", null)]
+    public void Waiting_init_container_gets_its_lines_only_for_a_caller_who_may_read_logs(string denied, string? container)
+    {
+        const string Spec = $"initContainers: [{{name: wait}}], {World.Web}";
+        _world.PodOf("web", "a", Spec, "phase: Pending, initContainerStatuses: [{name: wait, state: {running: {}}}]");
+        if (denied.Length > 0) _world.Denied.Add(denied);
+        _world.Pass(300);
+
+        Assert.Equal(container, _world.Later().Log?.Container);
+    }
+
+    [Fact]
+    public void Calls_that_failed_before_a_slow_first_start_do_not_deny_the_ready_pod()
+    {
+        _world.Service("web", "web");
+        _world.Pass(200);
+        Serve();
+        var route = new FailingRoute("shop", "site", "shop.test/", "web", CallFailure.NoBackend, 503, 9, 9, 100, HasWorked: false);
+        NodeSight sight = NodeSight.Empty with { Routes = [route] };
+
+        Assert.Empty(Seeing(sight, seconds: 5));
+        Assert.Contains("has had a ready pod", Assert.Single(Seeing(sight, seconds: 60)).Cause, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("a", Health.Healthy)]
+    [InlineData("b", Health.Troubled)]
+    public void Unready_pod_may_be_a_standby_only_beside_a_ready_one_of_its_version(string version, Health verdict)
+    {
+        const string Spec = "containers: [{name: main, readinessProbe: {httpGet: {path: /primary, port: 80}}}]";
+        _world.Deploy("db", "a", Spec, replicas: 2);
+        _world.Deploy("db", version, Spec, replicas: 2, status: "replicas: 2, readyReplicas: 1");
+        _world.PodOf("db", "a", Spec, _world.Running(isReady: true));
+        _world.PodOf("db", version, Spec, _world.Running(isReady: false), number: 1);
+        _world.Pass(120);
+        _world.Warn($"db-{version}-1", "Unhealthy", "Readiness probe failed: not the primary");
+
+        Assert.Equal(Severity.Warning, _world.Later().Severity);
+        Assert.Equal(verdict, _world.Why().Verdict);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void Rollback_to_another_port_is_awaited_only_until_its_pods_run(int updated, bool isAwaited)
+    {
+        Serve();
+        _world.Deploy("web", "b", "containers: [{name: main, image: 'web:2'}]");
+        _world.Service("web", "web", target: "9000");
+        _world.Deploy("web", "a", status: $"replicas: 1, readyReplicas: 1, updatedReplicas: {updated}");
+
+        Diagnosis told = Assert.Single(Seeing(NodeSight.Empty with { Pods = [new("shop", "web-a-0", [8080], [], [9000])] }));
+
+        Assert.Equal(isAwaited, told.Since is null);
+        Assert.DoesNotContain(told.Evidence, line => line.Contains("mended", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("bd:8080", "selector: {app: db}, ports: [{port: 8080}]", "no Service has that name")]
+    [InlineData("db:8081", "selector: {app: db}, ports: [{port: 8080}]", "that Service has only 8080")]
+    [InlineData("db:8080", "ports: [{port: 8080}]", "that Service has no selector and no endpoints")]
+    [InlineData("db:8080", "selector: {app: db}, ports: [{port: 8080}]", null)]
+    public void Program_that_answers_500_is_told_the_address_that_leads_nowhere(string address, string service, string? problem)
+    {
+        _world.Put($"{{kind: ConfigMap, metadata: {{name: settings}}, data: {{DB_URL: 'postgres://me:word@{address}/shop'}}}}");
+        _world.Put($"{{kind: Service, metadata: {{name: db}}, spec: {{{service}}}}}");
+        _world.PodOf("db", "a");
+        _world.PodOf("web", "a", "containers: [{name: main, envFrom: [{configMapRef: {name: settings}}]}]");
+        _world.Service("web", "web");
+        var route = new FailingRoute("shop", "site", "shop.test/", "web", CallFailure.ServerError, 500, 9, 9, 10, HasWorked: false);
+
+        Diagnosis told = Assert.Single(Seeing(NodeSight.Empty with { Routes = [route] }));
+
+        Assert.Equal(problem is null ? null : $"its pods name {address}, but {problem}", told.Evidence.ElementAtOrDefault(1));
+    }
+
+    [Fact]
+    public void Parked_application_leaves_the_list_a_day_after_its_scaling()
+    {
+        _world.Deploy("web", "a");
+        HiveObject service = _world.Service("web", "web");
+        _world.Pass(DiagnosisLimits.Habit.TotalSeconds);
+        _world.Deploy("web", "a", replicas: 0);
+        Assert.Equal("scaled-to-zero", _world.Later().Rule);
+
+        _world.Pass(DiagnosisLimits.Habit.TotalSeconds);
+
+        Assert.Empty(_world.Why().Diagnoses);
+        Assert.Single(_world.Why(service).Diagnoses);
     }
 
     private void Serve()

@@ -360,7 +360,7 @@ public sealed class NetworkTests
         _world.Pass(60);
         _world.Put(Second);
         Fail(CallFailure.ServerError, 500);
-        Assert.Contains(Assert.Single(Later()).Evidence, line => line.StartsWith("mended 20 s ago", StringComparison.Ordinal));
+        Assert.Contains(Assert.Single(Later()).Evidence, line => line.Contains("taken back 20 s ago", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ internal sealed class World : IObjectSource, ITimeline
     public World()
     {
         Put("{kind: Namespace, metadata: {name: shop}}");
-        Put("{kind: Node, metadata: {name: n1}, status: {conditions: [{type: Ready, status: 'True'}]}}");
+        Put("{kind: Node, metadata: {name: n1}, status: {allocatable: {pods: 110}, conditions: [{type: Ready, status: 'True'}]}}");
     }
 
     public DateTimeOffset Now { get; private set; } = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -11,6 +11,7 @@ internal static class Repairs
         bool restricts = name.Resource is "networkpolicies" or "resourcequotas" or "limitranges";
         if (entry.Type == EntryType.Deleted && !restricts) return false;
         if (entry.Type == EntryType.Created && HasMetCreation(past.Trouble, entry)) return false;
+        if (entry.Type == EntryType.Changed && HasMetChange(past.Trouble, entry, cluster.Find(name))) return false;
         TimelineEntry[] writes = [.. past.WritesOf(name).TakeWhile(one => entry.Time - one.Time < DiagnosisLimits.Suspicion)
             .Take(DiagnosisLimits.Hints)];
         if (writes.Length < 2 || writes[0].Revision != entry.Revision) return false;
@@ -20,11 +21,25 @@ internal static class Repairs
         return entry.Type == EntryType.Created && !restricts ? reversals > 0 : reversals % 2 == 1;
     }
 
-    public static Blame Awaited(Blame blame, ClusterView cluster) =>
-        Blame.Open($"mended {Words.Span(cluster.Now - blame.Since!.Time)} ago, when {blame.Since.Text}; waits for the next try") with
-        {
-            Remedy = "Wait for the next try.",
-        };
+    /// <param name="isGone">The objects prove that the cause is gone. Otherwise only the next try can tell.</param>
+    public static Blame Awaited(Blame blame, ClusterView cluster, bool isGone)
+    {
+        string when = $"{Words.Span(cluster.Now - blame.Since!.Time)} ago, when {blame.Since.Text}";
+        string state = isGone
+            ? $"mended {when}; waits for the next try"
+            : $"a change was taken back {when}; the next try shows whether that helps";
+        return Blame.Open(state) with { Remedy = "Wait for the next try." };
+    }
+
+    /// <summary>True if pods that have the change show the trouble. Counts of failed calls may be older, so symptoms never do.</summary>
+    private static bool HasMetChange(Trouble trouble, TimelineEntry change, HiveObject? changed)
+    {
+        if (trouble.Finding.IsSymptom || changed is null) return false;
+        Pod[] staying = [.. trouble.Pods.Where(pod => pod.Metadata.DeletionTimestamp is null && !PodStates.IsFinished(pod))];
+        if (changed is ConfigMap or Secret) return staying.Any(pod => pod.Metadata.CreationTimestamp > Time.From(change.Time));
+        if (Workload.Of(changed) is not { IsRolledOut: true }) return false;
+        return trouble.Finding.Rule == "target-port" || (trouble.Subject == change.Subject && staying.Length > 0);
+    }
 
     /// <summary>True if the trouble is one of the created object itself, or of pods that have started with it.</summary>
     private static bool HasMetCreation(Trouble trouble, TimelineEntry creation) =>

@@ -20,7 +20,7 @@ internal static class UndoPlan
         NamespaceView now = cluster.In(trouble.Subject.Namespace);
         bool isRefusal = trouble.Finding.Rule is "quota" or "limit-range" or "pod-security";
         bool isProven = isRefusal ? IsRefused(now, trouble) : IsDecided(trouble) && !AwaitsNewPods(now, trouble, entry.Subject);
-        if (!isProven && Repairs.IsFresh(past, entry)) return Repairs.Awaited(blame, cluster);
+        if (!isProven && Repairs.IsFresh(past, entry)) return Repairs.Awaited(blame, cluster, isGone: isRefusal);
         if (blame.Undo is not { } undo) return blame;
         if (trouble.Symptom is { Finding: { Rule: "route-fails", Began: { } began } } route && entry.Time - began > DiagnosisLimits.Grace)
         {
@@ -34,7 +34,7 @@ internal static class UndoPlan
         if (FindLostKey(now, cluster.Find(undo.Target), restored) is { } lost) return blame.With([lost]) with { Undo = null };
         NamespaceView after = now.With(restored);
         bool staysRefused = isRefusal && IsRefused(after, trouble);
-        if (staysRefused && !isProven) return Repairs.Awaited(blame, cluster);
+        if (staysRefused && !isProven) return Repairs.Awaited(blame, cluster, isGone: true);
         string? obstacle = staysRefused ? "its pods would still be refused"
             : Remaining(now, after, trouble, undo) ?? ObstacleToStart(after, trouble, restored);
         if (obstacle is not null) return blame.With([$"an undo would not mend it: {obstacle}"]) with { Undo = null };

@@ -46,12 +46,15 @@ internal static class NamedCalls
         }
     }
 
+    public static bool IsAddress(EnvVar variable) =>
+        AddressWords.Any(word => variable.Name.Contains(word, StringComparison.OrdinalIgnoreCase));
+
     /// <summary>A bare word counts only in a variable whose name says that it is an address.</summary>
-    private static IEnumerable<(string Name, string Namespace, string Port)> Addresses(Container container, string own)
+    public static IEnumerable<(string Name, string Namespace, string Port)> Addresses(Container container, string own)
     {
         string[] arguments = [.. container.Command, .. container.Args, .. container.ReadinessProbe?.Exec?.Command ?? []];
         IEnumerable<(string Text, bool IsAddress)> texts = container.Env
-            .Select(one => (one.Value, AddressWords.Any(word => one.Name.Contains(word, StringComparison.OrdinalIgnoreCase))))
+            .Select(one => (one.Value, IsAddress(one)))
             .Concat(arguments.Select(one => (one, false)));
         foreach ((string text, bool isAddress) in texts)
         {

@@ -29,17 +29,30 @@ internal static class ClosedPortRule
                 "Give the Service's port `protocol: UDP`.")
             : new Finding("target-port", $"connections to port {number} are refused; {owner} listens {listens}",
                 isInner ? "Let the program listen on all addresses." : "Correct targetPort, or the port of the program.");
+        if (!isStray && !isInner && closed.Length == ready.Length && FindCorrection(service, port, number, seen) is { } command)
+        {
+            finding = finding with { Remedy = $"{finding.Remedy} To change the Service: {command}" };
+        }
         string share = closed.Length < ready.Length ? $" at {closed.Length} of {ready.Length} pods" : "";
         return new Trouble(name, $"port {port.Port} refuses connections{share}", finding with
         {
             Key = $"{port.Port}",
             Severity = IsNeeded(space, service, port, first) ? Severity.Failure : Severity.Warning,
+            Fades = !isStray && closed.Length == ready.Length && SelectorRule.IsEstablished(space, service),
             Blame = past => past.Newest(
                 past.Named(name, $"{port.TargetPort}", "targetPort"),
                 past.Changed(name, change => Fields.Touches(change, ".spec.selector")),
                 past.Changed(owner, change => isStray ? Fields.Has(change, "labels") : MayMovePort(change)) ?? past.Created(owner),
                 isStray ? null : InputOf(past, first)),
         });
+    }
+
+    /// <summary>Returns null unless the Service has only this port, and the pod leaves no choice.</summary>
+    private static ShellCommand? FindCorrection(Service service, ServicePort port, int number, PodPorts seen)
+    {
+        if (service.Spec.ClusterIP == "None" || service.Spec.Ports is not [var single] || single != port) return null;
+        if (seen.Udp.Contains(number)) return port.TargetPort.IsText ? null : Corrections.SetPort(service, port, "protocol", "UDP");
+        return seen.Open is [var open] ? Corrections.SetPort(service, port, "targetPort", open) : null;
     }
 
     /// <summary>True if the pod's drone has seen the port open.</summary>

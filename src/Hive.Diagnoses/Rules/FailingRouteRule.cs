@@ -22,10 +22,12 @@ internal static class FailingRouteRule
             // A trouble of the Service does not explain a missing route.
             bool isGone = worst.Kind is CallFailure.NoRoute or CallFailure.PortClosed;
             bool isOfOneService = !isGone && worst.Service.Length > 0 && seen.All(one => one.Route.Service == worst.Service);
+            bool isOfProgram = worst.Kind is CallFailure.ServerError or CallFailure.NoAnswer;
             var finding = new Finding("route-fails", cause, remedy)
             {
                 IsSymptom = true,
                 Began = began,
+                Blame = _ => Blame.Nobody.With(isOfProgram ? BrokenAddresses.Behind(space, worst.Service) : []),
                 Root = isOfOneService ? ClusterView.NameOf<Service>(space.Name, worst.Service) : null,
                 // An expired login or a deleted item also turns a call that has worked into 4xx.
                 NeedsChange = worst is { Kind: CallFailure.Rejected, HasWorked: true },
@@ -34,8 +36,9 @@ internal static class FailingRouteRule
                 Evidence = [.. seen.Where(one => one.Route.Calls > 0).GroupBy(one => (one.Route.Route, one.Route.Code))
                     .Take(DiagnosisLimits.Names).Select(same => Describe(space, [.. same]))],
             };
-            yield return new Trouble(ClusterView.NameOf<Ingress>(space.Name, reports.Key),
-                $"calls of {routes} fail for {Words.Span(space.Cluster.Now - began)}", finding);
+            ObjectName ingress = ClusterView.NameOf<Ingress>(space.Name, reports.Key);
+            space.Cluster.FailedCalls.Add(new(ingress, seen.Sum(one => one.Route.Failed), seen.Sum(one => one.Route.Calls)));
+            yield return new Trouble(ingress, $"calls of {routes} fail for {Words.Span(space.Cluster.Now - began)}", finding);
         }
     }
 
@@ -45,12 +48,23 @@ internal static class FailingRouteRule
     {
         // If the Service went too, the application was removed on purpose.
         CallFailure.PortClosed => !space.Lacks<Service>(route.Service),
+        CallFailure.NoBackend when HasJustBecomeReady(space, route.Service) => false,
         CallFailure.NoBackend or CallFailure.Refused when !route.HasWorked => !IsStarting(space, route.Service),
         _ => true,
     };
 
     private static bool IsStarting(NamespaceView space, string name) => space.Once("is starting", name, () =>
         space.Find<Service>(name) is { } service && space.Cluster.Age(service.Metadata.CreationTimestamp) < DiagnosisLimits.StartGrace);
+
+    /// <summary>A drone reports the failed calls of a start for a while after they have ended.</summary>
+    private static bool HasJustBecomeReady(NamespaceView space, string name) =>
+        ReadySince(space, name) is { } since && space.Cluster.Age(since) < DiagnosisLimits.Grace;
+
+    /// <summary>When the first of the Service's ready pods became ready. Null if it has none.</summary>
+    private static Time? ReadySince(NamespaceView space, string name) => space.Once("ready since", name, () =>
+        space.Find<Service>(name) is { } service && SelectorRule.HasSelector(service)
+            ? space.PodsOf(service).Where(PodStates.IsReady).Min(PodStates.DownSince)
+            : null);
 
     private static string Describe(NamespaceView space, (ReceivedSight From, FailingRoute Route)[] same)
     {
@@ -66,13 +80,19 @@ internal static class FailingRouteRule
     {
         const string Restore = "Restore the route. If it is gone on purpose, this trouble ends by itself.";
         string service = $"service/{Words.Quote(route.Service)}";
+        var logs = ShellCommand.Of($"hive logs -n {space.Name} service/{route.Service} --since 10m");
         string gone = space.Lacks<Ingress>(route.Ingress) ? "the Ingress was deleted" : "Hive no longer has this route";
         return route.Kind switch
         {
-            CallFailure.ServerError => ($"the pods of {service} answer {route.Code}", "Read their logs, and check what they call."),
+            CallFailure.ServerError => ($"the pods of {service} answer {route.Code}", $"Check what they call, and read their logs: {logs}"),
+            CallFailure.NoBackend when ReadySince(space, route.Service) is { } since => (
+                $"the last calls found no endpoint, though {service} has had a ready pod for {Words.Span(space.Cluster.Age(since))}",
+                "Call it again. If that fails too, check the port and the protocol of the Service."),
             CallFailure.NoBackend => ($"{service} has no ready pod for this route", "Give the Service ready pods."),
             CallFailure.Refused => ($"the pods of {service} refuse or close the connection", "Check targetPort and the protocol."),
             CallFailure.NoAnswer => ($"the pods of {service} do not answer in time", "Read their logs, and check the network policies."),
+            CallFailure.Rejected when route is { HasWorked: false, Code: 404 } => (
+                "no call of its host has succeeded, and callers ask for paths that it lacks", "Check path and pathType."),
             CallFailure.Rejected when !route.HasWorked => ($"no call has succeeded, and the pods of {service} answer {route.Code}",
                 "If they speak TLS, give the Ingress the annotation `nginx.ingress.kubernetes.io/backend-protocol: HTTPS`."),
             CallFailure.Rejected => ($"calls that have worked now get {route.Code}", "Check the route's backend and annotations."),

@@ -105,8 +105,12 @@ internal static class IngressRule
         if (!isCertain && (cluster.IsPlan || !cluster.HasLasted(ingress.Metadata.CreationTimestamp, DiagnosisLimits.Grace))) return null;
         string why = kind is null ? "it has no class"
             : $"IngressClass {Words.Quote(kind)} {(isMissing ? "does not exist" : "has not given it an address")}";
-        return new Finding("ingress-class", $"no controller serves it ({why}); Hive's class is {HiveIngress.ClassName}",
-            $"Set its class to {HiveIngress.ClassName}, or install the controller of its class.")
+        string remedy = $"Set its class to {HiveIngress.ClassName}, or install the controller of its class.";
+        if (!ingress.Metadata.Annotations.ContainsKey(HiveIngress.ClassAnnotation))
+        {
+            remedy += $" To set it: {Corrections.Set(cluster.NameOf(ingress), "ingressClassName", HiveIngress.ClassName)}";
+        }
+        return new Finding("ingress-class", $"no controller serves it ({why}); Hive's class is {HiveIngress.ClassName}", remedy)
         {
             Severity = isCertain ? Severity.Failure : Severity.Warning,
             Would = "not be served",

@@ -7,6 +7,9 @@ internal static class SelectorRule
 
     public static bool HasSelector(Service service) => !service.Spec.Selector.IsEmpty && service.Spec.Type != "ExternalName";
 
+    public static bool IsEstablished(NamespaceView space, Service service) =>
+        space.Cluster.Age(service.Metadata.CreationTimestamp) >= DiagnosisLimits.Habit;
+
     /// <summary>True if the Service sends only to ready pods, and has none.</summary>
     public static bool IsUnserved(NamespaceView space, Service service) => !service.Spec.PublishNotReadyAddresses
         && space.Once("is unserved", service.Spec.Selector, () => !space.PodsOf(service).Any(PodStates.IsReady));
@@ -31,13 +34,21 @@ internal static class SelectorRule
         (bool isAwaited, bool hasJobs, Workload? idle) = space.Once("makers", selector, () => MakersOf(space, selector));
         // The pods are on their way, or their workload has a diagnosis of its own.
         if (isAwaited) return null;
-        if (idle is not null) return ScaledToZero(space.Cluster.NameOf(idle.Object), idle.Object is DaemonSet);
+        if (idle is not null)
+        {
+            return ScaledToZero(space.Cluster.NameOf(idle.Object), idle.Object is DaemonSet) with { Fades = IsEstablished(space, service) };
+        }
         bool isPublished = service.Spec.Type is "NodePort" or "LoadBalancer" || Backends(space).Contains(service.Name);
         // The Service may be meant for the pods of Jobs. Only a change in the timeline tells that it has lost others.
         if (hasJobs && space.Cluster.IsPlan && !isPublished) return null;
         bool getsHint = space.Cluster.Asked is Service asked ? asked.Name == service.Name : space.Found.TryTakeHint();
-        string similar = getsHint && Similar(space, selector) is { } other ? $"; {other} would" : "";
-        return new Finding("selector", $"its selector {selector} matches no pod{similar}", "Start the pods, or correct the selector.")
+        string cause = $"its selector {selector} matches no pod", remedy = "Start the pods, or correct the selector.";
+        if (getsHint && Similar(space, selector) is { } other)
+        {
+            cause += $"; {other} would";
+            remedy += $" If those pods are meant: {Corrections.SetSelector(service, other)}";
+        }
+        return new Finding("selector", cause, remedy)
         {
             Would = "lose all its endpoints",
             MayBeIntended = !isPublished,

@@ -25,7 +25,11 @@ internal static class TargetPortRule
             bool isCertain = first.TargetPort.IsText && isNeeded;
             yield return new Trouble(space.Cluster.NameOf(service),
                 $"port {first.Port} {(first.TargetPort.IsText ? "has no endpoints" : "probably refuses connections")}",
-                    Explain(space, first, pods) with { Severity = isCertain ? Severity.Failure : Severity.Warning });
+                    WithCorrection(Explain(space, first, pods), service, pods[0]) with
+                    {
+                        Severity = isCertain ? Severity.Failure : Severity.Warning,
+                        Fades = !isNeeded && SelectorRule.IsEstablished(space, service),
+                    });
         }
     }
 
@@ -36,10 +40,11 @@ internal static class TargetPortRule
 
     public static Finding Explain(NamespaceView space, ServicePort port, IReadOnlyList<Pod> pods)
     {
-        string declared = Words.List(PortsOf(pods[0]).Select(one => one.Name.Length > 0 ? $"{one.Port} ({one.Name})" : $"{one.Port}"));
+        string declared = Words.List(PortsOf(pods[0]).Select(Describe));
         HiveObject? owner = space.WorkloadOf(pods[0])?.Object;
         string target = $"{port.TargetPort}";
-        return new Finding("target-port", $"its targetPort {target} is not a port of its pods, which have {declared}",
+        return new Finding("target-port",
+            $"its targetPort {target}{SuffixOf(port.Protocol)} is not a port of its pods, which have {declared}",
             "Correct targetPort. If the program does listen there, declare the port in its container.")
         {
             Key = $"{port.Port}",
@@ -48,6 +53,23 @@ internal static class TargetPortRule
                 space.Cluster.NameOf(owner), change => Fields.Introduces(new(change.Path, change.After, change.Before), target, ".ports"))),
         };
     }
+
+    /// <summary>If the Service and its pod have one port each, these two are probably meant to meet.</summary>
+    private static Finding WithCorrection(Finding finding, Service service, Pod pod)
+    {
+        if (service.Spec.Ports is not [var port] || PortsOf(pod).Take(2).ToArray() is not [var only]) return finding;
+        bool isNamed = only.Name == port.TargetPort.Text || only.Port == NumberIn(pod, port);
+        if (!isNamed && only.Protocol != port.Protocol) return finding;
+        ShellCommand command = isNamed
+            ? Corrections.SetPort(service, port, "protocol", only.Protocol)
+            : Corrections.SetPort(service, port, "targetPort", only.Port);
+        return finding with { Remedy = $"Declare the port in its container, or use the one that it has: {command}" };
+    }
+
+    private static string Describe(ContainerPort port) =>
+        $"{port.Port}{SuffixOf(port.Protocol)}{(port.Name.Length > 0 ? $" ({port.Name})" : "")}";
+
+    private static string SuffixOf(string protocol) => protocol == "TCP" ? "" : $"/{protocol}";
 
     private static IEnumerable<ContainerPort> PortsOf(Pod pod) =>
         pod.Spec.Containers.Concat(pod.Spec.InitContainers).SelectMany(one => one.Ports);

@@ -1,3 +1,5 @@
+using Hive.Control.Controllers;
+
 namespace Hive.Diagnoses;
 
 /// <summary>Explains by the binder's own rules why a claim gets none of the volumes that were made by hand for its class.</summary>
@@ -9,7 +11,7 @@ internal static class VolumeObstacles
     public static Finding? Explain(NamespaceView space, PersistentVolumeClaim claim)
     {
         PersistentVolume[] volumes = Candidates(space, claim);
-        if (volumes.Length == 0 || volumes.Any(volume => ObstacleOf(volume, claim) is null)) return null;
+        if (volumes.Length == 0 || volumes.Any(volume => VolumeMatching.Obstacle(volume, claim) is null)) return null;
         // Another claim's volume has another's data, so only the volume of a claim with this name is offered.
         if (volumes.FirstOrDefault(volume => IsLeftFrom(volume, claim)) is { } released)
         {
@@ -18,7 +20,8 @@ internal static class VolumeObstacles
         }
         return new Finding("volume-unsuited", "gets no volume, because none of its class suits it", "Correct the claim, or add a volume.")
         {
-            Evidence = [.. volumes.Take(DiagnosisLimits.Names).Select(volume => $"{volume.Name}: {ObstacleOf(volume, claim)}")],
+            Evidence = [.. volumes.Take(DiagnosisLimits.Names)
+                .Select(volume => $"{volume.Name}: {VolumeMatching.Obstacle(volume, claim)}")],
         };
     }
 
@@ -34,14 +37,8 @@ internal static class VolumeObstacles
         return [.. handMade.Where(volume => StorageClasses.Of(volume) == kind)];
     }
 
-    private static string? ObstacleOf(PersistentVolume volume, PersistentVolumeClaim claim)
-    {
-        if (VolumeFit.Mismatch(volume, claim, anyClass: true) is { } mismatch) return mismatch;
-        return volume.Spec.ClaimRef is null || ClaimReference.Names(volume, claim) ? null : "it belongs to another claim";
-    }
-
     private static bool IsLeftFrom(PersistentVolume volume, PersistentVolumeClaim claim) =>
         volume is { Status.Phase: "Released", Spec.ClaimRef: { } former }
         && (former.Namespace, former.Name) == (claim.Namespace, claim.Name)
-        && VolumeFit.Mismatch(volume, claim, anyClass: true) is null;
+        && VolumeMatching.Obstacle(volume with { Spec = volume.Spec with { ClaimRef = null } }, claim) is null;
 }

@@ -59,6 +59,11 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
 
     internal FreeRoom Room => field ??= new FreeRoom(this);
 
+    internal SchedulerVerdicts Scheduler => field ??= new SchedulerVerdicts(this);
+
+    /// <summary>The counts of the Ingresses whose calls keep failing, whichever trouble explains that.</summary>
+    internal List<FailedCalls> FailedCalls { get; } = [];
+
     /// <summary>What the drones observe. A plan has no reports.</summary>
     public Sights Sights { get; init; } = new([]);
 

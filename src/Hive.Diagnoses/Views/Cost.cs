@@ -26,6 +26,15 @@ internal static class Cost
             + terms.Sum(term => 1 + term.MatchExpressions.Concat(term.MatchFields).Sum(one => 1L + one.Values.Count));
     }
 
+    /// <summary>The steps for matching a pod's required rules against one other pod.</summary>
+    public static long OfNeighbours(PodSpec spec)
+    {
+        var near = spec.Affinity?.PodAffinity?.RequiredDuringSchedulingIgnoredDuringExecution ?? [];
+        var apart = spec.Affinity?.PodAntiAffinity?.RequiredDuringSchedulingIgnoredDuringExecution ?? [];
+        return near.Concat(apart).Sum(term => 1 + Of(term.LabelSelector))
+            + spec.TopologySpreadConstraints.Sum(rule => 1 + Of(rule.LabelSelector));
+    }
+
     /// <summary>The steps for comparing the spelling of two names.</summary>
     public static long OfSpelling(string name) => 1 + (name.Length * 2);
 

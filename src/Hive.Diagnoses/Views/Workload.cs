@@ -7,6 +7,15 @@ internal sealed record Workload(HiveObject Object, PodTemplateSpec Template, int
 {
     public string Uid => Object.Metadata.Uid;
 
+    /// <summary>True if the controller reports that all pods exist and have the present template. They need not be ready.</summary>
+    public bool IsRolledOut => Wanted > 0 && Present == Wanted && Object switch
+    {
+        Deployment one => one.Status.ObservedGeneration == one.Metadata.Generation && one.Status.UpdatedReplicas == Wanted,
+        StatefulSet one => one.Status.ObservedGeneration == one.Metadata.Generation && one.Status.UpdatedReplicas == Wanted,
+        DaemonSet one => one.Status.ObservedGeneration == one.Metadata.Generation && one.Status.UpdatedNumberScheduled == Wanted,
+        _ => false,
+    };
+
     /// <summary>Null for any other kind.</summary>
     public static Workload? Of(HiveObject value) => value switch
     {

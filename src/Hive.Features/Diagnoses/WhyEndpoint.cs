@@ -15,8 +15,8 @@ namespace Hive.Features.Diagnoses;
 /// <c>GET /hive/v1/why/connection</c> tells whether a pod reaches a Service. Without a majority,
 /// both answer from this queen's own state, and say so.
 /// </summary>
-internal sealed class WhyEndpoint(TroubleReports reports, ClusterSurvey survey, StoreClient store, ApiLimits limits, TimeProvider time)
-    : IEndpoint
+internal sealed class WhyEndpoint(
+    TroubleReports reports, ClusterSurvey survey, RunningLogs logs, StoreClient store, ApiLimits limits, TimeProvider time) : IEndpoint
 {
     private const string Path = "/hive/v1/why", ConnectionPath = Path + "/connection";
 
@@ -43,20 +43,20 @@ internal sealed class WhyEndpoint(TroubleReports reports, ClusterSurvey survey, 
         Task<ClusterFacts> taken = isOfCluster ? survey.ForAsync(request.User, request.Cancellation) : Task.FromResult(ClusterFacts.None);
         bool hasMajority = await CatchUpAsync(request.Cancellation);
         ClusterFacts facts = await taken;
-        return await request.Account.WorkAsync(budget => Explain(request, hasMajority, facts, budget));
-    }
-
-    private Outcome<JsonObject> Explain(ApiRequest request, bool hasMajority, ClusterFacts facts, WorkBudget budget)
-    {
-        (CallerObjects objects, ClusterView cluster, ITimeline past) = reports.SceneOf(request.User, budget, facts);
-        if (request.Permit?.Revocation() is { } revoked) return revoked;
-        Outcome<Report> outcome =
-            request.Path == Path ? Examine(request, objects, cluster, past) : Connect(request, objects, cluster, past);
+        Outcome<Report> outcome = await request.Account.WorkAsync(budget => Explain(request, facts, budget));
         if (!outcome.TryGet(out Report? report, out StatusError? error)) return error;
-        if (!hasMajority) report = report with { Verdict = Hive.Diagnoses.Health.Unknown, Note = $"{NoMajority} {report.Note}".TrimEnd() };
+        if (hasMajority) report = await logs.CompleteAsync(report, request.Cancellation);
+        else report = report with { Verdict = Hive.Diagnoses.Health.Unknown, Note = $"{NoMajority} {report.Note}".TrimEnd() };
         JsonObject answer = report.ToJson();
         answer["majority"] = hasMajority;
         return answer;
+    }
+
+    private Outcome<Report> Explain(ApiRequest request, ClusterFacts facts, WorkBudget budget)
+    {
+        (CallerObjects objects, ClusterView cluster, ITimeline past) = reports.SceneOf(request.User, budget, facts);
+        if (request.Permit?.Revocation() is { } revoked) return revoked;
+        return request.Path == Path ? Examine(request, objects, cluster, past) : Connect(request, objects, cluster, past);
     }
 
     /// <summary>False if no majority confirms the state in time.</summary>

@@ -10,7 +10,8 @@ internal readonly record struct RouteCall(string Host, string Path, int Hash);
 /// <summary>
 /// Keeps a tally for each route, and for a while for routes that have worked and are gone. Callers
 /// cannot make it grow. An answer with 4xx is a failure only for a call that has worked before.
-/// The exception is 400 on a route that has never worked, which is how a TLS server answers plain HTTP.
+/// One exception is 400 on a route that has never worked, which is how a TLS server answers plain HTTP.
+/// The other is a call that matches no path of a host that has never worked.
 /// </summary>
 internal sealed class RouteAnswers(TimeProvider clock)
 {
@@ -59,6 +60,7 @@ internal sealed class RouteAnswers(TimeProvider clock)
             earlier.Fail(earlier.GoneAt is null ? CallFailure.Rejected : CallFailure.NoRoute, code);
         }
         else if (code == 400 && tally is { HasWorked: false }) tally.Fail(CallFailure.Rejected, code);
+        else if (code == 404 && tally is null) FindUnused(call.Host)?.Fail(CallFailure.Rejected, code);
         else tally?.Pass();
     }
 
@@ -86,6 +88,13 @@ internal sealed class RouteAnswers(TimeProvider clock)
     }
 
     private static bool IsForgotten(RouteTally tally, TimeSpan now) => now - tally.GoneAt > RouteTally.Memory;
+
+    /// <summary>Returns the first route of a host, unless one of its routes has worked.</summary>
+    private RouteTally? FindUnused(string host)
+    {
+        if (host.Length == 0 || !_byHost.TryGetValue(host, out RouteTally[]? tallies)) return null;
+        return Array.Exists(tallies, static tally => tally.HasWorked) ? null : tallies[0];
+    }
 
     /// <summary>Finds the route that has served such a call. Strangers match a route without a host, too.</summary>
     private RouteTally? FindEarlier(RouteCall call, bool isUnrouted)

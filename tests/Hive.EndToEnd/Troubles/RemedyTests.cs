@@ -13,13 +13,15 @@ public sealed class RemedyTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Needs.Root();
+        Needs.Program("busybox");
         _cluster = await TestCluster.StartAsync(queens: 1, drones: 1);
     }
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
-    public Task Printed_remedies_mend() => Task.WhenAll(ReleasedVolumeAsync(), HostPortAsync(), ServiceVariableAsync());
+    public Task Printed_remedies_mend() =>
+        Task.WhenAll(ReleasedVolumeAsync(), HostPortAsync(), ServiceVariableAsync(), AwaitedServiceAsync());
 
     private async Task ReleasedVolumeAsync()
     {
@@ -70,18 +72,41 @@ public sealed class RemedyTests : IAsyncLifetime
         await _cluster.Client.UntilPrintsAsync($"{pods.Items().First(IsMended)["metadata"]!["name"]}", "port 8080");
     }
 
+    private async Task AwaitedServiceAsync()
+    {
+        const string Script = "until busybox nslookup store.default.svc.cluster.local >/dev/null; do echo still alone; sleep 1; done";
+        await ApplyAsync($$"""
+            {apiVersion: v1, kind: Pod, metadata: {name: early}, spec: {terminationGracePeriodSeconds: 1,
+             initContainers: [{name: wait, image: 'hive.io/host:1', command: [sh, -c, '{{Script}}']}],
+             containers: [{ {{Program}}, command: [sleep, '600'] }] } }
+            """);
+        await UntilToldAsync("keeps asking DNS for store");
+        await _cluster.Client.UntilSaysAsync("/hive/v1/why", "log: still alone");
+
+        await ApplyAsync("{apiVersion: v1, kind: Service, metadata: {name: store}, spec: {ports: [{port: 80}]}}");
+
+        await _cluster.Client.UntilAsync($"{ClusterApi.Core}/pods/early", pod => $"{pod["status"]?["phase"]}" == "Running", "it runs");
+    }
+
     private static string Deployment(string name, string fields) => $$"""
         {apiVersion: apps/v1, kind: Deployment, metadata: {name: {{name}} }, spec: {selector: {matchLabels: {app: {{name}} } },
          template: {metadata: {labels: {app: {{name}} } },
                     spec: {terminationGracePeriodSeconds: 1, containers: [{ {{Program}}, {{fields}} }]} } } }
         """;
 
-    private async Task TypeRemedyAsync(string cause)
+    private async Task TypeRemedyAsync(string cause) => await TypeAsync($"{(await UntilToldAsync(cause))["remedy"]}");
+
+    private async Task<JsonNode> UntilToldAsync(string cause)
     {
         JsonNode? Find(JsonNode why) =>
             why["diagnoses"]!.AsArray().FirstOrDefault(one => $"{one!["cause"]}".Contains(cause, StringComparison.Ordinal));
         JsonNode report = await _cluster.Client.UntilAsync("/hive/v1/why", why => Find(why) is not null, cause);
-        string words = $"{Find(report)!["remedy"]}".Split(": hive ")[1];
+        return Find(report)!;
+    }
+
+    private async Task TypeAsync(string advice)
+    {
+        string words = advice.Split(": hive ")[1];
         string profile = Path.Combine(_cluster.Folder, "client.json");
         (await Tool.RunAsync("sh", ["-c", $"\"$0\" --profile \"$1\" {words}", Tool.Hive, profile])).Must();
     }

@@ -77,6 +77,16 @@ public sealed class RouteAnswersTests
     }
 
     [Fact]
+    public void Calls_beside_the_paths_of_a_new_host_are_reported_until_one_works()
+    {
+        const string Host = "new.example.com";
+        Apply(Site.Route("web", "/app").On(Host));
+        Assert.False(Assert.Single(Rounds(5, () => Call(404, "/", Host))).HasWorked);
+        Call(200, "/app", Host);
+        Assert.Empty(Rounds(10, () => Call(404, "/", Host)));
+    }
+
+    [Fact]
     public void Deleted_route_is_forgotten_after_an_hour()
     {
         Apply(Other);

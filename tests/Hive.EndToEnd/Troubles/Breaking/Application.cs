@@ -56,20 +56,20 @@ internal sealed class Application(KubernetesClient client, int seed, Pace pace, 
         while (true)
         {
             Change change = changes.Next();
-            if (change.Before is null || !KindOf(change.Target).Namespaced) continue;
+            if (change.Before is null || !KindOf(change.Target).Namespaced || change.MovesHost) continue;
             if (change.After is not null && !(await WriteAsync(change with { Before = null })).Ok) continue;
             foreach (JsonObject other in Unchanged(change)) await MustWriteAsync(new Change(null, other, "created"));
             return change;
         }
     }
 
-    /// <summary>Deletes all objects, and creates them as they were.</summary>
-    public async Task CreateAgainAsync(Change change)
+    /// <summary>Deletes all objects, and creates them again, with or without the change.</summary>
+    public async Task CreateAgainAsync(Change change, bool isCorrected)
     {
         JsonObject[] all = [.. Unchanged(change).Append(change.After).OfType<JsonObject>()];
         foreach (JsonObject value in all) await MustWriteAsync(new Change(value, null, "deleted"));
         await client.UntilAsync($"/api/v1/namespaces/{Space}/pods", pods => !pods.Items().Any(), "the pods are gone");
-        foreach (JsonObject value in all)
+        foreach (JsonObject value in isCorrected ? Served : all)
         {
             await Poll.UntilAsync(async () => (await WriteAsync(new Change(null, value, "created"))).Ok, "the deleted object is gone");
         }
@@ -116,6 +116,11 @@ internal sealed record Told(JsonNode Json)
     public bool IsRed => $"{Json["severity"]}" != "warning";
 
     public bool IsCalledMended => $"{Json["remedy"]}" == "Wait for the next try.";
+
+    public string Cause => string.Join("; ", Json["evidence"]!.AsArray().Prepend(Json["cause"]));
+
+    /// <summary>The undo, or the command at the end of the remedy. Null if the remedy has only words.</summary>
+    public string? Command => Undo ?? ($"{Json["remedy"]}".Split(": hive ", 2) is [_, var words] ? $"hive {words}" : null);
 
     public long? Blamed => (long?)Json["since"]?["revision"];
 

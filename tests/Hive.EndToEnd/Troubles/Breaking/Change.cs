@@ -12,7 +12,21 @@ internal sealed record Change(JsonObject? Before, JsonObject? After, string What
     /// <summary>The change as a JSON merge patch.</summary>
     public JsonNode Patch => Difference(Before, After)!;
 
+    /// <summary>The site has another host, or none. Only its owner knows that this is wrong.</summary>
+    public bool MovesHost => $"{RuleOf(Before)?["host"]}" != $"{RuleOf(After)?["host"]}";
+
+    /// <summary>The site has another path. Its callers may be at fault, so a warning is the right answer.</summary>
+    public bool MovesPath => PathOf(Before) != PathOf(After);
+
     public override string ToString() => $"{Target["kind"]}/{Target["metadata"]!["name"]}: {What}";
+
+    private static JsonNode? RuleOf(JsonObject? ingress) => (ingress?["spec"]?["rules"] as JsonArray)?.FirstOrDefault();
+
+    private static string PathOf(JsonObject? ingress)
+    {
+        JsonNode? path = (RuleOf(ingress)?["http"]?["paths"] as JsonArray)?.FirstOrDefault();
+        return $"{path?["path"]} {path?["pathType"]}";
+    }
 
     private static JsonNode? Difference(JsonNode? before, JsonNode? after)
     {

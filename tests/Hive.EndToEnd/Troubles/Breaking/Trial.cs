@@ -12,6 +12,7 @@ internal enum Miss
     RepairBlamed,
     FalseAlarm,
     FalseRepair,
+    BadRemedy,
 }
 
 /// <summary>Starts one application, makes the change of one seed, and compares <c>hive why</c> with the oracle.</summary>
@@ -62,6 +63,7 @@ internal sealed partial class Trial(int seed, Application application, Oracle or
 
     public override string ToString() => $"seed {seed}: {Change} -> {Failure ?? "keeps working"}"
         + (Failure is not null && ReportedAfter is { } delay ? $", reported after {delay.TotalSeconds:0} s" : "")
+        + (Causes is { Length: > 0 } ? $"\n   why: {Causes}" : "")
         + string.Concat(Misses.Select(miss => $"\n   MISS {miss.Key}: {miss.Value}"))
         + (Misses.Count > 0 ? $"\n   to repeat it: ./test troubles --changes 1 --seed {seed}{(pace.StartsBroken ? " --first" : "")}" : "");
 

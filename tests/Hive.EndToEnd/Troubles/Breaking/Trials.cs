@@ -23,11 +23,19 @@ internal static class Trials
         {
             var application = new Application(cluster.Client, seed, pace, stop);
             var trial = new Trial(seed, application, new Oracle(http, application, pace), pace, stop);
-            await (pace.StartsBroken ? trial.RunFirstAsync() : trial.RunAsync(words => HiveAsync(site, cluster, words)));
+            if (pace.StartsBroken) await trial.RunFirstAsync(line => ShellAsync(site, cluster, line));
+            else await trial.RunAsync(words => HiveAsync(site, cluster, words));
             done.Add(trial);
             say($"{trial}");
         });
         return [.. done.OrderBy(trial => trial.Seed)];
+    }
+
+    private static Task<ToolResult> ShellAsync(Site site, SiteCluster cluster, string line)
+    {
+        string script = $$"""profile=$1; hive() { "$0" --profile "$profile" "$@"; }; {{line}}""";
+        return Tool.RunAsync("nsenter",
+            [$"--net={site.Place(1)}", "sh", "-c", script, Tool.Hive, Path.Combine(cluster.Folder, "client.json")]);
     }
 
     private static Task<ToolResult> HiveAsync(Site site, SiteCluster cluster, string[] words) =>

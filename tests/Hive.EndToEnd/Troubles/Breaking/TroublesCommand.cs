@@ -41,7 +41,11 @@ internal static class TroublesCommand
         int reported = broken - Count(Miss.Unreported), named = reported - Count(Miss.Unnamed);
         Console.WriteLine();
         foreach (Trial trial in trials.Where(one => one.Misses.Count > 0)) Console.WriteLine(trial);
-        if (pace.StartsBroken) Console.WriteLine($"reported: {reported} of {broken} failures; called mended: {Count(Miss.FalseRepair)}");
+        if (pace.StartsBroken)
+        {
+            Console.WriteLine($"reported: {reported} of {broken} failures; called mended: {Count(Miss.FalseRepair)}");
+            Console.WriteLine($"printed commands run: {trials.Sum(trial => trial.Typed)}; seeds with a bad one: {Count(Miss.BadRemedy)}");
+        }
         else
         {
             Console.WriteLine($"reported within {Pace.Measured.Report.TotalSeconds} s: {reported} of {broken} failures");
