@@ -23,7 +23,15 @@ internal sealed class InputNotes(CommandContext context, CopyPlan plan, Cancella
             .Where(step => step.Changes || plan.Choices.Named.Contains(step.Object.Key))
             .Select(step => step.Saved).OfType<SavedObject>()
             .Where(saved => saved.PodSpec is not null && !saved.IsRevision && target.Covers(saved));
-        foreach (SavedObject workload in workloads) await PrintAsync(workload, target.Moment);
+        try
+        {
+            foreach (SavedObject workload in workloads) await PrintAsync(workload, target.Moment);
+        }
+        catch (RefusalException refusal)
+        {
+            // The rollback itself does not need the timeline.
+            await Console.Error.WriteLineAsync($"Warning: changes of Secrets, ConfigMaps and images are unknown: {refusal.Message}");
+        }
     }
 
     private static PodSpec PodOf(SavedObject workload) => HiveJson.Read<PodSpec>(HiveJson.WriteNode(workload.PodSpec!)).Value!;
