@@ -29,32 +29,22 @@ internal static class NameClaims
     {
         if (IsPassedOver(node, claim.Address)) return ClaimVerdict.Refused;
         if (live is not null && IsOwner(live, claim)) return ClaimVerdict.Granted;
-        if (NodeDispute.ChoiceOf(node) is not null && claim.Address != live?.Address)
+
+        bool isChosen = NodeDispute.ChoiceOf(node) is not null && claim.Address != live?.Address;
+        if (isChosen) return live is null ? ClaimVerdict.Granted : ClaimVerdict.Waits;
+
+        bool knowsHolder = NodeDispute.HolderOf(node) is not null;
+        if (knowsHolder && claim.WasRefused)
         {
-            return live is null ? ClaimVerdict.Granted : ClaimVerdict.Waits;
+            bool mayReturn = live is null && MayTakeNameBack(node, claim, now) && !hasVolumes();
+            return mayReturn ? ClaimVerdict.Granted : ClaimVerdict.Refused;
         }
-        string? holder = NodeDispute.HolderOf(node);
-        bool isRestarting = NodeAbsence.HonouredUntil(node) is { } end && now < end && end < now.AddSeconds(2 * NodeAbsence.Seconds);
-        if (claim.WasRefused && holder is not null)
-        {
-            bool hadName = claim.IsOnOtherHardware == false && claim.Address != holder;
-            bool isVacant = live is null && !isRestarting && IsLongSilent(node, now);
-            return hadName && isVacant && !hasVolumes() ? ClaimVerdict.Granted : ClaimVerdict.Refused;
-        }
+
         // A restored cluster, or a Node that was deleted, has forgotten the holder.
-        bool mayBeCopy = claim.WasRefused || (holder is null && claim.IsOnOtherHardware == true);
-        if (mayBeCopy && hasVolumes()) return ClaimVerdict.Refused;
-        if (live is not null)
-        {
-            bool ranTogether = (live.Claims ?? []).Take(live.Outlived ?? 0).Contains(NameOf(claim));
-            return ranTogether ? ClaimVerdict.Refused : ClaimVerdict.Waits;
-        }
-        // The node's machine may have rebooted, or have a new address. With both, it may be a copy.
-        if (!IsOtherMachine(node, claim)) return ClaimVerdict.Granted;
-        // A folder of an earlier release does not know its hardware.
-        bool mayBeOtherHardware = claim.IsOnOtherHardware ?? claim.Hardware is not null;
-        if (NodeDispute.Of(node) is not null || (mayBeOtherHardware && hasVolumes())) return ClaimVerdict.Refused;
-        return isRestarting ? ClaimVerdict.Waits : ClaimVerdict.Granted;
+        bool mayBeCopy = claim.WasRefused || claim.IsOnOtherHardware == true;
+        if (!knowsHolder && mayBeCopy && hasVolumes()) return ClaimVerdict.Refused;
+
+        return live is null ? JudgeWithoutSession(node, claim, now, hasVolumes) : JudgeBesideSession(live, claim);
     }
 
     /// <summary>True if the node has no session, but another machine may still run its fenced pods.</summary>
@@ -96,6 +86,38 @@ internal static class NameClaims
 
     /// <summary>True if a waiting machine differs from that of the session only by its boot. It need not hold back its pods.</summary>
     public static bool IsReboot(SessionRecord live, SessionRequest claim) => HasSameHardware(live, claim) && live.Address == claim.Address;
+
+    /// <summary>True if a refused machine once had the name, and the present holder has gone silent.</summary>
+    private static bool MayTakeNameBack(Node node, SessionRequest claim, Time now)
+    {
+        bool hadName = claim.IsOnOtherHardware == false && claim.Address != NodeDispute.HolderOf(node);
+        return hadName && !IsRestarting(node, now) && IsLongSilent(node, now);
+    }
+
+    /// <summary>The claim waits for the end of the session, unless both machines were seen alive at once.</summary>
+    private static ClaimVerdict JudgeBesideSession(SessionRecord live, SessionRequest claim)
+    {
+        IEnumerable<string> outlived = (live.Claims ?? []).Take(live.Outlived ?? 0);
+        return outlived.Contains(NameOf(claim)) ? ClaimVerdict.Refused : ClaimVerdict.Waits;
+    }
+
+    private static ClaimVerdict JudgeWithoutSession(Node node, SessionRequest claim, Time now, Func<bool> hasVolumes)
+    {
+        // The node's machine may have rebooted, or have a new address. With both, it may be a copy.
+        if (!IsOtherMachine(node, claim)) return ClaimVerdict.Granted;
+        if (NodeDispute.Of(node) is not null) return ClaimVerdict.Refused;
+        // A folder of an earlier release does not know its hardware.
+        bool mayBeOtherHardware = claim.IsOnOtherHardware ?? claim.Hardware is not null;
+        if (mayBeOtherHardware && hasVolumes()) return ClaimVerdict.Refused;
+        return IsRestarting(node, now) ? ClaimVerdict.Waits : ClaimVerdict.Granted;
+    }
+
+    /// <summary>True during an announced absence. An end far ahead comes from a wrong clock.</summary>
+    private static bool IsRestarting(Node node, Time now)
+    {
+        if (NodeAbsence.HonouredUntil(node) is not { } end) return false;
+        return now < end && end < now.AddSeconds(2 * NodeAbsence.Seconds);
+    }
 
     private static bool IsOtherMachine(Node node, SessionRequest claim)
     {

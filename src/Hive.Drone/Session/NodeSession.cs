@@ -21,10 +21,20 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
     private SessionInput.LeaseSeen _lease = new(IsGranted: false, IsRenewed: false, Deadline: null, HostTime.Zero);
     private string? _nodeUid;
     private int _silentTicks;
+
+    /// <summary>This process has written the node's status at least once.</summary>
     private bool _hasPosted;
+
+    /// <summary>The Node still has the absence that the previous process announced.</summary>
     private bool _showsAbsence;
+
+    /// <summary>The machine shuts down, so its pods stop too.</summary>
     private bool _isShuttingDown;
+
+    /// <summary>The drone's loop has ended, and renews no session.</summary>
     private bool _isStopped;
+
+    /// <summary>The queens have confirmed the absence that this process announced at its end.</summary>
     private bool _isAbsent;
     private HostTime? _absenceDeadline;
 
@@ -103,21 +113,25 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
     {
         if (answer.Fate == LinkFate.Ok) Record = new NameRecord(RefusedFor: null, machine.Hardware);
         if (answer.Fate == LinkFate.Disputed) Record = Record with { RefusedFor = answer.NodeUid };
-        _standing = answer.Fate switch
-        {
-            _ when WasRefused => NameStanding.Refused,
-            LinkFate.Ok or LinkFate.EarlierBoot => NameStanding.Acting,
-            LinkFate.Conflict => NameStanding.Asking,
-            _ => _standing,
-        };
-        bool isSilent = answer.Fate is LinkFate.Unreachable or LinkFate.Refused;
-        _silentTicks = isSilent ? _silentTicks + FailureTicks : 0;
+        _standing = WasRefused ? NameStanding.Refused : StandingAfter(answer.Fate);
+        // LinkFate.Refused is an error of the request. Only Disputed refuses the name.
+        bool isUndecided = answer.Fate is LinkFate.Unreachable or LinkFate.Refused;
+        _silentTicks = isUndecided ? _silentTicks + FailureTicks : 0;
     }
+
+    private NameStanding StandingAfter(LinkFate fate) => fate switch
+    {
+        LinkFate.Ok or LinkFate.EarlierBoot => NameStanding.Acting,
+        LinkFate.Conflict => NameStanding.Asking,
+        _ => _standing,
+    };
 
     private void TakeTick()
     {
         _silentTicks++;
-        if (_standing == NameStanding.Asking && _silentTicks >= PatientTicks) _standing = NameStanding.Acting;
+        if (_standing != NameStanding.Asking) return;
+        // The pods must also run while no queen answers.
+        if (_silentTicks >= PatientTicks) _standing = NameStanding.Acting;
     }
 
     private void TakeAbsence(SessionInput.AbsenceConfirmed confirmed)

@@ -62,12 +62,15 @@ internal sealed class PolicyEnforcer : IDisposable
         while (true)
         {
             ReceivedPolicies? received = await run.IdleAsync(AskAsync(_kept.Received?.Tag ?? "", run.Cancellation));
-            // Ignore an answer that is older than the last one. It came from a queen that is behind.
-            string? problem = received is null || received.Revision < _kept.Received?.Revision
-                ? ""
-                : await TakeAsync(received, null, run.Cancellation);
-            if (problem?.Length > 0) _options.Log.PoliciesRefused(problem);
-            if (problem is not null) await run.PauseAsync(RetryAfter);
+            if (received is null || IsOutdated(received))
+            {
+                await run.PauseAsync(RetryAfter);
+                continue;
+            }
+            string? problem = await TakeAsync(received, confirmed: null, run.Cancellation);
+            if (problem is null) continue;
+            _options.Log.PoliciesRefused(problem);
+            await run.PauseAsync(RetryAfter);
         }
     }
 
@@ -143,35 +146,30 @@ internal sealed class PolicyEnforcer : IDisposable
     }
 
     /// <summary>
-    /// An answer to a question that leaves after this call. Whoever asks while another question is on its way waits for the next one, and
-    /// all of them share that.
+    /// Returns the answer to a request that is sent after this call. At most one request is in
+    /// progress. All callers that arrive meanwhile share the next one.
     /// </summary>
     private Task<ReceivedPolicies?> AskSharedAsync()
     {
-        lock (_questions)
-        {
-            if (_next is { } waiting) return waiting;
-            Task<ReceivedPolicies?> before = _asked;
-            return _next = NextAsync();
+        lock (_questions) return _next ??= AskAfterAsync(_asked);
+    }
 
-            async Task<ReceivedPolicies?> NextAsync()
-            {
-                // Leaves the lock first: with nothing to wait for, the question would be sent within it.
-                await Task.Yield();
-                await before;
-                lock (_questions) (_asked, _next) = (_next!, null);
-                using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-                limit.CancelAfter(AnswerTimeout);
-                try
-                {
-                    return await AskAsync("", limit.Token);
-                }
-                catch (OperationCanceledException)
-                {
-                    // As good as no answer.
-                    return null;
-                }
-            }
+    private async Task<ReceivedPolicies?> AskAfterAsync(Task previous)
+    {
+        // The caller must leave its lock and set _next first.
+        await Task.Yield();
+        await previous;
+        lock (_questions) (_asked, _next) = (_next!, null);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        limit.CancelAfter(AnswerTimeout);
+        try
+        {
+            return await AskAsync("", limit.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // A timeout counts as no answer.
+            return null;
         }
     }
 
@@ -235,33 +233,46 @@ internal sealed class PolicyEnforcer : IDisposable
         policies, _pods.AddressesIn(family.Family), _pods.Nodes.Where(node => node.Family == family.Family)
             .Select(node => AddressRange.Gateway(node.Pods)), family, _pods.Nodes.Select(node => IngressPeer.AddressIn(node.Pods)));
 
+    /// <summary>True for an answer from a queen that is behind.</summary>
+    private bool IsOutdated(ReceivedPolicies received) => received.Revision < _kept.Received?.Revision;
+
+    /// <summary>Stores what is new, and applies the newest policies. Returns null, or the error of nft.</summary>
     private async Task<string?> TakeAsync(ReceivedPolicies? received, PodUid? confirmed, CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation);
         try
         {
-            PolicyFile kept = _kept;
-            if (received is not null && !(received.Revision < kept.Received?.Revision)) kept = kept with { Received = received };
-            if (confirmed is { } pod && !kept.Confirmed.Contains(pod.Value))
-            {
-                kept = kept with { Confirmed = [.. kept.Confirmed.TakeLast(ConfirmedPods - 1), pod.Value] };
-            }
-            if (kept.Received is null) return null;
-            if (kept.Received.Tag != _kept.Received?.Tag || kept.Confirmed != _kept.Confirmed) Keep(kept);
-            _kept = kept;
-            ReportInvalid(kept.Received.Policies);
-            _isRefused = true;
-            string? problem = null;
-            foreach (NftFamily family in _pods.Families)
-            {
-                problem = await TableOf(family).ApplyAsync(ContentsOf(kept.Received.Policies, family), cancellation) ?? problem;
-            }
-            _isRefused = problem is not null;
-            return problem;
+            PolicyFile next = Merge(received, confirmed);
+            if (next.Received is not { } newest) return null;
+            bool hasChanged = newest.Tag != _kept.Received?.Tag || next.Confirmed != _kept.Confirmed;
+            if (hasChanged) Keep(next);
+            _kept = next;
+            ReportInvalid(newest.Policies);
+            return await WriteTablesAsync(newest.Policies, cancellation);
         }
         finally
         {
             _turn.Release();
         }
+    }
+
+    private PolicyFile Merge(ReceivedPolicies? received, PodUid? confirmed)
+    {
+        PolicyFile next = _kept;
+        if (received is not null && !IsOutdated(received)) next = next with { Received = received };
+        if (confirmed is not { } pod || next.Confirmed.Contains(pod.Value)) return next;
+        return next with { Confirmed = [.. next.Confirmed.TakeLast(ConfirmedPods - 1), pod.Value] };
+    }
+
+    private async Task<string?> WriteTablesAsync(NodePolicies policies, CancellationToken cancellation)
+    {
+        _isRefused = true;
+        string? problem = null;
+        foreach (NftFamily family in _pods.Families)
+        {
+            problem = await TableOf(family).ApplyAsync(ContentsOf(policies, family), cancellation) ?? problem;
+        }
+        _isRefused = problem is not null;
+        return problem;
     }
 }

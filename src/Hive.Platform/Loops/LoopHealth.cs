@@ -3,19 +3,23 @@ namespace Hive.Platform.Loops;
 /// <summary>Decides whether one loop hangs, is a trouble, or has recovered. Thread-safe.</summary>
 internal sealed class LoopHealth(BackgroundLoop loop, TimeProvider time, Action<LoopEvent> log)
 {
-    private const int LongestProblem = 300;
-
     private readonly Lock _gate = new();
-    private int _deadlines = 1;
+
+    /// <summary>Multiplies the loop's deadline. Each hang doubles it.</summary>
+    private int _deadlineFactor = 1;
 
     /// <summary>The checks that the current step has seen. Null while the loop waits.</summary>
     private int? _checks;
     private bool _hasStepFailed, _isOverdue;
-    private long _stepsInRun, _stepsToRecover, _failures;
+    private long _stepsInRun;
+
+    /// <summary>The steps that a restarted loop must complete to get past the one that failed.</summary>
+    private long _stepsToRecover;
+    private long _failures;
     private long? _succeededAt;
 
     /// <summary>The failures since the last recovery. Null if there are none.</summary>
-    private Streak? _streak;
+    private FailureStreak? _streak;
 
     public void BeginRun()
     {
@@ -35,7 +39,8 @@ internal sealed class LoopHealth(BackgroundLoop loop, TimeProvider time, Action<
             _checks = null;
             _stepsInRun++;
             // Many loops begin with a wait. To get there again is no proof that their work succeeds.
-            if (_hasStepFailed || _stepsInRun < _stepsToRecover) return;
+            bool isPastFailure = _stepsInRun >= _stepsToRecover;
+            if (_hasStepFailed || !isPastFailure) return;
             _succeededAt = time.GetTimestamp();
         }
         Recover();
@@ -46,7 +51,7 @@ internal sealed class LoopHealth(BackgroundLoop loop, TimeProvider time, Action<
         bool wasLogged;
         lock (_gate)
         {
-            wasLogged = _streak?.Logged is not null;
+            wasLogged = _streak is { WasLogged: true };
             (_streak, _stepsToRecover) = (null, 0);
         }
         if (wasLogged) log(new LoopEvent(loop.Name, Problem: null));
@@ -56,10 +61,10 @@ internal sealed class LoopHealth(BackgroundLoop loop, TimeProvider time, Action<
     public void Refused(string problem)
     {
         lock (_gate) _hasStepFailed = true;
-        Fail(problem, exception: null, isUrgent: false);
+        Fail(problem, exception: null, logsAtOnce: false);
     }
 
-    public void Threw(Exception failure) => Fail($"{failure.GetType().Name}: {failure.Message}", failure, isUrgent: true);
+    public void Threw(Exception failure) => Fail($"{failure.GetType().Name}: {failure.Message}", failure, logsAtOnce: true);
 
     /// <summary>Counts one check against the deadline. Returns true if the current step has missed it.</summary>
     public bool CheckDeadline()
@@ -69,11 +74,11 @@ internal sealed class LoopHealth(BackgroundLoop loop, TimeProvider time, Action<
         {
             if (_checks is not { } checks) return false;
             _checks = checks + 1;
-            deadline = loop.Deadline * _deadlines;
+            deadline = loop.Deadline * _deadlineFactor;
             if (checks * LoopLimits.CheckEvery < deadline) return false;
             _isOverdue = true;
         }
-        Fail($"a step has not ended within {deadline.TotalSeconds:0} s", exception: null, isUrgent: true);
+        Fail($"a step has not ended within {deadline.TotalSeconds:0} s", exception: null, logsAtOnce: true);
         return true;
     }
 
@@ -84,12 +89,9 @@ internal sealed class LoopHealth(BackgroundLoop loop, TimeProvider time, Action<
         {
             _checks = null;
             _stepsToRecover = Math.Min(_stepsInRun + 1, LoopLimits.MostStepsToRecover);
-            if (_isOverdue) _deadlines = Math.Min(2 * _deadlines, LoopLimits.MostDeadlines);
+            if (_isOverdue) _deadlineFactor = Math.Min(2 * _deadlineFactor, LoopLimits.MostDeadlines);
             // An overdue step may have ended just before its cancellation.
-            if (_streak is null) return LoopLimits.FirstBackoff;
-            TimeSpan pause = _streak.Backoff;
-            _streak.Backoff = 2 * pause < loop.LongestBackoff ? 2 * pause : loop.LongestBackoff;
-            return pause;
+            return _streak?.NextBackoff(loop.LongestBackoff) ?? LoopLimits.FirstBackoff;
         }
     }
 
@@ -97,34 +99,22 @@ internal sealed class LoopHealth(BackgroundLoop loop, TimeProvider time, Action<
     {
         lock (_gate)
         {
-            string? trouble = _streak is { IsLasting: true } ? _streak.Problem : null;
-            return new LoopReport(loop.Name, _failures, SecondsSince(_succeededAt), SecondsSince(_streak?.BeganAt), trouble);
+            return new LoopReport(loop.Name, _failures, SecondsSince(_succeededAt), SecondsSince(_streak?.BeganAt), _streak?.Trouble);
         }
     }
 
     private long? SecondsSince(long? moment) => moment is { } then ? (long)time.GetElapsedTime(then).TotalSeconds : null;
 
-    private void Fail(string problem, Exception? exception, bool isUrgent)
+    private void Fail(string problem, Exception? exception, bool logsAtOnce)
     {
         lock (_gate)
         {
             _failures++;
-            _streak ??= new Streak(time.GetTimestamp());
-            _streak.Problem = problem[..Math.Min(problem.Length, LongestProblem)];
-            _streak.IsLasting = time.GetElapsedTime(_streak.BeganAt) >= LoopLimits.TroubleAfter;
-            bool isNews = isUrgent ? problem != _streak.Logged : _streak is { IsLasting: true, Logged: null };
-            if (!isNews) return;
-            _streak.Logged = problem;
+            _streak ??= new FailureStreak(time.GetTimestamp());
+            _streak.Add(problem, time.GetElapsedTime(_streak.BeganAt));
+            if (!_streak.IsNews(problem, logsAtOnce)) return;
+            _streak.MarkLogged(problem);
         }
         log(new LoopEvent(loop.Name, problem, exception));
-    }
-
-    private sealed class Streak(long beganAt)
-    {
-        public long BeganAt => beganAt;
-        public string Problem { get; set; } = "";
-        public string? Logged { get; set; }
-        public bool IsLasting { get; set; }
-        public TimeSpan Backoff { get; set; } = LoopLimits.FirstBackoff;
     }
 }
