@@ -45,6 +45,17 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         }
     }
 
+    public MemberReport AddTo(MemberReport report)
+    {
+        if (_queen is not { } queen || OrderOf(queen) is not { Address.Kind: not RepositoryKind.None } order) return report;
+        BackupRecords records = order.Records;
+        var backups = new RepositoryReport(
+            (long)order.Interval.TotalSeconds, AgeOf(records.Status.Good), AgeOf(records.Verification.Time), records.Damage is not null);
+        return report with { Backups = backups };
+
+        long? AgeOf(BackupTime? time) => time?.AgeAt(BackupTime.Of(queen)) is { } age ? (long)age.TotalSeconds : null;
+    }
+
     public void Write(MetricsText text)
     {
         if (_queen is not { } queen || OrderOf(queen) is not { Address.Kind: not RepositoryKind.None } order) return;

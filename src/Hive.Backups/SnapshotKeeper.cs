@@ -40,9 +40,10 @@ internal sealed class SnapshotKeeper(SnapshotFolder folder, bool isInstalled, IL
 
     public MemberReport AddTo(MemberReport report)
     {
-        if (_queen is not { } queen || IntervalOf(StoredSettings.Read(queen.Store.Snapshot())) is null) return report;
+        if (_queen is not { } queen || IntervalOf(StoredSettings.Read(queen.Store.Snapshot())) is not { } interval) return report;
         TimeSpan? age = _newest?.AgeAt(BackupTime.Of(queen));
-        return report with { Snapshots = new SnapshotReport((long?)age?.TotalSeconds, HasFailed: _failed is not null) };
+        var snapshots = new SnapshotReport((long?)age?.TotalSeconds, HasFailed: _failed is not null, (long)interval.TotalSeconds);
+        return report with { Snapshots = snapshots };
     }
 
     /// <summary>Null if this queen keeps no snapshots.</summary>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -26,7 +25,8 @@ public static class MemberReportCodec
         if (!answer.IsSuccessStatusCode) return null;
         await answer.Content.LoadIntoBufferAsync(LongestBytes, cancellation);
         string body = await answer.Content.ReadAsStringAsync(cancellation);
-        return answer.Content.Headers.ContentType?.MediaType == MemberReport.MediaType ? FromJson(body) : FromEarlierRelease(body);
+        bool isReport = answer.Content.Headers.ContentType?.MediaType == MemberReport.MediaType;
+        return isReport ? FromJson(body) : new LegacyMetrics(body).ToReport();
     }
 
     private static MemberReport? FromJson(string json)
@@ -41,28 +41,6 @@ public static class MemberReportCodec
         {
             return null;
         }
-    }
-
-    /// <summary>Members before version 0.3.0 answer with their metrics. These names are theirs, so add none.</summary>
-    private static MemberReport FromEarlierRelease(string page)
-    {
-        var values = new Dictionary<string, long?>(StringComparer.Ordinal);
-        foreach (string line in page.Split('\n'))
-        {
-            if (line.Split(' ') is not [var name, var text]) continue;
-            if (long.TryParse(text, CultureInfo.InvariantCulture, out long value)) values[name] = value;
-        }
-        long? Value(string name) => values.GetValueOrDefault(name);
-
-        (long? capacity, long? available) = (Value("hive_disk_capacity_bytes"), Value("hive_disk_available_bytes"));
-        return new MemberReport
-        {
-            Disk = capacity is null || available is null ? null : new DiskReport(capacity.Value, available.Value),
-            CertificateSeconds = Value("hive_certificate_ttl_seconds") ?? Value("kubelet_certificate_manager_server_ttl_seconds"),
-            Snapshots = Value("hive_snapshot_failed") is { } failed ? new(Value("hive_snapshot_age_seconds"), failed > 0) : null,
-            IsRebuilding = Value("hive_member_rebuilding") > 0,
-            IsStalled = Value("hive_member_stalled") > 0,
-        };
     }
 }
 

@@ -115,6 +115,8 @@ public sealed record QueenStatus(
     /// <summary>The part of the member's report that consensus knows.</summary>
     public MemberReport ToReport() => new()
     {
+        Store = Space.Quota > 0 ? new QuotaReport(Space.Used, Space.Quota) : null,
+        Digest = new DigestReport((long)Digest.At.Value, Digest.Members, Differs: DifferingMembers > 0),
         SlowWriteMilliseconds = (long)SlowWrite.TotalMilliseconds,
         IsRebuilding = IsRebuilding,
         IsStalled = IsStalled,

@@ -19,6 +19,14 @@ public sealed record MemberReport
     /// <summary>Null if the member keeps no snapshots.</summary>
     public SnapshotReport? Snapshots { get; init; }
 
+    /// <summary>Null if the cluster has no repository for backups.</summary>
+    public RepositoryReport? Backups { get; init; }
+
+    /// <summary>Null if the member has no store with a quota.</summary>
+    public QuotaReport? Store { get; init; }
+
+    public DigestReport? Digest { get; init; }
+
     /// <summary>The longest recent wait for a write while the disk is slow, otherwise zero.</summary>
     public long SlowWriteMilliseconds { get; init; }
 
@@ -42,4 +50,16 @@ public sealed record MemberReport
 public sealed record DiskReport(long Capacity, long Available);
 
 /// <param name="AgeSeconds">Of the newest snapshot. Null if there is none.</param>
-public sealed record SnapshotReport(long? AgeSeconds, bool HasFailed);
+public sealed record SnapshotReport(long? AgeSeconds, bool HasFailed, long? IntervalSeconds = null);
+
+/// <param name="AgeSeconds">Of the last complete backup. Null if there is none.</param>
+/// <param name="VerifiedAgeSeconds">Of the last verified backup. Null if there is none.</param>
+public sealed record RepositoryReport(long IntervalSeconds, long? AgeSeconds, long? VerifiedAgeSeconds, bool IsDamaged);
+
+/// <summary>The store's memory, in bytes.</summary>
+public sealed record QuotaReport(long Used, long Quota);
+
+/// <summary>The result of comparing a member's state with that of the others.</summary>
+/// <param name="EqualAt">The last log index at which the states were equal.</param>
+/// <param name="EqualMembers">Includes this member.</param>
+public sealed record DigestReport(long EqualAt, int EqualMembers, bool Differs);

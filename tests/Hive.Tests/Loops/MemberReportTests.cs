@@ -14,6 +14,9 @@ public sealed class MemberReportTests
             Disk = new(10, 0),
             CertificateSeconds = 0,
             Snapshots = new(null, HasFailed: false),
+            Backups = new(60, 0, null, IsDamaged: true),
+            Store = new(0, 9),
+            Digest = new(7, 3, Differs: true),
             SlowWriteMilliseconds = 8000,
             KeepsDivergedFiles = true,
             Loops = [new("routes", 3, null, 20, "a bug")],
@@ -41,6 +44,29 @@ public sealed class MemberReportTests
         MemberReport? read = await ReadAsync(Page, "text/plain");
 
         Assert.Equal(new MemberReport { Disk = new(10, 7), Snapshots = new(5, HasFailed: false), CertificateSeconds = 99 }, read);
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("hive_state_differing_members 0", false)]
+    public async Task Metrics_of_an_earlier_release_give_the_figures_of_status(string newerLine, bool differs)
+    {
+        string page = $"""
+            hive_store_quota_bytes 9
+            hive_store_used_bytes 4
+            hive_backup_interval_seconds 60
+            hive_backup_age_seconds 5
+            hive_backup_verified_age_seconds 6
+            hive_backup_damaged 1
+            hive_state_equal_index 7
+            hive_state_equal_members 3
+            hive_state_differences_total 1
+            {newerLine}
+            """;
+
+        MemberReport? read = await ReadAsync(page, "text/plain");
+
+        Assert.Equal(new MemberReport { Store = new(4, 9), Backups = new(60, 5, 6, IsDamaged: true), Digest = new(7, 3, differs) }, read);
     }
 
     [Theory]

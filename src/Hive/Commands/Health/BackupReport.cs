@@ -12,15 +12,30 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
 {
     private const string Figures = "backups";
 
-    /// <summary>The metrics of one queen that a report needs, by name.</summary>
-    public static JsonObject FiguresOf(IReadOnlyDictionary<string, double> metrics) => new(
-        from name in new[]
+    /// <summary>One queen's figures. <c>hive status -o json</c> prints them under the names of their metrics.</summary>
+    public static JsonObject FiguresOf(MemberReport report)
+    {
+        var figures = new JsonObject();
+        if (report.Snapshots is { } snapshots)
         {
-            SnapshotKeeper.AgeMetric, SnapshotKeeper.IntervalMetric, SnapshotKeeper.FailedMetric, BackupKeeper.AgeMetric,
-            BackupKeeper.IntervalMetric, BackupKeeper.VerifiedMetric, BackupKeeper.DamagedMetric,
+            Add(SnapshotKeeper.AgeMetric, snapshots.AgeSeconds);
+            Add(SnapshotKeeper.IntervalMetric, snapshots.IntervalSeconds);
+            Add(SnapshotKeeper.FailedMetric, snapshots.HasFailed ? 1 : 0);
         }
-        where metrics.ContainsKey(name)
-        select KeyValuePair.Create(name, (JsonNode?)(long)metrics[name]));
+        if (report.Backups is { } backups)
+        {
+            Add(BackupKeeper.AgeMetric, backups.AgeSeconds);
+            Add(BackupKeeper.IntervalMetric, backups.IntervalSeconds);
+            Add(BackupKeeper.VerifiedMetric, backups.VerifiedAgeSeconds);
+            Add(BackupKeeper.DamagedMetric, backups.IsDamaged ? 1 : 0);
+        }
+        return figures;
+
+        void Add(string name, long? value)
+        {
+            if (value is { } known) figures[name] = known;
+        }
+    }
 
     public static async Task<BackupReport> ReadAsync(ClientProfile profile, JsonArray queens, CancellationToken cancellation)
     {
@@ -57,7 +72,7 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
         ["warnings"] = new JsonArray([.. (records?.Status.Warnings() ?? []).Select(warning => (JsonNode)warning.Found)]),
     };
 
-    /// <summary>Without a leader, only the metrics can be read.</summary>
+    /// <summary>Without a leader, only the queens' reports can be read.</summary>
     private string? Damage => records is null && Least(BackupKeeper.DamagedMetric) > 0
         ? "the log of a queen says why"
         : records?.Damage?.Problem;

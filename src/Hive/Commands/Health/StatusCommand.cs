@@ -221,7 +221,6 @@ internal static class StatusCommand
             (JsonObject? status, string? error) = await client.StatusAsync(limit.Token);
             if (status is null || error is not null) return NotAnswering(address, error ?? "the answer is empty");
             string self = $"{status["header"]?["member_id"]}", leader = $"{status["leader"]}";
-            IReadOnlyDictionary<string, double> metrics = await client.MetricsAsync(limit.Token);
             MemberReport report = await client.ReportAsync(limit.Token) ?? MemberReport.Empty;
             bool isLearner = (bool?)status["isLearner"] == true;
             string[] errors = [.. (status["errors"] as JsonArray ?? []).Select(e => $"{e}")];
@@ -235,12 +234,12 @@ internal static class StatusCommand
                 ["revision"] = $"{status["header"]?["revision"]}",
                 ["size"] = $"{status["dbSize"] ?? status["db_size"]}",
                 ["version"] = $"{await client.ReleaseAsync(limit.Token)}",
-                ["digest"] = Digest(metrics),
+                ["digest"] = Digest(report.Digest),
                 [SlowWrite] = report.SlowWriteMilliseconds,
                 [StatusSummary.SeesCopy] = report.SeesCopy,
                 [StatusSummary.KeepsDivergedFiles] = report.KeepsDivergedFiles,
-                ["store"] = StoreReport.FiguresOf(metrics),
-                ["backups"] = BackupReport.FiguresOf(metrics),
+                ["store"] = StoreReport.FiguresOf(report),
+                ["backups"] = BackupReport.FiguresOf(report),
                 ["problems"] = new JsonArray([.. errors.Select(e => (JsonNode)e)]),
             };
         }
@@ -258,14 +257,12 @@ internal static class StatusCommand
     };
 
     /// <summary>Describes the result of comparing the queens' states, as reported by one of them.</summary>
-    private static string Digest(IReadOnlyDictionary<string, double> metrics)
+    private static string Digest(DigestReport? digest) => digest switch
     {
-        double members = metrics.GetValueOrDefault("hive_state_equal_members");
-        // Earlier releases only count the differences since their start.
-        double differences = metrics.GetValueOrDefault("hive_state_differences_total");
-        if (metrics.GetValueOrDefault("hive_state_differing_members", differences) > 0) return Differs;
-        return members < 2 ? "not compared yet" : $"equal on {members} at {metrics.GetValueOrDefault("hive_state_equal_index"):0}";
-    }
+        { Differs: true } => Differs,
+        { EqualMembers: >= 2 } => $"equal on {digest.EqualMembers} at {digest.EqualAt}",
+        _ => "not compared yet",
+    };
 
     private static JsonArray Drones(ApiAnswer? nodes) =>
         new([.. (nodes?.Body?["items"] as JsonArray ?? []).Select(node => (JsonNode)new JsonObject

@@ -11,11 +11,9 @@ internal sealed record StoreReport(StoreSpace Space)
 
     public Finding Judge() => Finding.Of("store", Vitals.OfStore(Space));
 
-    /// <summary>One queen's figures, from its metrics. Null if its release has no quota.</summary>
-    public static JsonObject? FiguresOf(IReadOnlyDictionary<string, double> metrics) =>
-        metrics.GetValueOrDefault("hive_store_quota_bytes") is > 0 and var quota
-            ? new JsonObject { ["used"] = (long)metrics.GetValueOrDefault("hive_store_used_bytes"), ["quota"] = (long)quota }
-            : null;
+    /// <summary>One queen's figures. Null if its release has no quota.</summary>
+    public static JsonObject? FiguresOf(MemberReport report) =>
+        report.Store is { Quota: > 0 } store ? new JsonObject { ["used"] = store.Used, ["quota"] = store.Quota } : null;
 
     /// <summary>The report of the queen whose store is fullest. Null if none has a quota.</summary>
     public static StoreReport? Of(JsonArray queens) => queens.Select(queen => queen?["store"]).OfType<JsonObject>()
