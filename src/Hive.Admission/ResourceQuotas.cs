@@ -25,7 +25,7 @@ public sealed class ResourceQuotas : IAdmissionRule
             if (!QuotaCharges.Covers(quota, call.New)) continue;
             if (call.IsCreate && call.New is Pod pod && Unstated(quota, pod.Spec) is { Length: > 0 } unstated)
             {
-                return AdmissionErrors.Forbidden(call, $"{MessageParts.FailedQuota}: {quota.Metadata.Name}: must specify {unstated}");
+                return AdmissionErrors.Forbidden(call, $"{MessageParts.Failed(quota.Metadata.Name)} must specify {unstated}");
             }
             var asked = Growth(QuotaCharges.Of(quota, resource, call.New),
                 call.Old is null ? OrdinalMap<Quantity>.Empty : QuotaCharges.Of(quota, resource, call.Old));
@@ -37,7 +37,7 @@ public sealed class ResourceQuotas : IAdmissionRule
             string[] over = [.. asked.Where(pair => used[pair.Key] + pair.Value > quota.Spec.Hard[pair.Key]).Select(pair => pair.Key)];
             if (over.Length == 0) continue;
             return AdmissionErrors.Forbidden(call,
-                $"{MessageParts.ExceededQuota}: {quota.Metadata.Name}, "
+                $"{MessageParts.Exceeded(quota.Metadata.Name)} "
                 + $"requested: {Show(asked, over)}, used: {Show(used, over)}, limited: {Show(quota.Spec.Hard, over)}");
         }
         if (counted) call.Reliances.Add(new Reliance(call.Kind, ns, "", isCount));
@@ -67,5 +67,5 @@ public sealed class ResourceQuotas : IAdmissionRule
     }
 
     private static string Show(OrdinalMap<Quantity> amounts, string[] names) =>
-        string.Join(",", names.Select(name => $"{name}={amounts[name]}"));
+        string.Join(",", names.Select(name => $"{MessageParts.AmountOf(name)}{amounts[name]}"));
 }

@@ -78,9 +78,8 @@ internal static class NameClaims
         Type = NodeDispute.Type,
         Status = ConditionStatus.True,
         Reason = "TwoMachines",
-        Message = $"two machines claim node {node.Name}: "
-            + $"{NodeDispute.ChoiceOf(node) ?? live?.Address ?? NodeDispute.HolderOf(node) ?? "another"} has the name, "
-            + $"and {refused.Address} is refused",
+        Message = NodeDispute.Describe(
+            node.Name, NodeDispute.ChoiceOf(node) ?? live?.Address ?? NodeDispute.HolderOf(node), refused.Address),
         LastHeartbeatTime = now,
     };
 

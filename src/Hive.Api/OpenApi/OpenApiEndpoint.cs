@@ -14,7 +14,6 @@ namespace Hive.Api.OpenApi;
 /// </summary>
 public sealed class OpenApiEndpoint(ServedResources served, ExtensionServers extensions, ApiLimits limits) : IEndpoint
 {
-    private const string V2Protobuf = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
     private const string V3Root = "/openapi/v3";
 
     private volatile Documents? _documents;
@@ -73,7 +72,7 @@ public sealed class OpenApiEndpoint(ServedResources served, ExtensionServers ext
     private async ValueTask AnswerV2Async(ApiRequest request)
     {
         Documents documents = Current();
-        bool protobuf = request.Accept.Contains(V2Protobuf, StringComparison.Ordinal);
+        bool protobuf = request.Accept.Contains(OpenApiV2.ProtobufAccept, StringComparison.Ordinal);
         if (IsKnown(request, $"\"{documents.V2Hash}{(protobuf ? "P" : "")}\"")) return;
         request.Http.Response.Headers.Vary = "Accept";
         // Clients up to 1.27 cannot parse the content type that they request, because '@' is not allowed in a media type.

@@ -36,8 +36,8 @@ internal sealed class ClaimReplacement(KubernetesClient client, ChosenBackup bac
         ApiAnswer answer = await client.CreateAsync(path, HiveJson.ToNode(next), cancellation);
         if (answer.Ok || answer.Reason == "AlreadyExists") return;
         bool Names(string words) => answer.Message.Contains(words, StringComparison.Ordinal);
-        bool IsOverdrawn(ResourceQuota quota) =>
-            quota.Spec.Hard.Any(limit => Names($"{limit.Key}=") && quota.Status.Used.GetValueOrDefault(limit.Key) > limit.Value);
+        bool IsOverdrawn(ResourceQuota quota) => quota.Spec.Hard.Any(
+            limit => Names(MessageParts.AmountOf(limit.Key)) && quota.Status.Used.GetValueOrDefault(limit.Key) > limit.Value);
         bool isOverQuota = Names(MessageParts.ExceededQuota);
         if (isOverQuota && !(await _objects.ListAsync<ResourceQuota>(next.Namespace)).Any(IsOverdrawn)) return;
         throw new BackupException($"the claim could not be created again: {answer.Message}. Nothing was changed");

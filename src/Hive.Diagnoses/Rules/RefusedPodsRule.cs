@@ -94,9 +94,11 @@ internal static class RefusedPodsRule
 
         if (Says(MessageParts.ExceededQuota) || Says(MessageParts.FailedQuota))
         {
+            bool countsPods = Says(MessageParts.AmountOf("pods"));
+            bool IsNamed(ResourceQuota one) => Says(MessageParts.Exceeded(one.Name)) || Says(MessageParts.Failed(one.Name));
             // A quota also fills up through other workloads, so only a change just before the first refusal is blamed.
-            Finding quota = Of("quota", "Raise the quota, or ask for less.", Says("pods=") ? ["replicas"] : ["replicas", "resources"],
-                past => Tightened(past, space.All<ResourceQuota>().Where(one => Says($"quota: {one.Name},") || Says($"quota: {one.Name}:")),
+            Finding quota = Of("quota", "Raise the quota, or ask for less.", countsPods ? ["replicas"] : ["replicas", "resources"],
+                past => Tightened(past, space.All<ResourceQuota>().Where(IsNamed),
                     change => Fields.Has(change, "hard") && Fields.Lowers(change)));
             return quota with
             {

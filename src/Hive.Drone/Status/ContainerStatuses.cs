@@ -1,6 +1,7 @@
 using Hive.Drone.Pods;
 using Hive.Drone.Probes;
 using Hive.Objects;
+using MessageParts = Hive.Objects.Contracts.MessageParts;
 
 namespace Hive.Drone.Status;
 
@@ -121,7 +122,7 @@ internal static class ContainerStatuses
                 return Waiting(memory.WaitingReason, memory.WaitingMessage);
             }
             return Waiting(ImageReasons.BackOff,
-                $"Back-off pulling image \"{container.Image}\": {memory.WaitingReason}: {memory.WaitingMessage}");
+                $"Back-off pulling image \"{container.Image}\": {MessageParts.LastPull(memory.WaitingReason)}{memory.WaitingMessage}");
         }
         if (ended && memory.ImageId is null && !context.IsOutstanding(Resources.Container(container.Name)))
         {

@@ -19,6 +19,18 @@ public static class MessageParts
     /// <summary>The HTTP status follows.</summary>
     public const string ProbeStatus = "HTTP probe failed with statuscode: ";
 
+    /// <summary>Starts the refusal of an object for which this quota has no room.</summary>
+    public static string Exceeded(string quota) => $"{ExceededQuota}: {quota},";
+
+    /// <summary>Starts the refusal of an object that does not state what this quota counts.</summary>
+    public static string Failed(string quota) => $"{FailedQuota}: {quota}:";
+
+    /// <summary>In a refusal by a quota. The amount follows.</summary>
+    public static string AmountOf(string resource) => $"{resource}=";
+
+    /// <summary>In the message of a container that waits for its next pull. The last error follows.</summary>
+    public static string LastPull(string reason) => $"{reason}: ";
+
     /// <summary>In a refusal by a LimitRange.</summary>
     public static string Per(string limitType) => $"per {limitType}";
 

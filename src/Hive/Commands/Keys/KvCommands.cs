@@ -63,7 +63,7 @@ internal static class KvCommands
     /// <summary>Extends etcd's error about a compacted revision with the oldest available one.</summary>
     private static async Task<string> ExplainAsync(TravelClient client, string error, CancellationToken cancellation)
     {
-        if (!error.Contains("compacted", StringComparison.Ordinal)) return error;
+        if (!error.Contains(Hive.Etcd.EtcdErrors.Compacted.Message, StringComparison.Ordinal)) return error;
         RevisionAnswer kept = await client.RevisionAtAsync(null, cancellation);
         return kept.Error is null
             ? $"{error}; the history begins at revision {kept.Oldest.Revision}{(kept.Oldest.Time is { } made ? $" of {made:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}" : "")}"

@@ -92,7 +92,7 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
     {
         if (!member.IsLearner) throw new MemberCommandException($"{MemberTable.Title(member)} votes already");
         EtcdMembersAnswer answer = await client.PromoteMemberAsync(member.Id, cancellation);
-        while (answer.Error?.Contains("in sync with leader", StringComparison.Ordinal) == true)
+        while (answer.Error?.Contains(Hive.Etcd.EtcdErrors.LearnerNotReady.Message, StringComparison.Ordinal) == true)
         {
             await UntilCaughtUpAsync(member.Id, votes: false, cancellation);
             await Task.Delay(Look, TimeProvider.System, cancellation);

@@ -34,8 +34,7 @@ internal static class NodeKeepCommand
         Node node = HiveJson.Read<Node>(System.Text.Encoding.UTF8.GetBytes($"{answer.Body}")).Value!;
         // A mistyped address would stop the pods of a working machine.
         bool isSilent = node.Status.Conditions.Find(NodeConditionType.Ready)?.Status == ConditionStatus.Unknown;
-        bool isKnown = address == NodeDispute.HolderOf(node) || NodeDispute.Of(node)?.Message.Split(' ').Contains(address) == true;
-        if (!isKnown && !isSilent)
+        if (!NodeDispute.IsClaimedBy(node, address) && !isSilent)
         {
             throw new UsageException($"no machine at {address} claims node {name}; `hive status` names the machines");
         }
