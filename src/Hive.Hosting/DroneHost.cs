@@ -95,7 +95,7 @@ internal sealed class DroneHost : IAsyncDisposable
                 new("certificate-renewal", renewal.RunAsync),
                 new("settings", run => settings.FollowAsync(client, network.SettingsChanged, run)),
                 new("queen-callbacks", new QueenCallbacks(options, network.IsBehindNat).RunAsync),
-                new("spare-connection", run => run.IdleAsync(client.Pool.KeepSpareAsync(run.Cancellation))),
+                SpareConnection.Loop(client.Pool),
                 new("route-reports", sights.RunAsync),
                 new("idle-memory", IdleCollector.RunAsync),
                 .. IsInstalled(dataFolder) ? [upgrades] : Array.Empty<BackgroundLoop>(),

@@ -172,20 +172,28 @@ public sealed partial class QueenPool : IDisposable
         {
             while (true)
             {
-                await Task.Delay(SpareUse * (1 + Random.Shared.NextDouble()), _clock, cancellation);
-                Uri next = Preferred;
-                for (int others = _addresses.Known.Count - 1; others > 0; others--)
-                {
-                    next = _addresses.After(next);
-                    using HttpResponseMessage? answer = (await AttemptAsync(next,
-                        queen => new HttpRequestMessage(HttpMethod.Get, new Uri(queen, "/livez")), Timeout, cancellation)).Answer;
-                    if (answer is not null) break;
-                }
+                await Task.Delay(NextSparePause(), _clock, cancellation);
+                await UseSpareAsync(cancellation);
             }
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             // The client is stopping.
+        }
+    }
+
+    internal static TimeSpan NextSparePause() => SpareUse * (1 + Random.Shared.NextDouble());
+
+    /// <summary>Sends one request to the next queen in turn that answers.</summary>
+    internal async Task UseSpareAsync(CancellationToken cancellation)
+    {
+        Uri next = Preferred;
+        for (int others = _addresses.Known.Count - 1; others > 0; others--)
+        {
+            next = _addresses.After(next);
+            using HttpResponseMessage? answer = (await AttemptAsync(next,
+                queen => new HttpRequestMessage(HttpMethod.Get, new Uri(queen, "/livez")), Timeout, cancellation)).Answer;
+            if (answer is not null) return;
         }
     }
 

@@ -59,6 +59,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         _loops = options.Loops.Start(
         [
             new("pods", loop.RunAsync) { EndsProcess = true },
+            loop.Pending.Watch,
             new("node-status", keeper.RunAsync),
             new("runtime-trial", run => trial.RunAsync(runtime, loop, run)) { Deadline = TimeSpan.FromMinutes(10) },
             new("usage-meter", meter.RunAsync),

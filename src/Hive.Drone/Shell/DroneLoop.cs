@@ -64,6 +64,8 @@ internal sealed class DroneLoop
 
     public SessionPublisher Session { get; }
 
+    public PendingWork Pending { get; } = new();
+
     /// <summary>Thread-safe.</summary>
     public IReadOnlyList<ManifestProblem> ManifestProblems =>
         [.. Machine.IgnoredManifests, .. _unshown.Select(pod => new ManifestProblem(pod.Key, Runs: true, pod.Value))];
@@ -210,6 +212,7 @@ internal sealed class DroneLoop
         };
         // With a token, the semaphore would continue on the thread pool. At a stop, the cancelled orders make room.
         if (room is not null) await room.WaitAsync(CancellationToken.None);
+        using IDisposable pending = Pending.Begin(() => Describe(order), OrderDeadline.Of(order, Machine.Now.Host));
         // An order that may hang on a volume leaves the loop's thread, and gives up its room after a while.
         TimeSpan? longest = order switch
         {
@@ -235,8 +238,15 @@ internal sealed class DroneLoop
         if (order is not Order.Probe) Machine.Poke();
     }
 
+    private string Describe(Order order)
+    {
+        string? pod = View.FirstOrDefault(one => one.Uid == order.Pod)?.Desired?.FullName;
+        return $"the order {order.GetType().Name} of pod {pod ?? order.Pod.Value}";
+    }
+
     private async Task ReportAsync(StatusBatch batch, CancellationToken cancellation)
     {
+        using IDisposable pending = Pending.Begin("the report of the pods' status");
         LinkAnswer<ImmutableArray<ReportOutcome>> answer = await _link.ReportAsync(_options.NodeName, batch, cancellation);
         if (!answer.Ok)
         {
@@ -258,6 +268,7 @@ internal sealed class DroneLoop
 
     private async Task OpenSessionAsync(SessionRequest request, CancellationToken cancellation)
     {
+        using IDisposable pending = Pending.Begin("the request for a session");
         LinkAnswer<SessionGrant> answer = await _link.OpenSessionAsync(_options.NodeName, request, cancellation);
         Session.Step(new SessionInput.Answered(request.NodeUid!, answer.Fate));
         if (answer.Ok)
@@ -281,6 +292,7 @@ internal sealed class DroneLoop
             long asOf = NextMoment();
             try
             {
+                using IDisposable pending = Pending.Begin("the listing of containers");
                 ImmutableArray<ObservedPod> pods = await Machine.ObserveAsync(cancellation);
                 if (!RuntimeWell)
                 {
@@ -324,6 +336,7 @@ internal sealed class DroneLoop
         await using var watches = new SourceWatches(_link, _options.Log);
         while (!cancellation.IsCancellationRequested)
         {
+            using IDisposable pending = Pending.Begin("the update of the watches on ConfigMaps and Secrets");
             await watches.FollowAsync(View.Where(pod => pod is { Desired.IsStatic: false, Memory.Record.Terminal: null })
                 .Select(pod => pod.Desired!.Pod));
             await Task.Delay(DroneLimits.LookEvery, _options.Clock, cancellation);
@@ -338,6 +351,7 @@ internal sealed class DroneLoop
     {
         while (!cancellation.IsCancellationRequested)
         {
+            using IDisposable pending = Pending.Begin("the reading of static pods");
             if (Machine.ReadManifests() is { } pods) await _inputs.Writer.WriteAsync(new DroneInput.Manifests(pods), cancellation);
             foreach (string name in _unshown.Keys)
             {
@@ -349,6 +363,7 @@ internal sealed class DroneLoop
 
     private async Task MirrorAsync(MirrorOrder order, CancellationToken cancellation)
     {
+        using IDisposable pending = Pending.Begin("the write of a static pod's mirror");
         if (order is MirrorOrder.Delete delete)
         {
             await _link.DeleteMirrorAsync(delete.Namespace, delete.Name, delete.Uid, cancellation);

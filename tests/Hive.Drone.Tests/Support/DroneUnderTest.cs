@@ -7,6 +7,7 @@ using Hive.Network;
 using Hive.Network.Pods;
 using Hive.Network.Routes;
 using Hive.Objects;
+using Hive.Platform.Loops;
 using Xunit;
 
 namespace Hive.Drone.Tests.Support;
@@ -60,9 +61,10 @@ public sealed class DroneUnderTest : IAsyncDisposable
 
     public static async Task<DroneUnderTest> StartAsync(
         string runtime = "process", string socket = "", Exception? bug = null, bool removePodsAtExit = false, string? dataFolder = null,
-        bool hasPodNetwork = false, bool hasShortSession = false)
+        bool hasPodNetwork = false, bool hasShortSession = false, LoopSupervisor? loops = null)
     {
         var drone = new DroneUnderTest(runtime, socket, removePodsAtExit, dataFolder);
+        if (loops is not null) drone._options = drone._options with { Loops = loops };
         if (hasShortSession) drone.Queens.SessionLife = QueensInMemory.ShortSession;
         if (runtime == "process" && socket.Length > 0)
         {

@@ -190,9 +190,20 @@ public sealed partial class QueensInMemory : IQueenLink
         await foreach (DesiredMessage message in _news.Reader.ReadAllAsync(cancellation)) yield return new DesiredUpdate(message, "");
     }
 
+    /// <summary>Each report waits for this task.</summary>
+    public Task ReportGate { get; set; } = Task.CompletedTask;
+
+    private async Task<LinkAnswer<ImmutableArray<ReportOutcome>>> ReportLaterAsync(
+        string node, StatusBatch batch, CancellationToken cancellation)
+    {
+        await ReportGate.WaitAsync(cancellation);
+        return await ReportAsync(node, batch, cancellation);
+    }
+
     public Task<LinkAnswer<ImmutableArray<ReportOutcome>>> ReportAsync(string node, StatusBatch batch, CancellationToken cancellation)
     {
         if (Unreachable) return Away<ImmutableArray<ReportOutcome>>();
+        if (!ReportGate.IsCompleted) return ReportLaterAsync(node, batch, cancellation);
         Reporting?.Invoke(batch);
         var outcomes = ImmutableArray.CreateBuilder<ReportOutcome>();
         lock (_gate)

@@ -34,6 +34,7 @@ internal sealed class CsiRegistry(string? root, TimeProvider clock, ILogger log)
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(LoopRun run)
     {
+        ForgetEarlierRun();
         using FileSystemWatcher? watcher = TryWatch();
         if (watcher is null) return;
         await using ITimer timer = clock.CreateTimer(_ => _changes.Writer.TryWrite(true), null, TimeSpan.Zero, LookEvery);
@@ -48,6 +49,11 @@ internal sealed class CsiRegistry(string? root, TimeProvider clock, ILogger log)
                 {
                     var stop = CancellationTokenSource.CreateLinkedTokenSource(run.Cancellation);
                     sockets[added] = (stop, RegisterAsync(added.Path, stop.Token));
+                }
+                foreach (var (socket, registration) in sockets)
+                {
+                    if (registration.Work.Exception?.GetBaseException() is not { } failure) continue;
+                    run.Fail($"the driver at {socket.Path} cannot register until it restarts: {failure.Message}");
                 }
             }
         }
@@ -93,6 +99,14 @@ internal sealed class CsiRegistry(string? root, TimeProvider clock, ILogger log)
             log.NoCsiDrivers(failure.Message);
             return null;
         }
+    }
+
+    /// <summary>A restarted loop registers each driver again, because it may have missed the removal of a socket.</summary>
+    private void ForgetEarlierRun()
+    {
+        if (_drivers.IsEmpty) return;
+        _drivers.Clear();
+        Changed?.Invoke();
     }
 
     private async Task RegisterAsync(string socket, CancellationToken cancellation)

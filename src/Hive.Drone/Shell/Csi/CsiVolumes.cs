@@ -46,7 +46,7 @@ internal sealed class CsiVolumes : IVolumeDriver
     /// <summary>The registry cannot be restarted, because it would forget which sockets belong to its drivers.</summary>
     public BackgroundLoop[] Loops =>
     [
-        new("csi-drivers", _registry.RunAsync) { EndsProcess = true },
+        new("csi-drivers", _registry.RunAsync),
         new("csi-status", _reporter.RunAsync),
     ];
 

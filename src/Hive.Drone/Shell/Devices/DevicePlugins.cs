@@ -54,20 +54,36 @@ internal sealed class DevicePlugins
         {
             while (true)
             {
-                calls.Add(ServeAsync(await run.IdleAsync(listener.AcceptAsync(cancellation)), folder!, cancellation));
+                Task served = ServeAsync(await AcceptAsync(listener, run), folder!, cancellation);
+                _options.Loops.Observe("device-plugins", served);
+                calls.Add(served);
                 calls.RemoveAll(call => call.IsCompleted);
             }
-        }
-        catch (SocketException failure)
-        {
-            _options.Log.NoDevicePlugins(failure.Message);
-            await run.PauseAsync(Timeout.InfiniteTimeSpan);
         }
         finally
         {
             await run.CancelAsync();
             await Task.WhenAll(calls);
             foreach (DevicePlugin plugin in All.Values.OfType<DevicePlugin>()) await plugin.DisposeAsync();
+        }
+    }
+
+    /// <summary>Tries again after an error, such as a lack of file descriptors.</summary>
+    private static async Task<Socket> AcceptAsync(Socket listener, LoopRun run)
+    {
+        while (true)
+        {
+            try
+            {
+                ValueTask<Socket> next = listener.AcceptAsync(run.Cancellation);
+                // A wait ends the step as a success, so an immediate error must come first.
+                return next.IsFaulted ? await next : await run.IdleAsync(next);
+            }
+            catch (SocketException failure)
+            {
+                run.Fail($"device plugins cannot register: {failure.Message}");
+                await run.PauseAsync(LoopLimits.FirstBackoff);
+            }
         }
     }
 
