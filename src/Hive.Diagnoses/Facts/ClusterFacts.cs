@@ -45,7 +45,11 @@ public sealed record ClusterFacts
     public static ObjectName Node(string name) => ClusterView.NameOf<Node>("", name);
 
     /// <summary>Names a part of the cluster, such as its store.</summary>
-    public static ObjectName Part(string name) => new("hive.io", "v1", "cluster", "Cluster", "", name);
+    public static ObjectName Part(string name)
+    {
+        Invariant.Check(ClusterSubject.Parts.Contains(name));
+        return new("hive.io", "v1", "cluster", "Cluster", "", name);
+    }
 }
 
 /// <param name="State">As <c>hive status</c> shows it.</param>

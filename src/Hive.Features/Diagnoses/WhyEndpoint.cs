@@ -34,7 +34,7 @@ internal sealed class WhyEndpoint(
 
     private async ValueTask<Outcome<JsonObject>> AnswerAsync(ApiRequest request)
     {
-        string[] known = request.Path == Path ? ["namespace", "group", "resource", "name"] : ["from", "to"];
+        string[] known = request.Path == Path ? ["namespace", "group", "resource", "name", "subject"] : ["from", "to"];
         if (request.Http.Request.Query.Keys.Except([.. known, "timeout"]).FirstOrDefault() is { } other)
         {
             return StatusErrors.BadRequest($"there is no parameter \"{other}\"; there are: {string.Join(", ", known)}");
@@ -76,6 +76,7 @@ internal sealed class WhyEndpoint(
 
     private static Outcome<Report> Examine(ApiRequest request, CallerObjects objects, ClusterView cluster, ITimeline past)
     {
+        if (request.Query.Text("subject").Length > 0) return ExamineSubject(request, cluster, past);
         if (request.Subject is { } named)
         {
             if (!Find(objects, named).TryGet(out HiveObject? subject, out StatusError? error)) return error;
@@ -85,6 +86,21 @@ internal sealed class WhyEndpoint(
         KindDefinition spaces = KindOf<Namespace>.Definition;
         bool isMissing = space.Length > 0 && objects.MayRead(spaces, "", space) && objects.Find(spaces, "", space) is null;
         return isMissing ? StatusErrors.NotFound(spaces.Plural, "", space) : Diagnoser.Examine(cluster, past, space);
+    }
+
+    private static Outcome<Report> ExamineSubject(ApiRequest request, ClusterView cluster, ITimeline past)
+    {
+        bool isAlone = request.Subject is null && request.Query.Text("namespace").Length == 0;
+        if (!isAlone || ClusterSubject.Parse(request.Query.Text("subject")) is not { } subject)
+        {
+            return StatusErrors.BadRequest("give subject=queen/NAME, cluster/PART or receiver/NAME, and no namespace or resource");
+        }
+        if (ReferenceEquals(cluster.Facts, ClusterFacts.None))
+        {
+            return StatusErrors.Forbidden(subject.Type, "", subject.Name, "your role must grant the path /hive/v1/queens");
+        }
+        if (subject.FindWrongName(cluster.Facts) is { } problem) return StatusErrors.BadRequest(problem);
+        return subject.Examine(cluster, past);
     }
 
     private static Outcome<Report> Connect(ApiRequest request, CallerObjects objects, ClusterView cluster, ITimeline past)

@@ -51,6 +51,7 @@ public sealed class HostLoopTests : IAsyncLifetime
         await BreakAsync(_ofDrone, "network-repair");
         await cluster.Client.UntilSaysAsync("/hive/v1/why", "the loop backups of queen-1 keeps failing");
         await cluster.Client.UntilSaysAsync("/hive/v1/why", "the loop network-repair of drone-1 keeps failing");
+        await AssertQueenIsExplainedAloneAsync(cluster);
     }
 
     [Fact]
@@ -85,6 +86,13 @@ public sealed class HostLoopTests : IAsyncLifetime
         Assert.Equal(!loop.EndsProcess, loops.Log.Any(news => news.Name == loop.Name && news.Exception is not null));
         if (loop.EndsProcess) Assert.False(cancellation.IsCancellationRequested);
     });
+
+    private static async Task AssertQueenIsExplainedAloneAsync(TestCluster cluster)
+    {
+        string told = (await cluster.HiveAsync("why", "queen/queen-1")).Output;
+        Assert.Contains("the loop backups of queen-1 keeps failing", told, StringComparison.Ordinal);
+        Assert.DoesNotContain("network-repair", told, StringComparison.Ordinal);
+    }
 
     private async Task<TestCluster> StartAsync()
     {

@@ -101,7 +101,7 @@ internal static class AlertCommands
         CommandContext context, string word, string space, CancellationToken cancellation)
     {
         if (word.Split('/') is not [var type, { Length: > 0 } name]) throw new UsageException("name one object, as TYPE/NAME");
-        if (type is "queen" or "cluster" or "receiver") return (null, word);
+        if (Diagnoses.ClusterSubject.Parse(word) is not null) return (null, word);
         ApiResource resource = await context.ResourceAsync(type, cancellation);
         return (resource.Namespaced ? space : null, $"{resource.Kind.ToLowerInvariant()}/{name}");
     }

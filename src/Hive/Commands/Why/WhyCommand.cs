@@ -72,6 +72,12 @@ internal static class WhyCommand
         {
             throw new UsageException("name one object, as TYPE/NAME or TYPE NAME");
         }
+        if (Diagnoses.ClusterSubject.Parse($"{type}/{name}") is { } subject)
+        {
+            // A custom resource may also be called "cluster" or "receiver".
+            (ResourceCatalog? catalog, _) = await ResourceCatalog.LearnAsync(context.Client, cancellation);
+            if (catalog?.Find(type) is null) return $"/hive/v1/why?subject={Uri.EscapeDataString($"{subject}")}";
+        }
         ApiResource resource = await context.ResourceAsync(type, cancellation);
         return Question(resource.Namespaced ? space : "", resource.Group, resource.Plural, name);
     }
