@@ -247,6 +247,7 @@ public sealed class ControlBugSimulationTests
     [InlineData(nameof(Mutant.GuardsAreForgotten))]
     [InlineData(nameof(Mutant.SilentNodeLosesPodsAtOnce))]
     [InlineData(nameof(Mutant.EveryStatefulSetIsFenced))]
+    [InlineData(nameof(Mutant.FreedRoomWakesNobody))]
     public void Known_bug_is_found(string mutant) =>
         Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
 }
