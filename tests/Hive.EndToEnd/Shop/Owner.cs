@@ -28,7 +28,10 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
     public async Task<X509Certificate2> OpenShopAsync()
     {
         _home.CreateSubdirectory(Namespace);
-        File.Copy(Path.Combine(Example, "compose.yaml"), PathOf("compose.yaml"));
+        string compose = await File.ReadAllTextAsync(Path.Combine(Example, "compose.yaml"));
+        // Drones of earlier releases cannot fill a volume from its image.
+        if (rack.Options.Program != Tool.Hive) compose = compose.Replace(":/data]", ":/data:nocopy]", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(PathOf("compose.yaml"), compose);
         (await rack.KubectlAsync(null, "create", "namespace", Namespace)).Must();
         X509Certificate2 certificate = await AddCertificateAsync();
         Release = await PushAsync("latest");

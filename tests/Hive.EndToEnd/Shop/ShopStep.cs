@@ -19,6 +19,7 @@ internal sealed record ShopStep(string Name, int OutageSeconds, Func<Owner, Mach
         new("change-secret", 0, (owner, _) => Upkeep.ChangeSecretAsync(owner)),
         new("restart-worker", 0, async (owner, _) => (await owner.RestartAsync("worker")).Must()),
         new("restart-database", 30, (owner, _) => Upkeep.RestartDatabaseAsync(owner)),
+        new("run-on-a-lone-node", 60, Upkeep.RunOnLoneNodeAsync) { EndsServing = false },
         new("drain", 60, Upkeep.DrainAsync) { EndsServing = false },
         new("reboot", 90, (_, machine) => Upkeep.RebootAsync(machine)) { EndsServing = false },
         new("power-cut", 90, Upkeep.CutPowerAsync) { EndsServing = false },

@@ -20,6 +20,20 @@ internal static class Upkeep
         await SetStrategyAsync(owner, "Recreate");
     }
 
+    /// <summary>The tag latest gives a pod the pull policy Always. It must start although no other node can send the image.</summary>
+    public static Task RunOnLoneNodeAsync(Owner owner, Machine machine)
+    {
+        Machine[] others = [.. owner.Rack.Machines.Where(other => other != machine)];
+        return others[0].SufferAsync(Trouble.DroneKilled, () => others[1].SufferAsync(Trouble.DroneKilled, RunAsync));
+
+        async Task RunAsync()
+        {
+            string placement = $$"""--overrides={"spec": {"nodeName": "{{machine.Node}}"} }""";
+            string[] pod = ["chore", "--image=shop:latest", "--restart=Never", "--rm", "--attach", placement];
+            (await owner.Rack.KubectlAsync(null, ["run", "-n", Owner.Namespace, .. pod, "--command", "--", "sleep", "0"])).Must();
+        }
+    }
+
     public static async Task DrainAsync(Owner owner, Machine machine)
     {
         (await owner.TypeAsync("node", "drain", machine.Node)).Must();
