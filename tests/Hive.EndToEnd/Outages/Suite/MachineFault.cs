@@ -31,12 +31,13 @@ public abstract class MachineFault(string name, string description) : Situation(
         TimeSpan asked = Period.Now;
         await scene.Application.ScaleLateAsync(Rack.Size);
         TimeSpan lastProblem = Period.Now, command = lastProblem - asked;
-        bool wasWhole = false;
+        string? formerProblem = "not asked yet";
         await scene.ExpectAsync(async () =>
         {
             string? problem = await scene.Application.WholeProblemAsync(scene.Others);
-            if (!wasWhole) lastProblem = Period.Now;
-            wasWhole = problem is null;
+            if (formerProblem is not null) lastProblem = Period.Now;
+            if (problem != formerProblem) scene.Say(problem ?? "the workloads are whole");
+            formerProblem = problem;
             return problem ?? (Period.Now - start < scene.Length ? "the fault lasts" : null);
         }, after: scene.Length);
         scene.Measurement = new Measurement(scene.Machine.Number, Period.Since(start), lastProblem, command);
