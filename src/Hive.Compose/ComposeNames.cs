@@ -11,6 +11,9 @@ public static class ComposeNames
     /// <summary>On a pod: the <c>VOLUME</c> paths of its image that have a claim, though the file names none.</summary>
     public const string ImageVolumesAnnotation = "compose.hive.io/image-volumes";
 
+    /// <summary>On a pod: the pushed digests of its image. With them, a push under the same tag changes the service.</summary>
+    public const string PushedVersionAnnotation = "hive.io/pushed-version";
+
     internal const string GroupLabel = "compose.hive.io/volumes", HostnameLabel = "kubernetes.io/hostname";
 
     /// <summary>A name of at most 63 characters has room for a word and a hash after this.</summary>

@@ -21,6 +21,11 @@ internal static class Images
             Image = built ?? image,
             ImagePullPolicy = built is null ? policy : "IfNotPresent",
         };
+        // A built image gets a new tag with each version.
+        if (built is null && service.Project.Images.Pushed.TryGetValue(service.Source.Key, out string? pushed))
+        {
+            service.PodAnnotations = service.PodAnnotations.With(ComposeNames.PushedVersionAnnotation, pushed);
+        }
         if (service.Option("pull_secret") is { } secret)
         {
             service.Pod = service.Pod with { ImagePullSecrets = [new() { Name = secret.Text }] };

@@ -197,6 +197,21 @@ public sealed class TranslationTests
     public void Filling_a_read_only_volume_does_not_count_as_writing() =>
         Assert.Empty(RolloutOverlap.WrittenClaims(PodOf(Web("volumes: [data:/data:ro]", Data))));
 
+    [Theory]
+    [InlineData("x-hive: {job: true}")]
+    [InlineData("build: .")]
+    public void A_push_under_the_same_tag_changes_the_workload(string keys)
+    {
+        string WorkloadWith(string digest)
+        {
+            SampleProject sample = Web(keys);
+            sample.Images.Pushed["web"] = digest;
+            return sample.Translate()!.Services[0].Workload.Document.ToJsonString();
+        }
+
+        Assert.NotEqual(WorkloadWith("one"), WorkloadWith("two"));
+    }
+
     [Fact]
     public void An_awaited_service_is_a_Job_that_comes_first()
     {

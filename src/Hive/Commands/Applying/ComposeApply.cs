@@ -30,13 +30,15 @@ internal sealed class ComposeApply
     public static async Task<ComposeApply> PrepareAsync(
         CommandContext context, ComposeInput input, bool removesOrphans, CancellationToken cancellation)
     {
-        Translation unbuilt = input.Translate();
+        Translation written = input.Translate();
         LiveProject live = await LiveProject.ReadAsync(context.Client, input, cancellation);
-        input.Images.Built = live.BuiltImages(unbuilt);
-        foreach (ServicePlan service in unbuilt.Services) input.Images.Volumes[service.Name] = live.ImageVolumes(service);
+        PushedImage[]? records = await ImageFacts.ReadRecordsAsync(context.Client, cancellation);
+        if (records is null && live.OfActiveServices().Any())
+        {
+            await Console.Error.WriteLineAsync("Warning: you may not list pushedimages, so a push under the same tag needs `hive restart`");
+        }
+        input.Images = ImageFacts.Gather(written, live, records);
         Translation translation = input.Translate();
-        bool seesPushes = await PushedVersionStamp.AddAsync(context.Client, translation, live, cancellation);
-        if (!seesPushes) await Console.Error.WriteLineAsync(PushedVersionStamp.NoRight);
         return new(context, input, live, translation, removesOrphans);
     }
 
@@ -91,7 +93,7 @@ internal sealed class ComposeApply
         if (builds && BuildsOf(_translation) is [_, ..] wanted)
         {
             _input.Images.Built = await ImageBuilder.BuildAndPushAsync(_context, wanted, cancellation);
-            await TranslateAgainAsync(cancellation);
+            _translation = _input.Translate();
         }
         var applier = new ManifestApplier(_context, null, Console.Out);
         var search = new ImageVolumeSearch(_context, wait, cancellation);
@@ -101,7 +103,7 @@ internal sealed class ComposeApply
         {
             _live = await LiveProject.ReadAsync(_context.Client, _input, cancellation);
             _orphans = [];
-            await TranslateAgainAsync(cancellation);
+            _translation = _input.Translate();
             result = await WriteAsync(applier, search, wait, cancellation);
         }
         if (result == PassResult.Refused) return CommandContext.Failed;
@@ -111,8 +113,8 @@ internal sealed class ComposeApply
     private async Task<PassResult> WriteAsync(
         ManifestApplier applier, ImageVolumeSearch search, WaitOptions wait, CancellationToken cancellation)
     {
-        Manifest[] ground = [_translation.Namespace, .. _translation.Claims.Select(ClaimFiller.Held)];
-        if (await applier.ApplyAsync([.. ground.Where(_live.NeedsWrite)], cancellation) != 0) return PassResult.Refused;
+        Manifest[] storage = [_translation.Namespace, .. _translation.Claims.Select(ClaimFiller.Held)];
+        if (await applier.ApplyAsync([.. storage.Where(_live.NeedsWrite)], cancellation) != 0) return PassResult.Refused;
         await new ClaimFiller(_context.Client, _input.Namespace, cancellation).FillAsync(_translation.Claims);
         await ComposeRemoval.DeleteAsync(_context, _orphans, cancellation);
 
@@ -140,12 +142,6 @@ internal sealed class ComposeApply
             _input.Images.Volumes[service] = [.. _input.Images.Volumes[service].Union(paths)];
         }
         return found.Count > 0;
-    }
-
-    private async Task TranslateAgainAsync(CancellationToken cancellation)
-    {
-        _translation = _input.Translate();
-        await PushedVersionStamp.AddAsync(_context.Client, _translation, _live, cancellation);
     }
 
     private ServicePlan ServiceOf(Prerequisite need) => _translation.Services.Single(service => service.Name == need.Service);

@@ -22,7 +22,7 @@ internal sealed class ComposeInput
 
     public string Namespace { get; }
 
-    public KnownImages Images { get; } = new();
+    public KnownImages Images { get; set; } = new();
 
     /// <summary>The value of the project's label on its objects.</summary>
     public string Label => ComposeNames.Of(Source.Name);

@@ -21,7 +21,13 @@ internal static class ImageBuilder
     private static readonly TimeSpan LongestBuild = TimeSpan.FromHours(6);
     private static readonly string[] Engines = ["docker", "podman"];
 
-    public static bool IsVersionOf(ImageBuild build, string image) => image.StartsWith(PrefixOf(build), StringComparison.Ordinal);
+    public static bool IsVersionOf(ImageBuild build, string image)
+    {
+        string prefix = PrefixOf(build);
+        if (!image.StartsWith(prefix, StringComparison.Ordinal)) return false;
+        string hash = image[prefix.Length..];
+        return hash.Length == TagLength && hash.All(char.IsAsciiHexDigitLower);
+    }
 
     /// <summary>Returns the pushed name for the name of each build. Pushes nothing unless all builds succeed.</summary>
     public static async Task<Dictionary<string, string>> BuildAndPushAsync(

@@ -43,7 +43,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
     public HiveObject? Find(Manifest manifest) => objects.FirstOrDefault(one => one.Kind == manifest.Kind && one.Name == manifest.Name);
 
     public PodTemplateSpec? FindTemplate(ServicePlan service) =>
-        Find(service.Workload) is { } workload ? ObjectReader.TemplateOf(workload) : null;
+        OfService(service).Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>().FirstOrDefault();
 
     /// <summary>An existing namespace or claim is never written again.</summary>
     public bool NeedsWrite(Manifest manifest) => manifest.Kind switch
@@ -65,23 +65,6 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
             throw new RefusalException($"{title} is not of the project {input.Source.Name}. Delete it, or use another namespace with -n");
         }
     }
-
-    /// <summary>The images that earlier builds have given to the services, by their names in the file.</summary>
-    public Dictionary<string, string> BuiltImages(Translation translation)
-    {
-        var images = new Dictionary<string, string>();
-        foreach (ServicePlan service in translation.Services)
-        {
-            string? image = OfService(service).Select(ObjectReader.TemplateOf).OfType<PodTemplateSpec>()
-                .Select(template => template.Spec.Containers[0].Image).FirstOrDefault();
-            if (service.Build is { } build && image is not null && ImageBuilder.IsVersionOf(build, image)) images[build.Image] = image;
-        }
-        return images;
-    }
-
-    /// <summary>The <c>VOLUME</c> paths of the service's image for which an earlier apply has made claims.</summary>
-    public string[] ImageVolumes(ServicePlan service) =>
-        ImageVolumeGuard.Split(FindTemplate(service)?.Metadata.Annotations.Get(ComposeNames.ImageVolumesAnnotation) ?? "");
 
     /// <summary>The objects of a service that must go before its new ones come. Two workloads would write one volume.</summary>
     public IEnumerable<HiveObject> Replaced(ServicePlan service) => OfService(service).Where(present =>
@@ -161,7 +144,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         if (answer.Code != 404) RefusalException.Demand(answer);
     }
 
-    private static PodSpec PodOf(ServicePlan service) =>
+    public static PodSpec PodOf(ServicePlan service) =>
         HiveJson.Read<PodSpec>(HiveJson.WriteNode(service.Workload.Document["spec"]!["template"]!["spec"]!)).Value!;
 
     private static IEnumerable<string> ClaimsOf(PodSpec pod) =>
