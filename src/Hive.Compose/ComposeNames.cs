@@ -8,8 +8,8 @@ public static class ComposeNames
 {
     public const string ProjectLabel = "compose.hive.io/project", ServiceLabel = "compose.hive.io/service";
 
-    /// <summary>On a pod: the <c>VOLUME</c> paths of its image that have a claim, though the file names none.</summary>
-    public const string ImageVolumesAnnotation = "compose.hive.io/image-volumes";
+    /// <summary>On a pod: the <c>VOLUME</c> paths of its image that a node has reported.</summary>
+    public const string ImageVolumesAnnotation = "compose.hive.io/volume-paths";
 
     /// <summary>On a pod: the pushed digests of its image. With them, a push under the same tag changes the service.</summary>
     public const string PushedVersionAnnotation = "hive.io/pushed-version";

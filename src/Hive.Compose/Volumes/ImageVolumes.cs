@@ -16,7 +16,8 @@ internal static class ImageVolumes
     public static void Add(ServiceScope service)
     {
         Element source = service.Source;
-        string[] paths = [.. service.Project.Images.Volumes.GetValueOrDefault(source.Key, []).Except(MountedTargets(service))];
+        string[] known = service.Project.Images.Volumes.GetValueOrDefault(source.Key, []);
+        string[] paths = [.. known.Except(MountedTargets(service))];
         string listed = ImageVolumeGuard.Join(paths);
         if (!AreKept(service))
         {
@@ -24,9 +25,9 @@ internal static class ImageVolumes
             return;
         }
         service.PodAnnotations = service.PodAnnotations.With(ImageVolumeGuard.Annotation, ImageVolumeGuard.MustBeMounted);
-        if (paths.Length == 0) return;
+        if (known.Length == 0) return;
 
-        service.PodAnnotations = service.PodAnnotations.With(ComposeNames.ImageVolumesAnnotation, listed);
+        service.PodAnnotations = service.PodAnnotations.With(ComposeNames.ImageVolumesAnnotation, ImageVolumeGuard.Join(known));
         IEnumerable<Element> added = paths.Select(path => source.NewMapping().Set("type", "volume").Set("target", path));
         source.Set("volumes", source.NewList([.. added, .. source.ItemsOf("volumes")]));
     }

@@ -94,6 +94,7 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
         await MustAsync("image push ./source.tar --name cache");
         await MustAsync(ApplyCache);
 
+        (await RunAsync("rollback -n shop deploy/cache --yes")).MustFail("no earlier version");
         await ShellAsync("cache", "echo -n ' and pears' >>/data/stock");
         Assert.DoesNotMatch("created|configured", await MustAsync(ApplyCache));
         await MustAsync("restart -n shop deploy/cache --wait --settle 0s");

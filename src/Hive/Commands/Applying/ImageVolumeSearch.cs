@@ -41,7 +41,11 @@ internal sealed class ImageVolumeSearch(CommandContext context, WaitOptions wait
                 if (paths.Length > 0 || state.Stage == RolloutStage.Done) open.Remove(state.Target);
                 else if (waited > SilentFor) RolloutWait.Show(state, shown);
             }
-            foreach (RolloutState failure in verdict.Failures) open.Remove(failure.Target);
+            foreach (WaitTarget failed in verdict.Failures.Select(failure => failure.Target).Where(open.ContainsKey))
+            {
+                open.Remove(failed);
+                await Console.Error.WriteLineAsync($"Warning: {failed} has not started. If its image has a VOLUME, it needs another apply");
+            }
             if (open.Count > 0) await Task.Delay(Pause, cancellation);
         }
         return found;

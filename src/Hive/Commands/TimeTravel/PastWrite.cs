@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
+using Hive.Compose;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Timeline;
@@ -15,6 +16,13 @@ internal sealed record PastWrite(ObjectName Subject, EntryType Type, long Revisi
 
     /// <summary>Scaling makes no new version, because an autoscaler does it too.</summary>
     public bool IsScaling => Fields is [".spec.replicas"];
+
+    /// <summary>True for the second write of a Compose apply, which only adds claims for the volumes of the image.</summary>
+    public bool AddsImageVolumes =>
+        Changes(ComposeNames.ImageVolumesAnnotation)
+        && !Changes(ComposeNames.PushedVersionAnnotation)
+        && !Changes($"ontainers[{Subject.Name}].image")
+        && !Changes(ImageVolumeGuard.Annotation);
 
     public static ObjectName NameOf(KindDefinition kind, string space, string name) =>
         new(kind.Group, kind.Version, kind.Plural, kind.Kind, space, name);
@@ -41,6 +49,8 @@ internal sealed record PastWrite(ObjectName Subject, EntryType Type, long Revisi
         ApiAnswer answer = await past.Client.GetAsync(Subject.Path, cancellation);
         return answer is { Ok: true, Body: { } body } ? new SavedObject(body) : null;
     }
+
+    private bool Changes(string part) => Fields.Any(path => path.Contains(part, StringComparison.Ordinal));
 
     private static PastWrite? Parse(JsonObject entry, ObjectName asked)
     {

@@ -21,7 +21,7 @@ internal sealed class VersionHistory
     public VersionHistory(ObjectName main, IEnumerable<PastWrite> writes)
     {
         _main = main;
-        foreach (PastWrite write in writes.Where(one => !one.IsScaling).OrderByDescending(one => one.Revision))
+        foreach (PastWrite write in writes.Where(one => !one.IsScaling && !one.AddsImageVolumes).OrderByDescending(one => one.Revision))
         {
             if (_versions is [.., var version] && BelongsTo(version, write)) version.Add(write);
             else _versions.Add([write]);
