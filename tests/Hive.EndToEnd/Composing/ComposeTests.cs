@@ -67,6 +67,12 @@ public sealed class ComposeTests(ITestOutputHelper output) : IAsyncLifetime
             services: {order_db: {image: store, volumes: ["../settings:/uploads:ro"]}}
             """);
         (await RunAsync("apply -f covered/compose.yaml")).MustFail("read-only files");
+
+        Write("moved/compose.yaml", """
+            name: shop
+            services: {order_db: {image: store, volumes: ["../uploads:/uploads"]}}
+            """);
+        (await RunAsync("apply -f moved/compose.yaml")).MustFail("would get the new claim");
     }
 
     private async Task ShipUnderTheSameTagAsync()

@@ -30,6 +30,27 @@ internal sealed class ClaimFiller(KubernetesClient client, string space, Cancell
         return plan.Claim with { Document = document };
     }
 
+    /// <summary>Refuses, before anything is written, a claim that would hold its pods back for good.</summary>
+    public async Task CheckAsync(IReadOnlyList<ClaimPlan> plans, LiveProject live)
+    {
+        foreach (ClaimPlan plan in plans)
+        {
+            HiveObject? present = live.Find(plan.Claim);
+            bool isHeld = present?.Metadata.Annotations.Get(LocalStorage.AwaitingData) == Mark;
+            if (isHeld && plan.Source is null)
+            {
+                string deletion = ShellCommand.Cite($"hive delete -n {space} pvc {plan.Claim.Name}");
+                throw new RefusalException($"the claim {plan.Claim.Name} waits for files that are not here. Add them, or run {deletion}");
+            }
+            bool needsCopy = isHeld || (present is null && plan.Source is not null);
+            if (!needsCopy) continue;
+            ApiAnswer volumes = await client.GetAsync("/api/v1/persistentvolumes?limit=1", cancellation);
+            if (volumes.Code != 403) continue;
+            throw new RefusalException($"only an administrator can copy {plan.Source} into a claim. "
+                + "Ask one for the first apply, or use a named volume and `hive cp`");
+        }
+    }
+
     public async Task FillAsync(IReadOnlyList<ClaimPlan> plans)
     {
         foreach (PersistentVolumeClaim claim in await _reader.ListAsync<PersistentVolumeClaim>())

@@ -39,6 +39,7 @@ internal sealed class ComposeApply
         }
         input.Images = ImageFacts.Gather(written, live, records);
         Translation translation = input.Translate();
+        await new ClaimFiller(context.Client, input.Namespace, cancellation).CheckAsync(translation.Claims, live);
         return new(context, input, live, translation, removesOrphans);
     }
 

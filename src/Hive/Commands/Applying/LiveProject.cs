@@ -115,7 +115,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         }
     }
 
-    /// <summary>Refuses to cover a service's volume with read-only files. One new local file can change the form of a bind mount.</summary>
+    /// <summary>Refuses to hide a service's data behind files or an empty claim. A new local file or a moved Compose file can do that.</summary>
     public void CheckMounts(ServicePlan service)
     {
         if (FindTemplate(service)?.Spec is not { } present) return;
@@ -123,11 +123,7 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         foreach (string path in present.Containers[0].VolumeMounts.Where(mount => !mount.ReadOnly).Select(mount => mount.MountPath))
         {
             string? claim = FindVolume(present, path)?.PersistentVolumeClaim?.ClaimName;
-            if (claim is null || FindVolume(wanted, path)?.Secret is null) continue;
-            string kind = service.Workload.Kind.ToLowerInvariant();
-            string deletion = ShellCommand.Cite($"hive delete {kind}/{service.Workload.Name} -n {input.Namespace}");
-            throw new RefusalException($"{service.Name} writes {path} to the claim {claim}, and would get read-only files there. "
-                + $"To keep the claim, add x-hive: {{mounts: {{{path}: volume}}}}. To use the files, first run {deletion}");
+            if (claim is not null && FindVolume(wanted, path) is { } next) CheckMount(service, path, claim, next);
         }
     }
 
@@ -155,6 +151,24 @@ internal sealed class LiveProject(ComposeInput input, bool hasNamespace, IReadOn
         VolumeMount? mount = pod.Containers[0].VolumeMounts.FirstOrDefault(one => one.MountPath == mountPath);
         return pod.Volumes.FirstOrDefault(volume => volume.Name == mount?.Name);
     }
+
+    private void CheckMount(ServicePlan service, string path, string claim, Volume next)
+    {
+        string workload = ObjectReader.TitleOf(OfService(service).First(one => ObjectReader.TemplateOf(one) is not null));
+        string deletion = ShellCommand.Cite($"hive delete {workload} -n {input.Namespace}");
+        string state = $"{service.Name} writes {path} to the claim {claim}";
+        if (next.Secret is not null)
+        {
+            throw new RefusalException($"{state}, and would get read-only files there. "
+                + $"To keep the claim, add x-hive: {{mounts: {{{path}: volume}}}}. To use the files, first run {deletion}");
+        }
+        string? nextClaim = next.PersistentVolumeClaim?.ClaimName;
+        if (nextClaim is null || nextClaim == claim || !HasClaim(claim) || HasClaim(nextClaim)) return;
+        throw new RefusalException($"{state}, and would get the new claim {nextClaim} there. "
+            + $"To keep the data, mount a volume with {{name: {claim}, external: true}}. To start without it, first run {deletion}");
+    }
+
+    private bool HasClaim(string name) => objects.OfType<PersistentVolumeClaim>().Any(claim => claim.Name == name);
 
     private static string? ServiceOf(HiveObject value) => value.Metadata.Labels.Get(ComposeNames.ServiceLabel);
 
