@@ -73,11 +73,23 @@ internal static class RestartCommand
         string now = TimeProvider.System.GetUtcNow().UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
         var metadata = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = now } };
         var patch = new JsonObject { ["spec"] = new JsonObject { ["template"] = new JsonObject { ["metadata"] = metadata } } };
+        bool isConfirmed = Console.IsInputRedirected || await ConfirmOverlapAsync(client, path, patch, cancellation);
+        if (!isConfirmed) return CommandContext.Failed;
         ApiAnswer answer = await client.PatchAsync(path, patch, KubernetesClient.MergePatch, cancellation);
         CommandContext.ShowWarnings(answer);
         if (!answer.Ok) return CommandContext.Complain(answer, label);
         Console.WriteLine($"{label} is being restarted");
         restarted.Add(WaitTarget.Of(present.Body));
         return 0;
+    }
+
+    /// <summary>Asks the user if the rollout would put two writers on one volume. Returns true if it may begin.</summary>
+    private static async Task<bool> ConfirmOverlapAsync(
+        KubernetesClient client, string path, JsonObject patch, CancellationToken cancellation)
+    {
+        ApiAnswer trial = await client.PatchAsync($"{path}?dryRun=All", patch, KubernetesClient.MergePatch, cancellation);
+        if (!trial.Warnings.Any(warning => warning.Contains(Objects.RolloutOverlap.Rule, StringComparison.Ordinal))) return true;
+        CommandContext.ShowWarnings(trial);
+        return Confirmation.Ask("Restart anyway?", "it was not restarted");
     }
 }
