@@ -26,7 +26,10 @@ internal sealed class MergedLogs(CommandContext context, string space, IReadOnly
         (string pod, string selector) = await ChooseAsync(word, cancellation);
         ApiAnswer answer = await ReadAsync(pod, selector, cancellation);
         if (answer is { Code: 404 } or { Ok: true, Body: null }) throw new RefusalException("--since needs queens of version 0.3.0");
-        if (!Print(RefusalException.Demand(answer))) await Console.Error.WriteLineAsync($"No node has lines of {word} from that time.");
+        JsonObject merged = RefusalException.Demand(answer);
+        bool hasLines = Print(merged);
+        bool isComplete = merged["notes"] is not JsonArray { Count: > 0 };
+        if (!hasLines && isComplete) await Console.Error.WriteLineAsync($"No node has lines of {word} from that time.");
         return 0;
     }
 
