@@ -28,7 +28,7 @@ internal static partial class LogMessages
     public static partial void NameRefused(this ILogger log, string node, string address);
 
     [LoggerMessage(Level = LogLevel.Warning,
-        Message = "No queen has renewed the session of node {Node} in time. Its pods keep running, but it gets no new ones until a queen answers")]
+        Message = "No queen has renewed the session of node {Node} in time. Pods that are not fenced keep running, but it gets no new ones until a queen answers")]
     public static partial void SessionOver(this ILogger log, string node);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot get updates from the queens. Pods keep running: {Problem}")]
