@@ -76,6 +76,12 @@ public sealed class SlowSimulationTests
     }
 
     [Theory]
+    [InlineData(60500537)]
+    [InlineData(60600112)]
+    public void Followers_keep_their_clients_until_a_slow_leaders_first_commit(ulong seed) =>
+        Assert.Null(Run.Execute(new RunOptions(seed) { Scenario = Scenario.Slow }).Broken);
+
+    [Theory]
     [InlineData(2112)]
     [InlineData(4057)]
     public void Four_of_five_slow_members_elect_without_a_series_of_terms(ulong seed) =>

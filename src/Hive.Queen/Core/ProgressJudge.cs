@@ -25,6 +25,7 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
     private ulong _ordered;
     private ulong _persisted;
     private ulong _leaderCommit;
+    private ulong _firstEntryAsLeader;
     private long _sinceAnswer;
     private long _leaderless;
     private long _fadingLag;
@@ -82,6 +83,8 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
         bool leads = raft.Role == RaftRole.Leader;
         if (leads) CloseQuestion();
         else AskWhenDue();
+        if (!leads) _firstEntryAsLeader = 0;
+        else if (_firstEntryAsLeader == 0) _firstEntryAsLeader = raft.LastIndex.Value;
         _writes.Tick(_ordered, _persisted);
         _commits.Tick(leads ? raft.LastIndex.Value : 0, raft.CommitIndex.Value);
         _applies.Tick(Unanswered >= 0 ? Backlog.Unknown : Math.Max(_leaderCommit, raft.CommitIndex.Value), raft.AppliedIndex.Value);
@@ -95,7 +98,10 @@ internal sealed class ProgressJudge(RaftNode raft, QueenLimits limits)
         _diskDelay.Tick(_writes.Age);
         _storeDelay.Tick(_store.Age);
         // After a common delay, such as an election, the first member to catch up must not look better.
-        _fadingLag = Math.Max(OldestWork, Math.Min(_fadingLag - 1, limits.LagMemoryTicks));
+        // For the followers, an election lasts until the new leader's first commit.
+        bool awaitsFirstCommit = raft.CommitIndex.Value < _firstEntryAsLeader;
+        long carried = awaitsFirstCommit ? _fadingLag + 1 : _fadingLag - 1;
+        _fadingLag = Math.Max(OldestWork, Math.Min(carried, limits.LagMemoryTicks));
         long lag = Math.Max(_fadingLag, _diskDelay.Longest + _storeDelay.Longest);
         lag = Math.Max(lag, Wakes.Longest);
         bool isLate = Math.Max(OldestWork, Wakes.Lasting) >= limits.NotableLagTicks;
