@@ -255,10 +255,10 @@ public sealed class DroneNode
         _static.Show(mirror);
         foreach (PodState state in _pods.Values)
         {
-            if (state is { Desired: { IsStatic: true } pod, Sent: null } && _static.MirrorOf(pod) == mirror.Uid)
-            {
-                state.Acknowledged = HiveJson.Write(mirror.Pod.Status);
-            }
+            if (state.Desired is not { IsStatic: true } pod || _static.MirrorOf(pod) != mirror.Uid) continue;
+            // The answer to a report for a former mirror says nothing about this one.
+            if (state.SentAs != mirror.Uid) state.Sent = null;
+            if (state.Sent is null) state.Acknowledged = HiveJson.Write(mirror.Pod.Status);
         }
     }
 

@@ -24,6 +24,10 @@ public class SimulationTests
 public sealed class PodSimulationTests
 {
     [Fact]
+    public void Mirror_that_is_replaced_during_a_report_gets_its_status() =>
+        Assert.Null(Run.Execute(new RunOptions(51400027) { Scenario = Scenario.Pods }).Broken);
+
+    [Fact]
     public void No_seed_breaks_a_promise_about_pods()
     {
         for (ulong seed = 1; seed <= 10; seed++)
