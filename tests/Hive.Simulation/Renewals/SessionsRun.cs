@@ -33,6 +33,12 @@ internal sealed class SessionsRun : IRun
         _plan = SessionsPlan.Draw(options, _random);
         QueensPlan sound = QueensPlan.Draw(_random.Fork(), without: Faults.OfQueens, _plan.Length);
         sound = sound with { Members = _plan.Members, Learners = 0, Versions = Versions.New };
+        if (_plan.Fault == SessionFault.SlowDisks)
+        {
+            // With smaller limits than those of production, a sync of 12 s would store only a few entries.
+            var production = new Raft.RaftLimits();
+            sound = sound with { AppendBytes = production.AppendBytes, InflightMessages = production.InflightMessages };
+        }
         _cluster = new Cluster(_timeline, _trace, _random.Fork(), sound, options.Mutant, _committed);
     }
 
