@@ -90,7 +90,7 @@ public sealed class RaftNode
     public EntryId? Contradicted => _conflicts.Contradicted;
 
     /// <inheritdoc cref="ConflictWatch.Settled"/>
-    public EntryId Settled => _conflicts.Settled;
+    public SettledEntry Settled => _conflicts.Settled;
 
     /// <summary>
     /// The stamp that a leader would give now. On other members an estimate: the last entry's stamp

@@ -12,13 +12,14 @@ public sealed class RollbackTests
     private static readonly JournalIdentity First = new(new ClusterId(0xBEE), LocalCluster.IdOf(0));
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Member_with_the_lost_write_keeps_it_and_warns_until_its_files_are_moved_away(bool needsSnapshot)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Member_with_the_lost_write_keeps_it_and_warns_until_its_files_are_moved_away(bool needsSnapshot, bool reusesTerm)
     {
         var limits = new QueenLimits { SnapshotEntries = 40, TrailingEntries = 2 };
         await using LocalCluster cluster = await LocalCluster.StartAsync(3, limits, later: 1);
-        await LoseWriteAsync(cluster);
+        await LoseWriteAsync(cluster, reusesTerm);
         // The second snapshot knows the lost entry's place only from the first.
         for (int round = 0; needsSnapshot && round < 2; round++)
         {
@@ -62,9 +63,11 @@ public sealed class RollbackTests
     }
 
     /// <summary>Leaves the first member stopped, with a write that the other two lack.</summary>
-    private static async Task LoseWriteAsync(LocalCluster cluster)
+    /// <param name="reusesTerm">The lagging member leads, so that both histories go on with an election in the next term.</param>
+    private static async Task LoseWriteAsync(LocalCluster cluster, bool reusesTerm)
     {
         await cluster.UntilAnnouncedAsync();
+        if (reusesTerm) await cluster[await cluster.LeaderAsync()].TransferLeadershipAsync(LocalCluster.IdOf(2), CancellationToken.None);
         for (int at = 0; at < 3; at++) await cluster.MustPutAsync(at, "key", "before");
         await cluster.KillAsync(1);
         cluster.CopyDirectory(1, Spare);

@@ -179,7 +179,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     public Action<MemberId, StateDigest> TakeDigest { get; set; } = (_, _) => { };
 
     /// <inheritdoc cref="RaftNode.Settled"/>
-    public Func<EntryId> Settled { get; set; } = () => default;
+    public Func<SettledEntry> Settled { get; set; } = () => default;
 
     /// <summary>Sends the digest of this member's state to one member, or to all if <paramref name="to"/> is none.</summary>
     public void SendDigest(MemberId to, StateDigest digest)

@@ -11,7 +11,7 @@ namespace Hive.Queen.Shell;
 internal sealed record LoopView(
     MemberId Leader, Term Term, RaftRole Role, LogIndex Committed, Stamp Now, Raft.Membership Membership,
     ElectionCounts Elections, long LeaseReads, FormatLevel Level, RebuildProgress? Rebuild, MoveReport Moves,
-    long Turns = 0, TimeSpan SlowWrite = default, EntryId Settled = default);
+    long Turns = 0, TimeSpan SlowWrite = default, SettledEntry Settled = default);
 
 /// <summary>
 /// The kind of thread that runs the loop. It determines what that thread may do afterwards.

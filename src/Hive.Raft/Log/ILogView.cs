@@ -22,8 +22,10 @@ public sealed record SnapshotMetadata(LogIndex Index, Term Term, Stamp Stamp, Me
     public static SnapshotMetadata Genesis(Membership membership) => new(LogIndex.Zero, Term.Zero, default, membership);
 
     /// <summary>True if this snapshot is known to have another entry at that index.</summary>
-    public bool Replaces(EntryId entry)
+    public bool Replaces(SettledEntry settled)
     {
+        if (Terms?.HasOtherLeader(settled) == true) return true;
+        EntryId entry = settled.Id;
         if (entry.Index >= Index) return entry.Index == Index && entry.Term != Term;
         return Terms?.TermAt(entry.Index) is { } term ? term != entry.Term : Term < entry.Term;
     }

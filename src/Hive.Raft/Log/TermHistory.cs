@@ -11,10 +11,13 @@ public sealed class TermHistory
     /// <summary>Older terms are forgotten.</summary>
     public const int MaxTerms = 256;
 
-    /// <summary>The first known entry of each term, oldest first.</summary>
-    private readonly ImmutableArray<EntryId> _starts;
+    /// <summary>Is added to the stored count if each term has a time.</summary>
+    private const ulong WithTimes = MaxTerms;
 
-    private TermHistory(ImmutableArray<EntryId> starts) => _starts = starts;
+    /// <summary>The first known entry of each term, oldest first.</summary>
+    private readonly ImmutableArray<Start> _starts;
+
+    private TermHistory(ImmutableArray<Start> starts) => _starts = starts;
 
     /// <summary>Returns the term of an entry in the snapshot, or null if the entry is older than this history.</summary>
     public Term? TermAt(LogIndex index)
@@ -26,16 +29,39 @@ public sealed class TermHistory
         return null;
     }
 
+    /// <summary>
+    /// True if the entry's term began at another time here. A member that went back in time can vote
+    /// twice in one term, so that the term has two leaders with different entries.
+    /// </summary>
+    internal bool HasOtherLeader(SettledEntry entry)
+    {
+        WallTime began = BeginOf(entry.Id.Term);
+        bool areKnown = began != default && entry.TermBegan != default;
+        return areKnown && began != entry.TermBegan;
+    }
+
+    /// <summary>Finds the time at which the term of a committed entry began. Returns zero if the log cannot tell.</summary>
+    internal static WallTime FindBegin(RaftLog log, EntryId entry)
+    {
+        SnapshotMetadata snapshot = log.Snapshot;
+        if (entry.Term <= snapshot.Term) return snapshot.Terms?.BeginOf(entry.Term) ?? default;
+        if (log.TermAt(entry.Index) != entry.Term) return default;
+        var earlier = new Term(entry.Term.Value - 1);
+        LogIndex first = FindNextTerm(log, earlier, snapshot.Index, entry.Index);
+        // A compaction may have removed the true first entry meanwhile.
+        return log.TermAt(first.Previous) is null ? default : TimeOf(log, first);
+    }
+
     /// <summary>Continues the history of the log's snapshot up to an applied entry.</summary>
     internal static TermHistory Through(RaftLog log, LogIndex end)
     {
         SnapshotMetadata before = log.Snapshot;
-        List<EntryId> starts = before.Terms is { } known ? [.. known._starts] : [new EntryId(before.Index, before.Term)];
+        List<Start> starts = before.Terms is { } known ? [.. known._starts] : [new Start(before.Index, before.Term, default)];
         LogIndex reached = before.Index;
         while (reached < end && TermOf(log, end) > starts[^1].Term)
         {
             reached = FindNextTerm(log, starts[^1].Term, reached, end);
-            starts.Add(new EntryId(reached, TermOf(log, reached)));
+            starts.Add(new Start(reached, TermOf(log, reached), TimeOf(log, reached)));
         }
         return new TermHistory([.. starts.TakeLast(MaxTerms)]);
     }
@@ -43,11 +69,14 @@ public sealed class TermHistory
     internal static TermHistory Read(ref ByteReader reader)
     {
         ulong count = reader.Number();
+        bool hasTimes = count > WithTimes;
+        if (hasTimes) count -= WithTimes;
         if (count is 0 or > MaxTerms) reader.Fail();
-        var starts = ImmutableArray.CreateBuilder<EntryId>();
+        var starts = ImmutableArray.CreateBuilder<Start>();
         for (ulong i = 0; i < count && !reader.Failed; i++)
         {
-            var start = new EntryId(reader.Index(), reader.Term());
+            var start = new Start(reader.Index(), reader.Term(), default);
+            if (hasTimes) start = start with { Time = new WallTime(unchecked((long)reader.Number())) };
             bool follows = i == 0 || (start.Index > starts[^1].Index && start.Term > starts[^1].Term);
             if (!follows) reader.Fail();
             starts.Add(start);
@@ -57,11 +86,12 @@ public sealed class TermHistory
 
     internal void Write(ByteWriter writer)
     {
-        writer.Number((ulong)_starts.Length);
-        foreach (EntryId start in _starts)
+        writer.Number(WithTimes + (ulong)_starts.Length);
+        foreach (Start start in _starts)
         {
             writer.Number(start.Index.Value);
             writer.Number(start.Term.Value);
+            writer.Number(unchecked((ulong)start.Time.Ticks));
         }
     }
 
@@ -71,7 +101,7 @@ public sealed class TermHistory
         while (within.Next < later)
         {
             LogIndex middle = within + ((later.Value - within.Value) / 2);
-            if (TermOf(log, middle) > term) later = middle;
+            if (log.TermAt(middle) > term) later = middle;
             else within = middle;
         }
         return later;
@@ -79,4 +109,15 @@ public sealed class TermHistory
 
     private static Term TermOf(RaftLog log, LogIndex index) =>
         log.TermAt(index) ?? throw Invariant.Fail($"the applied entry {index} has no term");
+
+    private static WallTime TimeOf(RaftLog log, LogIndex index)
+    {
+        var one = new List<Entry>();
+        return log.TryRead(index, index.Next, 0, one) ? one[0].Stamp.Wall : default;
+    }
+
+    private WallTime BeginOf(Term term) => _starts.FirstOrDefault(start => start.Term == term).Time;
+
+    /// <param name="Time">Zero unless the entry is known to be the first of its term.</param>
+    private readonly record struct Start(LogIndex Index, Term Term, WallTime Time);
 }

@@ -6,6 +6,8 @@ namespace Hive.Raft;
 /// </summary>
 internal sealed class ConflictWatch(RaftCore core)
 {
+    private SettledEntry _settled;
+
     /// <summary>The newest committed entry that the leader lacks. Once it is set, the member takes no more messages.</summary>
     public EntryId? Contradicted { get; private set; }
 
@@ -14,7 +16,7 @@ internal sealed class ConflictWatch(RaftCore core)
     {
         if (Contradicted is not null) return false;
         if (message is not (AppendRequest or InstallSnapshot) || !core.IsWhole) return true;
-        EntryId settled = Settled;
+        EntryId settled = NewestCommitted;
         bool contradicts = message switch
         {
             AppendRequest append => Contradicts(append, settled),
@@ -26,7 +28,19 @@ internal sealed class ConflictWatch(RaftCore core)
     }
 
     /// <summary>The newest entry that this member knows to be committed. Zero while its own log is in doubt.</summary>
-    public EntryId Settled
+    public SettledEntry Settled
+    {
+        get
+        {
+            EntryId newest = NewestCommitted;
+            bool isSameTerm = newest.Term == _settled.Id.Term;
+            WallTime began = isSameTerm ? _settled.TermBegan : TermHistory.FindBegin(core.Log, newest);
+            _settled = new SettledEntry(newest, began);
+            return _settled;
+        }
+    }
+
+    private EntryId NewestCommitted
     {
         get
         {
@@ -49,7 +63,7 @@ internal sealed class ConflictWatch(RaftCore core)
     }
 
     private bool Contradicts(SnapshotMetadata snapshot, EntryId settled) =>
-        snapshot.Replaces(settled) || Contradicts(snapshot.Index, snapshot.Term, settled);
+        snapshot.Replaces(Settled) || Contradicts(snapshot.Index, snapshot.Term, settled);
 
     /// <summary>Terms never decrease along a log, so an entry can also contradict a compacted one.</summary>
     private bool Contradicts(LogIndex index, Term term, EntryId settled)
