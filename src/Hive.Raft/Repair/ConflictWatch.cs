@@ -6,7 +6,8 @@ namespace Hive.Raft;
 /// </summary>
 internal sealed class ConflictWatch(RaftCore core)
 {
-    private SettledEntry _settled;
+    private Term _settledTerm;
+    private WallTime _settledTermBegan;
 
     /// <summary>The newest committed entry that the leader lacks. Once it is set, the member takes no more messages.</summary>
     public EntryId? Contradicted { get; private set; }
@@ -33,10 +34,9 @@ internal sealed class ConflictWatch(RaftCore core)
         get
         {
             EntryId newest = NewestCommitted;
-            bool isSameTerm = newest.Term == _settled.Id.Term;
-            WallTime began = isSameTerm ? _settled.TermBegan : TermHistory.FindBegin(core.Log, newest);
-            _settled = new SettledEntry(newest, began);
-            return _settled;
+            if (newest.Term != _settledTerm) _settledTermBegan = TermHistory.FindBegin(core.Log, newest);
+            _settledTerm = newest.Term;
+            return new SettledEntry(newest, _settledTermBegan);
         }
     }
 
