@@ -61,6 +61,8 @@ public sealed class TermHistory
         while (reached < end && TermOf(log, end) > starts[^1].Term)
         {
             reached = FindNextTerm(log, starts[^1].Term, reached, end);
+            bool isFirstOfTerm = reached.Previous == before.Index || TermOf(log, reached.Previous) < TermOf(log, reached);
+            Invariant.Check(isFirstOfTerm);
             starts.Add(new Start(reached, TermOf(log, reached), TimeOf(log, reached)));
         }
         return new TermHistory([.. starts.TakeLast(MaxTerms)]);
