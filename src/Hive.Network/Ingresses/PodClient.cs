@@ -82,15 +82,13 @@ internal sealed class PodClient : IDisposable
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             ActivityTimeout = route.Options.IdleTimeout,
         };
-        // A request body that was already sent to one pod cannot be sent again.
-        bool mayRepeat = context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false };
         string[] origins = OriginsOf(route.Target);
         for (int i = 0; ; i++)
         {
             ForwarderError error = await forwarder.SendAsync(context, origins[i], Http, config, headers);
             if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested) return null;
             Exception? failure = context.Features.Get<IForwarderErrorFeature>()?.Exception;
-            if (!mayRepeat || !IsUnreachable(failure) || i + 1 == origins.Length)
+            if (!IsBodyUnread(context) || !IsUnreachable(failure) || i + 1 == origins.Length)
             {
                 return AnswerFor(failure, context.Response.StatusCode, route);
             }
@@ -99,6 +97,11 @@ internal sealed class PodClient : IDisposable
     }
 
     public void Dispose() => Http.Dispose();
+
+    /// <summary>A body can be sent only once. Kestrel makes its limit read-only at the first read.</summary>
+    private static bool IsBodyUnread(HttpContext context) =>
+        context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }
+        || context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false };
 
     private static OwnAnswer AnswerFor(Exception? failure, int code, IngressRoute route)
     {
