@@ -4,7 +4,7 @@ namespace Hive.Compose;
 internal static class Workloads
 {
     /// <summary>An old pod serves this much longer, until every node has stopped sending visitors to it.</summary>
-    private const int DrainSeconds = 2;
+    private const int DrainSeconds = 5;
 
     private const int UsualJobRetries = 6;
 
