@@ -198,7 +198,7 @@ public static class Diagnoser
         Id = $"{same[0].Rule}:{root.Namespace}/{root}:{key}:{same[0].Undo?.Revision}",
         Subject = root,
         Severity = same.Min(one => one.Severity),
-        Summary = $"holds up {Words.List(same.Select(one => $"{one.Subject}"))}",
+        Summary = same.All(one => one.Subject == root) ? same[0].Summary : $"holds up {Words.List(same.Select(one => $"{one.Subject}"))}",
         Affected = Ordered(same.SelectMany(one => one.Affected.Prepend(one.Subject)), root),
         Since = same.All(one => one.Since?.Revision == same[0].Since?.Revision) ? same[0].Since : null,
     };

@@ -21,6 +21,9 @@ internal sealed class ClientSockets(int most)
     public static ClientSockets OfProcess { get; } =
         new((int)Math.Min(ShareOf(DescriptorBudget.Claim()), GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MachineBytes));
 
+    /// <summary>True near the limit, where new clients may be turned away.</summary>
+    public bool IsBusy => Volatile.Read(ref _taken) > most / 4 * 3;
+
     /// <summary>Half of the descriptors, and up to three quarters if the drone keeps enough.</summary>
     public static long ShareOf(DescriptorBudget budget)
     {

@@ -384,6 +384,66 @@ public sealed class NetworkTests
     }
 
     [Fact]
+    public void Queen_does_not_overrule_a_drone_about_the_same_Secret()
+    {
+        HiveObject ingress = Route(Tls);
+        Certificate(60, "shop.test");
+        var flaw = new IngressFlaw("shop", "web", FlawKind.CertificateUnusable, "tls", "it has no key")
+        {
+            Content = IngressCertificate.ContentOf((Secret)_world.Find(KindOf<Secret>.Definition, "shop", "tls")!),
+            Generation = ingress.Metadata.Generation,
+        };
+        _sight = NodeSight.Empty with { Flaws = [flaw] };
+        Expect("ingress-certificate", "it has no key");
+        Certificate(61, "shop.test");
+        Assert.Empty(Why().Diagnoses);
+    }
+
+    [Fact]
+    public void Placeholder_for_tls_without_a_Secret_is_a_failure()
+    {
+        Route(Served + " tls: [{hosts: [shop.test]}],");
+        _sight = NodeSight.Empty with { Flaws = [new("shop", "web", FlawKind.CertificateNotShown, "", "a placeholder")] };
+        Assert.Contains("secretName", Expect("ingress-certificate", "a placeholder").Remedy, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(FlawKind.CertificateBorrowed, Severity.Warning)]
+    [InlineData(FlawKind.CertificateNotShown, Severity.Failure)]
+    public void Handshake_decides_the_weight_of_a_missing_Secret(FlawKind seen, Severity severity)
+    {
+        Route(Tls);
+        _sight = NodeSight.Empty with { Flaws = [new("shop", "web", seen, "tls", "")] };
+        Expect("ingress-certificate", "does not exist", severity);
+    }
+
+    [Fact]
+    public void Annotation_of_a_missing_cert_manager_is_named_at_once()
+    {
+        Route(Tls, "cert-manager.io/cluster-issuer: main", name: "new");
+        Assert.Contains(Later(), one => one.Cause.Contains("cluster-issuer leaves it to cert-manager", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true, "node/n2", "on n2, port 443 is taken")]
+    [InlineData(false, "ingress/web", "port 443 is taken")]
+    public void Lost_port_names_its_node_to_those_who_may_read_it(bool seesNodes, string subject, string cause)
+    {
+        if (!seesNodes) _world.Denied.Add("nodes");
+        LosePort(openNow: "80");
+        Diagnosis found = Expect("ingress-listener", cause, isBlamed: false);
+        Assert.Equal((subject, cause), ($"{found.Subject}", found.Cause));
+        Assert.Equal(cause, Assert.Single(_world.Why(Route()).Diagnoses).Cause);
+    }
+
+    [Fact]
+    public void Fault_that_an_earlier_drone_has_left_behind_does_not_count()
+    {
+        LosePort(openNow: "80,443");
+        Assert.Empty(Later());
+    }
+
+    [Fact]
     public void Reported_flaw_needs_no_right_to_the_Secret()
     {
         _world.Denied.Add("secrets");
@@ -453,6 +513,10 @@ public sealed class NetworkTests
         if (isBlamed) Assert.Equal(_world.Revision, found.Since?.Revision);
         return found;
     }
+
+    private void LosePort(string openNow) => _world.Put(
+        $"{{kind: Node, metadata: {{name: n2, annotations: {{hive.io/ingress-ports: '{openNow}', "
+        + "hive.io/ingress-fault: 'open [80]: port 443 is taken'}}, status: {conditions: [{type: Ready, status: 'True'}]}}");
 
     private void See(params PodPorts[] pods) => _sight = NodeSight.Empty with { Pods = pods };
 

@@ -30,7 +30,8 @@ internal static class CertificateOrderRule
     /// <summary>True if the flaw ends with an order.</summary>
     public static bool Explains(NamespaceView space, Ingress ingress, IngressFlaw flaw)
     {
-        if (flaw.Kind is not (FlawKind.CertificateUnusable or FlawKind.CertificateExpiring) || !IsAsking(space, ingress)) return false;
+        bool isOfCertificate = flaw.Kind is FlawKind.CertificateUnusable or FlawKind.CertificateExpiring or FlawKind.CertificateNotShown;
+        if (!isOfCertificate || !IsAsking(space, ingress)) return false;
         if (space.Cluster.IsPlan) return space.Find<Secret>(flaw.Source) is { } secret && AcmeMark.Fits(secret);
         return StatusOf(space, flaw.Source) is { } status && status.IsServed == (flaw.Kind == FlawKind.CertificateExpiring);
     }

@@ -41,7 +41,13 @@ internal static class IngressFlawRule
             case FlawKind.PasswordsMissing:
                 return options.Passwords?.Secret != flaw.Source
                     || (FindReadable(space, flaw.Source) is not null && OfPasswords(space, ingress, options.Passwords) is null);
-            case FlawKind.CertificateUnusable when FindReadable(space, flaw.Source) is not null:
+            case FlawKind.CertificateBorrowed:
+                return true;
+            case FlawKind.CertificateNotShown:
+                return ShownCertificates.IsExplained(space, ingress, flaw);
+            case FlawKind.CertificateUnusable when FindReadable(space, flaw.Source) is { } secret:
+                // Visitors meet the drone, so its verdict on the same objects counts.
+                if (flaw.Content == IngressCertificate.ContentOf(secret) && flaw.Generation == ingress.Metadata.Generation) return false;
                 IngressCertificate? Find(string _, string name) => name == flaw.Source ? CertificateOf(space, name) : null;
                 return IngressFlaws.OfCertificates([ingress], Find, space.Cluster.Now).All(one => one.Kind != flaw.Kind);
             case FlawKind.RouteTaken or FlawKind.RouteRepeated when flaw.Source.Split('/') is [var there, var other] && there == space.Name:
@@ -121,17 +127,21 @@ internal static class IngressFlawRule
                 Would = "need a new certificate soon",
             });
         }
-        string remedy = flaw.Kind == FlawKind.CertificateHidden
-            ? "Name the host under tls.hosts, and in no older Ingress."
-            : "Put a valid certificate and its key there.";
+        string remedy = flaw.Kind switch
+        {
+            FlawKind.CertificateHidden => "Name the host under tls.hosts, and in no older Ingress.",
+            FlawKind.CertificateNotShown => ShownCertificates.RemedyFor(flaw),
+            _ => "Put a valid certificate and its key there.",
+        };
         return new(name, "has no valid certificate", new Finding("ingress-certificate", cause, remedy)
         {
             Key = flaw.Source,
-            Root = secret,
+            Root = flaw.Source.Length > 0 ? secret : null,
             Would = "have no valid certificate",
             Blame = past =>
             {
-                Suspect?[] suspects = [OfSecret(past), past.Changed(name, change => Fields.Touches(change, ".spec.tls"))];
+                Suspect? ofSecret = flaw.Source.Length > 0 ? OfSecret(past) : null;
+                Suspect?[] suspects = [ofSecret, past.Changed(name, change => Fields.Touches(change, ".spec.tls"))];
                 // A change that brought a certificate which was still valid has not made it expire.
                 return past.Newest(suspects.Where(one => !(one?.Entry.Time < flaw.ExpiredAt)));
             },

@@ -74,17 +74,13 @@ internal static class IngressRule
                 yield return new Trouble(name, "a route has no backend", wrong);
             }
         }
-        // An issuer of certificates needs some time.
-        if (ingress.Metadata.Annotations.Keys.Any(key => key.StartsWith("cert-manager.io/", StringComparison.Ordinal))
-            && space.Cluster.Age(ingress.Metadata.CreationTimestamp) < DiagnosisLimits.LongGrace)
-        {
-            yield break;
-        }
+        if (ShownCertificates.AwaitsIssuer(space, ingress)) yield break;
         foreach (IngressTLS tls in ingress.Spec.Tls.Where(one => one.SecretName.Length > 0 && space.Lacks<Secret>(one.SecretName)))
         {
             if (CertificateOrderRule.Explains(space, ingress, tls)) continue;
-            yield return Missing("ingress-certificate", ClusterView.NameOf<Secret>(space.Name, tls.SecretName), "has no certificate",
-                "secretName");
+            ObjectName secret = ClusterView.NameOf<Secret>(space.Name, tls.SecretName);
+            Trouble missing = Missing("ingress-certificate", secret, "has no certificate", "secretName");
+            yield return ShownCertificates.Refine(space, ingress, missing);
         }
     }
 

@@ -25,6 +25,9 @@ internal sealed class FollowedSecrets<T>(KubernetesClient client, NodeNetworkOpt
     /// <summary>Null while the Secret is unknown or unusable.</summary>
     public T? Find(SecretName name) => Volatile.Read(ref _entries).GetValueOrDefault(name)?.Value;
 
+    /// <summary>Completes when each followed Secret was read once, or found missing.</summary>
+    public Task FirstReads => Task.WhenAll(_entries.Values.Select(entry => entry.FirstRead.Task));
+
     /// <summary>Follows exactly these Secrets.</summary>
     public async Task FollowAsync(IEnumerable<SecretName> names)
     {
@@ -59,13 +62,19 @@ internal sealed class FollowedSecrets<T>(KubernetesClient client, NodeNetworkOpt
             $"/api/v1/namespaces/{name.Namespace}/secrets?fieldSelector={Uri.EscapeDataString($"metadata.name={name.Name}")}",
             FileOf(name));
         var entry = new Entry();
-        void Read() => entry.Value = followed.All().FirstOrDefault() is { } secret ? read(secret, entry.Value) : null;
+        void Read()
+        {
+            entry.Value = followed.All().FirstOrDefault() is { } secret ? read(secret, entry.Value) : null;
+            entry.FirstRead.TrySetResult();
+        }
         entry.Loops = options.Loops.Start(followed.Loops("secrets", client, options, Read));
         return entry;
     }
 
     private sealed class Entry : IAsyncDisposable
     {
+        public TaskCompletionSource FirstRead { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public LoopGroup? Loops { get; set; }
 
         public T? Value { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }

@@ -14,10 +14,11 @@ namespace Hive.Network.Ingresses;
 /// </summary>
 internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOptions options) : IAsyncDisposable
 {
-    private static readonly TimeSpan LifeOfOwn = TimeSpan.FromDays(3650);
+    private static readonly TimeSpan LifeOfOwn = TimeSpan.FromDays(3650), FirstPatience = TimeSpan.FromSeconds(10);
     private readonly FollowedSecrets<Loaded> _secrets = new(client, options, "secrets", (secret, last) => Read(secret, last, options));
     private readonly Lazy<SslStreamCertificateContext> _own = new(() => MakeOwn(options.Clock.GetUtcNow()));
     private Dictionary<string, SecretName> _byHost = [];
+    private bool _isStarted;
 
     /// <summary>
     /// The certificate for a host. A host without one gets an untrusted certificate, so that the
@@ -42,6 +43,10 @@ internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOp
     {
         Volatile.Write(ref _byHost, wanted.ToDictionary(one => one.Host, one => new SecretName(one.Namespace, one.Name)));
         await _secrets.FollowAsync(_byHost.Values);
+        if (_isStarted) return;
+        _isStarted = true;
+        // The callers that have waited during a restart would get the placeholder.
+        await _secrets.FirstReads.WaitAsync(FirstPatience, options.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public ValueTask DisposeAsync() => _secrets.DisposeAsync();
@@ -49,7 +54,7 @@ internal sealed class IngressCertificates(KubernetesClient client, NodeNetworkOp
     private static SslStreamCertificateContext MakeOwn(DateTimeOffset now)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Hive Ingress: no certificate for this host", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest($"CN={IngressCertificate.Placeholder}", key, HashAlgorithmName.SHA256);
         return SslStreamCertificateContext.Create(request.CreateSelfSigned(now.AddDays(-1), now + LifeOfOwn), null, offline: true);
     }
 

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Network.Feed;
+using Hive.Network.FrontDoor;
 using Hive.Network.Ingresses.Guards;
 using Hive.Network.Services;
 using Hive.Objects;
@@ -25,6 +26,7 @@ internal sealed class IngressNode : IAsyncDisposable
     private readonly IngressWarnings _warnings;
     private readonly AcmeFeed _acme;
     private readonly IngressProxy _proxy;
+    private readonly DoorWatch _door;
     private IngressTable? _table;
     private HashSet<IngressFlaw> _flaws = [];
     private string? _told, _problem;
@@ -38,14 +40,15 @@ internal sealed class IngressNode : IAsyncDisposable
         _passwords = new(client, options, "passwords", (secret, _) => new PasswordSecret(secret));
         _acme = new AcmeFeed(client, options);
         _warnings = new IngressWarnings(client, options, _passwords.Find);
-        _proxy = new IngressProxy(listenOn, options.Ingress, CertificateOf, _passwords.Find) { Challenges = _acme.AnswerTo };
+        _proxy = new IngressProxy(listenOn, options.Ingress, CertificateOf, _passwords.Find) { Challenges = AnswerTo };
+        _door = new DoorWatch(_proxy, _certificates, options);
     }
 
     /// <summary>The loops that watch the Ingresses and warn of their flaws.</summary>
     public BackgroundLoop[] Loops(Action changed)
     {
         _acme.Changed = changed;
-        return [.. _ingresses.Loops("ingresses", _client, _options, changed), new("ingress-warnings", _warnings.RunAsync)];
+        return [.. _ingresses.Loops("ingresses", _client, _options, changed), new("ingress-warnings", _warnings.RunAsync), _door.Loop(changed)];
     }
 
     /// <summary>Applies the current objects. False if something must be tried again.</summary>
@@ -67,20 +70,21 @@ internal sealed class IngressNode : IAsyncDisposable
                 + "or set \"ingressHttpPort\" and \"ingressHttpsPort\" in the cluster file", component: "hive-ingress");
         }
         _problem = problem;
+        _door.Apply(table);
         // A request without queens would hold up all other changes. Their first list causes another call.
         if (!_ingresses.IsHeard) return problem is null;
         _warnings.Consider(table, nodes.Where(node => node.Name != _options.Node));
-        return await TellPortsAsync(string.Join(',', _proxy.Open), cancellation) && problem is null;
+        return await TellPortsAsync(string.Join(',', _proxy.Open), _door.FindFault(nodes), cancellation) && problem is null;
     }
 
     /// <summary>Ends a round of observation. A flaw counts from its second round, because a new Secret needs a moment to arrive.</summary>
     public NodeSight Look()
     {
         HashSet<IngressFlaw> before = _flaws;
-        _flaws = [.. FlawsOf(_table ?? IngressTable.Empty)];
+        _flaws = [.. _door.AddTo(FlawsOf(_table ?? IngressTable.Empty))];
         IngressFlaw[] lasting = [.. _flaws.Where(before.Contains)];
         _warnings.Flaws = lasting.ToLookup(flaw => (flaw.Namespace, flaw.Ingress));
-        IngressFlaw[] worstFirst = [.. lasting.OrderBy(flaw => flaw.Kind is FlawKind.CertificateExpiring or FlawKind.RouteRepeated)];
+        IngressFlaw[] worstFirst = [.. lasting.OrderBy(IsWarning)];
         return NodeSight.Empty with { Routes = _proxy.Answers.Close(), Flaws = worstFirst };
     }
 
@@ -102,6 +106,11 @@ internal sealed class IngressNode : IAsyncDisposable
             .Concat(table.Conflicts);
     }
 
+    private static bool IsWarning(IngressFlaw flaw) =>
+        flaw.Kind is FlawKind.CertificateExpiring or FlawKind.RouteRepeated or FlawKind.CertificateBorrowed;
+
+    private string? AnswerTo(string token) => token == ListenerWatch.Token ? "" : _acme.AnswerTo(token);
+
     private SslStreamCertificateContext CertificateOf(string? host)
     {
         SslStreamCertificateContext found = _certificates.Find(host);
@@ -110,21 +119,23 @@ internal sealed class IngressNode : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sets the node's annotation. While it contains a port, the control plane shows this node's
+    /// Sets the node's annotations. With a port and no fault, the control plane shows this node's
     /// address in the status of Ingresses.
     /// </summary>
-    private async Task<bool> TellPortsAsync(string ports, CancellationToken cancellation)
+    private async Task<bool> TellPortsAsync(string ports, string fault, CancellationToken cancellation)
     {
-        if (ports == _told) return true;
+        string state = HiveIngress.FaultText(ports, fault);
+        if (state == _told) return true;
         var annotations = new JsonObject
         {
             [HiveIngress.PortsAnnotation] = ports.Length == 0 ? null : ports,
             [HiveIngress.GuardsAnnotation] = ports.Length == 0 ? null : "true",
+            [HiveIngress.FaultAnnotation] = fault.Length == 0 ? null : state,
         };
         ApiAnswer answer = await _client.PatchAsync(
             $"/api/v1/nodes/{_options.Node}", new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } },
             KubernetesClient.MergePatch, cancellation);
-        if (answer.Ok) _told = ports;
+        if (answer.Ok) _told = state;
         return answer.Ok;
     }
 }

@@ -50,6 +50,9 @@ internal sealed class IngressProxy : IAsyncDisposable
     /// <summary>The ports that are currently open.</summary>
     public ImmutableArray<int> Open => [.. _open.Keys];
 
+    /// <summary>Why each port could not be opened at its last failed attempt.</summary>
+    public Dictionary<int, string> Refusals { get; } = [];
+
     /// <summary>
     /// Uses this table from the next request on. Returns null, or the ports that could not be
     /// opened and why.
@@ -72,7 +75,8 @@ internal sealed class IngressProxy : IAsyncDisposable
             catch (Exception taken) when (taken is IOException or System.Net.Sockets.SocketException)
             {
                 await server.DisposeAsync();
-                problems.Add($"port {port}: {taken.GetBaseException().Message}");
+                Refusals[port] = taken.GetBaseException().Message;
+                problems.Add($"port {port}: {Refusals[port]}");
             }
         }
         KeptListeners.CloseUnused();
@@ -137,7 +141,7 @@ internal sealed class IngressProxy : IAsyncDisposable
         return server;
 
         Task ServeAsync(HttpContext context) =>
-            _routes.ServeAsync(context, Volatile.Read(ref _table), forwarder, _open.ContainsKey(_ports.Https) ? _ports.Https : null);
+            _routes.ServeAsync(context, Volatile.Read(ref _table), forwarder, _ports.Https == 0 ? null : _ports.Https);
 
         // Each stream of a connection holds as much memory as a socket.
         async Task ServeStreamAsync(HttpContext context)

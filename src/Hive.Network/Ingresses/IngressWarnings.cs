@@ -54,7 +54,7 @@ internal sealed class IngressWarnings(KubernetesClient client, NodeNetworkOption
         if (asked.IgnoredText is { } ignored) yield return About("AnnotationIgnored", ignored);
         foreach (IngressFlaw flaw in Flaws?[(meta.Namespace, meta.Name)].DistinctBy(one => one.Kind) ?? [])
         {
-            if (flaw.Kind != FlawKind.PasswordsMissing) yield return About($"{flaw.Kind}", flaw.Text);
+            if (flaw.Kind is not (FlawKind.PasswordsMissing or FlawKind.CertificateBorrowed)) yield return About($"{flaw.Kind}", flaw.Text);
         }
         if (asked.IsGuarded && unguarded.Length > 0)
         {

@@ -28,7 +28,7 @@ internal sealed class RouteHandler : IDisposable
     /// <summary>Returns the answer to an ACME token, or null if the routes decide.</summary>
     public Func<string, string?> Challenges { get; set; } = _ => null;
 
-    /// <param name="httpsPort">Null if this node has none open.</param>
+    /// <param name="httpsPort">Null if the cluster has none.</param>
     public async Task ServeAsync(HttpContext context, IngressTable table, IHttpForwarder forwarder, int? httpsPort)
     {
         string path = context.Request.Path.Value ?? "";

@@ -23,7 +23,7 @@ internal static class RouteRules
 {
     private const int UsualHttpsPort = 443;
 
-    /// <param name="httpsPort">Null if this node has none open.</param>
+    /// <param name="httpsPort">Null if the cluster has none.</param>
     public static RouteChoice Choose(IngressTable table, IngressRequest request, int? httpsPort, PatternBudget budget)
     {
         try

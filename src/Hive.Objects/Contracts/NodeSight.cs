@@ -39,8 +39,14 @@ public sealed record NodeSight(
             Route = Cut(one.Route),
             Service = Cut(one.Service),
         })],
-        [.. Share(Flaws, one => one.Namespace, MostItems).Select(one =>
-            one with { Namespace = Cut(one.Namespace), Ingress = Cut(one.Ingress), Source = Cut(one.Source), Text = Cut(one.Text) })],
+        [.. Share(Flaws, one => one.Namespace, MostItems).Select(one => one with
+        {
+            Namespace = Cut(one.Namespace),
+            Ingress = Cut(one.Ingress),
+            Source = Cut(one.Source),
+            Text = Cut(one.Text),
+            Content = one.Content is null ? null : Cut(one.Content),
+        })],
         [.. Share(Pods, one => one.Namespace, MostPods).Select(one =>
             new PodPorts(Cut(one.Namespace), Cut(one.Uid), Cut(one.Open), Cut(one.Loopback), Cut(one.Closed)) { Udp = Cut(one.Udp) })],
         [.. Share(Manifests, _ => "", MostItems).Select(one => new ManifestProblem(Cut(one.Name), one.Runs, Cut(one.Text)))])

@@ -10,6 +10,9 @@ public sealed class IngressCertificate
 {
     public const string CertificateKey = "tls.crt", PrivateKey = "tls.key";
 
+    /// <summary>The common name of the certificate that a host without one gets.</summary>
+    public const string Placeholder = "Hive Ingress: no certificate for this host";
+
     /// <summary>Issuers renew when a third of the life is left. The warning comes in the last sixth, at most this early.</summary>
     private static readonly TimeSpan LongestNotice = TimeSpan.FromDays(14);
 
@@ -18,6 +21,20 @@ public sealed class IngressCertificate
 
     /// <summary>Why a server cannot use the Secret, as the end of a sentence. Null if it can.</summary>
     public string? Problem { get; private init; }
+
+    /// <summary>Tells the versions of a Secret apart. Empty for a certificate from a handshake.</summary>
+    public string Content { get; private set; } = "";
+
+    public static string ContentOf(Secret secret) =>
+        AcmeSecrets.Digest(secret.Data.Keys.SelectMany(key => new[] { key, TextOf(secret, key) }))[..16];
+
+    public static IngressCertificate Of(X509Certificate2 leaf)
+    {
+        var read = new IngressCertificate { _start = leaf.NotBefore.ToUniversalTime(), _end = leaf.NotAfter.ToUniversalTime() };
+        read._names.UnionWith(leaf.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(names => names.EnumerateDnsNames()).DefaultIfEmpty(leaf.GetNameInfo(X509NameType.SimpleName, false)));
+        return read;
+    }
 
     public static string TextOf(Secret secret, string key) =>
         secret.Data.TryGetValue(key, out Bytes value) ? UserText.Decode(value.Span).Text : "";
@@ -30,9 +47,8 @@ public sealed class IngressCertificate
         {
             string pem = TextOf(secret, CertificateKey);
             using var alone = X509Certificate2.CreateFromPem(pem);
-            var read = new IngressCertificate { _start = alone.NotBefore.ToUniversalTime(), _end = alone.NotAfter.ToUniversalTime() };
-            read._names.UnionWith(alone.Extensions.OfType<X509SubjectAlternativeNameExtension>()
-                .SelectMany(names => names.EnumerateDnsNames()).DefaultIfEmpty(alone.GetNameInfo(X509NameType.SimpleName, false)));
+            IngressCertificate read = Of(alone);
+            read.Content = ContentOf(secret);
             problem = $"has no RSA or ECDSA key in {PrivateKey} that fits it";
             X509Certificate2 pair = X509Certificate2.CreateFromPem(pem, TextOf(secret, PrivateKey));
             problem = "has a chain that cannot be read";
@@ -41,8 +57,15 @@ public sealed class IngressCertificate
         }
         catch (Exception unusable) when (unusable is CryptographicException or ArgumentException)
         {
-            return new IngressCertificate { Problem = problem };
+            return new IngressCertificate { Problem = problem, Content = ContentOf(secret) };
         }
+    }
+
+    /// <summary>Says why callers of a host refuse the certificate, as the end of a sentence. Returns null if they do not.</summary>
+    public string? ProblemFor(string host, DateTimeOffset now)
+    {
+        if (_names.Contains(Placeholder)) return "is Hive's placeholder";
+        return Judge([host], now) is (FlawKind.CertificateUnusable, var text) ? text : null;
     }
 
     internal DateTimeOffset? EndBefore(DateTimeOffset now) => Problem is null && _end < now ? _end : null;

@@ -13,6 +13,12 @@ public enum FlawKind
 
     /// <summary>A host gets the certificate of another Ingress, which is not valid for it.</summary>
     CertificateHidden,
+
+    /// <summary>A handshake with the node does not show a valid certificate for a host.</summary>
+    CertificateNotShown,
+
+    /// <summary>The Secret is missing, but handshakes show a valid certificate, such as a wildcard.</summary>
+    CertificateBorrowed,
 }
 
 /// <summary>A reason why an Ingress is not served as it asks.</summary>
@@ -22,6 +28,12 @@ public sealed record IngressFlaw(string Namespace, string Ingress, FlawKind Kind
 {
     /// <summary>The end of the certificate, if it has passed.</summary>
     public DateTimeOffset? ExpiredAt { get; init; }
+
+    /// <summary>The <see cref="IngressCertificate.Content"/> that the drone has judged. Earlier releases send none.</summary>
+    public string? Content { get; init; }
+
+    /// <summary>The generation of the Ingress whose certificate the drone has judged.</summary>
+    public long? Generation { get; init; }
 }
 
 /// <summary>Judges Ingresses. Drones serve and warn by these judgements, and diagnoses explain by them.</summary>
@@ -96,6 +108,8 @@ public static class IngressFlaws
                 yield return entry.Flaw(kind, $"the certificate in Secret {entry.Secret} {text}") with
                 {
                     ExpiredAt = certificate.EndBefore(now),
+                    Content = certificate.Content,
+                    Generation = own.Key.Metadata.Generation,
                 };
             }
             foreach (var hosts in hostsOf.Where(same => !ReferenceEquals(same.Key.Ingress, own.Key)))
