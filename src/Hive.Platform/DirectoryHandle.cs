@@ -85,7 +85,7 @@ public sealed class DirectoryHandle : IDisposable
 
     public void Dispose() => _descriptor.Dispose();
 
-    private string[] Names() => [.. Directory.EnumerateFileSystemEntries(Path).Select(entry => System.IO.Path.GetFileName(entry))];
+    private string[] Names() => [.. FileNames.In(Path)];
 
     private void Delete(string[] names)
     {

@@ -13,7 +13,6 @@ public readonly record struct DiskSpace(ulong Device, long Bytes, long FreeBytes
 public static partial class DiskCalls
 {
     private const int BlockBytes = 512;
-    private static readonly EnumerationOptions AllNames = new() { AttributesToSkip = 0, IgnoreInaccessible = true };
 
     /// <summary>Null if there is no such file.</summary>
     public static FileFacts? FactsOf(string path) => FactsOf(FileStatus.OfName(path));
@@ -40,7 +39,7 @@ public static partial class DiskCalls
         {
             try
             {
-                foreach (string entry in Directory.EnumerateFileSystemEntries(folder, "*", AllNames))
+                foreach (string entry in FileNames.In(folder).Select(name => $"{folder}/{name}"))
                 {
                     if (FactsOf(entry) is not { } file || (file.IsFolder && file.Device != root.Device)) continue;
                     if (file.IsFolder) folders.Push(entry);
@@ -50,7 +49,7 @@ public static partial class DiskCalls
             }
             catch (IOException)
             {
-                // The folder was deleted during the count.
+                // The folder cannot be read, or was replaced during the count.
             }
         }
         return sum;

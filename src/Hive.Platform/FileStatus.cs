@@ -41,6 +41,6 @@ internal partial struct FileStatus
     private static FileStatus? Read(int directory, string path, int flags) =>
         statx(directory, path, flags, BasicFields, out FileStatus status) == 0 ? status : null;
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int statx(int directory, string path, int flags, uint mask, out FileStatus status);
 }

@@ -12,7 +12,7 @@ public static class FileTree
     {
         string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
         string folder = Path.GetDirectoryName(full) ?? throw new IOException("the root folder cannot be deleted");
-        if (!Directory.Exists(folder)) return;
+        if (HostCalls.TypeOf(folder) != UnixFileType.Directory) return;
         using DirectoryHandle parent = DirectoryHandle.Open(folder);
         parent.Delete(Path.GetFileName(full));
     }

@@ -32,9 +32,9 @@ public static class GroupOwnership
         if (type == UnixFileType.Directory)
         {
             if (depth == MaxDepth) throw new IOException($"its folders are nested more than {MaxDepth} deep");
-            foreach (string entry in Directory.GetFileSystemEntries(path))
+            foreach (string entry in FileNames.In(path).ToArray())
             {
-                using SafeFileHandle? inner = TryOpen(file, Path.GetFileName(entry));
+                using SafeFileHandle? inner = TryOpen(file, entry);
                 if (inner is not null) Give(inner, group, mount, depth + 1, cancellation);
             }
         }

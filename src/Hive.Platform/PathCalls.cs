@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using System.Text;
 using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Platform;
@@ -79,7 +78,7 @@ internal static partial class PathCalls
     public static unsafe SafeFileHandle? TryOpenBeneath(SafeFileHandle directory, string path, int flags)
     {
         var how = new OpenHow { Flags = (ulong)(uint)(flags | PathOnly | CloseOnExec), Resolve = ResolveBeneath | ResolveNoMagicLinks };
-        byte[] name = Encoding.UTF8.GetBytes(path + "\0");
+        byte[] name = FileNames.Encode(path + "\0");
         fixed (byte* start = name)
         {
             for (int attempt = 0; attempt < MaxTries; attempt++)
@@ -113,7 +112,7 @@ internal static partial class PathCalls
     {
         byte* target = stackalloc byte[LongestLink];
         nint length = ReadLinkAt(Number(link), "", target, LongestLink);
-        if (length >= 0) return Encoding.UTF8.GetString(target, (int)length);
+        if (length >= 0) return FileNames.Decode(new ReadOnlySpan<byte>(target, (int)length));
         int error = Marshal.GetLastPInvokeError();
         return error is Invalid or NoEntry ? null : throw Failure("readlink", "", error);
     }
@@ -160,15 +159,15 @@ internal static partial class PathCalls
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
     private static unsafe partial long Call(long number, long directory, byte* path, OpenHow* how, nuint size);
 
-    [LibraryImport("libc", EntryPoint = "openat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "openat", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int OpenAt(int directory, string path, int flags);
 
-    [LibraryImport("libc", EntryPoint = "mkdirat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "mkdirat", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int MakeDirectoryAt(int directory, string path, uint mode);
 
-    [LibraryImport("libc", EntryPoint = "readlinkat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "readlinkat", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static unsafe partial nint ReadLinkAt(int directory, string path, byte* target, nint length);
 
-    [LibraryImport("libc", EntryPoint = "unlinkat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "unlinkat", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int UnlinkAt(int directory, string path, int flags);
 }

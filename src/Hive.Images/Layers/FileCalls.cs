@@ -1,6 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
-using System.Text.Unicode;
 using Hive.Platform;
 using Microsoft.Win32.SafeHandles;
 
@@ -19,7 +17,7 @@ internal readonly record struct FileFacts(bool IsFolder, bool IsRegular, FileTim
 /// </summary>
 internal static unsafe partial class FileCalls
 {
-    private const int CurrentDirectory = -100, NoFollow = 0x100, ReadOnlyCloseOnExec = 0x80000;
+    private const int CurrentDirectory = -100, NoFollow = 0x100, ReadOnlyCloseOnExec = 0x80000, CreateNewCloseOnExec = 0x800C2;
     private const int NotPermitted = 1, NoEntry = 2, NotAFolder = 20, Invalid = 22, NoData = 61, NotSupported = 95;
     private const int Pipe = 0x1000, CharacterDevice = 0x2000, BlockDevice = 0x6000, LongestLink = 4096, LongestAttribute = 64 << 10;
 
@@ -39,9 +37,14 @@ internal static unsafe partial class FileCalls
     {
         byte* target = stackalloc byte[LongestLink];
         nint length = readlink(path, target, LongestLink);
-        if (length >= 0) return Encoding.UTF8.GetString(target, (int)length);
+        if (length >= 0) return FileNames.Decode(new ReadOnlySpan<byte>(target, (int)length));
         return Marshal.GetLastPInvokeError() is Invalid or NoEntry or NotAFolder ? null : throw Failure("readlink");
     }
+
+    /// <summary>Creates an empty file, and opens it for reading and writing.</summary>
+    public static SafeFileHandle MakeFile(string path) => open(path, CreateNewCloseOnExec, 0b110_000_000) is >= 0 and var descriptor
+        ? new(descriptor, ownsHandle: true)
+        : throw Failure("create");
 
     public static void MakeFolder(string path) => Check(mkdir(path, 0b111_000_000), "mkdir");
 
@@ -59,6 +62,9 @@ internal static unsafe partial class FileCalls
 
     public static void SetOwner(string path, uint user, uint group) => Check(lchown(path, user, group), "chown");
 
+    /// <param name="path">Must not be a link, because this one call follows it.</param>
+    public static void SetMode(string path, UnixFileMode mode) => Check(chmod(path, (uint)mode), "chmod");
+
     /// <summary>False if this file system or type of file cannot have the attribute.</summary>
     public static bool TrySetAttribute(string path, string name, ReadOnlySpan<byte> value) =>
         lsetxattr(path, name, value, (nuint)value.Length, 0) == 0
@@ -71,12 +77,8 @@ internal static unsafe partial class FileCalls
         nint length = listxattr(path, [], 0);
         if (length == 0 || (length < 0 && Marshal.GetLastPInvokeError() == NotSupported)) return found;
         byte[] buffer = new byte[LongestAttribute];
-        if ((length = listxattr(path, buffer, LongestAttribute)) < 0) throw Failure("listxattr");
-        if (!Utf8.IsValid(buffer.AsSpan(0, (int)length)))
-        {
-            throw new ImageException($"the name of an attribute of {shown} is not UTF-8 text; change it first");
-        }
-        foreach (string name in Encoding.UTF8.GetString(buffer, 0, (int)length).Split('\0', StringSplitOptions.RemoveEmptyEntries))
+        if ((length = listxattr(path, buffer, LongestAttribute)) < 0) throw Failure($"listxattr {shown}");
+        foreach (string name in FileNames.Decode(buffer.AsSpan(0, (int)length)).Split('\0', StringSplitOptions.RemoveEmptyEntries))
         {
             if ((length = getxattr(path, name, buffer, LongestAttribute)) >= 0) found.Add((name, buffer[..(int)length]));
             else if (Marshal.GetLastPInvokeError() != NoData) throw Failure($"getxattr {name}");
@@ -105,37 +107,40 @@ internal static unsafe partial class FileCalls
 
     private static IOException Failure(string call) => new($"{call}: {Marshal.GetLastPInvokeErrorMessage()}");
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial nint readlink(string path, byte* target, nint length);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int mkdir(string path, uint mode);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
+    private static partial int chmod(string path, uint mode);
+
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int symlink(string target, string path);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int link(string target, string path);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int mknod(string path, uint mode, ulong device);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int lchown(string path, uint user, uint group);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int lsetxattr(string path, string name, ReadOnlySpan<byte> value, nuint length, int flags);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial nint listxattr(string path, Span<byte> names, nuint length);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial nint getxattr(string path, string name, Span<byte> value, nuint length);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int utimensat(int directory, string path, ReadOnlySpan<FileTime> times, int flags);
 
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", SetLastError = true, StringMarshallingCustomType = typeof(FileNames))]
     private static partial int open(string path, int flags, int mode);
 
     [LibraryImport("libc", SetLastError = true)]

@@ -27,7 +27,7 @@ internal static class PaxRecords
             ReadOnlySpan<byte> record = content[(space + 1)..(length - 1)];
             int equals = record.IndexOf((byte)'=');
             if (equals <= 0) throw TarItems.Malformed("a record of an extended header has no key");
-            records[TarItems.Text(record[..equals])] = record[(equals + 1)..].ToArray();
+            records[TarItems.NameOf(record[..equals])] = record[(equals + 1)..].ToArray();
             content = content[length..];
         }
         return records;

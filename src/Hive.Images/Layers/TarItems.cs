@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using Hive.Platform;
 
 namespace Hive.Images.Layers;
 
@@ -171,8 +172,11 @@ internal sealed class TarItems(Stream archive)
     /// <summary>The largest id is excluded, because chown takes it for "no change".</summary>
     private static uint Id(long number) => number is >= 0 and < uint.MaxValue ? (uint)number : throw Malformed("an id is out of range");
 
-    internal static string Text(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.Contains((byte)0)
-        ? Encoding.UTF8.GetString(bytes)
+    internal static string NameOf(ReadOnlySpan<byte> bytes) =>
+        bytes.Contains((byte)0) ? throw Malformed("a name has a zero byte") : FileNames.Decode(bytes);
+
+    private string Text(ReadOnlySpan<byte> bytes) => IsOfVolume || Utf8.IsValid(bytes)
+        ? NameOf(bytes)
         : throw new ImageException("a name in the archive is not UTF-8 text; rename that file");
 
     private static ReadOnlySpan<byte> UntilZero(ReadOnlySpan<byte> bytes) =>

@@ -131,7 +131,7 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
         switch (item.Kind)
         {
             case TarItemKind.File:
-                using (var file = new FileStream(full, FileMode.CreateNew, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0))
+                using (var file = new FileStream(FileCalls.MakeFile(full), FileAccess.Write, bufferSize: 0))
                 {
                     if (IsOfVolume) SparseFile.Fill(file.SafeFileHandle, content, reserve);
                     else content.CopyTo(file);

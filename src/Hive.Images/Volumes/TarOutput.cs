@@ -1,6 +1,6 @@
 using System.Globalization;
-using System.Text;
 using Hive.Images.Layers;
+using Hive.Platform;
 
 namespace Hive.Images.Volumes;
 
@@ -49,9 +49,9 @@ internal sealed class TarOutput(Stream archive)
     private static byte[] Extensions(TarItem item)
     {
         using var records = new MemoryStream();
-        void Add(string key, string value) => AddRecord(records, key, Encoding.UTF8.GetBytes(value));
-        if (Encoding.UTF8.GetByteCount(item.Name) > NameBytes) Add("path", item.Name);
-        if (Encoding.UTF8.GetByteCount(item.Link) > NameBytes) Add("linkpath", item.Link);
+        void Add(string key, string value) => AddRecord(records, key, FileNames.Encode(value));
+        if (FileNames.Encode(item.Name).Length > NameBytes) Add("path", item.Name);
+        if (FileNames.Encode(item.Link).Length > NameBytes) Add("linkpath", item.Link);
         if (item.Bytes > LargestNumber) Add("size", item.Bytes.ToString(CultureInfo.InvariantCulture));
         if (item.User > LargestId) Add("uid", item.User.ToString(CultureInfo.InvariantCulture));
         if (item.Group > LargestId) Add("gid", item.Group.ToString(CultureInfo.InvariantCulture));
@@ -73,9 +73,9 @@ internal sealed class TarOutput(Stream archive)
     /// <summary>The length of a record counts its own digits.</summary>
     private static void AddRecord(MemoryStream records, string key, byte[] value)
     {
-        int rest = Encoding.UTF8.GetByteCount(key) + value.Length + " =\n".Length, length = rest;
+        int rest = FileNames.Encode(key).Length + value.Length + " =\n".Length, length = rest;
         while (length != rest + Digits(length)) length = rest + Digits(length);
-        records.Write(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{length} {key}=")));
+        records.Write(FileNames.Encode(string.Create(CultureInfo.InvariantCulture, $"{length} {key}=")));
         records.Write(value);
         records.WriteByte((byte)'\n');
 
@@ -102,7 +102,7 @@ internal sealed class TarOutput(Stream archive)
     }
 
     /// <summary>Cuts a long text between two characters.</summary>
-    private static void PutText(Span<byte> field, string text) => System.Text.Unicode.Utf8.FromUtf16(text, field, out _, out _);
+    private static void PutText(Span<byte> field, string text) => FileNames.Encode(text, field);
 
     private static void PutNumber(Span<byte> field, long value)
     {

@@ -74,7 +74,7 @@ public static class VolumeArchive
         if (HostCalls.IsRoot) FileCalls.SetOwner(place.Text, item.User, item.Group);
         // Attributes need the right to write, which the mode or a list may take away. The mode would change the mask of a list.
         SetAttributes(place.Text, item, accessLists: false);
-        if (item.Kind != TarItemKind.SymbolicLink) File.SetUnixFileMode(place.Text, item.Mode);
+        if (item.Kind != TarItemKind.SymbolicLink) FileCalls.SetMode(place.Text, item.Mode);
         SetAttributes(place.Text, item, accessLists: true);
     }
 

@@ -12,9 +12,6 @@ internal sealed class VolumePacker(Stream archive, CancellationToken cancellatio
 {
     private const int PermissionBits = 0xFFF;
 
-    /// <summary>The framework decodes bytes that are not UTF-8 to this character.</summary>
-    private const char Undecodable = '\uFFFD';
-
     private readonly TarOutput _output = new(archive);
 
     /// <summary>The subvolumes of btrfs repeat the numbers of inodes within one mount.</summary>
@@ -49,7 +46,7 @@ internal sealed class VolumePacker(Stream archive, CancellationToken cancellatio
         if (kind != TarItemKind.Folder) return;
         foreach (string entry in NamesIn(file))
         {
-            using SafeFileHandle? inner = TryOpen(file, entry, name);
+            using SafeFileHandle? inner = TryOpen(file, entry);
             if (inner is not null) Add(inner, $"{name}/{entry}", mount, depth + 1);
         }
     }
@@ -57,7 +54,6 @@ internal sealed class VolumePacker(Stream archive, CancellationToken cancellatio
     private static TarItem Describe(SafeFileHandle file, TarItemKind kind, string name, FileStatus status)
     {
         string link = kind == TarItemKind.SymbolicLink ? PathCalls.ReadLink(file) ?? "" : "";
-        if (link.Contains(Undecodable, StringComparison.Ordinal)) throw NoText($"the target of the link {name}");
         return new TarItem(kind, kind == TarItemKind.Folder ? name + "/" : name)
         {
             Link = link,
@@ -82,22 +78,11 @@ internal sealed class VolumePacker(Stream archive, CancellationToken cancellatio
         _ => null,
     };
 
-    private static string[] NamesIn(SafeFileHandle folder)
-    {
-        try
-        {
-            return [.. Directory.EnumerateFileSystemEntries(DirectoryHandle.PathOf(folder)).Select(entry => Path.GetFileName(entry))
-                .Order(StringComparer.Ordinal)];
-        }
-        catch (DirectoryNotFoundException)
-        {
-            // It was deleted meanwhile.
-            return [];
-        }
-    }
+    private static string[] NamesIn(SafeFileHandle folder) =>
+        [.. FileNames.In(DirectoryHandle.PathOf(folder)).Order(StringComparer.Ordinal)];
 
     /// <summary>Null if the file was deleted meanwhile.</summary>
-    private static SafeFileHandle? TryOpen(SafeFileHandle folder, string name, string parent)
+    private static SafeFileHandle? TryOpen(SafeFileHandle folder, string name)
     {
         try
         {
@@ -105,9 +90,7 @@ internal sealed class VolumePacker(Stream archive, CancellationToken cancellatio
         }
         catch (FileNotFoundException)
         {
-            return name.Contains(Undecodable, StringComparison.Ordinal) ? throw NoText($"the name {parent}/{name}") : null;
+            return null;
         }
     }
-
-    private static ImageException NoText(string what) => new($"{what} is not UTF-8 text; change it first");
 }

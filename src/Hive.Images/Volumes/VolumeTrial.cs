@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Security.Cryptography;
-using System.Text;
 using Hive.Images.Layers;
+using Hive.Platform;
 
 namespace Hive.Images.Volumes;
 
@@ -79,7 +79,7 @@ public sealed class VolumeTrial(string folder)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         UnixFileMode mode = item.Kind == TarItemKind.HardLink ? UnixFileMode.None : item.Mode;
-        hash.AppendData(Encoding.UTF8.GetBytes($"{item.Kind}\0{item.Name}\0{item.Link}\0{(int)mode}\0"));
+        hash.AppendData(FileNames.Encode($"{item.Kind}\0{item.Name}\0{item.Link}\0{(int)mode}\0"));
         while (content.NextPart() is { IsEmpty: false } part)
         {
             hash.AppendData(part);

@@ -42,6 +42,26 @@ public sealed class VolumeArchiveTests : IDisposable
     }
 
     [Fact]
+    public void Names_that_are_not_UTF8_are_copied_counted_and_deleted()
+    {
+        const string Bytes = "{ find . -printf '%p %y %m %n %l\\n' | sort; getfattr -R -h -d -m trusted . | sort; } | od -c";
+        Shell("original", """
+            name=$(printf 'Gr\374\337e'); long=$(printf '\355\262\200%.0s' $(seq 80)); mkdir $name; cd $name
+            echo text > $long; ln $long $name.txt; ln -s $long link; setfattr -n trusted.$name -v 1 $long
+            """);
+        File.WriteAllBytes(_disk["ours.tar"], Pack("original"));
+
+        VolumeArchive.Unpack(new MemoryStream(Pack("original")), _disk.Folder("copy"));
+
+        Assert.Equal(Shell("original", Bytes), Shell("copy", Bytes));
+        Assert.Equal("", Shell("original", "tar --compare -f ../ours.tar"));
+        Assert.Equal(4, Platform.DiskCalls.UseOf(_disk["copy"]).Inodes);
+        Platform.FileTree.Delete(_disk["copy"]);
+        Platform.FileTree.Delete(_disk["original"]);
+        Assert.False(Path.Exists(_disk["copy"]));
+    }
+
+    [Fact]
     public void Archives_are_exchanged_with_GNU_tar()
     {
         const string Tar = "tar --xattrs --xattrs-include='*' --numeric-owner --warning=no-timestamp";
@@ -109,8 +129,6 @@ public sealed class VolumeArchiveTests : IDisposable
 
     [Theory]
     [InlineData("mkdir inner; mount -t tmpfs tmpfs inner", "something is mounted at ./inner")]
-    [InlineData("touch $(printf 'a\\377')", "is not UTF-8 text")]
-    [InlineData("touch a; setfattr -n $(printf 'trusted.\\377') a", "an attribute of ./a is not UTF-8 text")]
     [InlineData("touch a; for n in $(seq 18); do setfattr -n trusted.$n -v $(printf %060000d 1) a; done", "attributes of ./a exceed")]
     [InlineData("mkdir -p $(printf 'a/%.0s' $(seq 257))", "nested more than 256 deep")]
     public void What_an_archive_cannot_hold_is_not_left_out_silently(string script, string words)
