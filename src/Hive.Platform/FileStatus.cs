@@ -19,6 +19,8 @@ internal partial struct FileStatus
     [FieldOffset(32)] public ulong Inode;
     [FieldOffset(40)] public long Bytes;
     [FieldOffset(48)] public long Blocks;
+    [FieldOffset(96)] public long ChangedSeconds;
+    [FieldOffset(104)] public uint ChangedNanoseconds;
     [FieldOffset(112)] public long ModifiedSeconds;
     [FieldOffset(120)] public uint ModifiedNanoseconds;
 

@@ -38,7 +38,7 @@ internal sealed class LayerChanges
         if (UserNamespace.IsNested && item.Kind is TarItemKind.CharacterDevice or TarItemKind.BlockDevice) return;
         if (name == Opaque) HideContent(_tree.Enter(named));
         else if (name.StartsWith(Whiteout, StringComparison.Ordinal)) ApplyWhiteout(named, name[Whiteout.Length..]);
-        else _tree.Write(item, $"{_tree.Enter(named)}/{name}", content);
+        else _tree.Write(item, $"{_tree.Enter(named)}/{name}", content.CopyTo);
     }
 
     private void ApplyWhiteout(string named, string name)

@@ -51,12 +51,19 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
                 throw new ImageException($"{item.Name} cannot be unpacked: {failure.Message}", failure);
             }
         }
+        SetFolderTimes();
+    }
+
+    /// <summary>Must follow the last entry.</summary>
+    public void SetFolderTimes()
+    {
         foreach ((string folder, FileTime time) in _folderTimes)
         {
             if (!IsStillFolder(folder)) continue;
             using var place = new ShortPath(root + folder);
             FileCalls.SetTime(place.Text, time);
         }
+        _folderTimes.Clear();
     }
 
     /// <summary>A later entry may have replaced the folder or a parent with a link.</summary>
@@ -101,7 +108,8 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
 
     /// <summary>Replaces what is at the path. Only a folder is merged with a folder.</summary>
     /// <param name="path">A name in a folder that <see cref="Enter"/> has returned.</param>
-    public void Write(TarItem item, string path, TarItems content)
+    /// <param name="fill">Writes the content of a file.</param>
+    public void Write(TarItem item, string path, Action<FileStream> fill)
     {
         using var place = new ShortPath(root + path);
         string full = place.Text;
@@ -109,7 +117,7 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
         bool merges = present is { IsFolder: true } && item.Kind == TarItemKind.Folder;
         if (present is not null && !merges) Delete(path);
         wrote?.Invoke(path);
-        if (!merges) Create(item, full, content);
+        if (!merges) Create(item, full, fill);
         if (item.Kind == TarItemKind.Folder) _plainFolders.Add(path);
         // A hard link shares owner, mode and times with its target.
         if (item.Kind == TarItemKind.HardLink) return;
@@ -126,16 +134,12 @@ internal sealed class TreeWriter(string root, Action<long> reserve, Action<strin
         return FileCalls.Find(place.Text);
     }
 
-    private void Create(TarItem item, string full, TarItems content)
+    private void Create(TarItem item, string full, Action<FileStream> fill)
     {
         switch (item.Kind)
         {
             case TarItemKind.File:
-                using (var file = new FileStream(FileCalls.MakeFile(full), FileAccess.Write, bufferSize: 0))
-                {
-                    if (IsOfVolume) SparseFile.Fill(file.SafeFileHandle, content, reserve);
-                    else content.CopyTo(file);
-                }
+                using (var file = new FileStream(FileCalls.MakeFile(full), FileAccess.Write, bufferSize: 0)) fill(file);
                 break;
             case TarItemKind.Folder:
                 FileCalls.MakeFolder(full);

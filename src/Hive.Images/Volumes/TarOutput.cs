@@ -1,6 +1,8 @@
 using System.Globalization;
 using Hive.Images.Layers;
+using Hive.Images.Volumes.Snapshots;
 using Hive.Platform;
+using Microsoft.Win32.SafeHandles;
 
 namespace Hive.Images.Volumes;
 
@@ -16,13 +18,13 @@ internal sealed class TarOutput(Stream archive)
     private readonly byte[] _buffer = new byte[128 << 10];
 
     /// <param name="content">Of a file. If it ends early, zeros follow, because the header has promised the size.</param>
-    public void Write(TarItem item, Stream? content = null)
+    public void Write(TarItem item, SafeFileHandle? content)
     {
         Begin(item);
         for (long left = item.Bytes; left > 0;)
         {
             Span<byte> part = _buffer.AsSpan(0, (int)Math.Min(left, _buffer.Length));
-            part[content!.ReadAtLeast(part, part.Length, throwOnEndOfStream: false)..].Clear();
+            ContentMirror.Read(content!, part, item.Bytes - left);
             archive.Write(part);
             left -= part.Length;
         }
