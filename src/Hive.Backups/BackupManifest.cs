@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using Hive.Objects.Contracts;
 using Hive.Primitives;
 using Hive.Transfer.Volumes;
 
@@ -16,6 +17,9 @@ internal sealed record VolumeCopy(
     string Namespace, string Claim, string Node, string Part, long Bytes, DateTime Time, string ReclaimPolicy, bool IsEmpty = false,
     string? HadDataIn = null)
 {
+    /// <summary>Whether the copy is that of one moment. Null if that is unknown, as for those of earlier releases.</summary>
+    public CopyVerdict? Moment { get; init; }
+
     public static string FileOf(string @namespace, string claim) => $"{@namespace}.{claim}.tar";
 
     /// <summary>Notes whether the claim has become empty since its copy in an earlier backup.</summary>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.Transfer.Volumes;
@@ -35,18 +34,22 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     /// <param name="tags">The tags of the backup's parts.</param>
     public async Task RunAsync(SavedState state, string[] tags, CancellationToken cancellation)
     {
-        List<(PersistentVolumeClaim Claim, PersistentVolume Volume)> all = Choose(state);
+        List<ClaimFacts[]> groups = Choose(state);
+        List<PersistentVolumeClaim> all = [.. groups.SelectMany(group => group).Select(facts => facts.Claim)];
+        void Tell(PersistentVolumeClaim claim, string detail)
+        {
+            int number = 1 + all.FindIndex(one => ReferenceEquals(one, claim));
+            tell($"volume {number} of {all.Count}, {claim.Namespace}/{claim.Name}{detail}");
+        }
         try
         {
-            for (int at = 0; at < all.Count; at++)
+            int done = 0;
+            foreach (ClaimFacts[] group in groups)
             {
-                (PersistentVolumeClaim claim, PersistentVolume volume) = all[at];
-                string step = $"volume {at + 1} of {all.Count}, {claim.Namespace}/{claim.Name}";
-                tell(step);
-                string? problem = await PrepareAsync(claim, cancellation)
-                    ?? await _turns.RunAsync(claim.Namespace, token => CopyAsync(claim, volume, tags, step, token), null, cancellation);
-                if (problem is not null) NoteFailure(claim, problem);
-                await ReleaseAsync(pod => !all.Skip(at + 1).Any(later => Uses(pod, later.Claim)), cancellation);
+                Tell(group[0].Claim, "");
+                await CopyAsync(group, new GroupCopy(repository, client, tags, Tell), cancellation);
+                done += group.Length;
+                await ReleaseAsync(pod => !all.Skip(done).Any(later => Uses(pod, later)), cancellation);
             }
             Problems.InsertRange(0, Account.Problems);
         }
@@ -61,20 +64,22 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     private static bool Uses(Pod pod, PersistentVolumeClaim claim) =>
         pod.Metadata.Namespace == claim.Namespace && PodClaims.Of(pod).Contains(claim.Name);
 
-    private List<(PersistentVolumeClaim, PersistentVolume)> Choose(SavedState state)
+    private List<ClaimFacts[]> Choose(SavedState state)
     {
-        List<(PersistentVolumeClaim Claim, PersistentVolume Volume)> chosen = [];
+        List<ClaimFacts> chosen = [];
         ClaimFacts[] claims = ClaimFacts.Of(state);
         foreach (ClaimFacts facts in claims)
         {
             BackupChoice? choice = BackupChoice.ByObjects(facts);
             Note(facts.Claim, choice ?? BackupChoice.Failed(facts.Claim, "the backup has ended before its turn"));
-            if (choice is null) chosen.Add((facts.Claim, facts.LocalVolume!));
+            if (choice is null) chosen.Add(facts);
         }
         _unclaimed.AddRange(BackupChoice.Unclaimed(claims, state.All<PersistentVolume>()));
         // The volumes of one pod follow each other, so that the time between its hooks is short.
         Pod[] hooked = [.. chosen.Select(one => one.Claim.Namespace).Distinct().SelectMany(state.All<Pod>).Where(BackupHooks.AppliesTo)];
-        return [.. chosen.OrderBy(one => Array.FindIndex(hooked, pod => Uses(pod, one.Claim)))];
+        IEnumerable<ClaimFacts[]> groups = chosen.GroupBy(one => one.Claim.Namespace)
+            .SelectMany(space => ClaimGroups.Of([.. space], state.All<Pod>(space.Key)));
+        return [.. groups.OrderBy(group => Array.FindIndex(hooked, pod => group.Any(one => Uses(pod, one.Claim))))];
     }
 
     /// <summary>Runs the first hook of each pod of the claim, once for all its claims. Returns the failure of one.</summary>
@@ -125,40 +130,35 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
         Note(claim, isDeleted ? new(ClaimEntry.LeftOut(claim, "it was deleted during the backup")) : BackupChoice.Failed(claim, problem));
     }
 
-    /// <summary>Returns why the copy has failed, or null.</summary>
-    private async Task<string?> CopyAsync(
-        PersistentVolumeClaim claim, PersistentVolume volume, string[] tags, string step, CancellationToken cancellation)
+    private async Task CopyAsync(ClaimFacts[] group, GroupCopy copy, CancellationToken cancellation)
     {
-        DateTime begun = TimeProvider.System.GetUtcNow().UtcDateTime;
-        try
+        List<ClaimFacts> prepared = [];
+        foreach (ClaimFacts facts in group)
         {
-            // The volume may have moved since the backup began.
-            if (live().Find<PersistentVolume>("", volume.Name) is { } now && now.Metadata.Uid == volume.Metadata.Uid) volume = now;
-            NodeFolder folder = NodeFolder.Of(client, volume);
-            FolderFacts seen = await folder.DescribeAsync(cancellation);
-            BackupChoice choice = BackupChoice.ByFolder(new ClaimFacts(claim, volume, IsScratch: false), seen);
-            if (choice.Copies)
-            {
-                await MarkAsync(volume, cancellation);
-                (string part, long bytes) = await repository.WriteVolumeAsync(VolumeCopy.FileOf(claim.Namespace, claim.Name), tags,
-                    (to, token) => folder.ReadAsync(from => NodeFolder.CopyAsync(from, to, null, token), token),
-                    sent => tell(string.Create(CultureInfo.InvariantCulture, $"{step}: {sent >> 20} MiB")), cancellation);
-                Copies.Add(new VolumeCopy(
-                    claim.Namespace, claim.Name, folder.Node, part, bytes, begun, volume.Spec.PersistentVolumeReclaimPolicy, seen.IsEmpty));
-                if (!seen.IsEmpty) choice = choice with { Entry = ClaimEntry.Copied(claim, bytes) };
-            }
-            Note(claim, choice);
+            string? problem = await PrepareAsync(facts.Claim, cancellation);
+            if (problem is null) prepared.Add(WithPresentVolume(facts));
+            else NoteFailure(facts.Claim, problem);
+        }
+        async Task<string?> RunCopyAsync(CancellationToken token)
+        {
+            await copy.RunAsync(prepared, token);
+            token.ThrowIfCancellationRequested();
             return null;
         }
-        catch (Exception failure) when (failure is BackupException or VolumeFailure or HttpRequestException)
+        string? end = await _turns.RunAsync(group[0].Claim.Namespace, RunCopyAsync, null, cancellation);
+        foreach (PersistentVolumeClaim claim in prepared.Select(facts => facts.Claim))
         {
-            return failure.Message;
+            if (!copy.Results.TryGetValue(claim.Name, out var result)) NoteFailure(claim, end ?? copy.Failures[claim.Name]);
+            else Note(claim, result.Choice);
+            if (result.Copy is not null) Copies.Add(result.Copy);
         }
     }
 
-    private async Task MarkAsync(PersistentVolume volume, CancellationToken cancellation)
+    /// <summary>The volume may have moved since the backup began.</summary>
+    private ClaimFacts WithPresentVolume(ClaimFacts facts)
     {
-        if (LocalStorage.HasData(volume)) return;
-        await new VolumeObjects(client, cancellation).AnnotateAsync(volume, (LocalStorage.UsedAnnotation, "true"));
+        PersistentVolume volume = facts.LocalVolume!;
+        PersistentVolume? now = live().Find<PersistentVolume>("", volume.Name);
+        return now?.Metadata.Uid == volume.Metadata.Uid ? facts with { Volume = now } : facts;
     }
 }

@@ -21,6 +21,8 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
     /// <summary>A new request to fill a folder ends the former one, whose sender may have lost its power or its network.</summary>
     private readonly Dictionary<string, PipeReader> _fills = new(StringComparer.Ordinal);
 
+    private readonly SnapshotEndpoints _snapshots = new(folders);
+
     /// <summary>Returns 0 if the request was answered, otherwise the HTTP status of the error with its reason.</summary>
     /// <param name="path">The segments after <c>/volumes</c>.</param>
     public async Task<(int Code, string Reason)> ServeAsync(HttpContext context, string[] path)
@@ -40,6 +42,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
                 ("PUT", [var name]) => await FillAsync(context, name),
                 ("DELETE", [var name]) => await RemoveAsync(context, name),
                 ("POST", [var name, "archive"]) => await PackAsync(context, name),
+                ("PUT" or "POST" or "GET", [var name, "snapshots", var id]) => await _snapshots.ServeAsync(context, name, id),
                 ("POST", [var name, "digest"]) => await AnswerAsync(context, () => Hash(name, context.RequestAborted)),
                 _ => (405, $"{context.Request.Method} is not allowed here"),
             };

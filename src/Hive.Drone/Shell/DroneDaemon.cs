@@ -134,13 +134,14 @@ public sealed class DroneDaemon : IAsyncDisposable
             new DroneNow(HostClock.Now(), new WallTime(DateTime.UtcNow.Ticks)));
         PodFacts Facts() => new("", description.HostAddress, options.NodeName, room.MilliCpu, room.Memory, room.Storage);
         var sources = new ObjectSources(link, Facts, options.KnownServices);
+        ThawGuard.Recover(ClaimSnapshots.FreezeRecordsIn(options.DataDirectory));
         var csi = new CsiVolumes(link, options);
         var volumes = new VolumeKeeper(options.DataDirectory, sources, link, csi, options.Clock, room.Memory);
         var mounts = new ContainerMounts(volumes, new SubPathMounts(volumes, runtime.SharesFiles), options.ClusterDns, options.Settings);
         var specs = new ContainerSpecs(
             runtime, mounts, sources, new RuntimeHandlers(link), deadline.Path, Path.Combine(options.DataDirectory, "seccomp"),
             description.MemoryBytes, options.Settings);
-        var probes = new ProbeRunner(runtime);
+        var probes = new ProbeRunner(runtime, volumes.Folders.Snapshots.Pauses);
         var pulled = new PulledImages(Path.Combine(options.DataDirectory, "images"), runtime);
         var sandboxes = new PodSandboxes(runtime, options.Network);
         var figures = new RuntimeFigures();

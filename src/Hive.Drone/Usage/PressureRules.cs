@@ -61,6 +61,8 @@ public static class PressureRules
     /// </summary>
     public static long LeastDisk(long total) => Math.Min(total / DiskShare, MaxDisk);
 
+    public static long LeastInodes(long total) => Math.Min(total / DiskShare, MaxInodes);
+
     /// <summary>The bytes that are missing until unused images may stay. That is long before a shortage.</summary>
     public static long MissingImageRoom(NodeCapacity room) =>
         Math.Min(room.DiskTotal * ImageDiskPercent / 100, MaxImageDisk) - room.DiskAvailable;
@@ -110,7 +112,7 @@ public static class PressureRules
     {
         Pressure.Memory => ("memory", "memory.available", LeastMemory, room.MemoryAvailable),
         Pressure.Disk => ("ephemeral-storage", "nodefs.available", LeastDisk(room.DiskTotal), room.DiskAvailable),
-        Pressure.Inodes => ("inodes", "nodefs.inodesFree", Math.Min(room.InodesTotal / DiskShare, MaxInodes), room.InodesAvailable),
+        Pressure.Inodes => ("inodes", "nodefs.inodesFree", LeastInodes(room.InodesTotal), room.InodesAvailable),
         _ => ("pids", "pid.available", Math.Min(room.ProcessIdsTotal / DiskShare, MaxProcessIds), room.ProcessIdsAvailable),
     };
 

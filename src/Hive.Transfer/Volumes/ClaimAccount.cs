@@ -17,7 +17,7 @@ internal enum ClaimOutcome
 /// <summary>What an operation has done with the data of one claim.</summary>
 /// <param name="Namespace">Empty for a volume without a claim. <paramref name="Claim"/> is the volume's name then.</param>
 /// <param name="Reason">Why it is left out, or a remark on its copy.</param>
-/// <param name="IsProblem">True if it is left out although its data was wanted.</param>
+/// <param name="IsProblem">True if it is left out although its data was wanted, or if its copy has changed meanwhile.</param>
 internal sealed record ClaimEntry(
     string Namespace, string Claim, ClaimOutcome Outcome, long Bytes = 0, string Reason = "", bool IsProblem = false)
 {

@@ -4,7 +4,7 @@ using Hive.Objects;
 namespace Hive.Transfer.Volumes;
 
 /// <summary>
-/// Loads and saves the data of one claim of the class <c>local</c>, as a tar archive. Each method
+/// Loads the data of one claim of the class <c>local</c> from a tar archive. Each method
 /// throws <see cref="VolumeFailure"/> if it fails, and can then be repeated.
 /// </summary>
 internal sealed class ClaimData(KubernetesClient client, string space, string name, CancellationToken cancellation)
@@ -53,20 +53,6 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
         // An archive without entries is only its end mark.
         if (isLost || node is not null) await LoadAsync(new MemoryStream(new byte[1024]), node);
         else await _objects.AnnotateAsync(claim, (LocalStorage.AwaitingData, null));
-    }
-
-    /// <summary>Writes the archive. Returns a pod that could change the files meanwhile, or null.</summary>
-    /// <param name="received">Gets the bytes so far, and about how many there will be.</param>
-    public async Task<string?> SaveAsync(Stream archive, Action<long, long>? received = null)
-    {
-        PersistentVolumeClaim claim = await _objects.GetAsync<PersistentVolumeClaim>(space, name);
-        PersistentVolume volume = await _objects.VolumeOfAsync(claim)
-            ?? throw new VolumeFailure($"the claim {name} has no volume yet, so there is nothing to save");
-        NodeFolder folder = NodeFolder.Of(client, volume);
-        FolderFacts facts = await folder.DescribeAsync(cancellation);
-        await folder.ReadAsync(
-            from => NodeFolder.CopyAsync(from, archive, bytes => received?.Invoke(bytes, facts.Bytes), cancellation), cancellation);
-        return facts.Pod;
     }
 
     private async Task HoldPodsAsync(PersistentVolumeClaim claim)

@@ -28,7 +28,7 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
 
     private const int BufferBytes = 128 << 10;
 
-    private string Path => $"{PathOf(Node)}/{Uri.EscapeDataString(Name)}";
+    public string Path => $"{PathOf(Node)}/{Uri.EscapeDataString(Name)}";
 
     public static NodeFolder Of(KubernetesClient client, PersistentVolume volume) =>
         new(client, LocalStorage.NodeOf(volume)!, LocalStorage.FolderOf(volume)!);
@@ -47,15 +47,21 @@ internal sealed record NodeFolder(KubernetesClient Client, string Node, string N
         (string)VolumeObjects.Demand(await Client.CreateAsync(Path + "/digest", [], cancellation))["digest"]!;
 
     /// <summary>Passes the folder's tar archive to <paramref name="read"/>. Its stream throws if the archive breaks off.</summary>
-    public async Task ReadAsync(Func<Stream, Task> read, CancellationToken cancellation)
+    public Task ReadAsync(Func<Stream, Task> read, CancellationToken cancellation) => ReadAsync("/archive", read, cancellation);
+
+    public static async Task DemandSuccessAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
-        PoolResult result = await Client.OpenAsync(HttpMethod.Post, Path + "/archive", null, KubernetesClient.Json, "*/*", cancellation);
+        if (response.IsSuccessStatusCode) return;
+        Decoded<Status> status = HiveJson.Read<Status>(await response.Content.ReadAsByteArrayAsync(cancellation));
+        throw new VolumeFailure(status.Value?.Message ?? $"the server answered {(int)response.StatusCode}");
+    }
+
+    /// <param name="source">The end of the path that returns the archive.</param>
+    public async Task ReadAsync(string source, Func<Stream, Task> read, CancellationToken cancellation)
+    {
+        PoolResult result = await Client.OpenAsync(HttpMethod.Post, Path + source, null, KubernetesClient.Json, "*/*", cancellation);
         using HttpResponseMessage response = result.Response ?? throw new VolumeFailure($"no queen answers: {result.Problem}");
-        if (!response.IsSuccessStatusCode)
-        {
-            Decoded<Status> status = HiveJson.Read<Status>(await response.Content.ReadAsByteArrayAsync(cancellation));
-            throw new VolumeFailure(status.Value?.Message ?? $"the server answered {(int)response.StatusCode}");
-        }
+        await DemandSuccessAsync(response, cancellation);
         try
         {
             await read(await response.Content.ReadAsStreamAsync(cancellation));

@@ -10,7 +10,7 @@ public sealed class ClaimFolderTests : IDisposable
 {
     private readonly MountFolder _disk = new();
 
-    private ClaimFolders Folders => new(_disk[""], new VolumePrograms(VolumePrograms.UsualFolders));
+    private ClaimFolders Folders => new(_disk[""]);
 
     public void Dispose() => _disk.Dispose();
 

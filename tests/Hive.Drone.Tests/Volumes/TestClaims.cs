@@ -19,7 +19,7 @@ internal static class TestClaims
             DataDirectory = data,
         };
         var csi = new CsiVolumes(queens, options);
-        var folders = new ClaimFolders(data, programs);
+        var folders = new ClaimFolders(data);
         return new ClaimedVolumes(queens, folders, new ClaimHolders(folders, (_, _) => data, csi), programs, csi);
     }
 

@@ -24,8 +24,8 @@ internal sealed class ControlGroups
     {
         problem = "";
         bool unified = File.Exists(Path.Combine(Mount, "cgroup.controllers"));
-        // Containers can do without the controllers for disks and process ids.
-        string[] optional = [$"{Mount}/blkio", $"{Mount}/pids"];
+        // Containers can do without the controllers for disks, process ids and freezing.
+        string[] optional = [$"{Mount}/blkio", $"{Mount}/pids", $"{Mount}/freezer"];
         string[] roots = unified ? [Mount] : [$"{Mount}/memory", $"{Mount}/cpuacct", .. optional.Where(Directory.Exists), $"{Mount}/cpu"];
         try
         {

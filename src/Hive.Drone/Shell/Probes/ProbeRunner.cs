@@ -8,12 +8,15 @@ using Hive.Objects;
 namespace Hive.Drone.Shell;
 
 /// <summary>Runs probes and hooks: by HTTP, TCP, gRPC, or a command inside the container.</summary>
-internal sealed class ProbeRunner(IContainerRuntime runtime) : IDisposable
+internal sealed class ProbeRunner(IContainerRuntime runtime, ContainerPauses pauses) : IDisposable
 {
     private readonly GrpcHealth _grpc = new();
     private readonly HttpProbe _http = new();
 
-    public async Task<OrderOutcome> ProbeAsync(Order.Probe order, CancellationToken cancellation)
+    public Task<OrderOutcome> ProbeAsync(Order.Probe order, CancellationToken cancellation) =>
+        pauses.ProbeAsync(order.RuntimeId, () => ProbeOnceAsync(order, cancellation), cancellation);
+
+    private async Task<OrderOutcome> ProbeOnceAsync(Order.Probe order, CancellationToken cancellation)
     {
         Probe spec = order.Spec;
         TimeSpan timeout = TimeSpan.FromSeconds(Math.Clamp(spec.TimeoutSeconds, 1, 3600));
@@ -29,6 +32,7 @@ internal sealed class ProbeRunner(IContainerRuntime runtime) : IDisposable
 
     public async Task<OrderOutcome> HookAsync(Order.RunHook order, TimeSpan timeout, CancellationToken cancellation)
     {
+        await pauses.EndOf(order.RuntimeId).WaitAsync(cancellation);
         LifecycleHandler spec = order.Spec;
         if (spec.Exec is { } exec) return await ExecAsync(order.RuntimeId, exec, timeout, cancellation);
         if (spec.HttpGet is { } http) return await HttpAsync(http, order.Address, order.Ports, isHook: true, timeout, cancellation);

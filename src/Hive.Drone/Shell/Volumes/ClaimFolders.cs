@@ -6,10 +6,9 @@ using Microsoft.Extensions.Logging;
 namespace Hive.Drone.Shell;
 
 /// <summary>The folders of Hive's own persistent volumes, below the drone's data directory.</summary>
-internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs) : IClaimFolders
+internal sealed class ClaimFolders(string dataDirectory) : IClaimFolders
 {
     private const UnixFileMode Everybody = (UnixFileMode)0b111_111_111;
-    private const string NoLinks = "nosymfollow";
 
     /// <summary>A folder has this prefix while it is made or removed, so that no pod gets half a volume.</summary>
     private const string Unfinished = ".unfinished-";
@@ -23,6 +22,8 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
     /// <summary>The room for a load, which leaves a reserve free.</summary>
     public long FreeBytes =>
         Math.Max(0, ((DiskCalls.SpaceAt(_root) ?? DiskCalls.SpaceAt(dataDirectory))?.AvailableBytes ?? 0) - ImageLimits.ReservedBytes);
+
+    public ClaimSnapshots Snapshots => field ??= new ClaimSnapshots(this, dataDirectory);
 
     public string FolderOf(string handle) => Path.Combine(_root, Path.GetFileName(handle));
 
@@ -40,13 +41,37 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
     public IEnumerable<string> Names() => AllNames().Where(LocalStorage.IsFolderName);
 
     /// <summary>Makes the folder of a volume that no container has used yet: empty, or as a copy of another.</summary>
-    /// <param name="scratch">A place in a pod's directory for a temporary mount.</param>
-    public Task CreateAsync(CSIPersistentVolumeSource volume, string scratch, CancellationToken cancellation) =>
-        _gates.RunAsync(volume.VolumeHandle, () => Directory.Exists(FolderOf(volume.VolumeHandle))
-            ? Task.CompletedTask
-            : BuildAsync(volume.VolumeHandle, unfinished => volume.VolumeAttributes.Get(LocalStorage.CopyOf) is { } original
-                ? CopyAsync(FolderOf(original), unfinished, scratch, cancellation)
-                : Task.CompletedTask));
+    /// <param name="pauseLimit">For the pods of the original.</param>
+    /// <returns>Why the copy is not that of one moment, or null.</returns>
+    public async Task<string?> CreateAsync(CSIPersistentVolumeSource volume, TimeSpan pauseLimit, CancellationToken cancellation)
+    {
+        string handle = volume.VolumeHandle;
+        string? change = null;
+        async Task CloneAsync(string unfinished)
+        {
+            if (volume.VolumeAttributes.Get(LocalStorage.CopyOf) is not { } original) return;
+            change = await Snapshots.CloneAsync(original, unfinished, pauseLimit, cancellation);
+        }
+        await _gates.RunAsync(handle, () => Directory.Exists(FolderOf(handle)) ? Task.CompletedTask : BuildAsync(handle, CloneAsync));
+        return change;
+    }
+
+    /// <summary>Lends a path beside the volumes, at which the work may create a folder. That is deleted afterwards.</summary>
+    public Task WithScratchAsync(Func<string, Task> work)
+    {
+        string name = $"snapshot-{Guid.NewGuid():N}";
+        return _gates.RunAsync(name, async () =>
+        {
+            try
+            {
+                await work(UnfinishedOf(name));
+            }
+            finally
+            {
+                await LongWork.RunAsync(() => FileTree.Delete(UnfinishedOf(name)));
+            }
+        });
+    }
 
     /// <summary>Makes a folder that is missing or empty. It gets its name only if <paramref name="fill"/> succeeds.</summary>
     public Task FillAsync(string name, Action<string> fill) => _gates.RunAsync(name, () =>
@@ -108,35 +133,6 @@ internal sealed class ClaimFolders(string dataDirectory, VolumePrograms programs
         {
             await LongWork.RunAsync(() => FileTree.Delete(unfinished));
             throw;
-        }
-    }
-
-    private async Task CopyAsync(string original, string copy, string view, CancellationToken cancellation)
-    {
-        if (!Directory.Exists(original)) throw new VolumeException($"{original}, of which this volume is a copy, is missing");
-        try
-        {
-            // A pod may change the original meanwhile. A link that it makes must not lead the copy to the machine's files.
-            if (HostCalls.IsRoot) await ShowWithoutLinksAsync(original, view, cancellation);
-            await programs.RunAsync("cp", "coreutils", ["--archive", "--reflink=auto", (HostCalls.IsRoot ? view : original) + "/.", copy],
-                VolumePrograms.LongestCopy, cancellation);
-            await programs.RunAsync("sync", "coreutils", ["--file-system", copy], VolumePrograms.LongestCopy, cancellation);
-        }
-        finally
-        {
-            Mounts.Clear(view);
-        }
-    }
-
-    private async Task ShowWithoutLinksAsync(string original, string view, CancellationToken cancellation)
-    {
-        Mounts.Clear(view);
-        await programs.BindAsync(original, view, ["ro", "nodev", NoLinks], cancellation);
-        string point = Mounts.Below(view)[0];
-        if (!SystemFile.EachLine("/proc/self/mountinfo").Select(line => line.Split(' '))
-            .Any(fields => fields[4].Replace("\\040", " ", StringComparison.Ordinal) == point && fields[5].Split(',').Contains(NoLinks)))
-        {
-            throw new VolumeException("a copy of a volume needs Linux 5.10 and util-linux 2.37 or later");
         }
     }
 }

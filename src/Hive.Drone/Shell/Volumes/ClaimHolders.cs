@@ -33,6 +33,23 @@ internal sealed class ClaimHolders(IClaimFolders folders, Func<PodUid, string, s
     public string? ClaimOf(string folder) =>
         Holding(folder).Select(held => $"{held.Pod.Namespace}/{PodClaims.NameOf(held.Pod.Name, held.Volume)}").FirstOrDefault();
 
+    /// <summary>The ids of the running containers of all pods that can write to the folder.</summary>
+    public IEnumerable<string> WritersOf(string folder)
+    {
+        HashSet<PodUid> writers = [.. Holding(folder).Where(held => CanWrite(held.Pod.Pod.Spec, held.Volume)).Select(held => held.Pod.Uid)];
+        return Pods().Where(view => writers.Contains(view.Uid))
+            .SelectMany(view => view.Observed?.Containers ?? [])
+            .Where(container => container.Phase == ContainerPhase.Running)
+            .Select(container => container.RuntimeId);
+    }
+
+    private static bool CanWrite(PodSpec pod, Volume volume)
+    {
+        if (volume.PersistentVolumeClaim is { ReadOnly: true }) return false;
+        IEnumerable<VolumeMount> mounts = pod.Containers.Concat(pod.InitContainers).SelectMany(container => container.VolumeMounts);
+        return mounts.Any(mount => mount.Name == volume.Name && !mount.ReadOnly);
+    }
+
     private IEnumerable<(DesiredPod Pod, Volume Volume, string Target)> Holding(string folder) => (folders.HasFolder(folder) ? Held() : [])
         .Where(held => held.Target == folder
             || (held.Target == VolumePrograms.PlaceFor(volumePath(held.Pod.Uid, held.Volume.Name)) && Mounts.Shows(held.Target, folder)));

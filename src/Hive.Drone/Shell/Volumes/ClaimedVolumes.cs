@@ -52,16 +52,40 @@ internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, Cla
             return await csi.PrepareAsync(pod, volume.Name, path, () => Task.FromResult(CsiVolume.Of(volume, (claim, persistent))),
                 cancellation);
         }
-        string target = persistent.Spec.VolumeMode == PersistentVolumeMode.Block || claim.Spec.VolumeMode == PersistentVolumeMode.Block
+        bool isBlock = persistent.Spec.VolumeMode == PersistentVolumeMode.Block || claim.Spec.VolumeMode == PersistentVolumeMode.Block;
+        OrderOutcome done = LocalStorage.Owns(persistent) && isFirst && !isBlock
+            ? await ProvideFolderAsync(pod, claim, persistent, cancellation)
+            : OrderOutcome.Done;
+        string target = isBlock
             ? Device(persistent)
             : await MountAsync(pod, volume, persistent, VolumePrograms.PlaceFor(path), isFirst, cancellation);
         if (isFirst) folders.Link(path, target);
         string[] ignored = persistent.Spec.Nfs is null ? [.. persistent.Spec.MountOptions.Except(FolderOptions)] : [];
-        return ignored.Length == 0 ? OrderOutcome.Done : OrderOutcome.Done with
+        return ignored.Length == 0 ? done : done with
         {
-            Warnings = [new("NotEnforced", $"volume {volume.Name} is a folder or device of the node, so it has none of the mountOptions "
-                + $"{string.Join(", ", ignored)}. Set them where the node mounts its disk")],
+            Warnings = [.. done.Warnings, new("NotEnforced", $"volume {volume.Name} is a folder or device of the node, so it has none of "
+                + $"the mountOptions {string.Join(", ", ignored)}. Set them where the node mounts its disk")],
         };
+    }
+
+    /// <summary>Checks that one of Hive's own volumes belongs on this node, and creates its folder if it is new.</summary>
+    private async Task<OrderOutcome> ProvideFolderAsync(
+        DesiredPod pod, PersistentVolumeClaim claim, PersistentVolume persistent, CancellationToken cancellation)
+    {
+        if (VolumeMove.Obstacle(persistent) is { } move) throw new VolumeException(move);
+        if (LocalStorage.NodeOf(persistent) is { } node && node != pod.Pod.Spec.NodeName)
+        {
+            throw new VolumeException($"persistentvolume \"{persistent.Name}\" is on the node {node}; let the pod run there");
+        }
+        if (!LocalStorage.MayCreateFolder(persistent, pod.Pod)) return OrderOutcome.Done;
+
+        // A drone may read the original's claim only if one of its pods uses it. Otherwise nothing is paused anyway.
+        string? original = claim.Spec.DataSourceRef?.Name ?? claim.Spec.DataSource?.Name;
+        var pause = CopyPause.Of(original is null ? null : (await link.GetClaimAsync(pod.Namespace, original, cancellation)).Value);
+        string? change = await folders.CreateAsync(persistent.Spec.Csi!, pause.Limit, cancellation);
+        if (change is null || pause.IsOff) return OrderOutcome.Done;
+        string warning = $"{claim.Name} is a clone of {original}, which {CopyPause.Changed}: {change}";
+        return OrderOutcome.Done with { Warnings = [new(CopyPause.ChangedReason, warning)] };
     }
 
     private async Task<(PersistentVolumeClaim Claim, PersistentVolume Volume)> FindAsync(
@@ -98,15 +122,6 @@ internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, Cla
         {
             await new NfsVolumes(programs).MountAsync(export, spec.MountOptions, IsReadOnly(volume), place, cancellation);
             return place;
-        }
-        if (LocalStorage.Owns(persistent) && isFirst)
-        {
-            if (VolumeMove.Obstacle(persistent) is { } move) throw new VolumeException(move);
-            if (LocalStorage.NodeOf(persistent) is { } node && node != pod.Pod.Spec.NodeName)
-            {
-                throw new VolumeException($"persistentvolume \"{persistent.Name}\" is on the node {node}; let the pod run there");
-            }
-            if (LocalStorage.MayCreateFolder(persistent, pod.Pod)) await folders.CreateAsync(spec.Csi!, place, cancellation);
         }
         string folder = FolderOf(persistent, PodClaims.NameOf(pod.Name, volume)!, isFirst);
         // As in Kubernetes, the owners of a hostPath and of a read-only claim stay as they are.

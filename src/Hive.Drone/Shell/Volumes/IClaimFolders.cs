@@ -14,7 +14,7 @@ internal interface IClaimFolders
     bool Exists(string path);
 
     /// <inheritdoc cref="ClaimFolders.CreateAsync"/>
-    Task CreateAsync(CSIPersistentVolumeSource volume, string scratch, CancellationToken cancellation);
+    Task<string?> CreateAsync(CSIPersistentVolumeSource volume, TimeSpan pauseLimit, CancellationToken cancellation);
 
     /// <summary>Returns the target of a pod's link. Null if the pod has not prepared the volume.</summary>
     string? ReadLink(string path);

@@ -17,8 +17,9 @@ internal sealed class VolumeKeeper
         string dataDirectory, ObjectSources sources, IQueenLink link, CsiVolumes csi, TimeProvider clock, long nodeMemoryBytes)
     {
         (_dataDirectory, _csi) = (dataDirectory, csi);
-        Folders = new ClaimFolders(dataDirectory, Programs);
+        Folders = new ClaimFolders(dataDirectory);
         Holders = new ClaimHolders(Folders, VolumePath, csi);
+        Folders.Snapshots.WritersOf = Holders.WritersOf;
         _drivers =
         [
             new EmptyDirs(nodeMemoryBytes),

@@ -4,12 +4,9 @@ using Hive.Platform;
 
 namespace Hive.Drone.Shell;
 
-/// <summary>Runs the programs of the machine that mount and copy volumes.</summary>
+/// <summary>Runs the programs of the machine that mount volumes.</summary>
 internal sealed class VolumePrograms(IReadOnlyList<string> folders)
 {
-    /// <summary>Enough for terabytes on a slow disk.</summary>
-    public static readonly TimeSpan LongestCopy = TimeSpan.FromDays(7);
-
     public static readonly IReadOnlyList<string> UsualFolders =
         ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 

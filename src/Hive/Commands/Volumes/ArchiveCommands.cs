@@ -67,19 +67,16 @@ internal static class ArchiveCommands
         {
             (string claim, string path) = (parsed.GetValue(VolumeCommands.Claim)!, parsed.GetValue(file)!);
             if (path == "-" && !Console.IsOutputRedirected) throw new UsageException("an archive is not for a terminal; name a file");
-            var data = new ClaimData(context.Client, context.NamespaceOf(parsed), claim, cancellation);
-            string? pod = path == "-" ? await SaveAsync(data, Console.OpenStandardOutput()) : await SaveAsync(data, path);
-            if (pod is not null)
-            {
-                await Console.Error.WriteLineAsync($"Warning: the pod {pod} uses {claim}. Stop it first for an archive of one moment");
-            }
+            var save = new ClaimSave(context.Client, context.NamespaceOf(parsed), claim, cancellation);
+            List<string> remarks = path == "-" ? await SaveAsync(save, Console.OpenStandardOutput()) : await SaveAsync(save, path);
+            foreach (string remark in remarks) await Console.Error.WriteLineAsync(TerminalText.Line(remark));
             if (path != "-") Console.WriteLine($"{claim} is saved in {path}");
         }));
         return command;
     }
 
     /// <summary>The file gets its name only when it is whole.</summary>
-    private static async Task<string?> SaveAsync(ClaimData data, string path)
+    private static async Task<List<string>> SaveAsync(ClaimSave save, string path)
     {
         if (Path.Exists(path)) throw new UsageException($"{path} exists; choose another name, or - for standard output");
         if (!Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(path)))) throw new UsageException($"the folder of {path} is missing");
@@ -87,10 +84,10 @@ internal static class ArchiveCommands
         await using FileStream file = PrivateFiles.Open(unfinished, FileMode.Create);
         try
         {
-            string? pod = await SaveAsync(data, file);
+            List<string> remarks = await SaveAsync(save, file);
             file.Flush();
             WholeFiles.Place(unfinished, path, overwrite: false);
-            return pod;
+            return remarks;
         }
         finally
         {
@@ -98,9 +95,9 @@ internal static class ArchiveCommands
         }
     }
 
-    private static async Task<string?> SaveAsync(ClaimData data, Stream archive)
+    private static async Task<List<string>> SaveAsync(ClaimSave save, Stream archive)
     {
         using var progress = new ProgressLine("received");
-        return await data.SaveAsync(archive, (bytes, about) => progress.Tell(bytes, Math.Max(0, about - bytes)));
+        return await save.RunAsync(archive, (bytes, about) => progress.Tell(bytes, Math.Max(0, about - bytes)));
     }
 }

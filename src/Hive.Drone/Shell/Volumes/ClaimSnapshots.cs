@@ -1,0 +1,83 @@
+using Hive.Drone.Usage;
+using Hive.Images;
+using Hive.Images.Volumes.Snapshots;
+using Hive.Objects.Contracts;
+using Hive.Platform;
+
+namespace Hive.Drone.Shell;
+
+/// <summary>Takes snapshots of the folders of claims, and keeps them from filling the node's disk.</summary>
+internal sealed class ClaimSnapshots(ClaimFolders folders, string dataDirectory)
+{
+    /// <summary>In percent of the free space at which the node evicts pods.</summary>
+    private const int KeptFreePercent = 200, GiveUpPercent = 140;
+
+    private const int SmallestFile = 4096;
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
+
+    public ContainerPauses Pauses { get; } = new();
+
+    /// <summary>Returns the ids of the running containers that can write to a folder.</summary>
+    public Func<string, IEnumerable<string>> WritersOf { get; set; } = _ => [];
+
+    public static string FreezeRecordsIn(string dataDirectory) => Path.Combine(dataDirectory, "frozen");
+
+    /// <summary>Takes a snapshot, and deletes it when <paramref name="use"/> has ended.</summary>
+    public Task RunAsync(SnapshotRequest request, Func<VolumeSnapshot, Task> use, CancellationToken cancellation) =>
+        folders.WithScratchAsync(async scratch =>
+        {
+            string disk = Path.GetDirectoryName(scratch)!;
+            var area = new StagingArea(scratch, () => RoomAbove(disk, KeptFreePercent));
+            Task work = TakeAndUseAsync(request, area, use, cancellation);
+            while (await Task.WhenAny(work, Task.Delay(LookEvery, CancellationToken.None)) != work)
+            {
+                // The pods go on writing, and they come first.
+                if (RoomAbove(disk, GiveUpPercent) < 0) area.GiveUp();
+            }
+            await work;
+        });
+
+    /// <summary>Fills an empty folder with a copy of another. Returns why that is not of one moment, or null.</summary>
+    public async Task<string?> CloneAsync(string original, string target, TimeSpan pauseLimit, CancellationToken cancellation)
+    {
+        string folder = folders.FolderOf(original);
+        if (!Directory.Exists(folder)) throw new VolumeException($"{folder}, of which this volume is a copy, is missing");
+        string? change = null;
+        async Task CopyAsync(VolumeSnapshot snapshot) => change = await LongWork.RunAsync(() =>
+        {
+            using (var former = DirectoryHandle.Open(target)) former.Empty();
+            return snapshot.CopyTo(folder, target, cancellation);
+        });
+
+        var request = new SnapshotRequest([original], pauseLimit, StagesEverything: false);
+        await RunAsync(request, CopyAsync, cancellation);
+        if (change is not null && pauseLimit > TimeSpan.Zero)
+        {
+            await RunAsync(request with { StagesEverything = true }, CopyAsync, cancellation);
+        }
+        return change;
+    }
+
+    private static long RoomAbove(string disk, int percent)
+    {
+        if (DiskCalls.SpaceAt(disk) is not { } space) return 0;
+        long bytes = space.AvailableBytes - Math.Max(PressureRules.LeastDisk(space.Bytes) * percent / 100, ImageLimits.ReservedBytes);
+        long inodes = space.FreeInodes - (PressureRules.LeastInodes(space.Inodes) * percent / 100);
+        bool isShortOfInodes = space.Inodes > 0 && inodes < StagingArea.FilesOfGrant;
+        return isShortOfInodes ? Math.Min(bytes, inodes * SmallestFile) : bytes;
+    }
+
+    private async Task TakeAndUseAsync(
+        SnapshotRequest request, StagingArea area, Func<VolumeSnapshot, Task> use, CancellationToken cancellation)
+    {
+        string[] paths = [.. request.Folders.Select(folders.FolderOf).Where(Directory.Exists)];
+        string[] Writers() => [.. paths.SelectMany(WritersOf).Distinct()];
+
+        StagingScope scope = StagingScope.Likely;
+        if (request.PauseLimit == TimeSpan.Zero || Writers().Length == 0) scope = StagingScope.Nothing;
+        if (request.StagesEverything) scope = StagingScope.Everything;
+
+        var freeze = new ContainerFreeze(Writers, request.PauseLimit, Pauses, FreezeRecordsIn(dataDirectory));
+        await use(await LongWork.RunAsync(() => VolumeSnapshot.Take(paths, area, scope, freeze, cancellation)));
+    }
+}
