@@ -15,9 +15,9 @@ public sealed class TunnelIdentityTests(ApiFixture api) : IClassFixture<ApiFixtu
         using HttpClient first = await RegisterAsync("first"), second = await RegisterAsync("second");
 
         await PublishAsync(first, "first", Key, "127.0.0.1");
-        Assert.Equal($"{Key} 51872 127.0.0.1 direct", await AnnotationAsync("first"));
+        Assert.Equal($"{Key} 51872 127.0.0.1 direct {await AgeAsync("first")}", await AnnotationAsync("first"));
         await PublishAsync(first, "first", Key, "192.168.1.2");
-        Assert.Equal($"{Key} 51872 127.0.0.1 nat", await AnnotationAsync("first"));
+        Assert.Equal($"{Key} 51872 127.0.0.1 nat {await AgeAsync("first")}", await AnnotationAsync("first"));
 
         await PublishAsync(second, "second", Key, "127.0.0.1", HttpStatusCode.Conflict);
         await PublishAsync(second, "second", "no key", "127.0.0.1", HttpStatusCode.BadRequest);
@@ -41,7 +41,7 @@ public sealed class TunnelIdentityTests(ApiFixture api) : IClassFixture<ApiFixtu
         await ApiFixture.SendAsync(drone, HttpMethod.Post, Tunnel, Body("v1+hive2"), HttpStatusCode.OK);
         await ApiFixture.SendAsync(drone, HttpMethod.Post, Tunnel, Body("v1 holds=fd17::4"), HttpStatusCode.BadRequest);
 
-        Assert.Equal($"{key} 1 127.0.0.1 nat release=v1+hive2 holds=fd17::3", await AnnotationAsync("third"));
+        Assert.Equal($"{key} 1 127.0.0.1 nat release=v1+hive2 holds=fd17::3 {await AgeAsync("third")}", await AnnotationAsync("third"));
     }
 
     [Theory]
@@ -60,6 +60,12 @@ public sealed class TunnelIdentityTests(ApiFixture api) : IClassFixture<ApiFixtu
         HttpClient drone, string node, string key, string address, HttpStatusCode expected = HttpStatusCode.OK) =>
         await ApiFixture.SendAsync(drone, HttpMethod.Post, $"/hive/v1/drones/{node}/tunnel",
             $$"""{"key":"{{key}}","port":51872,"addresses":["{{address}}"]}""", expected);
+
+    private async Task<string> AgeAsync(string node)
+    {
+        var created = (DateTimeOffset)(await api.GetAsync($"/api/v1/nodes/{node}"))["metadata"]!["creationTimestamp"]!;
+        return $"created={created.ToUnixTimeSeconds()}";
+    }
 
     private async Task<string?> AnnotationAsync(string node) =>
         (string?)(await api.GetAsync($"/api/v1/nodes/{node}"))["metadata"]!["annotations"]?[TunnelIdentity.Annotation];

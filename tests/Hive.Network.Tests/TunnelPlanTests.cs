@@ -152,6 +152,17 @@ public sealed class TunnelPlanTests
         Assert.Equal("n3", Relay(young, old));
         Assert.Equal("n2", Relay(young, old, beside));
         Assert.Equal("n1", Relay(young, old with { IsReady = false }));
+        string earlier = (HiveRelease.Current with { Version = "0.2.0" }).NodeVersion;
+        Assert.Equal("n1", Relay(young, old, Hidden(7) with { Identity = Hidden(7).Identity! with { Release = earlier } }));
+    }
+
+    [Fact]
+    public void Age_of_a_node_reaches_the_drones_in_its_outline()
+    {
+        TunnelIdentity identity = Public(1).Identity! with { Created = 77 };
+        var node = new Node { Metadata = new() { Annotations = StringMap.Of((TunnelIdentity.Annotation, $"{identity}")) } };
+
+        Assert.Equal(77, TunnelNode.Of(Objects.Contracts.NodeOutline.Of(node)).Created);
     }
 
     private static string KeyOf(int n) => Public(n).Identity!.Key;

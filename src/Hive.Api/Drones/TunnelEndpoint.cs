@@ -63,6 +63,7 @@ internal sealed class TunnelEndpoint(ObjectStorage storage, StoreClient store) :
         return new TunnelIdentity(body.Key!, body.Port, seen, IsBehindNat: body.Addresses?.Contains(seen.ToString()) != true)
         {
             Release = body.Release ?? "",
+            Created = node.Metadata.CreationTimestamp?.UnixSeconds,
             Held = AddressClaims.Grant(node, seen, nodes),
         };
     }

@@ -26,6 +26,9 @@ internal sealed record TunnelNode(string Name, IPAddress[] Addresses, IPNetwork[
     /// <summary>True if other nodes cannot begin a handshake with this one.</summary>
     public bool IsHidden => Identity?.IsBehindNat == true && ChosenEndpoint is null;
 
+    /// <summary>Drones of 0.2.0 do not learn the ages of nodes, and choose their relay by rank.</summary>
+    public bool KnowsAges => HiveRelease.FromKubernetes(Identity?.Release).Version != "0.2.0";
+
     public IPEndPoint? Endpoint =>
         ChosenEndpoint ?? (Identity is not null && Addresses is [var first, ..] ? new IPEndPoint(first, Identity.Port) : null);
 
@@ -34,7 +37,7 @@ internal sealed record TunnelNode(string Name, IPAddress[] Addresses, IPNetwork[
         [.. node.Spec.PodCIDRs.Select(AddressText.Range).OfType<IPNetwork>()], TunnelIdentity.Of(node))
     {
         IsReady = node.Status.Conditions.Any(one => one is { Type: "Ready", Status: "True" }),
-        Created = node.Metadata.CreationTimestamp?.UnixSeconds ?? long.MaxValue,
+        Created = TunnelIdentity.Of(node)?.Created ?? long.MaxValue,
         ChosenEndpoint = TunnelIdentity.ChosenEndpoint(node),
     };
 

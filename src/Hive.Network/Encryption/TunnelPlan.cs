@@ -77,10 +77,15 @@ internal sealed class TunnelPlan
     /// A relay reads what it forwards, so the oldest machine wins: a node chooses its name and can deny NAT, but cannot grow older.
     /// Of that machine's drones it must be the first, whose device gets the forwarded packets.
     /// </summary>
-    private static TunnelNode? RelayOf(TunnelNode[] nodes) => nodes
-        .Where(node => node is { Identity: not null, IsHidden: false, Endpoint: not null })
-        .GroupBy(node => (node.IsReady, node.Site))
-        .MinBy(machine => (!machine.Key.IsReady, machine.Min(node => node.Created)))?.First();
+    private static TunnelNode? RelayOf(TunnelNode[] nodes)
+    {
+        // All hidden nodes must choose the same relay, also in the middle of an upgrade.
+        bool countsAge = nodes.All(node => !node.IsHidden || node.KnowsAges);
+        return nodes
+            .Where(node => node is { Identity: not null, IsHidden: false, Endpoint: not null })
+            .GroupBy(node => (node.IsReady, node.Site))
+            .MinBy(machine => (!machine.Key.IsReady, countsAge ? machine.Min(node => node.Created) : 0))?.First();
+    }
 
     private void Connect(TunnelNode? own, TunnelNode[] nodes, ILookup<string, IPNetwork> addresses)
     {

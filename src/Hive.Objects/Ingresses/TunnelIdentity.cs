@@ -17,13 +17,16 @@ public sealed record TunnelIdentity(string Key, int Port, IPAddress SeenAt, bool
     public const string EndpointAnnotation = "hive.io/wireguard-endpoint";
 
     private const int KeyBytes = 32;
-    private const string ReleaseField = "release=", HeldField = "holds=";
+    private const string ReleaseField = "release=", HeldField = "holds=", CreatedField = "created=";
 
     /// <summary>The version of the drone that has published this, as in the Node's status. Empty if unknown.</summary>
     public string Release { get; init; } = "";
 
     /// <summary>Further addresses that this node has named before any other machine did. See <see cref="AddressClaims"/>.</summary>
     public IReadOnlyList<IPAddress> Held { get; init; } = [];
+
+    /// <summary>When the Node was created, in Unix seconds. Null if a queen of an earlier release has written this.</summary>
+    public long? Created { get; init; }
 
     /// <summary>Returns null if the node has published nothing valid.</summary>
     public static TunnelIdentity? Of(Node node)
@@ -38,6 +41,7 @@ public sealed record TunnelIdentity(string Key, int Port, IPAddress SeenAt, bool
         return new(key, port, address, place == "nat")
         {
             Release = Values(ReleaseField).FirstOrDefault(""),
+            Created = long.TryParse(Values(CreatedField).FirstOrDefault(), CultureInfo.InvariantCulture, out long created) ? created : null,
             Held = [.. from text in Values(HeldField) let held = AddressText.Address(text) where held is not null select held],
         };
     }
@@ -56,5 +60,6 @@ public sealed record TunnelIdentity(string Key, int Port, IPAddress SeenAt, bool
 
     /// <summary>The value of the annotation.</summary>
     public override string ToString() => $"{Key} {Port} {SeenAt} {(IsBehindNat ? "nat" : "direct")}"
-        + (Release.Length > 0 ? $" {ReleaseField}{Release}" : "") + string.Concat(Held.Select(address => $" {HeldField}{address}"));
+        + (Release.Length > 0 ? $" {ReleaseField}{Release}" : "") + string.Concat(Held.Select(address => $" {HeldField}{address}"))
+        + (Created is null ? "" : $" {CreatedField}{Created}");
 }
