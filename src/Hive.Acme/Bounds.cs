@@ -16,8 +16,8 @@ internal static class Bounds
 
     public static readonly TimeSpan Week = TimeSpan.FromDays(7), OrderWindow = TimeSpan.FromHours(3), LongestOrder = TimeSpan.FromDays(1);
 
-    /// <summary>How long an authority is assumed to reuse the validation of a host.</summary>
-    public static readonly TimeSpan ValidationLife = TimeSpan.FromDays(30);
+    /// <summary>Let's Encrypt issues this many certificates with the same hosts in a week. A warning comes with the third.</summary>
+    public const int EqualCertificates = 5, EqualToWarn = 3;
 
     public static T Min<T>(T one, T other) where T : IComparable<T> => one.CompareTo(other) < 0 ? one : other;
 

@@ -14,6 +14,9 @@ public sealed record CertificateRecord(string Namespace, string Secret, string N
 
     /// <summary>Null if there is nothing to do.</summary>
     public OrderStatus? Status { get; init; }
+
+    /// <summary>Null unless a limit of the authority is near.</summary>
+    public string? Warning { get; init; }
 }
 
 /// <param name="Authority">The digest of the directory's address.</param>
@@ -26,7 +29,13 @@ public sealed record OpenOrder(
 
 /// <summary>One order, as it counts against the authority's limits.</summary>
 /// <param name="Domains">Empty for a renewal and for an order that has failed.</param>
-public sealed record OrderCost(string Authority, DateTimeOffset At, IReadOnlyList<string> Domains);
+public sealed record OrderCost(string Authority, DateTimeOffset At, IReadOnlyList<string> Domains)
+{
+    /// <summary>A digest of the order's hosts. Null in the records of earlier releases.</summary>
+    public string? HostSet { get; init; }
+
+    internal static string HostSetOf(IEnumerable<string> hosts) => AcmeSecrets.Digest(hosts.Order(StringComparer.Ordinal))[..16];
+}
 
 /// <param name="Inputs">A digest of what may have caused the failure. The pause ends when that changes.</param>
 public sealed record OrderFailure(Failed Last, int Count, DateTimeOffset At, DateTimeOffset RetryAt, string Inputs);

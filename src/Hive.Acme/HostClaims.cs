@@ -39,15 +39,7 @@ public static class HostClaims
     {
         if (isNamed) return hold with { UnusedSince = 0 };
         if (hold.UnusedSince == 0) return hold with { UnusedSince = now };
-        return now - hold.UnusedSince < LapseOf(hold.Host, settings).TotalSeconds ? hold : null;
-    }
-
-    /// <summary>The next holder could inherit a validation. That is harmless only if the self-check shows that it would pass one.</summary>
-    private static TimeSpan LapseOf(string host, ClusterSettings settings)
-    {
-        bool isCheckedByName = settings.Get(AcmeSettings.SelfCheck) == "names";
-        bool mayBePrivate = settings.Get(AcmeSettings.DnsZones).Any(zone => DnsNames.IsIn(host, zone.Name));
-        return isCheckedByName && !mayBePrivate ? Bounds.Week : Bounds.LongestOrder + Bounds.ValidationLife;
+        return now - hold.UnusedSince < HostHolds.LapseOf(hold.Host, settings).TotalSeconds ? hold : null;
     }
 
     private static IEnumerable<HostHold> Fitting(IEnumerable<HostHold> added, HostHolds kept)

@@ -15,6 +15,20 @@ public sealed class OrderBudget(IEnumerable<CertificateRecord> records, HostHold
 
     private ILookup<string, string> Users => field ??= holds.All.ToLookup(hold => DomainOf(hold.Host), hold => hold.Namespace);
 
+    /// <summary>The week's orders that were neither renewals nor failures.</summary>
+    private ILookup<string?, OrderCost> ByHostSet => field ??= records.SelectMany(one => one.Costs)
+        .Where(cost => cost.Authority == _authority && now - cost.At < Bounds.Week && cost.Domains.Count > 0)
+        .ToLookup(cost => cost.HostSet);
+
+    /// <summary>Returns null unless Let's Encrypt will soon refuse another certificate for exactly these hosts.</summary>
+    public string? WarningOf(IEnumerable<string> hosts)
+    {
+        if (settings.Get(AcmeSettings.Directory) != AcmeSettings.Directory.Default) return null;
+        int count = ByHostSet[OrderCost.HostSetOf(hosts)].Count();
+        if (count < Bounds.EqualToWarn) return null;
+        return $"its hosts got {count} new certificates within a week, and Let's Encrypt allows {Bounds.EqualCertificates}";
+    }
+
     /// <summary>Estimates the registered domain. Under an unknown public ending, more namespaces share a budget than need to.</summary>
     public static string DomainOf(string host)
     {

@@ -32,16 +32,18 @@ public sealed class OrderPlanner
         if (wish is not null && !secret.IsForeign) return new OrderPlanner(scene, wish, secret, record, memory).Plan();
         bool isOfUse = record.Costs.Any(cost => scene.Now - cost.At < Bounds.Week)
             || (record.Certificate is { Obtained: not null } kept && kept.End > scene.Now);
-        return new(record with { Status = null }, isOfUse ? OrderCall.None : OrderCall.Forget);
+        return new(record with { Status = null, Warning = null }, isOfUse ? OrderCall.None : OrderCall.Forget);
     }
 
     private OrderStep Plan()
     {
         DropOutdated();
+        _record = _record with { Warning = Valid is { } present ? _scene.Budget.WarningOf(present.Hosts) : null };
         if (Valid is { } valid && valid.Chain != _secret.Certificate?.Chain) return Deliver();
         if (IsRenewable && !IsDue && Valid?.HintId is not null && Now >= _memory.HintAt) return new(_record, OrderCall.AskHint);
         if (_record.Order is not { } order) return Consider();
-        if (_record.Failure?.RetryAt > Now || _memory.PollAt > Now) return Working(OrderCall.None);
+        bool mustWait = _record.Failure is { Last.EndsOrder: false } passing && passing.RetryAt > Now;
+        if (mustWait || _memory.PollAt > Now) return Working(OrderCall.None);
         return Working(order.Url is null ? OrderCall.Recover : OrderCall.Advance);
     }
 
@@ -73,7 +75,7 @@ public sealed class OrderPlanner
     {
         if (Now >= _memory.DeliverAt) return new(_record, OrderCall.Deliver);
         if (_memory.Refusal is not { } refusal) return new(_record);
-        return Report(new(OrderPhase.Failing, $"the certificate is ready, but Secret {_wish.Secret} cannot be written: {refusal}",
+        return Report(new(OrderPhase.Failing, $"the certificate is ready, but Secret {_wish.Secret}{OrderStatus.NotWritten}{refusal}",
             "Allow the write. Hive keeps the certificate and tries again."));
     }
 
@@ -82,18 +84,28 @@ public sealed class OrderPlanner
     {
         (string[] hosts, OrderStatus? leftOut) = ChooseHosts();
         if (!Gains(hosts)) return Report(leftOut);
-        if (IsPaused(hosts)) return Working(OrderCall.None);
+        if (IsPaused(hosts))
+        {
+            // The pause is for the refused hosts. The others go on by the rule of the self-check.
+            IReadOnlyList<string> refused = _record.Failure!.Last.Hosts ?? hosts;
+            if (!MayLeaveOut(hosts, refused)) return Working(OrderCall.None);
+            hosts = [.. hosts.Except(refused)];
+        }
         string[] called = hosts.All(MayUseDns) ? [] : hosts;
         if (_memory.Check is not { } check || Now >= _memory.CheckAt || !check.Hosts.SequenceEqual(called))
         {
             return Report(_record.Status ?? Ordering, OrderCall.Check) with { Hosts = called };
         }
-        string[] reached = [.. hosts.Except(check.Problems.Keys)];
-        // A short failure of DNS must not cost a host its certificate.
-        bool losesHost = Valid is { } valid && check.Problems.Keys.Any(valid.Covers) && Now < valid.End - (valid.Life / 6);
-        if (Gains(reached) && !losesHost) return Begin(reached);
+        if (MayLeaveOut(hosts, [.. check.Problems.Keys])) return Begin([.. hosts.Except(check.Problems.Keys)]);
         return Report(new(OrderPhase.Waiting, check.Problems[hosts.First(check.Problems.ContainsKey)],
             "Point the name at port 80 of the nodes. If only the queens cannot reach it, set acmeSelfCheck to nodes."));
+    }
+
+    /// <summary>A failure may be short, so a host keeps its certificate until the last sixth of its life.</summary>
+    private bool MayLeaveOut(string[] hosts, IReadOnlyList<string> failing)
+    {
+        bool losesHost = Valid is { } valid && failing.Any(valid.Covers) && Now < valid.End - (valid.Life / 6);
+        return !losesHost && Gains([.. hosts.Except(failing)]);
     }
 
     /// <summary>The pause after an order with added hosts does not hold up a renewal, unless the authority has asked for it.</summary>
@@ -131,10 +143,11 @@ public sealed class OrderPlanner
         string[] domains = isRenewal ? [] : [.. hosts.Select(OrderBudget.DomainOf).Distinct()];
         if (!isFirstAttempt && _scene.Budget.Refusal(_wish.Namespace, domains) is { } spent) return Report(spent);
         if (_scene.Budget.MustQueue(_wish.Namespace, hosts)) return Working(OrderCall.None);
+        var added = new OrderCost(_scene.Authority, Now, domains) { HostSet = OrderCost.HostSetOf(hosts) };
         _record = _record with
         {
             Order = new OpenOrder(_scene.Authority, hosts, hosts.All(MayUseDns), _scene.NewKey(), Now, []),
-            Costs = [.. _record.Costs.Where(cost => Now - cost.At < Bounds.Week), new OrderCost(_scene.Authority, Now, domains)],
+            Costs = [.. _record.Costs.Where(cost => Now - cost.At < Bounds.Week), added],
         };
         return Working(OrderCall.Place);
     }
@@ -146,7 +159,8 @@ public sealed class OrderPlanner
         string remedy = failure.Last.Output.Length == 0 ? "Remove the cause."
             : $"lego's output is in Secret {AcmeSecrets.Namespace}/{AcmeSecrets.RecordOf(_wish.Namespace, _wish.Secret)}.";
         string again = failure.RetryAt.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
-        return Report(new(OrderPhase.Failing, failure.Last.Cause, $"{remedy} Hive tries again at {again}."), call);
+        string sooner = failure.Last.RetryAfter is null ? OrderStatus.MayRetry : ", as the authority demands.";
+        return Report(new(OrderPhase.Failing, failure.Last.Cause, $"{remedy} Hive tries again at {again}{sooner}"), call);
     }
 
     private OrderStep Report(OrderStatus? status, OrderCall call = OrderCall.None)

@@ -18,7 +18,7 @@ public static class OrderResults
             (Challenged open, { } order) => record with { Order = order with { Tokens = open.Tokens } },
             (Pending, _) when isOverdue => Fail(new("the authority has not finished the order within a day", EndsOrder: true)),
             (Issued { Certificate: var got }, { } order) when got.End > scene.Now && order.Hosts.All(got.Covers) =>
-                record with { Certificate = got with { Obtained = scene.Now }, Order = null, Failure = null },
+                record with { Certificate = got with { Obtained = scene.Now }, Order = null, Failure = Remaining(record, got) },
             (Issued, _) => Fail(new("the authority's certificate has ended or lacks a host", EndsOrder: true)),
             (Hinted { Window: var (start, end) }, _) when start < end && record.Certificate is { } present =>
                 record with { Certificate = WithHint(present, start, end) },
@@ -45,6 +45,18 @@ public static class OrderResults
         };
     }
 
+    /// <summary>The pause goes on for refused hosts that the new certificate lacks.</summary>
+    private static OrderFailure? Remaining(CertificateRecord record, IssuedCertificate got) =>
+        record.Failure?.Last.Hosts?.All(got.Covers) == false ? record.Failure : null;
+
+    /// <summary>Adds the hosts that this order has left out, so that each order within one pause is smaller than the last.</summary>
+    private static string[]? RefusedHosts(CertificateRecord record, Failed failed)
+    {
+        if (record.Order is not { } order || !failed.EndsOrder || failed.RetryAfter is not null) return null;
+        string[] named = [.. order.Hosts.Intersect(failed.Hosts ?? [])];
+        return named.Length == 0 ? null : [.. named, .. (record.Failure?.Last.Hosts ?? []).Except(order.Hosts)];
+    }
+
     /// <summary>The certificate's digest picks the moment, so renewals spread over the window and every leader picks the same.</summary>
     private static IssuedCertificate WithHint(IssuedCertificate certificate, DateTimeOffset start, DateTimeOffset end)
     {
@@ -55,6 +67,7 @@ public static class OrderResults
 
     private static CertificateRecord WithFailure(CertificateRecord record, Failed failed, string inputs, DateTimeOffset now)
     {
+        failed = failed with { Hosts = RefusedHosts(record, failed) };
         int count = (record.Failure?.Count ?? 0) + 1;
         // Doubling from two minutes makes at most five failed orders in an hour.
         (TimeSpan first, TimeSpan longest) = failed.EndsOrder ? (2 * Minute, 8 * Hour) : (2 * Second, 10 * Minute);

@@ -50,7 +50,7 @@ public sealed record OrderScene(
 
     /// <summary>Only another authority ends a pause that the authority has asked for.</summary>
     internal string InputsOf(Failed failure, Wish wish) =>
-        failure.RetryAfter is null ? AcmeSecrets.Digest([Authority, Setup, .. wish.Hosts]) : Authority;
+        failure.RetryAfter is null ? AcmeSecrets.Digest([Authority, Setup, wish.Attempt, .. wish.Hosts]) : Authority;
 }
 
 /// <summary>The result of an <see cref="OrderCall"/>.</summary>
@@ -75,4 +75,8 @@ public sealed record Hinted((DateTimeOffset Start, DateTimeOffset End)? Window, 
 
 /// <param name="EndsOrder">False if the order may still succeed, as after a broken connection.</param>
 /// <param name="Output">What lego has printed. It may quote credentials, so it never leaves the record.</param>
-public sealed record Failed(string Cause, bool EndsOrder, TimeSpan? RetryAfter = null, string Output = "") : CallResult;
+public sealed record Failed(string Cause, bool EndsOrder, TimeSpan? RetryAfter = null, string Output = "") : CallResult
+{
+    /// <summary>The hosts that the authority has refused. Null if it names none.</summary>
+    public IReadOnlyList<string>? Hosts { get; init; }
+}

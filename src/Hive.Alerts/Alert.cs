@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Hive.Diagnoses;
 using Hive.Timeline;
 
@@ -8,6 +9,9 @@ namespace Hive.Alerts;
 /// <param name="Name">Such as <c>deployment/web</c>.</param>
 public sealed record Topic(string Namespace, string Name, bool IsWarning = false)
 {
+    /// <inheritdoc cref="Diagnosis.HasDeadline"/>
+    public bool HasDeadline { get; init; }
+
     /// <summary>A failed Job stays failed until it is deleted.</summary>
     internal bool IsOfJob() => Name.StartsWith("job/", StringComparison.Ordinal);
 
@@ -20,11 +24,8 @@ public sealed record Topic(string Namespace, string Name, bool IsWarning = false
 /// <summary>A diagnosis in the form that leaves the cluster. Only <see cref="Details"/> quotes programs and changed values.</summary>
 public sealed record Alert(Topic Topic, string Rule, string Symptom, string Cause = "", string Remedy = "")
 {
-    /// <summary>These causes quote only the scheduler, a registry or Hive's own admission.</summary>
-    private static readonly string[] OwnWords = ["unschedulable", "image", "quota", "limit-range", "evicted", "claim-pending"];
-
-    /// <summary>These warnings describe a choice or the past, so they need no message.</summary>
-    private static readonly string[] Untold = ["no-backups", "node-was-lost"];
+    /// <summary>These warnings describe a choice, planned work or the past, so they need no message.</summary>
+    private static readonly string[] Untold = ["no-backups", "node-was-lost", "upgrade-unfinished"];
 
     public string Change { get; init; } = "";
 
@@ -33,44 +34,53 @@ public sealed record Alert(Topic Topic, string Rule, string Symptom, string Caus
     /// <summary>Without pods and ReplicaSets.</summary>
     public IReadOnlyList<Topic> Affected { get; init; } = [];
 
+    /// <inheritdoc cref="Diagnosis.Machine"/>
+    public Topic? Machine { get; init; }
+
     public int Pods { get; init; }
 
     public IReadOnlyList<string> Details { get; init; } = [];
 
-    public static IEnumerable<Alert> Of(Report report) => report.Diagnoses.Where(one => !Untold.Contains(one.Rule)).Select(Of);
+    public static IEnumerable<Alert> Of(Report report) => report.Diagnoses.Where(IsTold).Select(Of);
 
     public static Alert Of(Diagnosis found)
     {
-        Topic TopicOf(ObjectName name) =>
-            new(name.Namespace, $"{name.Kind.ToLowerInvariant()}/{name.Name}", found.Severity == Severity.Warning);
-        string cause = WithoutOutput(found), change = WithoutValues(found.Since?.Text ?? "");
+        bool isWarning = found.Severity == Severity.Warning;
+        Topic TopicOf(ObjectName name) => new(name.Namespace, Cut($"{name.Kind.ToLowerInvariant()}/{name.Name}"), isWarning)
+        {
+            HasDeadline = isWarning && found.HasDeadline,
+        };
+
+        string cause = found.PublicCause ?? found.Cause, change = WithoutValues(found.Since?.Text ?? "");
         string caveat = found.Undo is null ? ""
             : string.Concat(found.Evidence.Where(line => line.StartsWith(Diagnosis.AlsoUndone, StringComparison.Ordinal))
                 .Select(line => $"; {line}"));
         string[] whole = [found.Cause, found.Since?.Text ?? ""];
-        return new Alert(TopicOf(found.Subject), found.Rule, found.Summary, cause, found.Remedy)
+        string time = string.Create(CultureInfo.InvariantCulture, $"{found.Since?.Time:u}");
+        string shortCause = MessageForms.Cut(cause, AlertLimits.CauseBytes);
+        return new Alert(TopicOf(found.Subject), found.Rule, Cut(found.Summary), shortCause, Cut(found.Remedy))
         {
-            Change = found.Since is { } since ? string.Create(CultureInfo.InvariantCulture, $"{change}, at {since.Time:u}{caveat}") : "",
-            Undo = found.Undo?.Command ?? "",
+            Change = found.Since is null ? "" : $"{Cut(change)}, at {time}{Cut(caveat)}",
+            // A part of a command could do something else.
+            Undo = found.Undo?.Command is { } undo && Cut(undo) == undo ? undo : "",
+            Machine = found.Machine is { } node ? TopicOf(node) : null,
             Affected = [.. found.Affected.Where(name => name.Resource is not ("pods" or "replicasets")).Select(TopicOf)],
             Pods = found.Affected.Count(name => name.Resource == "pods"),
-            Details = [.. whole.Except([cause, change]), .. found.Evidence],
+            Details = [.. whole.Except([cause, change]).Concat(found.Evidence).Take(AlertLimits.Details).Select(Cut)],
         };
     }
 
-    /// <summary>A cause quotes the output of a probe, a hook or a webhook after a colon. Some causes are nothing but a quote.</summary>
-    private static string WithoutOutput(Diagnosis found)
+    /// <summary>The bytes that this alert adds to a message, before any escaping.</summary>
+    internal int Weight()
     {
-        // A failed backup quotes its hooks, and the address of its repository.
-        if (found.Rule is "backup-failed" or "backup-damaged") return found.Cause.Split(": ")[0];
-        bool isOfHive = found.Rule.StartsWith("node-", StringComparison.Ordinal) || found.Subject is { Group: "hive.io", Namespace: "" };
-        if (isOfHive || OwnWords.Contains(found.Rule)) return found.Cause;
-        if (found.Rule == "condition") return "its controller reports a failure";
-        // The command or the path of a probe may hold a password.
-        if (found.Cause.Split(' ') is [var kind, "probe", ..]) return $"its {kind} probe fails";
-        if (found.Rule.EndsWith("-probe", StringComparison.Ordinal)) return $"its {found.Rule.Replace('-', ' ')} fails";
-        return found.Cause.Split(": ")[0];
+        IEnumerable<string> names = Affected.Take(MessageForms.Named).Append(Topic).Select(topic => topic.ToString());
+        string[] texts = [Symptom, Cause, Remedy, Change, Undo, .. Details, .. names];
+        return AlertLimits.NoticeFrame + texts.Sum(Encoding.UTF8.GetByteCount);
     }
+
+    private static bool IsTold(Diagnosis found) => found.Severity == Severity.Failure || !Untold.Contains(found.Rule);
+
+    private static string Cut(string text) => MessageForms.Cut(text, AlertLimits.FieldBytes);
 
     private static string WithoutValues(string change)
     {

@@ -14,6 +14,15 @@ public static class AlertLimits
     /// <summary>Maximum length of a text in the ledger.</summary>
     public const int StoredText = 200;
 
+    /// <summary>Maximum size of an alert's cause and of its other texts, and the number of its details.</summary>
+    public const int CauseBytes = 4000, FieldBytes = 1000, Details = 20;
+
+    /// <summary>
+    /// Maximum size of the texts of one message, and what each notice adds to them. A webhook gets each text
+    /// twice, and JSON takes up to six bytes for one, so that a request stays below 1 MiB.
+    /// </summary>
+    public const int MessageBytes = 64 * 1024, NoticeFrame = 64;
+
     /// <summary>Failed calls in a row after which a receiver is a trouble itself.</summary>
     public const int Failures = 3;
 

@@ -9,7 +9,7 @@ public sealed record Audience(IReadOnlyList<Receiver> Receivers, IReadOnlyList<S
     {
         present ??= new Alert(incident.Topic, incident.Rule, incident.Symptom);
         bool IsCovered(Topic topic) => Silences.Any(silence => silence.Covers(topic, present.Rule, now));
-        if (IsCovered(present.Topic)) return true;
+        if (IsCovered(present.Topic) || (present.Machine is { } node && IsCovered(node))) return true;
         Topic[] workloads = [.. present.Affected.Prepend(present.Topic).Where(topic => topic.IsOfWorkload())];
         return present.Topic.Namespace.Length > 0 && workloads.Length > 0 && workloads.All(IsCovered);
     }

@@ -60,6 +60,7 @@ public sealed class IncidentBook(Ledger stored)
         foreach ((Topic topic, Track track) in _tracks)
         {
             if (track.Alert is not { } last || topic.IsWarning != alert.Topic.IsWarning) continue;
+            if (topic.HasDeadline != alert.Topic.HasDeadline) continue;
             if (last.Undo.Length > 0 && last.Undo == alert.Undo) return topic;
             if (last.Rule != alert.Rule) continue;
             if (last.Topic == alert.Topic || alert.Affected.Contains(last.Topic) || last.Affected.Contains(alert.Topic)) return topic;
@@ -98,11 +99,11 @@ public sealed class IncidentBook(Ledger stored)
         }
     }
 
-    /// <summary>Warnings and Jobs have room of their own, so they cannot keep other failures out.</summary>
+    /// <summary>Warnings, deadlines and Jobs have room of their own, so they cannot keep other failures out.</summary>
     private bool HasRoom(Topic topic)
     {
         Topic[] open = [.. Ledger.Incidents.Where(one => one.Ended is null).Select(one => one.Topic)
-            .Where(one => one.IsWarning == topic.IsWarning && one.IsOfJob() == topic.IsOfJob())];
+            .Where(one => one.IsWarning == topic.IsWarning && one.HasDeadline == topic.HasDeadline && one.IsOfJob() == topic.IsOfJob())];
         int beside = open.Count(one => one.Namespace == topic.Namespace);
         if (topic.Namespace.Length == 0) return beside < AlertLimits.OpenOutside;
         return beside < AlertLimits.OpenInNamespace && open.Count(one => one.Namespace.Length > 0) < AlertLimits.OpenInNamespaces;

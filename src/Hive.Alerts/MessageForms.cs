@@ -11,7 +11,10 @@ public sealed record HttpCall(Uri Url, string? Body = null, string MediaType = "
 public sealed class MessageForms(Message message, string cluster)
 {
     /// <summary>ntfy turns more than 4,096 bytes into an attachment. Discord's hook for Slack's form takes 2,000 characters.</summary>
-    private const int NtfyBytes = 4000, SlackBytes = 2000, TitleBytes = 200, Named = 5;
+    private const int NtfyBytes = 4000, SlackBytes = 2000, TitleBytes = 200;
+
+    /// <summary>The number of affected objects that a text names.</summary>
+    internal const int Named = 5;
 
     private const string AlertsPath = "/api/v2/alerts";
 

@@ -34,7 +34,7 @@ public sealed class Outbox(IncidentBook book)
             if (!_lines.TryGetValue(receiver, out Line? line)) _lines[receiver] = line = new Line();
             if (line.IsBusy || now.Steady < line.NotBefore) continue;
             bool repeats = receiver.Kind is Receiver.Alertmanager or Receiver.Heartbeat && now.Steady >= line.RepeatAt;
-            Notice[] notices = [.. NoticesFor(receiver, audience, repeats, now.Wall)];
+            Notice[] notices = Fitting(NoticesFor(receiver, audience, repeats, now.Wall), receiver, line);
             if (notices.Length == 0 && !(repeats && receiver.Kind == Receiver.Heartbeat)) continue;
             if (repeats) line.RepeatAt = now.Steady + AlertLimits.Repeat;
             line.IsBusy = true;
@@ -61,6 +61,23 @@ public sealed class Outbox(IncidentBook book)
             book.Change(notice.Incident.Number,
                 one => one with { Told = [.. notice.IsOver ? one.Told.Except([name]) : one.Told.Union([name])] });
         }
+    }
+
+    /// <summary>News go first, and the rest of them with the next message. Repetitions take turns for the room that is left.</summary>
+    private static Notice[] Fitting(IEnumerable<Notice> due, Receiver receiver, Line line)
+    {
+        bool IsRepeated(Notice notice) => !notice.IsOver && notice.Incident.Told.Contains(receiver.Name);
+        List<Notice> taken = [];
+        int bytes = 0;
+        long last = line.LastRepeated;
+        foreach (Notice notice in due.OrderBy(IsRepeated).ThenBy(one => IsRepeated(one) && one.Incident.Number <= last))
+        {
+            bytes += notice.Alert.Weight();
+            if (bytes > AlertLimits.MessageBytes && taken.Count > 0) break;
+            taken.Add(notice);
+            if (IsRepeated(notice)) line.LastRepeated = notice.Incident.Number;
+        }
+        return [.. taken.OrderBy(notice => notice.Incident.Number)];
     }
 
     private void Postpone(Receiver receiver, Line line, string problem, AlertTime now)
@@ -95,6 +112,8 @@ public sealed class Outbox(IncidentBook book)
     private sealed class Line
     {
         public bool IsBusy { get; set; }
+
+        public long LastRepeated { get; set; }
 
         public int Failures { get; set; }
 

@@ -36,7 +36,8 @@ public sealed record Receiver(
 
     public Receiver Named(string name) => this with { Name = name };
 
-    public bool Wants(Topic topic) => Kind != Heartbeat && (Warnings || !topic.IsWarning || topic.Namespace.Length == 0);
+    public bool Wants(Topic topic) =>
+        Kind != Heartbeat && (Warnings || !topic.IsWarning || topic.HasDeadline || topic.Namespace.Length == 0);
 
     public string[] Recipients() => To.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 

@@ -209,6 +209,9 @@ public static class Diagnoser
         {
             Severity = trouble.Finding.Severity,
             Evidence = [.. trouble.Finding.Evidence, .. blame.Evidence],
+            PublicCause = (blame.Explanation ?? trouble.Finding).PublicCause,
+            HasDeadline = trouble.Finding.HasDeadline,
+            Machine = trouble.Finding.Machine,
             Log = trouble.Finding.Log,
             Affected = Ordered(trouble.Affected.Concat(trouble.Pods.Select(cluster.NameOf)), trouble.Subject),
             Since = blame.Since,

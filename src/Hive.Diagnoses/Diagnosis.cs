@@ -34,6 +34,15 @@ public sealed record Diagnosis(string Id, string Rule, ObjectName Subject, strin
 
     public Severity Severity { get; init; }
 
+    /// <summary>The cause without the output of programs and without users' values. Null if it quotes none.</summary>
+    public string? PublicCause { get; init; }
+
+    /// <summary>True for a warning that becomes a failure at a known time, such as the end of a certificate.</summary>
+    public bool HasDeadline { get; init; }
+
+    /// <summary>For a queen, the node that runs on the same machine.</summary>
+    public ObjectName? Machine { get; init; }
+
     public IReadOnlyList<string> Evidence { get; init; } = [];
 
     /// <summary>A log whose last lines belong to the evidence.</summary>

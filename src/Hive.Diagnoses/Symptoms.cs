@@ -53,6 +53,7 @@ internal static class Symptoms
         return first with
         {
             Severity = others.Append(first).Min(one => one.Severity),
+            HasDeadline = others.Append(first).Any(one => one.HasDeadline),
             Evidence = [.. first.Evidence, .. effects.Except(first.Evidence)],
             Affected = Diagnoser.Ordered(first.Affected.Concat(others.SelectMany(one => one.Affected.Prepend(one.Subject))), first.Subject),
             Undo = unmended is null ? first.Undo : null,

@@ -8,6 +8,15 @@ internal sealed record Finding(string Rule, string Cause, string Remedy)
 
     public Severity Severity { get; init; }
 
+    /// <summary>The cause without the output of programs and without users' values. Null if it quotes none.</summary>
+    public string? PublicCause { get; init; }
+
+    /// <summary>True for a warning that becomes a failure at a known time, such as the end of a certificate.</summary>
+    public bool HasDeadline { get; init; }
+
+    /// <summary>For a queen, the node that runs on the same machine.</summary>
+    public ObjectName? Machine { get; init; }
+
     /// <summary>The effect as a plan tells it, after the word "would".</summary>
     public string Would { get; init; } = "fail";
 

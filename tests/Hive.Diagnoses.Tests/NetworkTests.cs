@@ -90,7 +90,31 @@ public sealed class NetworkTests
             + $"data: {{status: {Convert.ToBase64String(status)}}}}}");
         if (isServed) Certificate(5, "shop.test");
         Route(Tls);
-        Expect(rule, "the authority says: no", severity, isBlamed: false);
+        var alert = Alerts.Alert.Of(Expect(rule, "the authority says: no", severity, isBlamed: false));
+        Assert.Equal(("the authority says: no", isServed), (alert.Cause, alert.Topic.HasDeadline));
+    }
+
+    [Fact]
+    public void Near_limit_of_the_authority_is_a_warning()
+    {
+        PutAcme(AcmeSecrets.RecordOf("shop", "tls"), OrderStatus.WarningKey, "three of five");
+        Certificate(60, "shop.test");
+        Route(Tls);
+        Expect("certificate-limit", "three of five", Severity.Warning, isBlamed: false);
+    }
+
+    [Fact]
+    public void Only_an_administrator_learns_who_holds_a_host()
+    {
+        var status = new OrderStatus(OrderPhase.Waiting, "another namespace holds it", "", Since: _world.Now);
+        PutAcme(AcmeSecrets.RecordOf("shop", "tls"), OrderStatus.Key, status.ToText());
+        PutAcme(AcmeSecrets.Hosts, HostHolds.Key, $"shop.test staging {_world.Now.ToUnixTimeSeconds()}");
+        _world.Settings = _world.Settings.With(AcmeSettings.Hosts, "a.test=a");
+        Route(Tls);
+        Assert.Matches("staging holds shop.test for another 6 days.*acmeHosts '?a.test=a,shop.test=shop",
+            string.Concat(Assert.Single(Later()).Evidence));
+        _world.Denied.Add("secrets");
+        Assert.DoesNotContain("staging", $"{Assert.Single(Later()).ToJson()}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -512,6 +536,13 @@ public sealed class NetworkTests
         Assert.Contains(cause, found.Cause, StringComparison.Ordinal);
         if (isBlamed) Assert.Equal(_world.Revision, found.Since?.Revision);
         return found;
+    }
+
+    private void PutAcme(string name, string key, string text)
+    {
+        string data = Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+        _world.Put($"{{kind: Secret, metadata: {{namespace: kube-system, name: {AcmeSecrets.Challenges}}}}}");
+        _world.Put($"{{kind: Secret, metadata: {{namespace: kube-system, name: {name}}}, data: {{{key}: {data}}}}}");
     }
 
     private void LosePort(string openNow) => _world.Put(

@@ -44,6 +44,7 @@ internal static class ConditionRule
                 new Finding("condition", cause.Length > 0 ? Words.Quote(cause) : "its controller gives no reason",
                     "Read the log of its controller.")
                 {
+                    PublicCause = "its controller reports a failure",
                     Would = $"report {Show(first)}",
                     Evidence = [.. failing.Where(one => one != first).Take(DiagnosisLimits.Names)
                         .Select(one => Words.Quote($"{Show(one)} {Text(one, "message")}"))],

@@ -121,6 +121,7 @@ internal static class IngressFlawRule
         {
             return new(name, "needs a new certificate soon", new Finding("ingress-expiry", cause, "Renew the certificate.")
             {
+                HasDeadline = true,
                 Key = flaw.Source,
                 Root = secret,
                 Severity = Severity.Warning,

@@ -53,6 +53,7 @@ internal static class IngressRule
         {
             yield return new Trouble(name, "is not served", new Finding("ingress-refused", Words.Quote(refusal), "Correct the annotation.")
             {
+                PublicCause = "Hive refuses one of its annotations or paths",
                 Would = "not be served",
                 Blame = past => past.Newest(past.Changed(name, change => Fields.Has(change, "annotations", "path")) ?? past.Created(name)),
             });

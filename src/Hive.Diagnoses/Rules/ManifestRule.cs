@@ -16,6 +16,9 @@ internal static class ManifestRule
         (string name, string text) = (Words.Quote(problem.Name), Words.Quote(problem.Text));
         Finding finding = problem.Runs
             ? new Finding("static-pod", $"the cluster refuses to show it: {text}", "Create its namespace, or correct its manifest.")
+            {
+                PublicCause = "the cluster refuses to show it",
+            }
             : new Finding("manifest-ignored", "the drone cannot take it as a static pod",
                 "Correct or remove the file. The folder is only for pods; use `hive apply` for other kinds.")
             {

@@ -101,7 +101,11 @@ internal static class NodeRule
     private static Finding? FindingOf(ClusterView cluster, Node node, NodeCondition one)
     {
         string message = $"on {node.Name}, {Words.Quote(one.Message.Length > 0 ? one.Message : one.Reason, LongestMessage)}";
-        return FindingOf(one.Type, message) is { } finding ? finding with { Key = one.Type, Root = cluster.NameOf(node) } : null;
+        if (FindingOf(one.Type, message) is not { } finding) return null;
+        string undo = one.Type == DroneConditions.PodNetworkDegraded && cluster.Facts.EncryptsPods
+            ? " If this began with the encryption, `hive config set encryptPodNetwork false` undoes it."
+            : "";
+        return finding with { Key = one.Type, Root = cluster.NameOf(node), Remedy = finding.Remedy + undo };
     }
 
     private static Finding? FindingOf(string condition, string message) => condition switch

@@ -121,7 +121,11 @@ internal static class RefusedPodsRule
         return Says(nameof(PriorityClass)) || Says(nameof(RuntimeClass))
             ? Of("missing-class", "Create the class, or correct its name.", ["priorityClassName", "runtimeClassName"], past =>
                 past.Deleted<PriorityClass>("").Concat(past.Deleted<RuntimeClass>("")).Where(gone => Says(gone.Entry.Subject!.Name)))
-            : new Finding("pods-refused", cause, "Correct what the message names.") { Would = $"not get its pods: {cause}" };
+            : new Finding("pods-refused", cause, "Correct what the message names.")
+            {
+                PublicCause = "a webhook, a policy or the validation refuses them",
+                Would = $"not get its pods: {cause}",
+            };
     }
 
     private static bool IsNear(Since change, Time? refused) => refused?.ToDateTimeOffset() - change.Time < DiagnosisLimits.Suspicion;

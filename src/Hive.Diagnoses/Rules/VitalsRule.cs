@@ -17,6 +17,8 @@ internal static class VitalsRule
             string cause = Words.Quote(first.Found, LongestCause), remedy = $"{char.ToUpperInvariant(first.Advice[0])}{first.Advice[1..]}.";
             yield return new Trouble(same.Key.Subject, first.Summary, new Finding(first.Rule, cause, remedy)
             {
+                PublicCause = first.Rule is "backup-failed" or "backup-damaged" ? BackupWords.WithoutOutput(cause) : null,
+                Machine = MachineOf(cluster, same.Key.Subject),
                 Severity = first.Severity!.Value,
                 Evidence = [.. same.Skip(1).Select(one => Words.Quote($"{one.Vital!.Found}; {one.Vital.Advice}", LongestCause))],
             });
@@ -52,6 +54,15 @@ internal static class VitalsRule
             yield return (new ObjectName("hive.io", "v1", "receivers", "Receiver", "", name), new Vital("receiver-fails", Severity.Warning,
                 "gets no alerts", problem, $"correct that, and run {ShellCommand.Cite($"hive alert test {name}")}"));
         }
+    }
+
+    /// <summary>Finds the node with the address of a queen. Returns null if that address does not tell one machine.</summary>
+    private static ObjectName? MachineOf(ClusterView cluster, ObjectName subject)
+    {
+        QueenFacts? queen = cluster.Facts.Queens.FirstOrDefault(one => ClusterFacts.Queen(one.Name) == subject);
+        if (!Uri.TryCreate(queen?.Address, UriKind.Absolute, out Uri? url) || !cluster.MayList(KindOf<Node>.Definition, "")) return null;
+        Node[] there = [.. cluster.All<Node>().Where(node => node.Status.Addresses.Any(one => one.Address == url.IdnHost))];
+        return there is [var only] ? cluster.NameOf(only) : null;
     }
 
     private static Trouble? Busy(ClusterView cluster)

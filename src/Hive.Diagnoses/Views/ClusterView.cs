@@ -99,6 +99,25 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
             ? OrderStatus.Read(record)
             : null;
 
+    /// <inheritdoc cref="OrderOf"/>
+    internal string OrderWarningOf(string space, string secret) =>
+        source.Find(KindOf<Secret>.Definition, AcmeSecrets.Namespace, AcmeSecrets.RecordOf(space, secret)) is Secret record
+            ? IngressCertificate.TextOf(record, OrderStatus.WarningKey)
+            : "";
+
+    /// <summary>The holds of hosts. Empty for a caller who may not read their Secret.</summary>
+    internal ILookup<string, HostHold> Holds => field ??= ReadHolds().All.ToLookup(hold => hold.Host);
+
+    /// <summary>Needs no right, so a rule must quote it only to an administrator.</summary>
+    internal ClusterSettings AllSettings => source.Settings;
+
+    private HostHolds ReadHolds()
+    {
+        KindDefinition kind = KindOf<Secret>.Definition;
+        if (!source.MayRead(kind, AcmeSecrets.Namespace, AcmeSecrets.Hosts)) return HostHolds.None;
+        return source.Find(kind, AcmeSecrets.Namespace, AcmeSecrets.Hosts) is Secret secret ? HostHolds.Read(secret) : HostHolds.None;
+    }
+
     /// <summary>Needs no right, because it tells only what a rollout of the Deployment does.</summary>
     internal OverlapVerdict JudgeOverlap(Deployment deployment, PersistentVolumeClaim claim)
     {

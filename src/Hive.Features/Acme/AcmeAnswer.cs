@@ -10,7 +10,7 @@ namespace Hive.Features.Acme;
 internal sealed record AcmeAnswer(int Code, string Text, string? Location, string? NextPage, TimeSpan? RetryAfter)
 {
     public const string ErrorPrefix = "urn:ietf:params:acme:error:";
-    private const int LongestQuote = 1000;
+    private const int LongestQuote = 3000;
 
     /// <summary>Empty if the body is no JSON object.</summary>
     public JsonObject Json => field ??= Parse(Text);
@@ -31,6 +31,13 @@ internal sealed record AcmeAnswer(int Code, string Text, string? Location, strin
 
     public static string Quote(string words) => $"the authority says: {TerminalText.Line(words[..Math.Min(words.Length, LongestQuote)])}";
 
+    /// <summary>The host of an authorization.</summary>
+    public string Host => $"{Json["identifier"]?["value"]}";
+
+    /// <summary>The error of an authorization's challenge. ZeroSSL sends an empty one.</summary>
+    public JsonNode? ChallengeError =>
+        Items("challenges").Select(one => one["error"]).FirstOrDefault(one => one is JsonObject { Count: > 0 });
+
     public IEnumerable<JsonNode> Items(string name) => (Json[name] as JsonArray ?? []).OfType<JsonNode>();
 
     /// <exception cref="AcmeException">The authority has refused the request.</exception>
@@ -41,7 +48,20 @@ internal sealed record AcmeAnswer(int Code, string Text, string? Location, strin
         bool isLimit = Code == 429 || Error == "rateLimited";
         bool isPassing = isLimit || Code is 408 or >= 500 || Error is "badNonce" or "orderNotReady";
         string cause = Json["detail"] is null ? $"the authority answers {Code}" : Quote(Json);
-        return new(cause, EndsOrder: !isPassing, isLimit ? RetryAfter ?? TimeSpan.FromHours(1) : RetryAfter);
+        return new(cause, EndsOrder: !isPassing, isLimit ? RetryAfter ?? TimeSpan.FromHours(1) : RetryAfter)
+        {
+            Hosts = [.. HostsIn(Json)],
+        };
+    }
+
+    /// <summary>The hosts that a problem names. For a single host, Let's Encrypt has no subproblem, and quotes it in the detail.</summary>
+    public static IEnumerable<string> HostsIn(JsonNode? problem)
+    {
+        if (problem is not JsonObject) return [];
+        string[] named = [.. (problem["subproblems"] as JsonArray ?? []).Prepend(problem)
+            .Select(one => one?["identifier"]?["value"]?.ToString()).OfType<string>()];
+        bool isAboutHost = named.Length == 0 && TypeOf(problem) is "caa" or "rejectedIdentifier";
+        return isAboutHost ? $"{problem["detail"]}".Split('"', ' ', ':') : named;
     }
 
     private static string TypeOf(JsonNode problem) => $"{problem["type"]}".Replace(ErrorPrefix, "", StringComparison.Ordinal);
@@ -50,7 +70,9 @@ internal sealed record AcmeAnswer(int Code, string Text, string? Location, strin
     {
         try
         {
-            return DeepJson.Parse(text) as JsonObject ?? [];
+            JsonNode? body = DeepJson.Parse(text);
+            // step-ca lists orders as a bare array.
+            return body is JsonArray ? new JsonObject { ["orders"] = body } : body as JsonObject ?? [];
         }
         catch (JsonException)
         {

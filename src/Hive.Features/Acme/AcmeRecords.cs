@@ -43,7 +43,12 @@ internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, Time
     {
         if (record == All.GetValueOrDefault(name)) return true;
         (string Key, string Value)[] data =
-            [(RecordKey, TextOf(record)), (OrderStatus.Key, record.Status?.ToText() ?? ""), (OutputKey, record.Failure?.Last.Output ?? "")];
+        [
+            (RecordKey, TextOf(record)),
+            (OrderStatus.Key, record.Status?.ToText() ?? ""),
+            (OrderStatus.WarningKey, record.Warning ?? ""),
+            (OutputKey, record.Failure?.Last.Output ?? ""),
+        ];
         if (!await PutAsync(name, data.Where(entry => entry.Value.Length > 0), cancellation)) return false;
         All[name] = record;
         return true;
@@ -102,7 +107,8 @@ internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, Time
     /// <summary>The reader of JSON does not check the items of lists.</summary>
     private static bool IsWhole(CertificateRecord record)
     {
-        IEnumerable<object?>?[] lists = [record.Costs, record.Certificate?.Hosts, record.Order?.Hosts, record.Order?.Tokens];
+        IEnumerable<object?>?[] lists =
+            [record.Costs, record.Certificate?.Hosts, record.Order?.Hosts, record.Order?.Tokens, record.Failure?.Last.Hosts];
         return lists.SelectMany(list => list ?? []).All(item => item is not null);
     }
 

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Hive.Acme;
+using Hive.Objects;
 
 namespace Hive.Features.Acme;
 
@@ -9,6 +10,8 @@ namespace Hive.Features.Acme;
 internal sealed class AuthorityCalls(AcmeSetup setup, SelfCheck check, TimeProvider time, CancellationToken ending) : IDisposable
 {
     private const int ListedPages = 200, SearchedOrders = 400, LongestToken = 253;
+
+    private static readonly TimeSpan LongestValidation = TimeSpan.FromMinutes(10);
 
     private readonly AcmeClient _client = new(setup, time, ending);
 
@@ -54,6 +57,7 @@ internal sealed class AuthorityCalls(AcmeSetup setup, SelfCheck check, TimeProvi
         {
             ["identifiers"] = new JsonArray([.. order.Hosts.Select(host => new JsonObject { ["type"] = "dns", ["value"] = host })]),
         };
+        if (setup.Settings.Get(AcmeSettings.Profile) is { Length: > 0 } profile) request["profile"] = profile;
         bool replaces = old is { Obtained: not null, HintId: not null } && old.Authority == order.Authority
             && order.Hosts.Intersect(old.Hosts).Any() && _client.UrlOf("renewalInfo").Length > 0;
         if (replaces) request["replaces"] = old?.HintId;
@@ -114,9 +118,30 @@ internal sealed class AuthorityCalls(AcmeSetup setup, SelfCheck check, TimeProvi
         List<AcmeAnswer> proofs = [];
         foreach (JsonNode proof in state.Items("authorizations")) proofs.Add((await _client.PostAsync($"{proof}")).Must());
         if (state.Status == "pending") return await ProveAsync(order, proofs.FindAll(proof => proof.Status == "pending"));
-        JsonNode? problem = proofs.SelectMany(proof => proof.Items("challenges")).Select(challenge => challenge["error"])
-            .Append(state.Json["error"]).FirstOrDefault(error => error is not null);
-        return new Failed(problem is null ? "the authority has ended the order" : AcmeAnswer.Quote(problem), EndsOrder: true);
+        List<AcmeAnswer> refused = proofs.FindAll(proof => proof.Status == "invalid" || proof.ChallengeError is not null);
+        return Refusal(refused, state.Json["error"], "the authority has ended the order");
+    }
+
+    private static Failed Refusal(List<AcmeAnswer> proofs, JsonNode? ofOrder, string otherwise)
+    {
+        AcmeAnswer? first = proofs.Find(proof => proof.ChallengeError is not null) ?? proofs.FirstOrDefault();
+        string words = (first?.ChallengeError ?? ofOrder) is { } problem ? AcmeAnswer.Quote(problem) : otherwise;
+        return new(first is null ? words : $"for {TerminalText.Line(first.Host)}, {words}", EndsOrder: true)
+        {
+            Hosts = [.. proofs.Select(proof => proof.Host), .. AcmeAnswer.HostsIn(ofOrder)],
+        };
+    }
+
+    /// <summary>After a failed validation, step-ca leaves the challenge pending with its error, and ZeroSSL asks to wait a day.</summary>
+    private CallResult JudgeOpen(OpenOrder order, List<AcmeAnswer> open, bool hasJustAsked)
+    {
+        bool isOverdue = time.GetUtcNow() - order.Begun > LongestValidation;
+        List<AcmeAnswer> failing = open.FindAll(proof => proof.ChallengeError is not null);
+        if (failing.Count > 0) return Refusal(failing, null, "") with { EndsOrder = isOverdue };
+        List<AcmeAnswer> stuck = open.FindAll(proof => proof.RetryAfter > LongestValidation);
+        if (stuck.Count == 0) return new Pending(open.Max(proof => proof.RetryAfter));
+        if (!isOverdue || hasJustAsked) return new Pending(RetryAfter: null);
+        return Refusal(stuck, null, "the authority does not finish its validation; check that it reaches port 80 of this host");
     }
 
     private async Task<CallResult> ProveAsync(OpenOrder order, List<AcmeAnswer> open)
@@ -136,7 +161,7 @@ internal sealed class AuthorityCalls(AcmeSetup setup, SelfCheck check, TimeProvi
             // An earlier request may have started the validation. The next look at the order tells.
             if (answer.Error != "malformed") answer.Must();
         }
-        return new Pending(open.Max(proof => proof.RetryAfter));
+        return JudgeOpen(order, open, hasJustAsked: unanswered.Length > 0);
     }
 
     private static bool IsUsable(JsonNode challenge) => $"{challenge["type"]}" == "http-01"

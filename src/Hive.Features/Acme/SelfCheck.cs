@@ -57,13 +57,17 @@ internal sealed class SelfCheck(ObjectStorage storage, int port)
         return answers.Values.Contains(true) || (!answers.IsEmpty && behind.Length == 0);
     }
 
+    /// <summary>Let's Encrypt follows redirects to any name on the ports 80 and 443. Here the path must stay, too.</summary>
+    internal static bool MayFollow(Uri location, string path) =>
+        location is { IsAbsoluteUri: true, Port: 80 or 443, HostNameType: UriHostNameType.Dns } && location.PathAndQuery == path;
+
     /// <summary>Returns null if the server gives no answer.</summary>
     private static async Task<bool?> AskAsync(string server, string host, string token, AccountKey key, CancellationToken cancellation)
     {
         string path = AcmeSecrets.ChallengePath + token, proof = key.AnswerTo(token);
         bool isNode = server != host;
         // A proxy in front of the cluster may redirect to HTTPS, where the host has no certificate yet.
-        var handler = new OutsideHandler(trust: null) { Follows = (_, to) => !isNode && to == new Uri($"https://{host}{path}") };
+        var handler = new OutsideHandler(trust: null) { Follows = (_, to) => !isNode && MayFollow(to, path) };
         handler.Sockets.UseProxy = !isNode;
         using var http = new HttpClient(handler) { Timeout = isNode ? NodePatience : NamePatience, MaxResponseContentBufferSize = 1024 };
         try
@@ -87,5 +91,5 @@ internal sealed class SelfCheck(ObjectStorage storage, int port)
         .OfType<IPAddress>().Select(address => new IPEndPoint(address, port).ToString())];
 
     private bool IsServing(Node node) => node.Status.Conditions.Any(condition => condition is { Type: "Ready", Status: "True" })
-        && node.Metadata.Annotations.Get(HiveIngress.PortsAnnotation)?.Split(',').Contains($"{port}") == true;
+        && HiveIngress.HasOpen(node, port);
 }

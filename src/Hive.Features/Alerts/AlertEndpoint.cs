@@ -64,9 +64,19 @@ internal sealed class AlertEndpoint(StoreClient store, AlertRecords records, Cou
         string name = request.Query.Text("receiver");
         Receiver[] chosen = [.. audience.Receivers.Where(one => name.Length == 0 || one.Name == name)];
         if (chosen.Length == 0) return StatusErrors.BadRequest($"{$"there is no receiver {name}".TrimEnd()}; `hive alert add` adds one");
-        JsonObject[] results = await Task.WhenAll(chosen.Select(async one =>
-            Describe(one, await courier.SendAsync(Message.Test(one, request.User.Name, time.GetUtcNow()), request.Cancellation))));
+        JsonObject[] results = await Task.WhenAll(chosen.Select(one => TestAsync(request, one)));
         return new JsonObject { ["receivers"] = new JsonArray([.. results]) };
+    }
+
+    /// <summary>Some servers refuse a message with the status 200. Their answer may quote a token, so only administrators get it.</summary>
+    private async Task<JsonObject> TestAsync(ApiRequest request, Receiver receiver)
+    {
+        string answer = "";
+        Action<string>? quote = request.User.IsSuperuser ? text => answer = text : null;
+        var message = Message.Test(receiver, request.User.Name, time.GetUtcNow());
+        JsonObject result = Describe(receiver, await courier.SendAsync(message, quote, request.Cancellation));
+        if (answer.Length > 0) result["answer"] = answer;
+        return result;
     }
 
     private async Task<Outcome<JsonObject>> SilenceAsync(ApiRequest request)

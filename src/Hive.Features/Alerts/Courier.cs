@@ -17,10 +17,15 @@ namespace Hive.Features.Alerts;
 /// <summary>Carries one message to its receiver.</summary>
 internal sealed class Courier(string cluster, TimeProvider time)
 {
+    private const int QuotedBytes = 200;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(25);
 
     /// <summary>Returns null if the receiver has accepted the message. A problem never quotes its address or its answer.</summary>
-    public async Task<string?> SendAsync(Message message, CancellationToken cancellation)
+    public Task<string?> SendAsync(Message message, CancellationToken cancellation) => SendAsync(message, null, cancellation);
+
+    /// <param name="quote">Gets the start of an answer by HTTP.</param>
+    public async Task<string?> SendAsync(Message message, Action<string>? quote, CancellationToken cancellation)
     {
         if (message.To.Problem() is { } problem) return problem;
         using var timeout = new CancellationTokenSource(Patience, time);
@@ -28,7 +33,7 @@ internal sealed class Courier(string cluster, TimeProvider time)
         try
         {
             var forms = new MessageForms(message, cluster);
-            if (message.To.Kind != Receiver.Mail) return await CallAsync(message.To, forms.ToHttp(), ending.Token);
+            if (message.To.Kind != Receiver.Mail) return await CallAsync(message.To, forms.ToHttp(), quote, ending.Token);
             await MailAsync(message.To, forms, ending.Token);
             return null;
         }
@@ -52,7 +57,7 @@ internal sealed class Courier(string cluster, TimeProvider time)
         _ => $"its answer is broken, or leads to another server ({failure.GetType().Name})",
     };
 
-    private static async Task<string?> CallAsync(Receiver to, HttpCall call, CancellationToken cancellation)
+    private static async Task<string?> CallAsync(Receiver to, HttpCall call, Action<string>? quote, CancellationToken cancellation)
     {
         using var client = new HttpClient(new OutsideHandler(ForeignTrust.OfBundle(to.Authority)));
         HttpMethod method = call.Body is null ? HttpMethod.Get : HttpMethod.Post;
@@ -63,7 +68,19 @@ internal sealed class Courier(string cluster, TimeProvider time)
             : to.Token.Length > 0 ? new AuthenticationHeaderValue("Bearer", to.Token) : null;
         using HttpResponseMessage answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
         if (request.Method != method) return "it redirects in a way that drops the message; give its final address";
-        return answer.IsSuccessStatusCode ? null : $"it answers {(int)answer.StatusCode} ({answer.StatusCode})";
+        quote?.Invoke(await StartOfAsync(answer, cancellation));
+        if (answer.IsSuccessStatusCode) return null;
+        bool isForDiscord = call.Url.Segments is [_, "api/", "webhooks/", _, _];
+        return $"it answers {(int)answer.StatusCode} ({answer.StatusCode})"
+            + (isForDiscord ? "; Discord needs the kind slack, and /slack at the end of its address" : "");
+    }
+
+    private static async Task<string> StartOfAsync(HttpResponseMessage answer, CancellationToken cancellation)
+    {
+        byte[] start = new byte[QuotedBytes];
+        await using Stream body = await answer.Content.ReadAsStreamAsync(cancellation);
+        int length = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation);
+        return Encoding.UTF8.GetString(start, 0, length).Trim();
     }
 
     private static async Task MailAsync(Receiver to, MessageForms forms, CancellationToken cancellation)

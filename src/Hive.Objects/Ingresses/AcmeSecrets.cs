@@ -18,6 +18,9 @@ public static class AcmeSecrets
 
     public const string ChallengePath = "/.well-known/acme-challenge/";
 
+    /// <summary>A new value of this annotation of an Ingress ends the pause after a failed order.</summary>
+    public const string RetryAnnotation = "hive.io/acme-retry";
+
     public static bool IsReserved(string space, string name) =>
         space == Namespace && (name == Credentials || name.StartsWith(Credentials + "-", StringComparison.Ordinal));
 
@@ -44,6 +47,15 @@ public enum OrderPhase
 public sealed record OrderStatus(OrderPhase Phase, string Cause, string Remedy, bool IsServed = false, DateTimeOffset Since = default)
 {
     public const string Key = "status";
+
+    /// <summary>The entry of a record that warns of an authority's limit.</summary>
+    public const string WarningKey = "warning";
+
+    /// <summary>A remedy ends with this if <see cref="AcmeSecrets.RetryAnnotation"/> ends its pause.</summary>
+    public const string MayRetry = ", or when you ask for it.";
+
+    /// <summary>In a cause, the words of admission follow this.</summary>
+    public const string NotWritten = " cannot be written: ";
 
     /// <summary>Returns null if the record has no status.</summary>
     public static OrderStatus? Read(Secret record) =>

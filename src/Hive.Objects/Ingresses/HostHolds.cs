@@ -25,6 +25,17 @@ public sealed class HostHolds(IReadOnlyList<HostHold> all)
 
     public static string WildcardOver(string host) => host.Split('.', 2) is [_, var parent] ? $"*.{parent}" : "";
 
+    /// <summary>
+    /// How long an unused hold lasts. The next holder could inherit a validation, which an authority reuses for
+    /// 30 days after an order of up to a day. That is harmless only if the self-check shows that it would pass one.
+    /// </summary>
+    public static TimeSpan LapseOf(string host, ClusterSettings settings)
+    {
+        bool isCheckedByName = settings.Get(AcmeSettings.SelfCheck) == "names";
+        bool mayBePrivate = settings.Get(AcmeSettings.DnsZones).Any(zone => DnsNames.IsIn(host, zone.Name));
+        return TimeSpan.FromDays(isCheckedByName && !mayBePrivate ? 7 : 31);
+    }
+
     /// <summary>The holders of a host, or else those of the wildcard over it.</summary>
     public IEnumerable<string> Of(string host) => _byHost[_byHost.Contains(host) ? host : WildcardOver(host)];
 

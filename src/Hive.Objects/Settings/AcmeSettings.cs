@@ -24,6 +24,9 @@ public static class AcmeSettings
     public static readonly Setting<string> Email = OidcSettings.Text("acmeEmail", "", "a mail address", "The contact of the ACME account.",
         text => text.Length == 0 || (OidcSettings.IsWord(text) && text.Split('@') is [{ Length: > 0 }, { Length: > 0 }]));
 
+    public static readonly Setting<string> Profile = OidcSettings.Word("acmeProfile", "", "a profile of the authority, such as shortlived",
+        "The kind of certificate that the next orders ask for. Without it, the authority chooses.");
+
     public static readonly Setting<string> SelfCheck = OidcSettings.Text("acmeSelfCheck", "names", "names or nodes",
         "What the leader calls before it orders: each host by its name, or only the nodes.", text => text is "names" or "nodes");
 
@@ -48,7 +51,7 @@ public static class AcmeSettings
         "The new certificates that the authority allows for one domain in a week. Its namespaces share them.");
 
     public static ImmutableArray<Setting> All { get; } =
-        [AcceptTerms, Directory, Authority, Email, SelfCheck, Hosts, DnsProvider, DnsZones, DnsResolvers, OrderLimit, DomainLimit];
+        [AcceptTerms, Directory, Authority, Email, SelfCheck, Hosts, DnsProvider, DnsZones, DnsResolvers, OrderLimit, DomainLimit, Profile];
 
     private static Setting<int> Limit(string name, string usual, string description) =>
         new(name, usual, "a number from 1 to 10000", description, (text, out count) =>

@@ -1,3 +1,4 @@
+using Hive.Features.Acme;
 using Hive.Platform;
 using Xunit;
 
@@ -17,6 +18,7 @@ public sealed class LegoTests : IDisposable
         await site.AskAsync("web");
         await site.UntilSaysAsync("web", "Failing");
         Assert.Contains("bad token sesame", site.RecordOf("web", "lego-output"), StringComparison.Ordinal);
+        Assert.Contains("\"hosts\":[\"web.shop.test\"]", site.RecordOf("web", "record"), StringComparison.Ordinal);
         string why = await site.WhyAsync();
         Assert.Contains("lego cannot finish", why, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", why, StringComparison.Ordinal);
@@ -24,6 +26,8 @@ public sealed class LegoTests : IDisposable
         site.Authority.Refuses = _ => (429, "rateLimited");
         await site.AskAsync("limited");
         await site.UntilSaysAsync("limited", "words about rateLimited");
+        await site.SetAsync(("acmeDnsProvider", "unheard"));
+        await site.UntilSaysAsync("web", "lego lacks the provider unheard");
     }
 
     [Fact]
@@ -34,6 +38,24 @@ public sealed class LegoTests : IDisposable
         await Poll.UntilAsync(() => File.Exists($"{_folder}/lego/status"), "lego runs");
         site.Api.Queen.EndTerm();
         await Poll.UntilAsync(() => !File.Exists($"{_folder}/lego/status"), "lego has ended");
+    }
+
+    [Fact]
+    public void Fifth_version_gets_its_options_after_the_command_and_its_own_files()
+    {
+        var fifth = new LegoDialect("--eab.kid string\n--preferred-chain string");
+
+        Assert.Equal("run --dns=exec --eab --eab.kid=unused --eab.hmac=unused", string.Join(' ', fifth.Arguments(["--dns=exec"], "")));
+        Assert.Equal(("hive.key", "url"), (fifth.KeyFile, $"{fifth.AccountAt("url")["registration"]!["accountURL"]}"));
+    }
+
+    [Fact]
+    public void Fifth_version_has_the_words_of_authority_and_provider_on_one_line()
+    {
+        const string Output = $"ERROR Error error=\"a problem: [*.a.test: {AcmeAnswer.ErrorPrefix}caa :: no] [b.test: token sesame]\"\n";
+
+        Assert.Equal("caa :: no", LegoRun.Problem().Match(Output).Groups[1].Value);
+        Assert.Equal(["*.a.test", "b.test"], LegoRun.FailedHost().Matches(Output).Select(found => found.Groups["host"].Value));
     }
 
     private async Task<AcmeSite> StartAsync(string script)

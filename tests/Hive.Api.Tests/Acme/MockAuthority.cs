@@ -37,6 +37,9 @@ internal sealed class MockAuthority(TimeProvider clock) : IAsyncDisposable
 
     public bool FailsChallenges { get; set; }
 
+    /// <summary>The status of a failed challenge. step-ca has "pending" with an error, and ZeroSSL "processing" without one.</summary>
+    public string FailedStatus { get; set; } = "invalid";
+
     public DateTimeOffset? Window { get; set; }
 
     public async Task StartAsync(X509Certificate2 certificate, RequestDelegate node)
@@ -64,6 +67,7 @@ internal sealed class MockAuthority(TimeProvider clock) : IAsyncDisposable
         JsonNode body = payload.Length > 0 ? JsonNode.Parse(Base64Url.DecodeFromChars(payload))! : new JsonObject();
         context.Response.Headers["Replay-Nonce"] = "nonce";
         context.Response.Headers.Location = $"{Url}/account";
+        if (FailsChallenges && FailedStatus == "processing") context.Response.Headers.RetryAfter = "86400";
         string answer;
         lock (_gate) answer = Answer($"{context.Request.Path}".Split('/')[1..], body, context.Response);
         await context.Response.WriteAsync(answer.Replace("~", Url, StringComparison.Ordinal).Replace('\'', '"'));
@@ -100,9 +104,12 @@ internal sealed class MockAuthority(TimeProvider clock) : IAsyncDisposable
         if (part == "challenge") _tried[id] = !FailsChallenges;
         if (part == "finalize") _chains[id] = Issue(Base64Url.DecodeFromChars($"{body["csr"]}"));
         string status = !_tried.TryGetValue(id, out bool isValid) ? "pending" : isValid ? "valid" : "invalid";
+        string error = status == "invalid" && FailedStatus != "processing" ? Problem("caa") : "null";
+        string ofChallenge = status == "invalid" ? FailedStatus : status;
+        if (ofChallenge != status) status = "pending";
         JsonNode hosts = Orders.ElementAt(id)["identifiers"]!;
-        string Challenge(string type) => $"{{'type':'{type}','status':'{status}','token':'token{id}','url':'~/challenge/{id}',"
-            + $"'error':{(status == "invalid" ? Problem("caa") : "null")}}}";
+        string Challenge(string type) => $"{{'type':'{type}','status':'{ofChallenge}','token':'token{id}','url':'~/challenge/{id}',"
+            + $"'error':{error}}}";
         return part == "proof"
             ? $"{{'status':'{status}','identifier':{hosts[0]},'challenges':[{Challenge("dns-01")},{Challenge("http-01")}]}}"
             : $"{{'status':'{(isValid && !_chains.ContainsKey(id) ? "ready" : status)}','identifiers':{hosts},"

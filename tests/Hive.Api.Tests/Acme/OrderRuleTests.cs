@@ -136,6 +136,52 @@ public sealed class OrderRuleTests
     }
 
     [Fact]
+    public void Host_that_is_refused_at_the_renewal_does_not_cost_the_other_its_certificate()
+    {
+        Ask(Web, Host, "old.a.test");
+        _world.Rejected.Add("old.a.test");
+        for (int day = 1; day < 200; day++)
+        {
+            _world.Run(20, days: 1);
+            Assert.True(_world.Serves(Web, Host), $"day {day}");
+            Assert.True(day > 73 || _world.Serves(Web, "old.a.test"), $"day {day}");
+        }
+        Waits(Web, "CAA");
+    }
+
+    [Fact]
+    public void Refused_host_is_left_out_of_a_first_certificate_until_a_user_tries_again()
+    {
+        _world.Rejected.Add("x.b.test");
+        Ask(Other, "b.test", "x.b.test");
+        _world.Rejected.Clear();
+        _world.Run();
+        Assert.Equal(["b.test"], _world.Secrets[Other].Certificate!.Hosts);
+        Waits(Other, "CAA");
+
+        Ingress ingress = _world.Ingresses[Other];
+        StringMap retry = StringMap.Of((AcmeSecrets.RetryAnnotation, "1"));
+        _world.Ingresses[Other] = ingress with { Metadata = ingress.Metadata with { Annotations = retry } };
+        _world.Run();
+        Assert.True(_world.Serves(Other, "x.b.test"));
+    }
+
+    [Fact]
+    public void Third_equal_certificate_is_a_warning_for_a_week()
+    {
+        for (int again = 0; again < 2; again++)
+        {
+            Assert.Null(_world.Records[Web].Warning);
+            _world.Secrets.Clear();
+            _world.NamespaceUid += "+";
+            _world.Run();
+        }
+        Assert.Contains("3 new certificates", _world.Records[Web].Warning, StringComparison.Ordinal);
+        _world.Run(days: 7);
+        Assert.Null(_world.Records[Web].Warning);
+    }
+
+    [Fact]
     public void Failing_host_takes_five_orders_in_an_hour_though_its_Ingress_is_made_again()
     {
         _world.Rejected.Add("b.test");

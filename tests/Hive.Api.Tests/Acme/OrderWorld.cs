@@ -130,7 +130,7 @@ internal sealed class OrderWorld
     {
         if (!order.Tokens.Contains(placed.Url)) return new Challenged([placed.Url]);
         if (placed.End is { } end) return end;
-        placed.End = order.Hosts.Any(Rejected.Contains) ? new Failed("CAA forbids it", EndsOrder: true)
+        placed.End = order.Hosts.Any(Rejected.Contains) ? new Failed("CAA forbids it", EndsOrder: true) { Hosts = [.. Rejected] }
             : new Issued(new(order.Authority, placed.Url, order.Key, order.Hosts, Now, Now.AddDays(90), "id"));
         return new Pending(null);
     }

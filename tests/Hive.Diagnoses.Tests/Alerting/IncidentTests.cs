@@ -155,8 +155,21 @@ public sealed class IncidentTests
     }
 
     [Fact]
-    public void Probe_of_a_failed_Job_stays_in_the_cluster() => Assert.Equal(
-        "its liveness probe fails", Alert.Of(Trouble("a", "job-failed") with { Cause = "liveness probe ping -psesame fails" }).Cause);
+    public void Probe_of_a_failed_Job_stays_in_the_cluster()
+    {
+        const string Spec = "restartPolicy: Never, containers: [{name: main, image: a, livenessProbe: {exec: {command: [sesame]}}}]";
+        var world = new World();
+        world.Put("{kind: Job, metadata: {name: j}, status: {failed: 1, conditions: [{type: Failed, status: 'True'}]}}");
+        world.Put($"{{kind: Pod, metadata: {{name: p, {World.Owner("Job", "j")}}}, spec: {{nodeName: n1, {Spec}}}, "
+            + "status: {phase: Failed, "
+            + $"containerStatuses: [{{name: main, state: {{terminated: {{exitCode: 137, startedAt: {world.Stamp}}}}}}}]}}}}");
+        world.Warn("p", "Unhealthy", "Liveness probe failed: sesame");
+        world.Warn("p", "Killing", "Container main failed liveness probe");
+
+        var alert = Alert.Of(world.Later());
+
+        Assert.Equal(("job-failed", "its liveness probe fails"), (alert.Rule, alert.Cause));
+    }
 
     [Theory]
     [InlineData("deployment/other", 1)]

@@ -27,12 +27,32 @@ public sealed class MessageTests
     }
 
     [Theory]
-    [InlineData("readiness-probe", "readiness probe cli -p sesame fails: sesame")]
-    [InlineData("crash", "container main is stopped: sesame")]
-    [InlineData("backup-failed", "the last attempt had a problem: a hook has failed: sesame")]
-    [InlineData("condition", "sesame")]
-    public void Output_that_a_cause_quotes_stays_in_the_cluster(string rule, string cause) => Assert.DoesNotContain("sesame",
-        Call(new(Receiver.Webhook, "http://a.test"), Post.Trouble("web", rule) with { Cause = cause }).Body!, StringComparison.Ordinal);
+    [InlineData("readinessProbe: {exec: {command: [cli, sesame]}}", "Unhealthy", "Readiness probe failed: sesame")]
+    [InlineData("lifecycle: {postStart: {exec: {command: [cli]}}}", "FailedPostStartHook", "sesame")]
+    public void Output_that_a_cause_quotes_stays_in_the_cluster(string field, string reason, string message)
+    {
+        var world = new World();
+        string spec = $"containers: [{{name: main, image: web, {field}}}]";
+        world.Deploy("web", "a", spec);
+        string pod = world.PodOf("web", "a", spec, reason == "Unhealthy" ? world.Running(isReady: false) : world.Crashed()).Name;
+        world.Warn(pod, reason, message);
+        world.Pass(120);
+        Diagnosis found = world.Later();
+
+        Assert.Contains("sesame", found.Cause, StringComparison.Ordinal);
+        Assert.DoesNotContain("sesame", Call(new(Receiver.Webhook, "http://a.test"), found).Body!, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Words_of_another_controller_stay_in_the_cluster()
+    {
+        var world = new World();
+        world.Put("{kind: APIService, metadata: {name: v1.a.io}, "
+            + "status: {conditions: [{type: Available, status: 'False', reason: sesame}]}}");
+        world.Pass(300);
+
+        Assert.Equal("its controller reports a failure", Alert.Of(world.Later()).Cause);
+    }
 
     [Fact]
     public void Ntfy_gets_a_title_and_a_text_that_is_no_attachment()

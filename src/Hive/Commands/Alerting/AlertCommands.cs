@@ -49,6 +49,7 @@ internal static class AlertCommands
             foreach (JsonNode one in Items(answer, "receivers"))
             {
                 Console.WriteLine(one["problem"] is { } problem ? $"{one["name"]}: FAILED: {problem}" : $"{one["name"]}: accepted");
+                if (one["answer"] is { } words) await Console.Error.WriteLineAsync(TerminalText.Line($"  its answer: {words}"));
             }
             return Items(answer, "receivers").Any(one => one["problem"] is not null) ? CommandContext.Failed : 0;
         }));
