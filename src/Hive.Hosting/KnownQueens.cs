@@ -18,8 +18,8 @@ internal sealed class KnownQueens
     {
         (_file, _log) = (Path.Combine(dataFolder, "queens"), log);
         string[] seen = File.Exists(_file) ? SystemFile.ReadLines(_file) : [];
-        Addresses = new QueenAddresses(cluster.Queens.Select(queen => new Uri("https://" + queen.Api))
-            .Concat(seen.Select(line => Uri.TryCreate(line, UriKind.Absolute, out Uri? read) ? read : null).OfType<Uri>()));
+        IEnumerable<Uri> learned = seen.Select(line => Uri.TryCreate(line, UriKind.Absolute, out Uri? read) ? read : null).OfType<Uri>();
+        Addresses = new QueenAddresses(learned.Concat(cluster.Queens.Select(queen => new Uri("https://" + queen.Api))));
     }
 
     public QueenAddresses Addresses { get; }
@@ -29,6 +29,7 @@ internal sealed class KnownQueens
         if (!Addresses.Learn(alive)) return;
         try
         {
+            PrivateFiles.CreateFolder(Path.GetDirectoryName(_file)!);
             WholeFiles.Write(_file, string.Concat(Addresses.Known.Select(queen => $"{queen}\n")), WholeFiles.Public);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -20,6 +20,9 @@ public sealed class JoinTests
         using KubernetesClient client = KubernetesClient.Connect(cluster.Profile);
         string[] line = (await HiveAsync(cluster, "token", "create")).Must().Output.Trim().Split(' ');
         Assert.Equal(["hive", "join"], line[..2]);
+        // As in a cloud, the line has another address than the queens' cluster file.
+        string inner = line[2];
+        line[2] = $"localhost:{inner.Split(':')[^1]}";
         string[] Join(string name, string[] words, string? data = null) =>
             [.. words, "--name", name, "--data", Path.Combine(folder, data ?? name), "--listen", TestCluster.FreeAddresses(1)[0],
                 "--runtime", "process"];
@@ -41,6 +44,8 @@ public sealed class JoinTests
         string other = line[^1][..^1] + (line[^1][^1] == '0' ? '1' : '0');
         (await Tool.RunAsync(Tool.Hive, Join("joined-2", [.. line[1..^1], other]))).MustFail("has another certificate authority");
 
+        string file = Path.Combine(folder, "joined-1", "cluster.json"), text = await File.ReadAllTextAsync(file);
+        await File.WriteAllTextAsync(file, text.Replace(inner, TestCluster.FreeAddresses(1)[0], StringComparison.Ordinal));
         await using var second = new Running(Tool.Start(Tool.Hive, Join("joined-1", withoutToken)));
         // The node is still Ready by the session of the first process.
         await second.UntilAsync(lines => lines.Any(said => said.Contains("is registered", StringComparison.Ordinal)));

@@ -19,6 +19,9 @@ public interface IPodNetwork
     /// <summary>Names the ready nodes whose pods cannot be reached from here, for the node's condition. Empty if there is none.</summary>
     string BrokenPaths { get; }
 
+    /// <summary>True once all ready nodes have answered through WireGuard. <see cref="Changed"/> tells of it.</summary>
+    bool HasProvenEncryption => false;
+
     /// <summary>Raised when <see cref="Problem"/> or <see cref="BrokenPaths"/> has changed.</summary>
     event Action? Changed;
 

@@ -14,6 +14,8 @@ internal sealed class ProtectedPodNetwork(PodNetwork pods, PolicyEnforcer polici
 
     public string BrokenPaths => pods.BrokenPaths;
 
+    public bool HasProvenEncryption => pods.HasProvenEncryption;
+
     public event Action? Changed
     {
         add => pods.Changed += value;

@@ -12,7 +12,9 @@ internal sealed record NodePath(NodeRange To, IPAddress Gateway, IPAddress? Tria
     public const string Tunnelled = "through a tunnel";
 
     /// <summary>True if this node's own packets have <see cref="Gateway"/> as their source.</summary>
-    public bool IsTunnelled => Way == Tunnelled || Way.StartsWith(Encryption.TunnelPlan.Encrypted, StringComparison.Ordinal);
+    public bool IsTunnelled => Way == Tunnelled || IsEncrypted;
+
+    public bool IsEncrypted => Way.StartsWith(Encryption.TunnelPlan.Encrypted, StringComparison.Ordinal);
 
     /// <summary>Sends one probe on the path of the pods' packets, and one through the tunnel if that is tried.</summary>
     public async Task<(PathState State, bool TunnelWorks)> ProbeAsync(CancellationToken cancellation)

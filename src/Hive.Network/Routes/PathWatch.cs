@@ -45,6 +45,7 @@ internal sealed class PathWatch(PodNetwork pods, Func<IEnumerable<Node>> nodes, 
             pods.Probed(path, state != PathState.Silent, tunnelWorks);
         }
         _losses = losses;
+        pods.ReportEncryption(allAnswer: paths.All(path => path.IsEncrypted && _workedAt.ContainsKey(path)));
         HashSet<string> watched = [.. paths.Select(path => path.To.Node)];
         string[] silent = _silent.After(watched, answering, isolated);
         pods.ReportPaths(Describe(

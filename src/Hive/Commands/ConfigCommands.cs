@@ -69,7 +69,8 @@ internal static class ConfigCommands
         Output.Lines($"{setting.Name} is {Shown(ValueOf(answer, setting))}. {setting.Description}");
         if (setting.IsForDrones && text is not null) await WarnOfOldDronesAsync(context, cancellation);
         if (OidcSettings.All.Contains(setting) && text is not null) await WarnOfLoginAsync(context, cancellation);
-        return 0;
+        bool encrypts = setting == SettingTable.EncryptPodNetwork && text == "true";
+        return encrypts ? await EncryptionWatch.AwaitAsync(context.Client, cancellation) : 0;
     }
 
     private static async Task WarnOfClientSecretAsync(CommandContext context, string issuer, CancellationToken cancellation)

@@ -44,6 +44,7 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
     /// <param name="problem">The reason why the node is not ready. Empty if it is.</param>
     public Node Describe(int port, NodeHealth health, string problem)
     {
+        string pathReason = options.Network is { HasProvenEncryption: true } ? DroneConditions.EncryptedPathsWork : "NoPathBroken";
         Pressure pressure = health.Pressure;
         string diskUsers = health.DiskUsers.Length > 0 ? health.DiskUsers : "the drone has disk pressure";
         bool ready = problem.Length == 0;
@@ -80,7 +81,7 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
                         : Condition("PIDPressure", false, "KubeletHasSufficientPID", "the drone has sufficient PID available"),
                     options.Network?.BrokenPaths is { Length: > 0 } broken
                         ? Condition(DroneConditions.PodNetworkDegraded, true, "PathBroken", broken)
-                        : Condition(DroneConditions.PodNetworkDegraded, false, "NoPathBroken", "no path to a ready node is known to fail"),
+                        : Condition(DroneConditions.PodNetworkDegraded, false, pathReason, "no path to a ready node is known to fail"),
                     health.Fault is { } fault
                         ? Condition(DroneConditions.CannotStartPods, true, fault.Reason, fault.Message)
                         : Condition(DroneConditions.CannotStartPods, false, "NoFault", "no fault of the disk or the runtime is known"),

@@ -12,6 +12,9 @@ public static class DroneConditions
     /// </summary>
     public const string PodNetworkDegraded = "PodNetworkDegraded";
 
+    /// <summary>The reason of <see cref="PodNetworkDegraded"/> once all ready nodes have answered through WireGuard.</summary>
+    public const string EncryptedPathsWork = "EncryptedPathsWork";
+
     /// <summary>The conditions that keep new pods away, with their taints.</summary>
     public static readonly (string Condition, string Taint)[] Tainting =
     [

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Etcd;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Installation;
 using Hive.Objects.Yaml;
 using Hive.Terminal;
 
@@ -132,6 +133,17 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
         EtcdMembersAnswer answer = await client.RemoveMemberAsync(member.Id, cancellation);
         if (answer.Error is { } error) throw new MemberCommandException($"{MemberTable.Title(member)} was not removed: {error}");
         files?.Remove(new MemberId(member.Id));
+        await TellWhatRemainsAsync(member, table.Answers(member.Id), cancellation);
+    }
+
+    /// <summary>A member that was away has not heard of its removal, and no member can disable its own service.</summary>
+    private async Task TellWhatRemainsAsync(EtcdMember member, bool hasAnswered, CancellationToken cancellation)
+    {
+        if (member.Name.Length == 0) return;
+        bool hasEnded = hasAnswered && await RemovedMember.AwaitEndAsync(member, cancellation);
+        if (!hasEnded) Tell($"{member.Name} was not seen to end. It has no vote any more; stop it if it still runs");
+        string unit = SystemdUnits.Instance(SystemdUnits.Queen, member.Name);
+        Tell($"If it is installed as a service, run {ShellCommand.Cite($"systemctl disable --now {unit}")} on its machine");
     }
 
     /// <summary>The files to update. Null if they are not on this machine.</summary>

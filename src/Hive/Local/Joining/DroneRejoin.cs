@@ -4,8 +4,10 @@ using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Hosting;
 using Hive.Platform.Certificates;
 using Hive.Primitives;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Hive.Local.Joining;
 
@@ -56,7 +58,7 @@ internal static class DroneRejoin
     {
         CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
         using var client = new KubernetesClient(new QueenPool(
-            [.. cluster.Queens.Select(queen => new Uri("https://" + queen.Api))],
+            new KnownQueens(cluster, Path.Combine(cluster.DataFolder, self.Name), NullLogger.Instance).Addresses,
             new ClientCredentials(folder.LoadAuthority(), folder.Load(self.Name))));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(Patience);

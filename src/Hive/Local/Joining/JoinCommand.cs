@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Hosting;
 using Hive.Installation;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Hive.Local.Joining;
 
@@ -92,7 +94,7 @@ internal static class JoinCommand
                         : null;
                     await QueenJoin.RunAsync(target, place, queen, drone, cancellation);
                 }
-                if (installs) return await InstallCommand.OfJoinedAsync(parsed, file, cancellation);
+                if (installs) return await InstallAsync(parsed, file, place.Name, cancellation);
                 TellHowToGoOn();
                 ClusterFile joined = ClusterOption.Load(place.ClusterFile);
                 return await HostCommands.RunJoinedAsync(joined, joined.Queens.First(queen => queen.Name == place.Name), cancellation);
@@ -107,12 +109,31 @@ internal static class JoinCommand
             {
                 await DroneRejoin.RunAsync(place, parsed.GetValue(Listen), () => FindAsync(parsed, place, cancellation), cancellation);
             }
-            if (installs) return await InstallCommand.OfJoinedAsync(parsed, file, cancellation);
+            KeepAddresses(parsed, ClusterOption.Load(installs ? file : place.ClusterFile), installs);
+            if (installs) return await InstallAsync(parsed, file, queen: null, cancellation);
             TellHowToGoOn();
             ClusterFile cluster = ClusterOption.Load(place.ClusterFile);
             return await HostCommands.RunJoinedAsync(cluster, cluster.Drones[0], cancellation);
         }, cancellation));
         return command;
+    }
+
+    private static async Task<int> InstallAsync(ParseResult parsed, string file, string? queen, CancellationToken cancellation)
+    {
+        int code = await InstallCommand.OfJoinedAsync(parsed, file, cancellation);
+        return code != 0 ? code : await JoinWatch.AwaitAsync(ClusterOption.Load(InstalledPaths.ClusterFile), queen, cancellation);
+    }
+
+    /// <summary>In a cloud, the cluster file has only the queens' private addresses. So the drone also gets those of the line.</summary>
+    private static void KeepAddresses(ParseResult parsed, ClusterFile cluster, bool installs)
+    {
+        Uri[] given = JoinTarget.AddressesOf(parsed.GetValue(Queens) ?? "");
+        string data = installs ? InstalledPaths.StateFolder : cluster.DataFolder;
+        InstallCommand.CheckLeavesNoData(cluster.DataFolder, data, cluster.Drones.Select(drone => drone.Name));
+        foreach (DroneEntry drone in cluster.Drones)
+        {
+            new KnownQueens(cluster, Path.Combine(data, drone.Name), NullLogger.Instance).Learn(given);
+        }
     }
 
     private static void TellHowToGoOn() =>

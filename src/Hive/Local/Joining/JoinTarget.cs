@@ -26,7 +26,7 @@ internal sealed record JoinTarget(Uri[] Queens, X509Certificate2 Authority, IPAd
     /// authority.</exception>
     public static async Task<JoinTarget> FindAsync(string queens, string authority, string? token, CancellationToken cancellation)
     {
-        Uri[] addresses = [.. queens.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(AddressOf)];
+        Uri[] addresses = AddressesOf(queens);
         if (!AuthorityHash.IsWellFormed(authority))
         {
             throw new UsageException(
@@ -55,6 +55,8 @@ internal sealed record JoinTarget(Uri[] Queens, X509Certificate2 Authority, IPAd
         }
         throw new UsageException($"no queen with the certificate authority {authority} was found: {string.Join("; ", problems)}");
     }
+
+    public static Uri[] AddressesOf(string queens) => [.. queens.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(AddressOf)];
 
     private static Uri AddressOf(string text)
     {
