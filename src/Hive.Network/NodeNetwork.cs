@@ -36,7 +36,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     public const int WireGuardPort = TunnelDevice.FirstPort;
 
     /// <summary>Port of each node's DNS server, at the node's address in the pods' range.</summary>
-    internal const int DnsPort = 10_053;
+    public const int DnsPort = 10_053;
 
     private readonly PodNetwork? _pods;
     private readonly EncryptedNetwork _encrypted;

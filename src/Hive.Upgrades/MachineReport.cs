@@ -26,4 +26,8 @@ public sealed record MachineReport(
 /// <param name="Sources">The addresses of queens that may have the program.</param>
 public sealed record MachineOrder(
     string Attempt, string Ticket = "", SwitchStage Goal = SwitchStage.Idle, Executable? Program = null, TrialTimes? Times = null,
-    int Level = 0, string? Problem = null, IReadOnlyList<string>? Sources = null);
+    int Level = 0, string? Problem = null, IReadOnlyList<string>? Sources = null)
+{
+    /// <inheritdoc cref="UpgradeWish.Ignored"/>
+    public IReadOnlyList<string>? Ignored { get; init; }
+}

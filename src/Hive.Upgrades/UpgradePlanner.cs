@@ -54,7 +54,10 @@ public static class UpgradePlanner
         bool mustWait = entry.Goal == SwitchStage.Done
             && (Obstacles(record, members).Any() || (QueenOnTrial(record, members) ?? MajorityRisk(report, members)) is not null);
         return new(record.Attempt, entry.Report.Ticket, mustWait ? SwitchStage.Prepared : entry.Goal,
-            record.Wish.ProgramFor(report.Architecture), record.Wish.Times, record.Level);
+            record.Wish.ProgramFor(report.Architecture), record.Wish.Times, record.Level)
+        {
+            Ignored = record.Wish.Ignored,
+        };
     }
 
     /// <summary>Gives the next orders. All machines fetch and try the program before the first one switches.</summary>

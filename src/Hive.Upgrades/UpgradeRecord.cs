@@ -6,6 +6,9 @@ public enum UpgradePhase { Planned, Running, Stopped, Ended }
 /// <param name="Skipped">Names of queens and drones whose machines are left as they are.</param>
 public sealed record UpgradeWish(IReadOnlyList<Executable> Programs, IReadOnlyList<string> Skipped, TrialTimes Times)
 {
+    /// <summary>The checks that a new program may fail. See <see cref="CheckId.IsAmong"/>.</summary>
+    public IReadOnlyList<string>? Ignored { get; init; }
+
     public bool IsValid => Programs.Count > 0 && Programs.All(one => one is { IsValid: true }) && Times.IsValid
         && Programs.DistinctBy(one => one.Architecture).Count() == Programs.Count;
 
@@ -16,8 +19,8 @@ public sealed record UpgradeWish(IReadOnlyList<Executable> Programs, IReadOnlyLi
 /// <param name="Timeout">How long it may take to become healthy.</param>
 public sealed record TrialTimes(TimeSpan Steady, TimeSpan Timeout)
 {
-    /// <summary>How long an upgrade may make no progress. It covers a trial and the way back.</summary>
-    public TimeSpan Patience() => Steady + Timeout + TimeSpan.FromMinutes(3);
+    /// <summary>How long an upgrade may make no progress. It covers both passes of a trial, and the way back.</summary>
+    public TimeSpan Patience() => Steady + (2 * Timeout) + TimeSpan.FromMinutes(4);
 
     internal bool IsValid => new[] { Steady, Timeout }.All(time => time > TimeSpan.Zero && time <= TimeSpan.FromDays(1));
 }

@@ -29,6 +29,8 @@ internal sealed class CallerRules(CertificateTrust trust, IQueenLink link, Token
                 : (401, $"use TLS, and a bearer token of a user who may get nodes/{subresources[0]}");
         }
         if (forFigures && trust.Problem(caller, CertificatePurpose.AdministratorAsClient) is null) return (0, "");
+        // The machine's upgrade has no other certificate than the drone's own.
+        if (path is "/metrics" or "/runtime-trial" && trust.Problem(caller, CertificatePurpose.DroneAsServer(node)) is null) return (0, "");
         if (path == "/images/content" && trust.Problem(caller, CertificatePurpose.DroneAsClient) is null)
         {
             // Only the queens know whether the node was removed.

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Hive.Drone.Pods;
 using Hive.Drone.Runtimes;
+using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Serving.Streams;
 using Hive.Drone.Shell;
 using Hive.Drone.Usage;
@@ -172,6 +173,7 @@ internal sealed class DroneServer : IAsyncDisposable
             case ["images"]: await AnswerAsync(context, _images.ServeAsync(context)); break;
             case ["images", "content"]: await AnswerAsync(context, _images.GiveAsync(context)); break;
             case ["volumes", .. var rest]: await AnswerAsync(context, _volumes.ServeAsync(context, rest)); break;
+            case ["runtime-trial"]: await TryRuntimeAsync(context); break;
             case ["pods"]: await PodsAsync(context); break;
             case ["metrics"] when context.Request.Headers.Accept == MemberReport.MediaType: await ReportAsync(context); break;
             case ["metrics"]: await MetricsAsync(context, WriteOwn); break;
@@ -211,6 +213,14 @@ internal sealed class DroneServer : IAsyncDisposable
         }
         _tasks.Do(task);
         await JsonAsync(context, 200, new JsonObject { ["result"] = "OK" });
+    }
+
+    /// <summary>A pod with a built-in image shows that an engine works, but it runs without crun and runc.</summary>
+    private async Task TryRuntimeAsync(HttpContext context)
+    {
+        string? problem = _runtime is ProcessRuntime builtIn ? await builtIn.TryPodAsync(context.RequestAborted) : null;
+        if (problem is null) await JsonAsync(context, 200, new JsonObject { ["result"] = "OK" });
+        else await RefuseAsync(context, 503, problem);
     }
 
     private async Task PodsAsync(HttpContext context)

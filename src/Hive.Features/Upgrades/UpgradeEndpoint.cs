@@ -45,7 +45,8 @@ internal sealed class UpgradeEndpoint(IQueen queen, UpgradeRecords records, Prog
         if (path is ["programs", var digest]) return await shelf.ServeAsync(request, digest);
         if (path is ["report"]) return await AnswerAsync(request, await HearAsync(request, node));
         if (node is null) return await AnswerAsync(request, await CommandAsync(request));
-        await request.AnswerLineAsync(200, new JsonObject { ["wanted"] = records.Active is not null });
+        var queens = new JsonArray([.. queen.Status.Members.Select(member => JsonValue.Create(member.Name))]);
+        await request.AnswerLineAsync(200, new JsonObject { ["wanted"] = records.Active is not null, ["queens"] = queens });
         return null;
     }
 

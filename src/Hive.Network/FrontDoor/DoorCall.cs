@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Hive.Objects;
@@ -44,11 +45,14 @@ public sealed record DoorCall(IPEndPoint Listener, bool IsTls, string Host, stri
         {
             return new($"no answer within {patience.TotalSeconds:0} s");
         }
-        catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or ArgumentException)
+        catch (Exception failure) when (IsOfCall(failure))
         {
             return new(failure.GetBaseException().Message.TrimEnd('.'));
         }
     }
+
+    private static bool IsOfCall(Exception failure) =>
+        failure is SocketException or IOException or AuthenticationException or CryptographicException or ArgumentException;
 
     private async Task<DoorAnswer> ExchangeAsync(CancellationToken cancellation)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Hive.Configuration;
+using Hive.Installation.Upgrading;
 using Hive.Platform;
 
 namespace Hive.Installation;
@@ -37,6 +38,9 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
 
     /// <inheritdoc cref="NextProgram"/>
     public string PreviousProgram => Path.GetDirectoryName(InstalledProgram) + "/.hive.previous";
+
+    /// <summary>The program from before the last upgrade. The next upgrade replaces it.</summary>
+    public string KeptProgram => Path.GetDirectoryName(InstalledProgram) + "/.hive-before-upgrade.bin";
 
     private string Library => prefix + "/lib/hive";
 
@@ -106,9 +110,21 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         foreach ((string path, string text) in MemberUnits()) WholeFiles.Write(Real(path), text, WholeFiles.Public);
     }
 
+    public void KeepPreviousProgram()
+    {
+        if (File.Exists(Real(PreviousProgram))) WholeFiles.Rename(Real(PreviousProgram), Real(KeptProgram));
+    }
+
+    public void RemoveTrialPods()
+    {
+        string state = Real(InstalledPaths.StateFolder);
+        foreach (string member in Directory.Exists(state) ? Directory.GetDirectories(state) : []) PodStartCheck.RemoveFrom(member);
+    }
+
     /// <summary>Deletes what an upgrade has left. The state goes last, so that the rest is deleted after a crash.</summary>
     public void ForgetUpgrade()
     {
+        RemoveTrialPods();
         string[] paths = [NextProgram, PreviousProgram + WholeFiles.Unfinished, PreviousProgram, InstalledPaths.UpgradeFolder];
         foreach (string path in paths) FileTree.Delete(Real(path));
     }
@@ -163,6 +179,7 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
     {
         foreach ((string path, _) in Texts()) FileTree.Delete(Real(path));
         FileTree.Delete(Real(Command));
+        FileTree.Delete(Real(KeptProgram));
         FileTree.Delete(Real(Library));
     }
 

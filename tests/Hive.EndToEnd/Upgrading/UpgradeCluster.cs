@@ -10,7 +10,18 @@ public sealed class UpgradeCluster : IAsyncLifetime
     /// <summary>The new program, on the first machine.</summary>
     public const string NewProgram = "/root/new";
 
-    public static IEnumerable<int> All => [1, 2, 3, 4];
+    /// <summary>The place of <see cref="Release"/> on each machine.</summary>
+    public const string EarlierProgram = "/root/earlier/hive";
+
+    /// <summary>A smaller cluster lacks the last machines.</summary>
+    public int Size { get; init; } = 4;
+
+    /// <summary>The program that is installed first. Null for the one under test.</summary>
+    public string? Release { get; init; }
+
+    public IEnumerable<int> All => Enumerable.Range(1, Size);
+
+    private string FirstProgram => Release is null ? ServiceMachines.Hive : EarlierProgram;
 
     public ServiceMachines Machines { get; private set; } = null!;
 
@@ -22,18 +33,27 @@ public sealed class UpgradeCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Machines = await ServiceMachines.StartAsync(4);
-        (await Machines.RunAsync(1, ServiceMachines.Hive, "install", "--address", Machines.Address(1))).Must();
+        Machines = await ServiceMachines.StartAsync(Size);
+        foreach (int machine in Release is null ? [] : All)
+        {
+            string folder = Path.GetDirectoryName(Machines.FileOf(machine, EarlierProgram))!;
+            (await Tool.RunAsync("cp", ["-rLT", Path.GetDirectoryName(Release)!, folder])).Must();
+        }
+        (await Machines.RunAsync(1, FirstProgram, "install", "--address", Machines.Address(1))).Must();
         await ShellAsync(1, $"hive config set nodeTimeout {ClusterApi.LongNodeTimeout}");
         await JoinAsync(2, "--queen", "--name queen-2 --drone drone-2");
-        await JoinAsync(3, "--queen", "--name queen-3 --drone drone-3");
-        await JoinAsync(4, "", "--name drone-4");
-        Client = KubernetesClient.Connect(Machines.ProfileOf(3));
-        await Client.UntilNodesAreReadyAsync(4);
+        if (Size >= 3) await JoinAsync(3, "--queen", "--name queen-3 --drone drone-3");
+        if (Size >= 4) await JoinAsync(4, "", "--name drone-4");
+        Client = KubernetesClient.Connect(Machines.ProfileOf(Math.Min(Size, 3)));
+        await Client.UntilNodesAreReadyAsync(Size);
         File.Copy(Path.Combine(Tool.Repository, "examples", "example-deployment.yaml"), Machines.FileOf(1, "/root/web.yaml"));
         await ShellAsync(1,
             "sed -i 's/periodSeconds: 1/periodSeconds: 1\\n            timeoutSeconds: 60/' web.yaml; hive apply -f web.yaml");
         await Machines.KubectlAsync(1, "create", "ingress", "web", "--rule=/*=web:80");
+        await ShellAsync(1,
+            "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=web.test -keyout tls.key -out tls.crt");
+        await Machines.KubectlAsync(1, "create", "secret", "tls", "web", "--cert=/root/tls.crt", "--key=/root/tls.key");
+        await Machines.KubectlAsync(1, "create", "ingress", "secure", "--rule=web.test/*=web:80,tls=web");
         await UntilWellAsync();
     }
 
@@ -46,14 +66,14 @@ public sealed class UpgradeCluster : IAsyncLifetime
     public async Task JoinAsync(int machine, string token, string names)
     {
         string line = await ShellAsync(1, $"hive token create {token}");
-        await ShellAsync(machine, $"{ServiceMachines.Hive} {line.Split(' ', 2)[1]} {names} --install");
+        await ShellAsync(machine, $"{FirstProgram} {line.Split(' ', 2)[1]} {names} --install");
     }
 
     public async Task<string> ShellAsync(int machine, string script) =>
         (await Machines.RunAsync(machine, "sh", "-ec", $"cd; {script}")).Must().Output.Trim();
 
-    public Task<ToolResult> UpgradeAsync(string options = "--steady 1s") =>
-        Machines.RunAsync(1, TimeSpan.FromMinutes(15), "sh", "-c", $"cd; exec {ServiceMachines.Hive} upgrade {NewProgram} --yes {options}");
+    public Task<ToolResult> UpgradeAsync(string options = "--steady 1s", string client = ServiceMachines.Hive) =>
+        Machines.RunAsync(1, TimeSpan.FromMinutes(15), "sh", "-c", $"cd; exec {client} upgrade {NewProgram} --yes {options}");
 
     /// <summary>Makes a working program with another digest, and returns that. A managed one gets a real size.</summary>
     public async Task<string> BuildAsync()
@@ -78,6 +98,9 @@ public sealed class UpgradeCluster : IAsyncLifetime
         sums=$(cksum /usr/local/bin/hive $processes)
         echo "$sums" | cut -d ' ' -f 1,2 | uniq
         """);
+
+    public Task<string> KeptDigestAsync(int machine) =>
+        ShellAsync(machine, "cksum <$(dirname $(realpath /usr/local/bin/hive))/.hive-before-upgrade.bin");
 
     public async Task<string[]> ContainersAsync() =>
         [.. (await Client.UntilAsync(ClusterApi.Core + "/pods", _ => true, "it answers")).Items()

@@ -17,7 +17,7 @@ public sealed class UpgradeCommandTests(UpgradeCluster cluster, ITestOutputHelpe
     [Fact]
     public async Task All_machines_get_the_program_without_a_failed_request()
     {
-        string digest = await cluster.BuildAsync();
+        string digest = await cluster.BuildAsync(), before = await cluster.DigestAsync(4);
         string[] containers = await cluster.ContainersAsync();
         await using var load = new UpgradeLoad(cluster);
 
@@ -27,6 +27,9 @@ public sealed class UpgradeCommandTests(UpgradeCluster cluster, ITestOutputHelpe
         await load.CheckAsync();
         Assert.All(await cluster.DigestsAsync(), runs => Assert.Equal(digest, runs));
         Assert.Equal(containers, await cluster.ContainersAsync());
+        Assert.Equal(before, await cluster.KeptDigestAsync(4));
+        string log = await cluster.ShellAsync(4, "journalctl -u hive-upgrade");
+        Assert.Matches("certificate 1, dns .*, drone-loops 1, http 2, https 2, pod-start 1, ready-pods 1, runtime 1, service", log);
         await cluster.ShellAsync(1, "for file in before-upgrade-*.snapshot; do hive snapshot verify $file; done");
         Assert.DoesNotContain("upgrade", await cluster.ShellAsync(1, "hive status"), StringComparison.Ordinal);
         await cluster.UntilWellAsync();

@@ -15,15 +15,18 @@ internal sealed class UpgradeLoad : IAsyncDisposable
     private readonly EtcdClient _store;
     private readonly Task _work;
     private volatile bool _isStopped;
+    private int _requests;
 
     public UpgradeLoad(UpgradeCluster cluster)
     {
         _store = EtcdClient.Connect(cluster.Machines.ProfileOf(3));
         _fresh.DefaultRequestHeaders.ConnectionClose = true;
-        IEnumerable<Task> visitors = UpgradeCluster.All.Select(cluster.SiteOf)
+        IEnumerable<Task> visitors = cluster.All.Select(cluster.SiteOf)
             .SelectMany(site => new[] { _fresh, _kept }.Select(browser => RepeatAsync(() => VisitAsync(browser, site))));
         _work = Task.WhenAll([RepeatAsync(WriteAsync), .. visitors]);
     }
+
+    public int Requests => _requests;
 
     /// <summary>Ends the load. Each acknowledged write must be there.</summary>
     public async Task CheckAsync(bool mayFail = false)
@@ -48,6 +51,7 @@ internal sealed class UpgradeLoad : IAsyncDisposable
     private Task RepeatAsync(Func<Task<string?>> request) => Poll.UntilAsync(async () =>
     {
         if (await request() is { } failure) _failures.Enqueue($"{DateTime.UtcNow:O} {failure}");
+        Interlocked.Increment(ref _requests);
         return _isStopped;
     }, "the load is stopped", TimeSpan.FromHours(1));
 

@@ -19,6 +19,11 @@ internal static class UpgradeCommand
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show the plan" };
     private static readonly Option<bool> Abandon = new("--abandon") { Description = "End an unfinished upgrade where it is" };
     private static readonly Option<string[]> Skip = new("--skip") { Description = "Leave out the machine of this queen or drone" };
+    private static readonly Option<string[]> Ignore = new("--ignore")
+    {
+        Description = "A check that the new program may fail, as a stopped upgrade names it, or namespace/NAME",
+    };
+
     private static readonly Option<string?> Snapshots = new("--snapshot-folder")
     {
         Description = "Save a snapshot there as the backup (default: the cluster's repository, otherwise the current folder)",
@@ -38,14 +43,14 @@ internal static class UpgradeCommand
     {
         var command = new Command("upgrade", "Upgrade all installed machines, one at a time. Run it again to continue")
         {
-            Files, Yes, DryRun, Skip, Snapshots, Steady, Timeout, Abandon,
+            Files, Yes, DryRun, Skip, Ignore, Snapshots, Steady, Timeout, Abandon,
         };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             var queens = new UpgradeClient(context.Client, cancellation);
             if (!parsed.GetValue(Abandon)) return await RunAsync(parsed, context, queens, cancellation);
-            bool hasMore = parsed.GetValue(Files) is [_, ..]
-                || new Option[] { DryRun, Skip, Snapshots, Steady, Timeout }.Any(option => parsed.GetResult(option) is { Implicit: false });
+            Option[] others = [DryRun, Skip, Ignore, Snapshots, Steady, Timeout];
+            bool hasMore = parsed.GetValue(Files) is [_, ..] || others.Any(option => parsed.GetResult(option) is { Implicit: false });
             return hasMore ? throw new UsageException("--abandon takes no file and no other option") : await AbandonAsync(queens);
         }));
         return command;
@@ -55,7 +60,10 @@ internal static class UpgradeCommand
         ParseResult parsed, CommandContext context, UpgradeClient queens, CancellationToken cancellation)
     {
         var programs = new GivenPrograms(parsed.GetValue(Files) ?? []);
-        var wish = new UpgradeWish(programs.All, parsed.GetValue(Skip) ?? [], new(SpanOf(parsed, Steady), SpanOf(parsed, Timeout)));
+        var wish = new UpgradeWish(programs.All, parsed.GetValue(Skip) ?? [], new(SpanOf(parsed, Steady), SpanOf(parsed, Timeout)))
+        {
+            Ignored = IgnoredOf(parsed),
+        };
         var progress = new UpgradeProgress(queens, cancellation);
         if (parsed.GetValue(DryRun) && await queens.ReadAsync() is { Record.Phase: UpgradePhase.Running } running)
         {
@@ -111,6 +119,13 @@ internal static class UpgradeCommand
         await queens.StepAsync(record, "abandon");
         Console.WriteLine("The upgrade is abandoned. A machine on trial finishes that; the others keep their programs.");
         return 0;
+    }
+
+    private static string[] IgnoredOf(ParseResult parsed)
+    {
+        string[] entries = parsed.GetValue(Ignore) ?? [];
+        string? wrong = entries.FirstOrDefault(entry => entry.Split('/') is not [{ Length: > 0 }, { Length: > 0 }, ..]);
+        return wrong is null ? entries : throw new UsageException($"--ignore needs a check's name or namespace/NAME, not \"{wrong}\"");
     }
 
     private static TimeSpan SpanOf(ParseResult parsed, Option<string> option) =>

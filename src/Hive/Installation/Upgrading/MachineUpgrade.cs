@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Platform;
+using Hive.Terminal;
 using Hive.Upgrades;
 
 namespace Hive.Installation.Upgrading;
@@ -17,6 +18,7 @@ internal sealed class MachineUpgrade(InstalledFiles files, CancellationToken can
     private SwitchState _state = new("", NewTicket());
     private MachineOrder? _order;
     private UpgradeLink? _link;
+    private ServingTrial? _serving;
 
     /// <summary>Opened late, because the way back must not depend on the cluster file or a certificate.</summary>
     private UpgradeLink Link => _link ??= new UpgradeLink(_services.Members[0]);
@@ -55,9 +57,18 @@ internal sealed class MachineUpgrade(InstalledFiles files, CancellationToken can
             SwitchStep step = MachineSwitch.Next(_state, _order, isAllowed: FindObstacle() is null);
             if (step == SwitchStep.Forget) return;
             SwitchState before = _state;
-            if (step != SwitchStep.Wait) await TakeAsync(step);
+            // The baseline takes a while, so the queens must give the order once more after it.
+            if (step == SwitchStep.Commit && _serving is not { HasFreshBaseline: true }) await AttemptAsync(TakeBaselineAsync);
+            else if (step != SwitchStep.Wait) await TakeAsync(step);
             if (_state == before) await Task.Delay(Round, cancellation);
         }
+    }
+
+    private async Task TakeBaselineAsync()
+    {
+        _serving = new ServingTrial(new MachineChecks(Link, _services.Members).ListAsync);
+        Output.Lines(await _serving.TakeBaselineAsync(_order!.Ignored ?? [], cancellation));
+        files.RemoveTrialPods();
     }
 
     private async Task TakeAsync(SwitchStep step)
@@ -66,7 +77,9 @@ internal sealed class MachineUpgrade(InstalledFiles files, CancellationToken can
         string? unsaved = await AttemptAsync(() => SaveAsync(next));
         _state = unsaved is not null && MachineSwitch.MustBeSaved(next) ? MachineSwitch.After(_state, step, unsaved, NewTicket()) : next;
         Console.WriteLine($"stage: {_state.Stage}");
-        if (_state.Stage == SwitchStage.Done) await AttemptAsync(() => WriteAsync(MachineUpgradeCommand.All));
+        if (_state.Stage != SwitchStage.Done) return;
+        await AttemptAsync(() => WriteAsync(MachineUpgradeCommand.All));
+        await AttemptAsync(() => Task.Run(files.KeepPreviousProgram, cancellation));
     }
 
     private async Task CarryOutAsync(SwitchStep step)
@@ -85,7 +98,8 @@ internal sealed class MachineUpgrade(InstalledFiles files, CancellationToken can
                 await ReportAsync();
                 _programs.InstallNext();
                 await WriteAsync(MachineUpgradeCommand.Units);
-                await new ProgramTrial(_services, Link, ReportAsync, cancellation).RunAsync(_order!.Program!.Digest, _order.Times!);
+                var trial = new ProgramTrial(_services, Link, _serving!, ReportAsync, cancellation);
+                await trial.RunAsync(_order!.Program!.Digest, _order.Times!);
                 break;
             case SwitchStep.Return:
                 _programs.InstallPrevious();
@@ -124,6 +138,27 @@ internal sealed class MachineUpgrade(InstalledFiles files, CancellationToken can
     }
 
     private async Task<MachineOrder?> ReportAsync()
+    {
+        MachineOrder? order = await SendReportAsync();
+        if (order is not null || _state.Stage == SwitchStage.Switching) return order;
+        return await LeaveOutRemovedQueensAsync() ? await SendReportAsync() : null;
+    }
+
+    /// <summary>The unit of a removed queen stays enabled. Returns true if the machine now reports as another member.</summary>
+    private async Task<bool> LeaveOutRemovedQueensAsync()
+    {
+        if (_services.Members is not [{ IsQueen: true } first, .., { IsQueen: false } drone]) return false;
+        using var link = new UpgradeLink(drone);
+        string[]? queens = await link.AskQueensAsync(cancellation);
+        if (queens is null || queens.Contains(first.Name)) return false;
+        Console.WriteLine($"{first.Name} is no member of the cluster, and is left out");
+        _services.LeaveOut(first);
+        _link?.Dispose();
+        (_link, _serving) = (null, null);
+        return true;
+    }
+
+    private async Task<MachineOrder?> SendReportAsync()
     {
         UpgradeMember[] members = _services.Members[0].IsQueen ? _services.Members : _services.Members[..1];
         string architecture = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? Executable.Arm64 : Executable.Amd64;

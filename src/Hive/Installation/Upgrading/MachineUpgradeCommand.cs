@@ -19,10 +19,17 @@ internal static class MachineUpgradeCommand
             InstallCommand.CheckMachine();
             var files = new InstalledFiles("/", parsed.GetRequiredValue(prefix), parsed.RootCommandResult.Command);
             if (parsed.GetValue(write) == Units) files.WriteMemberUnits();
-            else if (parsed.GetValue(write) == All) files.WriteTexts();
+            else if (parsed.GetValue(write) == All) Finish(files);
             else await MachineUpgrade.RunAsync(files, cancellation);
             return 0;
         }, cancellation));
         return command;
+    }
+
+    /// <summary>The upgrade of an earlier release would delete its own program next.</summary>
+    private static void Finish(InstalledFiles files)
+    {
+        files.KeepPreviousProgram();
+        files.WriteTexts();
     }
 }

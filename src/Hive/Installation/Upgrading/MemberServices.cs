@@ -14,10 +14,12 @@ internal sealed class MemberServices(CancellationToken cancellation)
     private readonly Dictionary<(long Bytes, DateTime Written), string> _digests = [];
 
     /// <summary>Queens first.</summary>
-    public UpgradeMember[] Members { get; } = [.. Enabled(isQueen: true), .. Enabled(isQueen: false)];
+    public UpgradeMember[] Members { get; private set; } = [.. Enabled(isQueen: true), .. Enabled(isQueen: false)];
 
     public static string UnitOf(UpgradeMember member) =>
         SystemdUnits.Instance(member.IsQueen ? SystemdUnits.Queen : SystemdUnits.Drone, member.Name);
+
+    public void LeaveOut(UpgradeMember member) => Members = [.. Members.Where(one => one != member)];
 
     /// <summary>The id of a service's process. Zero if it has none.</summary>
     public async Task<int> ProcessOfAsync(UpgradeMember member) =>

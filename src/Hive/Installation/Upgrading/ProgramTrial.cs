@@ -7,7 +7,7 @@ namespace Hive.Installation.Upgrading;
 /// <summary>Restarts the services with a new program, and decides whether it is healthy.</summary>
 /// <param name="report">Asks the queens how they see this machine.</param>
 internal sealed class ProgramTrial(
-    MemberServices services, UpgradeLink link, Func<Task<MachineOrder?>> report, CancellationToken cancellation)
+    MemberServices services, UpgradeLink link, ServingTrial serving, Func<Task<MachineOrder?>> report, CancellationToken cancellation)
 {
     private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500);
 
@@ -16,7 +16,9 @@ internal sealed class ProgramTrial(
     /// <exception cref="UpgradeException">It is not.</exception>
     public async Task RunAsync(string digest, TrialTimes times)
     {
-        Stopwatch total = Stopwatch.StartNew(), healthy = new();
+        var total = Stopwatch.StartNew();
+        var judge = new TrialJudge(times);
+        serving.BeginPass();
         foreach (UpgradeMember member in services.Members)
         {
             await services.RestartAsync(member, times.Timeout);
@@ -25,12 +27,18 @@ internal sealed class ProgramTrial(
         }
         while (true)
         {
-            string? problem = await FindProblemAsync();
+            string? problem = await FindProblemAsync() ?? await serving.FindLossAsync(cancellation);
             await CheckProcessesAsync();
-            if (problem is null) healthy.Start();
-            else if (total.Elapsed < times.Timeout) healthy.Reset();
-            else throw new UpgradeException($"it was not healthy after {times.Timeout.TotalSeconds:0} s: {problem}");
-            if (healthy.Elapsed >= times.Steady) return;
+            switch (judge.Look(total.Elapsed, isHealthy: problem is null))
+            {
+                case TrialVerdict.Passed:
+                    return;
+                case TrialVerdict.Failed:
+                    throw new UpgradeException($"it was not healthy after {times.Timeout.TotalSeconds:0} s: {problem}");
+                case TrialVerdict.CheckAgain:
+                    serving.BeginPass();
+                    break;
+            }
             await Task.Delay(Round, cancellation);
         }
     }

@@ -1,10 +1,12 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Features.Upgrades;
 using Hive.Hosting;
+using Hive.Objects;
 using Hive.Platform.Certificates;
 using Hive.Upgrades;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -32,6 +34,24 @@ internal sealed class UpgradeLink : IDisposable
         _queens = new KubernetesClient(new QueenPool(_addresses, credentials));
         _direct = new HttpClient(ClientHandlers.Create(credentials)) { Timeout = Patience };
         _route = self.IsQueen ? "/hive/v1/upgrade" : $"/hive/v1/drones/{self.Name}/upgrade";
+    }
+
+    public ClusterFile Cluster => _cluster;
+
+    /// <exception cref="UpgradeException">No queen has sent the list.</exception>
+    public async Task<T[]> ListAsync<T>(string path, CancellationToken cancellation) where T : HiveObject, new()
+    {
+        ApiAnswer answer = await _queens.GetAsync(path, cancellation);
+        if (!answer.Ok) throw new UpgradeException($"the queens do not list {path}: {answer.Message}");
+        IEnumerable<JsonNode> items = (answer.Body?["items"] as JsonArray ?? []).OfType<JsonNode>();
+        return [.. items.Select(item => HiveJson.Read<T>(HiveJson.WriteNode(item)).Value).OfType<T>()];
+    }
+
+    /// <summary>Asks as a drone for the names of all queens. Returns null if they are unknown.</summary>
+    public async Task<string[]?> AskQueensAsync(CancellationToken cancellation)
+    {
+        ApiAnswer answer = await _queens.GetAsync(_route, cancellation);
+        return answer.Ok && answer.Body?["queens"] is JsonArray names ? [.. names.Select(name => $"{name}")] : null;
     }
 
     /// <summary>Returns null if no queen has answered.</summary>

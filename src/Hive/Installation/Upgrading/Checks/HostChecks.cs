@@ -1,0 +1,59 @@
+using System.Net;
+using Hive.Network.FrontDoor;
+using Hive.Network.Ingresses;
+using Hive.Objects;
+using Hive.Upgrades;
+
+namespace Hive.Installation.Upgrading;
+
+/// <summary>Visits the hosts of Ingresses at this machine's own ports.</summary>
+internal sealed class HostChecks(IPAddress local, IngressPorts ports, ServiceChecks services)
+{
+    public IEnumerable<ServingCheck> Of(Ingress ingress)
+    {
+        ObjectMeta meta = ingress.Metadata;
+        string version = AcmeSecrets.Digest([meta.Uid, $"{meta.Generation}", .. meta.Annotations.Select(pair => $"{pair}")]);
+        foreach ((string host, string? path, IngressBackend? backend) in TargetsOf(ingress))
+        {
+            CheckId Id(string kind) => new(kind, meta.Namespace, host.Length > 0 ? host : "*", version);
+            var plain = new DoorCall(new IPEndPoint(local, ports.Http), IsTls: false, host, path);
+            var secure = new DoorCall(new IPEndPoint(local, ports.Https), IsTls: true, host, path);
+            if (ports.Http > 0) yield return new(Id("http"), stop => VisitAsync(plain, meta.Namespace, backend, stop));
+            if (ports.Https == 0) continue;
+            yield return new(Id("https"), stop => VisitAsync(secure, meta.Namespace, backend, stop));
+            if (ingress.Spec.Tls.Count > 0) yield return new(Id("certificate"), stop => ShakeHandsAsync(secure, stop));
+        }
+    }
+
+    /// <summary>Each host with its shortest prefix. An exact path is never called, because it may start an action.</summary>
+    private static IEnumerable<(string Host, string? Path, IngressBackend? Backend)> TargetsOf(Ingress ingress)
+    {
+        IngressBackend? other = ingress.Spec.DefaultBackend;
+        if (ingress.Spec.Rules.Count == 0) yield return ("", "/", other);
+        foreach (IGrouping<string, IngressRule> host in ingress.Spec.Rules.GroupBy(rule => rule.Host))
+        {
+            HTTPIngressPath? shortest = host.SelectMany(rule => rule.Http?.Paths ?? [])
+                .Where(path => path.PathType != PathType.Exact || path.Path == "/").MinBy(path => path.Path.Length);
+            string? start = shortest?.PathType == PathType.Prefix ? shortest.Path : PathPattern.LiteralStart(shortest?.Path ?? "");
+            bool hasTarget = shortest is not null || other is not null;
+            yield return (host.Key, hasTarget ? "/" + start.TrimStart('/') : null, shortest?.Backend ?? other);
+        }
+    }
+
+    private async Task<CheckResult> VisitAsync(DoorCall call, string space, IngressBackend? backend, CancellationToken cancellation)
+    {
+        DoorAnswer answer = await call.SendAsync(ServingTrial.Patience, cancellation);
+        if (answer.Problem is not null) return new(answer.Problem);
+        if (answer.Code is < 500 and not 404) return CheckResult.Passed;
+        bool isDown = answer.Code is 502 or 503 && backend?.Service is { } service
+            && await services.IsDownAsync(space, service, cancellation);
+        return new($"GET {call.Path} answers {answer.Code}", isDown);
+    }
+
+    private static async Task<CheckResult> ShakeHandsAsync(DoorCall call, CancellationToken cancellation)
+    {
+        DoorAnswer answer = await (call with { Path = null }).SendAsync(ServingTrial.Patience, cancellation);
+        string? flaw = answer.Certificate?.ProblemFor(call.Host, TimeProvider.System.GetUtcNow());
+        return new(flaw is null ? answer.Problem : $"its certificate {flaw}");
+    }
+}

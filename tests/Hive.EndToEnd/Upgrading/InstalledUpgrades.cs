@@ -1,0 +1,122 @@
+using Hive.EndToEnd.World;
+using Xunit;
+
+namespace Hive.EndToEnd.Upgrading;
+
+/// <summary><c>./test installed [SCENE...]</c>: the long checks of <c>hive upgrade</c>, on machines with systemd.</summary>
+internal static class InstalledUpgrades
+{
+    private const string Release = "e58f03fe", RemovedQueen = "removed-queen";
+
+    public static async Task<int> RunAsync(string[] names, CancellationToken cancellation)
+    {
+        string[] known = [.. ChangedProgram.All.Keys, RemovedQueen, Release];
+        if (names.Except(known).Any())
+        {
+            await Console.Error.WriteLineAsync($"the scenes are: {string.Join(' ', known)}");
+            return 2;
+        }
+        Needs.Root();
+        string[] scenes = names.Length == 0 ? known : [.. known.Intersect(names)];
+        int passed = await PlayAsync(new UpgradeCluster { Size = 2 }, [.. scenes.Except([Release])], cancellation);
+        if (scenes.Contains(Release))
+        {
+            passed += await PlayAsync(new UpgradeCluster { Size = 3, Release = await FindReleaseAsync() }, [Release], cancellation);
+        }
+        Console.WriteLine($"{passed} passed, {scenes.Length - passed} failed, 0 skipped");
+        return passed == scenes.Length ? 0 : 1;
+    }
+
+    /// <summary>Returns the number of scenes before the first failure.</summary>
+    private static async Task<int> PlayAsync(UpgradeCluster cluster, string[] scenes, CancellationToken cancellation)
+    {
+        int passed = 0;
+        try
+        {
+            if (scenes.Length > 0) await cluster.InitializeAsync();
+            foreach (string scene in scenes)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                Console.WriteLine($"== {scene}");
+                await (scene switch
+                {
+                    Release => FromReleaseAsync(cluster),
+                    RemovedQueen => AfterRemovalAsync(cluster),
+                    _ => ToBrokenAsync(cluster, ChangedProgram.All[scene]),
+                });
+                passed++;
+            }
+        }
+        catch (Exception broken) when (broken is TimeoutException or InvalidOperationException or Xunit.Sdk.XunitException)
+        {
+            Console.WriteLine($"FAILED: {broken.Message}");
+        }
+        finally
+        {
+            await cluster.DisposeAsync();
+        }
+        return passed;
+    }
+
+    private static async Task ToBrokenAsync(UpgradeCluster cluster, ChangedProgram program)
+    {
+        const string Assemblies = "/srv/changed";
+        foreach (int machine in cluster.All) program.WriteAssemblies(cluster.Machines.FileOf(machine, Assemblies));
+        program.Write(cluster.Machines.FileOf(1, UpgradeCluster.NewProgram), Assemblies);
+        string[] digests = await cluster.DigestsAsync(), containers = await cluster.ContainersAsync();
+
+        ToolResult upgrade = await cluster.UpgradeAsync($"--steady 5s --timeout {(ChangedProgram.IsManaged ? 80 : 30)}s");
+
+        Console.WriteLine(upgrade.All);
+        upgrade.MustFail("went back");
+        upgrade.MustFail(program.Check);
+        Assert.DoesNotContain("is healthy with", upgrade.All, StringComparison.Ordinal);
+        await cluster.UntilWellAsync();
+        Assert.Equal(digests, await cluster.DigestsAsync());
+        Assert.Equal(containers, await cluster.ContainersAsync());
+    }
+
+    private static async Task AfterRemovalAsync(UpgradeCluster cluster)
+    {
+        string told = await cluster.ShellAsync(1, "hive member remove queen-2 2>&1");
+        Assert.Contains("systemctl disable --now hive-queen@queen-2", told, StringComparison.Ordinal);
+        string digest = await cluster.BuildAsync(), before = await cluster.DigestAsync(1);
+
+        Console.WriteLine((await cluster.UpgradeAsync()).Must().All);
+
+        Assert.Equal(digest, await cluster.ShellAsync(2, "cksum </proc/$(systemctl show --value -p MainPID hive-drone@drone-2)/exe"));
+        Assert.Equal(before, await cluster.KeptDigestAsync(1));
+    }
+
+    private static async Task FromReleaseAsync(UpgradeCluster cluster)
+    {
+        Assert.False(ChangedProgram.IsManaged, "an upgrade sends one file; set HIVE_PROGRAM to a native program");
+        string digest = await cluster.BuildAsync();
+        string[] containers = await cluster.ContainersAsync();
+        await using var load = new UpgradeLoad(cluster);
+
+        Console.WriteLine((await cluster.UpgradeAsync("--steady 5s", client: UpgradeCluster.EarlierProgram)).Must().All);
+
+        int first = await LevelAtLastPlanAsync(cluster), now = first;
+        await Outages.Suite.Wait.UntilAsync(async () =>
+        {
+            (await cluster.UpgradeAsync("--dry-run")).Must();
+            now = await LevelAtLastPlanAsync(cluster);
+            return now > first ? null : $"the format level is still {now}";
+        }, default);
+        await load.CheckAsync();
+        Console.WriteLine($"the format level rose from {first} to {now}; none of {load.Requests} requests failed");
+        Assert.All(await cluster.DigestsAsync(), runs => Assert.Equal(digest, runs));
+        Assert.Equal(containers, await cluster.ContainersAsync());
+    }
+
+    private static async Task<int> LevelAtLastPlanAsync(UpgradeCluster cluster) =>
+        (int)(await cluster.Client.UntilAsync("/hive/v1/upgrade", _ => true, "it answers"))["record"]!["level"]!;
+
+    private static async Task<string> FindReleaseAsync()
+    {
+        if (Environment.GetEnvironmentVariable($"HIVE_RELEASE_{Release}") is { Length: > 0 } given) return given;
+        string script = Path.Combine(Tool.Repository, "tests", "Hive.Releases", "release");
+        return (await Tool.RunAsync(script, [Release], timeout: TimeSpan.FromHours(1))).Must().Output.Trim();
+    }
+}
