@@ -148,8 +148,14 @@ public sealed class NetworkTests
         Assert.Equal("again", Expect("ingress-conflict", "ingress/web is older", severity).Subject.Name);
     }
 
+    [Fact]
+    public void ExternalName_is_a_backend()
+    {
+        _world.Put("{kind: Service, metadata: {name: web}, spec: {type: ExternalName, externalName: a.test}}");
+        Assert.Empty(Later());
+    }
+
     [Theory]
-    [InlineData("ingress-backend", "ExternalName", "type: ExternalName, externalName: a.test")]
     [InlineData("ingress-port", "it has 80/UDP", "selector: {app: web}, ports: [{port: 80, targetPort: 8080, protocol: UDP}]")]
     public void Service_that_the_Ingress_cannot_use_is_named(string rule, string cause, string spec)
     {

@@ -48,6 +48,10 @@ internal sealed class AnnotationReader(StringMap annotations)
             && number <= long.MaxValue >> shift ? number << shift : null;
     });
 
+    /// <summary>Returns null if the text is missing or invalid.</summary>
+    public string? Checked(string name, string expected, Func<string, bool> isValid) =>
+        Optional<bool>(name, expected, text => isValid(text) ? true : null) is null ? null : Text(name);
+
     public RequestTemplate? Template(string name) => Text(name) is { Length: > 0 } text ? Template(name, text) : null;
 
     public RequestTemplate? Template(string name, string text)

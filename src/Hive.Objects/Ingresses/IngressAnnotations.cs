@@ -31,6 +31,10 @@ public static class IngressAnnotations
             BodyBytes = reader.Size("proxy-body-size") is > 0 and var bytes ? bytes : null,
             ConnectTimeout = reader.Seconds("proxy-connect-timeout") ?? IngressOptions.Plain.ConnectTimeout,
             IdleTimeout = IdleTimeout(reader),
+            KeepsQuietStreams = reader.Text("proxy-read-timeout") is null or "",
+            Affinity = AffinityCookie.Of(reader),
+            Cors = CorsRules.Of(reader),
+            Limits = CallerLimits.Of(reader),
         };
         if (options.IsCanary) reader.Refuse("canary", "is not supported, so all requests go to the main Ingress");
         foreach (string path in options.UsesPatterns ? PathsOf(ingress).Where(path => PathPattern.TryRead(path) is null) : [])

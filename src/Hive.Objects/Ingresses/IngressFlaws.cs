@@ -54,9 +54,14 @@ public static class IngressFlaws
     /// <summary>Says why Hive cannot send to this type of backend. Returns null if it can.</summary>
     public static string? OfBackend(IngressBackend backend, Service? service) =>
         backend.Service is null ? "the backend of the Ingress is not a Service, which is not supported"
-        : service?.Spec.Type != ServiceType.ExternalName ? null
-        : $"the Service {service.Namespace}/{service.Name} has the type ExternalName, "
-            + "which is not supported; use a Service without a selector, and an EndpointSlice";
+        : service?.Spec.Type == ServiceType.ExternalName && ExternalPort(backend.Service.Port, service) is null
+        ? $"the Service {service.Namespace}/{service.Name} of the type ExternalName has no port {backend.Service.Port.Name}; use a number"
+        : null;
+
+    /// <summary>The port of a Service of the type ExternalName. Such a Service need not list a port that is named by its number.</summary>
+    public static ServicePort? ExternalPort(ServiceBackendPort wanted, Service service) => wanted.Name.Length > 0
+        ? service.Spec.Ports.FirstOrDefault(port => port.Name == wanted.Name)
+        : service.Spec.Ports.FirstOrDefault(port => port.Port == wanted.Number) ?? new ServicePort { Port = wanted.Number };
 
     /// <summary>Finds the routes that an older Ingress has.</summary>
     public static IEnumerable<IngressFlaw> OfRoutes(IEnumerable<(Ingress Ingress, IngressOptions Options)> served)
@@ -72,10 +77,12 @@ public static class IngressFlaws
                 var key = (host.ToLowerInvariant(), isExact || isPattern ? path.Path : path.Path.TrimEnd('/'), isExact, isPattern);
                 owners.TryAdd(key, (ingress, path.Backend));
                 (Ingress owner, IngressBackend backend) = owners[key];
-                if (ReferenceEquals(owner, ingress)) continue;
+                // HTTPRoutes may share a path, because they also match by listeners, methods and headers.
+                if (ReferenceEquals(owner, ingress) || (DerivedIngress.Is(owner) && DerivedIngress.Is(ingress))) continue;
                 bool isNear = owner.Namespace == ingress.Namespace;
                 FlawKind kind = isNear && backend.Service == path.Backend.Service ? FlawKind.RouteRepeated : FlawKind.RouteTaken;
                 string who = isNear ? $"ingress/{owner.Name}" : "an Ingress of another namespace";
+                if (DerivedIngress.Is(owner)) who = isNear ? owner.Name : "an HTTPRoute of another namespace";
                 yield return new(ingress.Namespace, ingress.Name, kind, $"{owner.Namespace}/{owner.Name}",
                     $"{who} is older and has the route {host}{path.Path}");
             }
@@ -96,7 +103,11 @@ public static class IngressFlaws
         {
             foreach (string name in entry.Names) owners.TryAdd(name, entry);
         }
-        IngressCertificate? CertificateOf(TlsEntry entry) => find(entry.Ingress.Namespace, entry.Secret);
+        IngressCertificate? CertificateOf(TlsEntry entry)
+        {
+            (string space, string name) = DerivedIngress.SecretOf(entry.Ingress, entry.Secret);
+            return find(space, name);
+        }
 
         foreach (var own in entries.GroupBy<TlsEntry, Ingress>(entry => entry.Ingress, ReferenceEqualityComparer.Instance))
         {

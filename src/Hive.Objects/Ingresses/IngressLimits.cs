@@ -16,7 +16,7 @@ public static class IngressLimits
     {
         HashSet<string> names = [];
         long paths = 0, length = 0;
-        foreach (Ingress ingress in ofNamespace.Where(HiveIngress.Serves)
+        foreach (Ingress ingress in ofNamespace.Where(one => HiveIngress.Serves(one) && !DerivedIngress.Is(one))
             .OrderBy(one => one.Metadata.CreationTimestamp?.UnixSeconds ?? 0).ThenBy(one => one.Name, StringComparer.Ordinal))
         {
             foreach (string path in PathsOf(ingress)) (paths, length) = (paths + 1, length + path.Length);

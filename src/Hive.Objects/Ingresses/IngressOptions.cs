@@ -62,8 +62,18 @@ public sealed record IngressOptions
     /// <summary>How long a request may move no data in either direction.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(100);
 
+    /// <summary>True if <see cref="IdleTimeout"/> does not apply to upgraded connections, gRPC and event streams.</summary>
+    public bool KeepsQuietStreams { get; init; } = true;
+
+    public AffinityCookie? Affinity { get; init; }
+
+    public CorsRules? Cors { get; init; }
+
+    public CallerLimits? Limits { get; init; }
+
     /// <summary>True if some callers must not reach the pods.</summary>
-    public bool IsGuarded => !Refusals.IsEmpty || !Allowed.IsEmpty || !Denied.IsEmpty || Passwords is not null || External is not null;
+    public bool IsGuarded =>
+        !Refusals.IsEmpty || !Allowed.IsEmpty || !Denied.IsEmpty || Passwords is not null || External is not null || Limits is not null;
 
     /// <summary>The text that tells the author why the routes are not served. Null if they are.</summary>
     public string? RefusalText => Refusals.IsEmpty ? null : $"The routes of this Ingress answer 503: {string.Join("; ", Refusals)}";

@@ -45,6 +45,12 @@ public static class SettingTable
         "The addresses of Services of type LoadBalancer. auto takes the cluster file's loadBalancerRange, "
         + "or else the nodes' addresses, unless the cluster has a load balancer of its own.", TryBalancers);
 
+    public static readonly Setting<string> IngressAddress = new("ingressAddress", "",
+        "a free IPv4 address of the nodes' network, such as 192.168.1.200",
+        "One address for all Ingresses and Gateways. A node that serves them answers for it, and another takes over when that one fails.",
+        TryHostAddress)
+    { IsForDrones = true };
+
     public static readonly Setting<bool> EncryptPodNetwork = new("encryptPodNetwork", "false", "true or false",
         "Whether the packets of pods cross between nodes only through WireGuard. Each node needs the kernel's module or wireguard-go.",
         TryFlag)
@@ -157,7 +163,7 @@ public static class SettingTable
     [
         NodeTimeout, StandInAfter, EvictAfter, ColdStartGrace, FenceStatefulSets, NodePortRange, MaxPods, ReservedMemory, RegistryMirrors,
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies, EncryptPodNetwork,
-        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, SingleWriter, LoadBalancers,
+        KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, SingleWriter, LoadBalancers, IngressAddress,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
         KeepTimeline, TimelineSize, KeepLogs, KeptLogsSize,
@@ -207,6 +213,13 @@ public static class SettingTable
 
     private static bool TryBalancers(string text, [MaybeNullWhen(false)] out string choice) =>
         (choice = text) is "auto" or "nodes" or "none" || AddressSpan.TryParse(text, out _);
+
+    private static bool TryHostAddress(string text, [MaybeNullWhen(false)] out string address)
+    {
+        address = text;
+        System.Net.IPAddress? parsed = AddressText.Address(text);
+        return text == "" || (parsed?.ToString() == text && parsed.GetAddressBytes() is [> 0 and < 224 and not 127, _, _, _]);
+    }
 
     private static bool TryFolder(string text, [MaybeNullWhen(false)] out string folder) =>
         (folder = text) is "" or ['/', ..] && !text.Any(char.IsControl);

@@ -46,7 +46,7 @@ public sealed class IngressNodeTests : IDisposable
     [Fact]
     public async Task Events_name_each_route_that_is_not_served_as_it_asks()
     {
-        var queen = new Queen([WithPassword, Route("admin", "/admin", "limit-rps=1", "enable-cors=true")], null);
+        var queen = new Queen([WithPassword, Route("admin", "/admin", "limit-rate=1", "proxy-buffering=on")], null);
         var earlier = new Node { Metadata = new() { Name = "earlier", Annotations = StringMap.Of((HiveIngress.PortsAnnotation, "80")) } };
 
         await RunUntilAsync(queen, async () => queen.Events.Count >= 5 && await CodeAsync(Wire.Login("ann:secret")) == "503", earlier);

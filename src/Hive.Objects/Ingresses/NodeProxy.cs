@@ -1,0 +1,37 @@
+using System.Globalization;
+
+namespace Hive.Objects;
+
+/// <summary>The proxy of a node, as its drone describes it. Only such a proxy serves Gateways, further classes and rate limits.</summary>
+/// <param name="HttpPort">Zero if the node does not serve on it.</param>
+/// <param name="HttpsPort">Zero if the node does not serve on it.</param>
+/// <param name="Address">The setting <see cref="SettingTable.IngressAddress"/> if the node can answer for it. Empty otherwise.</param>
+public sealed record NodeProxy(int HttpPort, int HttpsPort, string Address)
+{
+    public const string Annotation = "hive.io/ingress-proxy";
+
+    /// <summary>A drone that went back to one of these releases leaves the annotation behind.</summary>
+    private static readonly string[] EarlierReleases = ["+hive0.1.", "+hive0.2."];
+
+    /// <summary>Returns null if the node does not serve, or has a drone of an earlier release.</summary>
+    public static NodeProxy? Of(Node node)
+    {
+        string version = node.Status.NodeInfo.KubeletVersion;
+        if (!HiveIngress.IsServing(node) || EarlierReleases.Any(one => version.Contains(one, StringComparison.Ordinal))) return null;
+        if (node.Metadata.Annotations.Get(Annotation)?.Split(',') is not [var http, var https, var address, ..]) return null;
+
+        string[] open = node.Metadata.Annotations.Get(HiveIngress.PortsAnnotation)!.Split(',');
+        int PortOf(string text) => open.Contains(text) && ushort.TryParse(text, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
+        return new(PortOf(http), PortOf(https), address);
+    }
+
+    /// <summary>The ports of the Ingress's Service that this node serves, each with the node's own port.</summary>
+    public IEnumerable<(string Name, int Port, int Own)> Ports()
+    {
+        if (HttpPort > 0) yield return ("http", 80, HttpPort);
+        if (HttpsPort > 0) yield return ("https", 443, HttpsPort);
+    }
+
+    /// <summary>The value of the annotation.</summary>
+    public override string ToString() => FormattableString.Invariant($"{HttpPort},{HttpsPort},{Address}");
+}
