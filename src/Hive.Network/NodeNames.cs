@@ -52,6 +52,9 @@ public sealed class NodeNames(string cluster, string node)
     /// <summary>Label of the load balancer addresses for which this drone answers.</summary>
     public string BalancerLabel => "lo:hl" + _id;
 
+    /// <summary>Label of the Ingress's address, while this drone answers for it.</summary>
+    public string IngressLabel => "lo:hi" + _id;
+
     /// <summary>Label of the address from which this drone tries the tunnel.</summary>
     public string TrialLabel => "lo:ht" + _id;
 

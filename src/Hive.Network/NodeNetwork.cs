@@ -49,6 +49,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private readonly ServiceKeeper _services;
     private readonly BalancerKeeper _balancers;
     private readonly IngressNode _ingress;
+    private readonly AddressKeeper? _address;
     private readonly LoopGroup _loops;
     private IPAddress? _lastGateway;
     private bool _isRemoved;
@@ -76,7 +77,8 @@ public sealed class NodeNetwork : IAsyncDisposable
         _dns = new DnsKeeper(_view, pods, options);
         _services = new ServiceKeeper(_view, proxies, pods, options);
         _balancers = new BalancerKeeper(_view, pods is null ? null : new(names, options.Address, options.Repairs), options);
-        _ingress = new IngressNode(client, options, _events);
+        _address = pods is null ? null : new AddressKeeper(_view, names, options);
+        _ingress = new IngressNode(client, options, _events) { FindHoldable = () => _address?.FindHoldable() ?? "" };
         _loops = options.Loops.Start([.. Loops(client)]);
     }
 
@@ -181,6 +183,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         await _dns.DisposeAsync();
         await _ingress.DisposeAsync();
         await _balancers.DisposeAsync();
+        _address?.Dispose();
         _policies?.Dispose();
         _pods?.Dispose();
         _encrypted.Dispose();
@@ -205,6 +208,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         var paths = new PathWatch(_pods, _view.Nodes.All, () => _session.HasSession, _options.Clock);
         var flows = new FlowGuard(_pods, _events, _options.Log);
         yield return new("network-policies", _policies!.RunAsync);
+        yield return Urgent("ingress-address", run => _address!.RunAsync(_ingress, () => _session, run));
         yield return Repeat("path-probes", PathWatch.RoundEvery, run => _balancers.ProbeAsync(paths, run.Cancellation));
         yield return Repeat("flow-guard", FlowGuard.RoundEvery, run => flows.LookAsync(run.Cancellation));
     }

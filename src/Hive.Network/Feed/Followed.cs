@@ -35,6 +35,8 @@ internal sealed class Followed<T>(string collection, string file) where T : Hive
 
     public IEnumerable<T> All() => Volatile.Read(ref _objects).Values;
 
+    public T? Find(string space, string name) => Volatile.Read(ref _objects).GetValueOrDefault($"{space}/{name}");
+
     /// <summary>Like <see cref="All"/>, but the callback for changes has already run for these objects.</summary>
     public IEnumerable<T> AllAnnounced()
     {

@@ -51,7 +51,8 @@ internal sealed class CertificateWatch(IPEndPoint listener, IngressCertificates 
     public IngressFlaw? Judge(TlsHost asked)
     {
         if (CurrentOf(asked.Host) is not { } last) return null;
-        IngressCertificate? own = certificates.FactsOf(asked.Ingress.Namespace, asked.Secret);
+        (string space, string secret) = DerivedIngress.SecretOf(asked.Ingress, asked.Secret);
+        IngressCertificate? own = certificates.FactsOf(space, secret);
         string host = asked.Host.Length > 0 ? asked.Host : "a rule without a host";
         IngressFlaw Flaw(FlawKind kind, string text) =>
             new(asked.Ingress.Namespace, asked.Ingress.Name, kind, asked.Secret, $"{host} {text}") { Content = own?.Content ?? "" };

@@ -27,6 +27,8 @@ internal sealed class IngressNode : IAsyncDisposable
     private readonly AcmeFeed _acme;
     private readonly IngressProxy _proxy;
     private readonly DoorWatch _door;
+    private readonly GatewayFeed _gateways;
+    private IngressState _state = IngressState.None;
     private IngressTable? _table;
     private HashSet<IngressFlaw> _flaws = [];
     private string? _told, _problem;
@@ -39,15 +41,27 @@ internal sealed class IngressNode : IAsyncDisposable
         System.Net.IPAddress listenOn = System.Net.IPAddress.IsLoopback(options.Address) ? options.Address : options.AnyAddress;
         _passwords = new(client, options, "passwords", (secret, _) => new PasswordSecret(secret));
         _acme = new AcmeFeed(client, options);
+        _gateways = new GatewayFeed(client, options);
         _warnings = new IngressWarnings(client, options, _passwords.Find);
         _proxy = new IngressProxy(listenOn, options.Ingress, CertificateOf, _passwords.Find) { Challenges = AnswerTo };
         _door = new DoorWatch(_proxy, _certificates, options);
     }
 
+    /// <inheritdoc cref="AddressKeeper.FindHoldable"/>
+    public Func<string> FindHoldable { get; init; } = () => "";
+
+    /// <summary>True once the proxy has got its first routes, and has tried to open its ports.</summary>
+    public bool HasStarted { get; private set; }
+
+    public bool IsListening => !_proxy.Open.IsEmpty;
+
+    /// <inheritdoc cref="IngressProxy.ShedConnections"/>
+    public void ShedConnections() => _proxy.ShedConnections();
+
     /// <summary>The loops that watch the Ingresses and warn of their flaws.</summary>
     public BackgroundLoop[] Loops(Action changed)
     {
-        _acme.Changed = changed;
+        _acme.Changed = _gateways.Changed = changed;
         return [.. _ingresses.Loops("ingresses", _client, _options, changed), new("ingress-warnings", _warnings.RunAsync), _door.Loop(changed)];
     }
 
@@ -57,9 +71,14 @@ internal sealed class IngressNode : IAsyncDisposable
         CancellationToken cancellation)
     {
         if (!_ingresses.IsComplete) return true;
+        // The leader creates a deleted Service again. No route may vanish meanwhile.
+        if (services.FirstOrDefault(IngressState.IsItsService) is { } own) _state = IngressState.Of(own);
+        if (await _gateways.ApplyAsync(_state) is not { } gateways) return false;
+        _proxy.Routes.External.ClusterRanges = ExternalServers.RangesOf(_options, nodes, services, _state);
         HostHolds holds = await _acme.ApplyAsync(_options.Settings());
         var reach = new EndpointReach(_options.Node, nodes) { DeadNodes = deadNodes };
-        IngressTable table = _table = IngressTable.Build(_ingresses.All(), services, slices, reach, _options.Settings(), _table, holds);
+        IngressTable table = _table = IngressTable.Build(
+            _ingresses.All(), services, slices, reach, _options.Settings(), _table, holds, _state, gateways);
         await _certificates.ApplyAsync(table.Secrets);
         await _passwords.FollowAsync(table.PasswordSecrets);
         string? problem = await _proxy.ApplyAsync(table, cancellation);
@@ -71,6 +90,8 @@ internal sealed class IngressNode : IAsyncDisposable
         }
         _problem = problem;
         _door.Apply(table);
+        _proxy.Routes.IsHealthy = _door.FindFault(nodes) == "" && !IsLeaving(slices);
+        HasStarted = true;
         // A request without queens would hold up all other changes. Their first list causes another call.
         if (!_ingresses.IsHeard) return problem is null;
         _warnings.Consider(table, nodes.Where(node => node.Name != _options.Node));
@@ -94,7 +115,14 @@ internal sealed class IngressNode : IAsyncDisposable
         await _certificates.DisposeAsync();
         await _passwords.DisposeAsync();
         await _acme.DisposeAsync();
+        await _gateways.DisposeAsync();
     }
+
+    /// <summary>True if the leader prefers other nodes, as after a drain.</summary>
+    private bool IsLeaving(IEnumerable<EndpointSlice> slices) => slices
+        .Where(slice => ServiceKeys.Of(slice) == $"{IngressState.Namespace}/{IngressState.ServiceName}")
+        .SelectMany(slice => slice.Endpoints)
+        .Any(endpoint => endpoint.NodeName == _options.Node && endpoint.Conditions.Ready == false);
 
     private IEnumerable<IngressFlaw> FlawsOf(IngressTable table)
     {
@@ -125,17 +153,19 @@ internal sealed class IngressNode : IAsyncDisposable
     private async Task<bool> TellPortsAsync(string ports, string fault, CancellationToken cancellation)
     {
         string state = HiveIngress.FaultText(ports, fault);
-        if (state == _told) return true;
+        string? proxy = ports.Length == 0 ? null : new NodeProxy(_options.Ingress.Http, _options.Ingress.Https, FindHoldable()).ToString();
+        if (state + proxy == _told) return true;
         var annotations = new JsonObject
         {
             [HiveIngress.PortsAnnotation] = ports.Length == 0 ? null : ports,
             [HiveIngress.GuardsAnnotation] = ports.Length == 0 ? null : "true",
+            [NodeProxy.Annotation] = proxy,
             [HiveIngress.FaultAnnotation] = fault.Length == 0 ? null : state,
         };
         ApiAnswer answer = await _client.PatchAsync(
             $"/api/v1/nodes/{_options.Node}", new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } },
             KubernetesClient.MergePatch, cancellation);
-        if (answer.Ok) _told = state;
+        if (answer.Ok) _told = state + proxy;
         return answer.Ok;
     }
 }

@@ -22,6 +22,9 @@ namespace Hive.Network.Ingresses;
 /// <summary>The HTTP servers of a node for Ingresses. Their ports are open only while there is an Ingress.</summary>
 internal sealed class IngressProxy : IAsyncDisposable
 {
+    /// <summary>Clients connect to the former holder of the address until they hear of the new one.</summary>
+    private const int MoveMilliseconds = 5000;
+
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
     private readonly IPAddress _address;
     private readonly IngressPorts _ports;
@@ -29,6 +32,9 @@ internal sealed class IngressProxy : IAsyncDisposable
     private readonly RouteHandler _routes;
     private readonly ClientSockets _sockets;
     private IngressTable _table = IngressTable.Empty;
+
+    /// <summary>Connections from before this tick count end after their next answer. Zero if none was shed.</summary>
+    private long _shedBefore;
 
     /// <summary>Servers by port. Replaced as a whole, because requests read it concurrently.</summary>
     private ImmutableSortedDictionary<int, WebApplication> _open = ImmutableSortedDictionary<int, WebApplication>.Empty;
@@ -44,6 +50,8 @@ internal sealed class IngressProxy : IAsyncDisposable
 
     /// <inheritdoc cref="RouteHandler.Challenges"/>
     public Func<string, string?> Challenges { get => _routes.Challenges; init => _routes.Challenges = value; }
+
+    public RouteHandler Routes => _routes;
 
     public RouteAnswers Answers { get; } = new(TimeProvider.System);
 
@@ -82,6 +90,9 @@ internal sealed class IngressProxy : IAsyncDisposable
         KeptListeners.CloseUnused();
         return problems.Count == 0 ? null : string.Join("; ", problems);
     }
+
+    /// <summary>Ends each present connection after its next answer, so that its client connects to the address's new holder.</summary>
+    public void ShedConnections() => Volatile.Write(ref _shedBefore, Environment.TickCount64 + MoveMilliseconds);
 
     public async ValueTask DisposeAsync()
     {
@@ -130,6 +141,7 @@ internal sealed class IngressProxy : IAsyncDisposable
                     });
                     listen.Use(next => LoopConnection.NoteHandshake(next, begins: false));
                 }
+                listen.Use(RequestLineReader.Install);
             });
         });
         builder.Services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory, IngressListener>();
@@ -137,7 +149,13 @@ internal sealed class IngressProxy : IAsyncDisposable
         server.Use(ListenerOf(server).EndKeepAlive);
         server.Use(LoopConnection.NoteUpgrades);
         var forwarder = server.Services.GetRequiredService<IHttpForwarder>();
-        server.Run(context => HttpProtocol.IsHttp2(context.Request.Protocol) ? ServeStreamAsync(context) : ServeAsync(context));
+        server.Run(context =>
+        {
+            if (_shedBefore != 0 && context.Features.Get<LoopConnection>()?.OpenedAt <= _shedBefore) context.Connection.RequestClose();
+            if (HttpProtocol.IsHttp2(context.Request.Protocol)) return ServeStreamAsync(context);
+            RequestLineReader.ExpectNext(context);
+            return ServeAsync(context);
+        });
         return server;
 
         Task ServeAsync(HttpContext context) =>

@@ -15,6 +15,9 @@ internal sealed record IngressRequest(string Method, bool IsHttps, string HostAn
     /// <summary>In lower case, without port and final dot.</summary>
     public string Host { get; } = new HostString(HostAndPort).Host.TrimEnd('.').ToLowerInvariant();
 
+    /// <summary>For the conditions of HTTPRoutes. Without it, none of them matches.</summary>
+    public HttpRequest? Http { get; init; }
+
     public string Scheme => IsHttps ? "https" : "http";
 
     /// <summary>Only a trusted proxy may name another caller or protocol.</summary>
@@ -23,7 +26,10 @@ internal sealed record IngressRequest(string Method, bool IsHttps, string HostAn
         IHeaderDictionary headers = context.Request.Headers;
         IPAddress peer = Unmapped(context.Connection.RemoteIpAddress ?? IPAddress.None);
         var request = new IngressRequest(
-            context.Request.Method, context.Request.IsHttps, headers.Host.ToString(), context.Connection.LocalPort, target, peer);
+            context.Request.Method, context.Request.IsHttps, headers.Host.ToString(), context.Connection.LocalPort, target, peer)
+        {
+            Http = context.Request,
+        };
         if (!IsIn(trusted, peer)) return request;
         request = request with { Caller = CallerBehind(peer, headers["X-Forwarded-For"].ToString(), trusted) };
         string scheme = headers["X-Forwarded-Proto"].ToString().Split(',', StringSplitOptions.TrimEntries)[^1].ToLowerInvariant();

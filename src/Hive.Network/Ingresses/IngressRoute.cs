@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Hive.Network.Services;
 using Hive.Objects;
@@ -31,8 +32,27 @@ public enum BackendProtocol
 /// <param name="Problem">Why no backend can answer. Empty if <paramref name="Backends"/> has one.</param>
 public sealed record IngressTarget(string Service, BackendProtocol Protocol, ImmutableArray<Backend> Backends, string Problem)
 {
+    /// <summary>True if the Service or its port does not exist, or may not be used.</summary>
+    internal bool IsInvalid { get; init; }
+
+    /// <summary>Host and port of the server of an ExternalName Service. Null if the target has pods.</summary>
+    internal string? External { get; init; }
+
+    internal string ServiceUid { get; init; } = "";
+
+    /// <summary>The cookie that the Service itself asks for, or null.</summary>
+    internal AffinityCookie? Affinity { get; init; }
+
+    /// <summary>Counts the requests, which go to the pods in turn. A table hands it on to the next one.</summary>
+    internal StrongBox<uint> Turn { get; init; } = new();
+
     /// <summary>Scheme, address and port of each backend.</summary>
-    internal string[] Origins => field ??= [.. Backends.Select(pod => $"{Scheme}://{new System.Net.IPEndPoint(pod.Address, pod.Port)}")];
+    internal string[] Origins => field ??= External is not null
+        ? [$"{Scheme}://{External}"]
+        : [.. Backends.Select(pod => $"{Scheme}://{new System.Net.IPEndPoint(pod.Address, pod.Port)}")];
+
+    /// <summary>The cookie's value for each of the <see cref="Origins"/>.</summary>
+    internal string[] AffinityKeys => field ??= [.. Origins.Select(origin => CookieAffinity.KeyOf(ServiceUid, origin))];
 
     private string Scheme => Protocol is BackendProtocol.Https or BackendProtocol.Https2 ? "https" : "http";
 }
@@ -56,6 +76,13 @@ public sealed record IngressRoute(string Path, bool IsExact, bool IsDefault, boo
     public string Host { get; init; } = "";
 
     public IngressOptions Options { get; init; } = IngressOptions.Plain;
+
+    internal Time? CreatedAt { get; init; }
+
+    /// <summary>Null for a route of an Ingress.</summary>
+    internal GatewayEntry? Gateway { get; init; }
+
+    internal AffinityCookie? Affinity => Options.Affinity ?? Target.Affinity;
 
     /// <summary>Null unless the path is a regular expression.</summary>
     public Regex? Pattern { get; init; }

@@ -1,15 +1,17 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Hive.Network.Feed;
 using Hive.Network.Services;
 using Hive.Objects;
+using Microsoft.AspNetCore.Http;
 
 namespace Hive.Network.Ingresses;
 
 /// <summary>
-/// The routes of all Ingresses of Hive's class at one moment. If two Ingresses define the same host
-/// and path, the older one wins. Pure.
+/// The routes of all Ingresses and HTTPRoutes that Hive serves at one moment. If two define the same
+/// host and path, the older one wins. Pure.
 /// </summary>
 public sealed class IngressTable
 {
@@ -23,8 +25,8 @@ public sealed class IngressTable
     /// <summary>Certificates by host, without duplicates.</summary>
     public ImmutableArray<IngressSecret> Secrets { get; private init; } = [];
 
-    /// <summary>True if there is no route.</summary>
-    public bool IsEmpty => _hosts.IsEmpty;
+    /// <summary>True if there is no route and no listener of a Gateway.</summary>
+    public bool IsEmpty => _hosts.IsEmpty && !HasListeners;
 
     internal ImmutableArray<(Ingress Ingress, IngressOptions Options)> Ingresses { get; private init; } = [];
 
@@ -39,6 +41,13 @@ public sealed class IngressTable
 
     private HashSet<string> PatternHosts => field ??= [.. Routes.Where(route => route.Pattern is not null).Select(route => route.Host)];
 
+    private bool HasListeners { get; init; }
+
+    private Dictionary<string, StrongBox<uint>> Turns { get; init; } = [];
+
+    /// <summary>The Ingresses of further classes. Their resolved forms must stay the same objects, or they are parsed again.</summary>
+    private ConditionalWeakTable<Ingress, Ingress> Resolved { get; init; } = [];
+
     private HostHolds Holds { get; init; } = HostHolds.None;
 
     private ImmutableArray<ParsedIngress> Parsed { get; init; } = [];
@@ -46,29 +55,44 @@ public sealed class IngressTable
     /// <summary>An Ingress that is refused keeps its routes, so that no other route gets their requests.</summary>
     public static IngressTable Build(
         IEnumerable<Ingress> ingresses, IEnumerable<Service> services, IEnumerable<EndpointSlice> slices, EndpointReach reach,
-        ClusterSettings? settings = null, IngressTable? previous = null, HostHolds? holds = null)
+        ClusterSettings? settings = null, IngressTable? previous = null, HostHolds? holds = null,
+        IngressState? state = null, GatewayRoutes? gateways = null)
     {
+        gateways ??= GatewayRoutes.None;
+        ConditionalWeakTable<Ingress, Ingress> resolved = previous?.Resolved ?? [];
+        Ingress Resolve(Ingress stored) =>
+            state?.Resolve(stored) is { } own && !ReferenceEquals(own, stored) ? resolved.GetOrAdd(stored, own) : stored;
+
         holds ??= HostHolds.None;
         var known = new Dictionary<Ingress, ParsedIngress>(ReferenceEqualityComparer.Instance);
         foreach (ParsedIngress one in (previous ?? Empty).Parsed.Where(one => !one.IsClosed)) known[one.Ingress] = one;
-        ImmutableArray<ParsedIngress> served = [.. ingresses.Where(HiveIngress.Serves).Order(IngressFlaws.OldestFirst)
+        ImmutableArray<ParsedIngress> served = [.. ingresses.Select(Resolve).Where(HiveIngress.Serves).Order(IngressFlaws.OldestFirst)
             .GroupBy(ingress => ingress.Metadata.Namespace, StringComparer.Ordinal)
             .SelectMany(space => ParsedIngress.OfNamespace(space, known.GetValueOrDefault))
             .OrderBy(one => one.Options.IsCanary).ThenBy(one => one.Ingress, IngressFlaws.OldestFirst)];
-        if (served.IsEmpty) return Empty;
+        if (served.IsEmpty && !gateways.HasListeners) return Empty;
+        ImmutableArray<(Ingress Ingress, IngressOptions Options)> all =
+        [
+            .. served.Select(one => (one.Ingress, one.Options)).Concat(gateways.Derived.Select(one => (one, IngressOptions.Plain)))
+                .OrderBy(one => one.Item2.IsCanary).ThenBy(one => one.Item1, IngressFlaws.OldestFirst),
+        ];
         settings ??= ClusterSettings.Defaults;
-        var targets = new TargetFinder(services, slices, reach, ClusterDomains.Of(settings));
+        var targets = new TargetFinder(services, slices, reach, ClusterDomains.Of(settings), (previous ?? Empty).Turns);
         HashSet<string> patternHosts = [.. served.Where(one => one.Options.UsesPatterns).SelectMany(one => one.Ingress.Spec.Rules)
             .Select(rule => rule.Host.ToLowerInvariant())];
-        return new IngressTable(served.SelectMany(one => RoutesOf(one, targets, patternHosts))
+        return new IngressTable(served.SelectMany(one => RoutesOf(one, targets, patternHosts)).Concat(gateways.Compile(targets))
             .GroupBy(route => route.Host, StringComparer.Ordinal)
-            .ToImmutableSortedDictionary(host => host.Key, InOrder, StringComparer.Ordinal))
+            .ToImmutableSortedDictionary(host => host.Key, RouteOrder.Of, StringComparer.Ordinal))
         {
             Parsed = served,
             Holds = holds,
-            Ingresses = [.. served.Select(one => (one.Ingress, one.Options))],
-            Secrets = [.. served.SelectMany(one => SecretsOf(one.Ingress))
-                .OrderByDescending(secret => holds.Allows(secret.Host, secret.Namespace)).DistinctBy(secret => secret.Host)
+            HasListeners = gateways.HasListeners,
+            Turns = targets.Turns,
+            Resolved = resolved,
+            Ingresses = all,
+            Secrets = [.. all.SelectMany(one => SecretsOf(one.Ingress))
+                .OrderByDescending(secret => holds.Allows(secret.Secret.Host, secret.User)).Select(one => one.Secret)
+                .DistinctBy(secret => secret.Host)
                 .OrderBy(secret => secret.Host, StringComparer.Ordinal)],
             TrustedProxies = [.. settings.Get(SettingTable.TrustedProxies).Select(IPNetwork.Parse)],
         };
@@ -79,18 +103,28 @@ public sealed class IngressTable
     /// except default backends. Only the holders of a host get its ACME challenges.
     /// </summary>
     /// <param name="path">One of the readings of a <see cref="RequestTarget"/>.</param>
-    public IngressRoute? Find(string host, string path, PatternBudget? budget = null)
+    /// <param name="request">For the conditions of HTTPRoutes, which also match after others of a more specific host have not.</param>
+    public IngressRoute? Find(string host, string path, PatternBudget? budget = null, HttpRequest? request = null)
     {
-        bool hasRules = false, isChallenge = path.StartsWith(AcmeSecrets.ChallengePath, StringComparison.Ordinal);
-        foreach (string name in IngressHosts.Of(host))
+        bool hasRules = false, hasIngressRules = false;
+        bool isChallenge = path.StartsWith(AcmeSecrets.ChallengePath, StringComparison.Ordinal);
+        foreach (string name in HasListeners ? GatewayHosts.Over(host) : IngressHosts.Of(host))
         {
             if (!_hosts.TryGetValue(name, out ImmutableArray<IngressRoute> routes)) continue;
             if (isChallenge) routes = OfHolders(routes, host);
+            // The wildcard of an Ingress stands for only one label.
+            if (HasListeners && name is ['*', ..] && name.AsSpan().Count('.') < host.AsSpan().Count('.'))
+            {
+                routes = routes.RemoveAll(route => route.Gateway is null);
+            }
             foreach (IngressRoute route in routes)
             {
-                if ((route.IsDefault || !hasRules) && (budget?.Matches(route, path) ?? route.Matches(path))) return route;
+                if (hasRules && !route.IsDefault && (hasIngressRules || route.Gateway is null)) continue;
+                if (!(budget?.Matches(route, path) ?? route.Matches(path))) continue;
+                if (route.Gateway is not { } entry || (request is not null && entry.Admits(host, request))) return route;
             }
             hasRules |= routes.Any(route => !route.IsDefault);
+            hasIngressRules |= routes.Any(route => !route.IsDefault && route.Gateway is null);
         }
         return null;
     }
@@ -101,16 +135,12 @@ public sealed class IngressTable
     private ImmutableArray<IngressRoute> OfHolders(ImmutableArray<IngressRoute> routes, string host) =>
         routes.RemoveAll(route => !Holds.Allows(host, route.Namespace));
 
-    /// <summary>The sorting is stable, so of two equal paths the older one comes first.</summary>
-    private static ImmutableArray<IngressRoute> InOrder(IEnumerable<IngressRoute> routes) =>
-        [.. routes.OrderBy(route => route.IsDefault).ThenByDescending(route => route.IsExact)
-            .ThenByDescending(route => Math.Max(route.Path.Length, "/".Length))];
-
-    private static IEnumerable<IngressSecret> SecretsOf(Ingress ingress) =>
+    private static IEnumerable<(IngressSecret Secret, string User)> SecretsOf(Ingress ingress) =>
         from tls in ingress.Spec.Tls
         where tls.SecretName.Length > 0
         from host in tls.Hosts.DefaultIfEmpty("")
-        select new IngressSecret(host.ToLowerInvariant(), ingress.Metadata.Namespace, tls.SecretName);
+        let secret = DerivedIngress.SecretOf(ingress, tls.SecretName)
+        select (new IngressSecret(host.ToLowerInvariant(), secret.Namespace, secret.Name), ingress.Namespace);
 
     private static IEnumerable<IngressRoute> RoutesOf(ParsedIngress parsed, TargetFinder targets, HashSet<string> patternHosts)
     {
@@ -126,6 +156,7 @@ public sealed class IngressTable
             {
                 Namespace = space,
                 Ingress = ingress.Name,
+                CreatedAt = ingress.Metadata.CreationTimestamp,
                 Service = backend.Service?.Name ?? "",
                 Host = host,
                 Options = options,

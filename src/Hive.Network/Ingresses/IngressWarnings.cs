@@ -86,9 +86,13 @@ internal sealed class IngressWarnings(KubernetesClient client, NodeNetworkOption
             Name = warning.Name,
             Uid = warning.Uid,
         };
+        if (DerivedIngress.SourceOf(warning.Name) is { } real)
+        {
+            about = about with { Kind = real.Kind, ApiVersion = $"{GatewayApi.Group}/v1", Name = real.Name };
+        }
         string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(warning.Uid + warning.Message)))[..16];
         Event news = NetworkEvents.Compose(options, warning.Reason, warning.Message, about, "hive-ingress");
-        string name = $"{warning.Name[..Math.Min(warning.Name.Length, LongestName)].TrimEnd('.', '-')}.{hash}";
+        string name = $"{about.Name[..Math.Min(about.Name.Length, LongestName)].TrimEnd('.', '-')}.{hash}";
         ApiAnswer answer = await client.CreateAsync($"/api/v1/namespaces/{warning.Namespace}/events",
             HiveJson.ToNode(news with { Metadata = news.Metadata with { Name = name } }), cancellation);
         return answer.Code is not (0 or 429 or >= 500);

@@ -19,17 +19,20 @@ internal sealed class PodClient : IDisposable
 
     /// <summary>Maximum number of pods that are tried for one request if connecting fails.</summary>
     private const int Tries = 3;
-    private static readonly TimeSpan LongestHandshake = TimeSpan.FromSeconds(75);
+    private static readonly TimeSpan LongestHandshake = TimeSpan.FromSeconds(75), ResolveAgainAfter = TimeSpan.FromMinutes(1);
     private readonly PodDialer _dialer;
-    private uint _turn;
+    private readonly HttpMessageInvoker _external;
 
     [SuppressMessage("Security", "CA5359", Justification = "No authority issues certificates for pods.")]
-    public PodClient(ClientSockets sockets)
+    public PodClient(ClientSockets sockets, ExternalServers external)
     {
         _dialer = new PodDialer(sockets, TimeProvider.System);
         SocketsHttpHandler handler = HandlerOf((pod, limit) => _dialer.ConnectAsync(new(IPAddress.Parse(pod.Host), pod.Port), limit));
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
         Http = new HttpMessageInvoker(handler);
+        SocketsHttpHandler outside = Handler(external.ResolveAsync);
+        (outside.SslOptions, outside.PooledConnectionLifetime) = (handler.SslOptions, ResolveAgainAfter);
+        _external = new HttpMessageInvoker(outside);
     }
 
     public HttpMessageInvoker Http { get; }
@@ -64,9 +67,10 @@ internal sealed class PodClient : IDisposable
         failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
     /// <summary>Scheme, address and port of the pods to try for one request. The target must have pods.</summary>
-    public string[] OriginsOf(IngressTarget target)
+    /// <param name="preferred">The index of the first pod. Negative for the pod whose turn it is.</param>
+    public static string[] OriginsOf(IngressTarget target, int preferred = -1)
     {
-        uint first = Interlocked.Increment(ref _turn);
+        uint first = preferred >= 0 ? (uint)preferred : Interlocked.Increment(ref target.Turn.Value);
         string[] all = target.Origins, origins = new string[Math.Min(Tries, all.Length)];
         for (uint i = 0; i < origins.Length; i++) origins[i] = all[(first + i) % (uint)all.Length];
         return origins;
@@ -75,18 +79,24 @@ internal sealed class PodClient : IDisposable
     /// <summary>Null if a pod has answered, or the caller has left.</summary>
     public async Task<OwnAnswer?> ForwardAsync(HttpContext context, IHttpForwarder forwarder, IngressRoute route, HttpTransformer headers)
     {
+        bool mayBeQuiet = route.Options.KeepsQuietStreams && QuietStreams.IsAskedFor(context.Request);
+        if (mayBeQuiet) QuietStreams.KeepAlive(context);
+        using CancellationTokenSource? deadline = route.Gateway?.Rule.Timeout is { Ticks: > 0 } timeout ? new(timeout) : null;
         var config = new ForwarderRequestConfig
         {
             Version =
                 route.Target.Protocol is BackendProtocol.Http2 or BackendProtocol.Https2 ? HttpVersion.Version20 : HttpVersion.Version11,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            ActivityTimeout = route.Options.IdleTimeout,
+            ActivityTimeout = mayBeQuiet ? QuietStreams.LongestSilence : route.Options.IdleTimeout,
         };
-        string[] origins = OriginsOf(route.Target);
+        int preferred = route.Affinity is { } cookie ? CookieAffinity.FindPod(context.Request, cookie, route.Target) : -1;
+        string[] origins = OriginsOf(route.Target, preferred);
+        HttpMessageInvoker client = route.Target.External is null ? Http : _external;
         for (int i = 0; ; i++)
         {
-            ForwarderError error = await forwarder.SendAsync(context, origins[i], Http, config, headers);
+            ForwarderError error = await forwarder.SendAsync(context, origins[i], client, config, headers, deadline?.Token ?? default);
             if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested) return null;
+            if (deadline?.IsCancellationRequested == true) return AnswerFor(null, StatusCodes.Status504GatewayTimeout, route);
             Exception? failure = context.Features.Get<IForwarderErrorFeature>()?.Exception;
             if (!IsBodyUnread(context) || !IsUnreachable(failure) || i + 1 == origins.Length)
             {
@@ -96,7 +106,11 @@ internal sealed class PodClient : IDisposable
         }
     }
 
-    public void Dispose() => Http.Dispose();
+    public void Dispose()
+    {
+        Http.Dispose();
+        _external.Dispose();
+    }
 
     /// <summary>A body can be sent only once. Kestrel makes its limit read-only at the first read.</summary>
     private static bool IsBodyUnread(HttpContext context) =>
@@ -110,13 +124,18 @@ internal sealed class PodClient : IDisposable
             if (cause is BadHttpRequestException { StatusCode: 413 } && route.Options.BodyBytes is { } most) return TooLarge(most);
             if (cause is SocketException { SocketErrorCode: SocketError.TimedOut }) code = 504;
             if (cause is SocketException { SocketErrorCode: SocketError.TooManyOpenSockets }) code = 503;
+            if (cause is SocketException { SocketErrorCode: SocketError.AccessDenied } && route.Target.External is not null)
+            {
+                return new(503, $"the name of {route.Target.Service} leads into the cluster or to this machine; use an EndpointSlice");
+            }
         }
+        string server = route.Target.External is null ? "a pod" : "the server";
         return new(code, code switch
         {
             400 or 408 => "the request is malformed, or its body did not arrive",
             503 => "this node has too many connections; try again later",
-            504 => $"a pod of {route.Target.Service} did not answer in time",
-            _ => $"a pod of {route.Target.Service} did not answer, or closed the connection",
+            504 => $"{server} of {route.Target.Service} did not answer in time",
+            _ => $"{server} of {route.Target.Service} did not answer, or closed the connection",
         });
     }
 

@@ -68,6 +68,7 @@ internal sealed class PodDialer(ClientSockets sockets, TimeProvider clock)
         try
         {
             socket.NoDelay = true;
+            QuietStreams.KeepAlive(socket);
             if (isMarked) IngressMark.Set(socket);
             else Encryption.TunnelMark.TrySet(socket);
             return await LoopStream.ConnectAsync(socket, to, cancellation);

@@ -19,13 +19,14 @@ internal sealed class RouteAnswers(TimeProvider clock)
     private readonly long _start = clock.GetTimestamp();
     private readonly Lock _gate = new();
     private RouteTally[] _all = [];
+    private bool _isListening;
     private volatile Dictionary<IngressRoute, RouteTally> _byRoute = [];
     private volatile Dictionary<string, RouteTally[]> _byHost = [];
 
     public void Apply(IngressTable table)
     {
-        static (string, string, string, string, bool, bool) KeyOf(IngressRoute route) =>
-            (route.Namespace, route.Ingress, route.Host, route.Path, route.IsExact, route.IsDefault);
+        static (string, string, string, string, bool, bool, (int, int)?) KeyOf(IngressRoute route) =>
+            (route.Namespace, route.Ingress, route.Host, route.Path, route.IsExact, route.IsDefault, route.Gateway?.Place);
 
         lock (_gate)
         {
@@ -42,6 +43,7 @@ internal sealed class RouteAnswers(TimeProvider clock)
             _all = [.. NodeSight.Share(gone, tally => tally.Route.Namespace, MostGone), .. byRoute.Values];
             _byHost = _all.GroupBy(tally => tally.Route.Host).ToDictionary(host => host.Key, host => host.Take(MostOfHost).ToArray());
             _byRoute = byRoute;
+            _isListening = !table.IsEmpty;
         }
     }
 
@@ -83,7 +85,7 @@ internal sealed class RouteAnswers(TimeProvider clock)
         lock (_gate)
         {
             TimeSpan now = clock.GetElapsedTime(_start);
-            return [.. _all.Where(one => !IsForgotten(one, now)).Select(one => one.Close(now, _byRoute.Count > 0)).OfType<FailingRoute>()];
+            return [.. _all.Where(one => !IsForgotten(one, now)).Select(one => one.Close(now, _isListening)).OfType<FailingRoute>()];
         }
     }
 

@@ -12,18 +12,28 @@ namespace Hive.Network.Ingresses;
 /// <summary>Takes one request through its steps: choice of the route, protection, and forwarding.</summary>
 internal sealed class RouteHandler : IDisposable
 {
+    /// <summary>A load balancer in front of the nodes asks for this path, on any host.</summary>
+    public const string HealthPath = "/.well-known/hive-ingress-health";
+
     /// <summary>A caller that leaves sooner has not waited for an answer.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(900);
     private readonly RouteAnswers _answers;
     private readonly PodClient _pods;
     private readonly RouteGuard _guard;
+    private readonly CallerLimiter _limiter = new(TimeProvider.System);
 
     /// <param name="isLocal">True if only this machine can call the proxy.</param>
     public RouteHandler(Func<SecretName, PasswordSecret?> passwords, RouteAnswers answers, ClientSockets sockets, bool isLocal)
     {
-        _pods = new PodClient(sockets);
+        External = new ExternalServers(isLocal);
+        _pods = new PodClient(sockets, External);
         (_guard, _answers) = (new RouteGuard(passwords, _pods, isLocal), answers);
     }
+
+    public ExternalServers External { get; }
+
+    /// <summary>False if load balancers should prefer other nodes.</summary>
+    public bool IsHealthy { get; set; } = true;
 
     /// <summary>Returns the answer to an ACME token, or null if the routes decide.</summary>
     public Func<string, string?> Challenges { get; set; } = _ => null;
@@ -39,12 +49,15 @@ internal sealed class RouteHandler : IDisposable
             await context.Response.WriteAsync(proof);
             return;
         }
-        if (await TryForwardAsync(context, table, forwarder, httpsPort) is not { } answer) return;
+        OwnAnswer? answer = path == HealthPath ? Health() : await TryForwardAsync(context, table, forwarder, httpsPort);
+        if (answer is null) return;
         HttpResponse response = context.Response;
         response.StatusCode = answer.Code;
         if (answer.Location is not null) response.Headers.Location = answer.Location;
         if (answer.Challenge is not null) response.Headers.WWWAuthenticate = answer.Challenge;
-        if (answer.Code == StatusCodes.Status304NotModified) return;
+        response.Headers.Server = ForwardedHeaders.ServerName;
+        foreach (HeaderEdit edit in answer.Headers) GatewayFilters.Apply(edit, response.Headers);
+        if (answer.Code is StatusCodes.Status204NoContent or StatusCodes.Status304NotModified) return;
         response.ContentType = "text/plain; charset=utf-8";
         await response.WriteAsync($"{answer.Code}: {answer.Reason}\n");
     }
@@ -54,6 +67,8 @@ internal sealed class RouteHandler : IDisposable
         _guard.Dispose();
         _pods.Dispose();
     }
+
+    private OwnAnswer Health() => IsHealthy ? new(200, "this node serves") : new(503, "this node is drained, or lacks a port");
 
     /// <summary>Null if a pod has answered.</summary>
     private async Task<OwnAnswer?> TryForwardAsync(HttpContext context, IngressTable table, IHttpForwarder forwarder, int? httpsPort)
@@ -79,6 +94,10 @@ internal sealed class RouteHandler : IDisposable
             if (answer.Code >= 400) _answers.Count(tally, call, answer.Code, kind);
             return answer;
         }
+        if (route.Gateway is { } entry) route = entry.Pick(Random.Shared.NextDouble()) ?? route;
+        if (route.Options.Cors is { } cors && CrossOrigin.Apply(context, cors) is { } preflight) return preflight;
+        using IDisposable? permit = route.Options.Limits is { } limits ? _limiter.TryAdmit(route, limits, request.Caller) : null;
+        if (permit is null && route.Options.Limits is not null) return new(429, "too many requests from this address; try again later");
         if (route.Options.BodyBytes is { } most)
         {
             if (context.Request.ContentLength > most) return Counted(PodClient.TooLarge(most), CallFailure.Rejected);
@@ -89,7 +108,16 @@ internal sealed class RouteHandler : IDisposable
         {
             return Counted(refusal, CallFailure.NotServed);
         }
-        if (route.Target.Problem.Length > 0) return Counted(new(503, route.Target.Problem), CallFailure.NoBackend);
+        if (route.Target.Problem.Length > 0)
+        {
+            int code = route is { Gateway: not null, Target.IsInvalid: true } ? 500 : 503;
+            return Counted(new(code, route.Target.Problem), CallFailure.NoBackend);
+        }
+        if (route.Target.External is not null && !ExternalServers.TryMark(context.Request.Headers, route.Target))
+        {
+            return Counted(new(508, $"the name of {route.Target.Service} leads back to this route"), CallFailure.NoBackend);
+        }
+        if (route.Gateway is not null) GatewayFilters.EditRequest(route.Gateway.Rule, context.Request.Headers, headers);
         long began = Stopwatch.GetTimestamp();
         OwnAnswer? failure = await _pods.ForwardAsync(context, forwarder, route, headers);
         if (failure is not null) return Counted(failure, failure.Code == 504 ? CallFailure.NoAnswer : CallFailure.Refused);

@@ -12,6 +12,8 @@ internal sealed record OwnAnswer(int Code, string Reason)
     /// <summary>The value of <c>WWW-Authenticate</c>.</summary>
     public string? Challenge { get; init; }
 
+    public IReadOnlyList<HeaderEdit> Headers { get; init; } = [];
+
     public static OwnAnswer Redirect(int code, string location) => new(code, $"see {location}") { Location = location };
 }
 
@@ -28,12 +30,13 @@ internal static class RouteRules
     {
         try
         {
-            IngressRoute? route = table.Find(request.Host, request.Target.Path, budget);
+            IngressRoute? route = table.Find(request.Host, request.Target.Path, budget, request.Http);
             if (route is null) return Answer(new(404, $"no Ingress has a rule for {request.Host}{request.Target.RawPath}"));
             if (IsAmbiguous(table, request, route, budget))
             {
                 return Answer(new(400, "the path is ambiguous; remove its encoded or repeated separators"));
             }
+            if (route.Gateway is { } entry) return GatewayFilters.Choose(route, entry.Rule, request, httpsPort);
             if (!route.Options.Refusals.IsEmpty) return Answer(new(503, "this Ingress is not served; its events say why"));
             if (RedirectOf(route, request, httpsPort) is { } redirect) return Answer(redirect);
             return route.Rewrite is { } rewrite ? Rewritten(route, request, rewrite) : new(route, request.Target.ToString(), null);
@@ -51,7 +54,7 @@ internal static class RouteRules
     {
         foreach (string reading in request.Target.OtherReadings)
         {
-            IngressRoute? other = table.Find(request.Host, reading, budget);
+            IngressRoute? other = table.Find(request.Host, reading, budget, request.Http);
             if (ReferenceEquals(other?.Options, route.Options)) continue;
             if (other is { Options.IsGuarded: true } || request.Target.HidesDots) return true;
         }

@@ -36,6 +36,8 @@ internal sealed class NetworkView(NodeNetworkOptions options)
 
     public Node? OwnNode => Nodes.All().FirstOrDefault(node => node.Name == options.Node);
 
+    public IngressState IngressState => IngressState.Of(Services.Find(IngressState.Namespace, IngressState.ServiceName));
+
     public bool HasOtherMachines => Nodes.All().Any(IsOtherMachine);
 
     /// <summary>Services and Ingresses use no endpoints of other nodes if nothing keeps their calls encrypted.</summary>

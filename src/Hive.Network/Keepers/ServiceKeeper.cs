@@ -99,6 +99,7 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
         var own = new SortedDictionary<string, ImmutableArray<Backend>>(StringComparer.Ordinal) { [DnsService] = dns };
         var reach = new EndpointReach(options.Node, view.ReachableNodes) { FreePorts = _ports.Free, DeadNodes = view.DeadNodes };
         ServiceTable table = ServiceTable.Build(view.Services.All(), view.Slices.All(), reach, own, family);
+        table = Ingresses.AddressRules.AddTo(table, view.OwnNode, options.Address);
         return ReservedPorts.Of(options, view.Nodes.All().SelectMany(NodeRange.AddressesOf)).Restrict(table);
     }
 }

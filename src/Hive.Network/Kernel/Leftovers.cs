@@ -11,7 +11,7 @@ namespace Hive.Network.Kernel;
 internal static class Leftovers
 {
     private static readonly AddressFamily[] Families = [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6];
-    private static readonly string[] Tables = ["pods", "services", "policies", TunnelRuleset.Purpose];
+    private static readonly string[] Tables = ["pods", "services", "policies", TunnelRuleset.Purpose, Ingresses.AddressRules.HandOverTable];
 
     /// <exception cref="NetlinkException">The kernel refuses a deletion.</exception>
     public static async Task RemoveAsync(NodeNames names)
@@ -39,7 +39,7 @@ internal static class Leftovers
             {
                 KernelPass.Delete(kernel, RouteRequests.Remove(route));
             }
-            foreach (string label in new[] { names.GatewayLabel, names.BalancerLabel, names.TrialLabel })
+            foreach (string label in new[] { names.GatewayLabel, names.BalancerLabel, names.IngressLabel, names.TrialLabel })
             {
                 foreach ((IPAddress address, _, _) in RouteRequests.ListAddresses(kernel, label, family).Where(a => a.IsOurs))
                 {

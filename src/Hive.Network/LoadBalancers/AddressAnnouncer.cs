@@ -24,6 +24,22 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
     private HashSet<string> _candidates = [];
     private ImmutableArray<IPAddress> _wanted = [];
 
+    /// <summary>Marks the addresses of this announcer.</summary>
+    public string Label { get; init; } = names.BalancerLabel;
+
+    /// <summary>If set, the kernel removes an address this long after the last <see cref="Apply"/>.</summary>
+    public uint? LeaseSeconds { get; set; }
+
+    /// <summary>True if the address lies on a segment of this machine, and no other program has given it to the machine.</summary>
+    public bool CanAnswerFor(IPAddress address)
+    {
+        lock (_gate)
+        {
+            if (RouteRequests.ListAddresses(_kernel, Label).Any(one => one.IsOurs && one.Address.Equals(address))) return true;
+            return RouteRequests.Find(_kernel, address) is { IsLocal: false, IsOnSegment: true };
+        }
+    }
+
     /// <summary>Answers for exactly these addresses. Returns null, or what failed and why.</summary>
     public string? Apply(ImmutableArray<IPAddress> wanted)
     {
@@ -89,12 +105,15 @@ internal sealed class AddressAnnouncer(NodeNames names, IPAddress node, Repairs?
     {
         try
         {
-            IPAddress[] present = [.. RouteRequests.ListAddresses(_kernel, names.BalancerLabel).Where(a => a.IsOurs)
+            IPAddress[] present = [.. RouteRequests.ListAddresses(_kernel, Label).Where(a => a.IsOurs)
                 .Select(a => a.Address)];
             foreach (IPAddress gone in present.Except(wanted)) _kernel.Send(RouteRequests.RemoveAddress(LoopbackIndex, gone));
-            foreach (IPAddress taken in wanted.Except(present))
+            foreach (IPAddress taken in LeaseSeconds is null ? wanted.Except(present) : wanted)
             {
-                _kernel.Send(RouteRequests.AddAddress(LoopbackIndex, taken, names.BalancerLabel));
+                _kernel.Send(LeaseSeconds is { } seconds
+                    ? RouteRequests.LeaseAddress(LoopbackIndex, taken, seconds, Label)
+                    : RouteRequests.AddAddress(LoopbackIndex, taken, Label));
+                if (present.Contains(taken)) continue;
                 _rhythm.Restart();
                 Tell([taken]);
                 if (isRepair) repairs?.Add($"the address {taken}");

@@ -37,6 +37,8 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
         Features.Set<IConnectionLifetimeFeature>(this);
     }
 
+    public Socket Socket => _socket;
+    public long OpenedAt { get; } = Environment.TickCount64;
     public PipeReader Input { get; }
     public PipeWriter Output { get; }
     public MemoryPool<byte> MemoryPool => RecordPool.Instance;

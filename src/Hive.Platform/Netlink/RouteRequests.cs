@@ -61,8 +61,11 @@ internal static class RouteRequests
     public static NetlinkMessage RemoveAddress(int link, IPAddress address) => AddressMessage(DeleteAddress, NewFlags.None, link, address);
 
     /// <summary>Adds an address that the kernel removes after some seconds, unless it is added again.</summary>
-    public static NetlinkMessage LeaseAddress(int link, IPAddress address, uint seconds) =>
-        AddAddress(link, address).Add(Lifetimes, MemoryMarshal.AsBytes<uint>([seconds, seconds, 0, 0]));
+    public static NetlinkMessage LeaseAddress(int link, IPAddress address, uint seconds) => LeaseAddress(link, address, seconds, null);
+
+    /// <inheritdoc cref="LeaseAddress(int, IPAddress, uint)"/>
+    public static NetlinkMessage LeaseAddress(int link, IPAddress address, uint seconds, string? label) =>
+        AddAddress(link, address, label).Add(Lifetimes, MemoryMarshal.AsBytes<uint>([seconds, seconds, 0, 0]));
 
     public static NetlinkMessage Add(KernelRoute route, ushort flags) => RouteMessage(NewRoute, flags, route);
 

@@ -51,13 +51,15 @@ internal sealed class ExternalAuthClient(PodClient pods, bool isLocal) : IDispos
         if (service is { Problem.Length: > 0 }) return Failed(service.Problem);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         limit.CancelAfter(Timeout);
-        string[] origins = service is null ? [origin.GetLeftPart(UriPartial.Authority)] : pods.OriginsOf(service);
+        string[] origins = service is null ? [origin.GetLeftPart(UriPartial.Authority)] : PodClient.OriginsOf(service);
+        // The certificate of an outside server is checked, also if an ExternalName Service names it.
+        HttpMessageInvoker client = service is { External: null } ? pods.Http : _outside;
         for (int i = 0; ; i++)
         {
             using HttpRequestMessage question = Question(context, request, route, ForwardedHeaders.AddressOf(origins[i], target), origin);
             try
             {
-                using HttpResponseMessage answer = await (service is null ? _outside : pods.Http).SendAsync(question, limit.Token);
+                using HttpResponseMessage answer = await client.SendAsync(question, limit.Token);
                 return Take(answer, context.Response, request, route, headers);
             }
             catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
