@@ -49,7 +49,8 @@ internal sealed class ObjectServer : IDisposable
         Served = new ServedResources(queen, Storage, establishes: queen is BranchQueen);
         Credentials = new CredentialSources(Storage, Store, options, Log);
         _policy = StoredPolicy.Publish(queen, Storage);
-        Authorizer = new Authorizer(new NodeRestriction(new StoredNodeWorld(Storage)), _policy, options.AnonymousTasksFromLoopback);
+        var nodes = new NodeRestriction(new StoredNodeWorld(Storage, Served));
+        Authorizer = new Authorizer(nodes, _policy, options.AnonymousTasksFromLoopback);
 
         var routes = new ProxyRoutes(Storage, Store);
         _webhooks = new WebhookClient(routes, Dialer, limits);

@@ -24,6 +24,7 @@ public sealed class ControllerLawsTests
         DeploymentController => 6,
         StatefulSetController => 8,
         NamespaceController or DaemonSetController or JobController => 3,
+        IngressServiceController => 2,
         _ => 1,
     };
 

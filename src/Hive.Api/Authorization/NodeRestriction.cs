@@ -24,6 +24,9 @@ public sealed class NodeRestriction(INodeWorld world)
         ("", "endpoints", "get") or ("", "events", "create" or "update" or "patch") => new(true),
         ("", "services", _) or ("node.k8s.io", "runtimeclasses", _) or ("storage.k8s.io", "csidrivers", _) => new(request.IsRead),
         ("discovery.k8s.io", "endpointslices", _) or ("networking.k8s.io", "ingresses", _) => new(request.IsRead),
+        // The labels of namespaces decide which routes a Gateway admits.
+        (GatewayApi.Group, GatewayApi.Gateways or GatewayApi.Routes or GatewayApi.Grants, _) or ("", "namespaces", _) =>
+            new(request.IsRead && world.IsRelated(node, GatewayApi.Classes, "", "")),
         ("coordination.k8s.io", "leases", _) when request.Namespace == LeaseNamespace => Own(node, request, "node lease"),
         ("storage.k8s.io", "csinodes", _) => Own(node, request, "CSINode"),
         ("certificates.k8s.io", "certificatesigningrequests", "get" or "list" or "watch" or "create") => new(true),

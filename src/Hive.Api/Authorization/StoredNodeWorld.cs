@@ -5,19 +5,20 @@ using Hive.Store;
 namespace Hive.Api.Authorization;
 
 /// <summary>Reads the data for node restriction from this queen's store.</summary>
-public sealed class StoredNodeWorld(ObjectStorage storage) : INodeWorld
+public sealed class StoredNodeWorld(ObjectStorage storage, ServedResources served) : INodeWorld
 {
     public bool IsRelated(string node, string resource, string @namespace, string name)
     {
         StoreSnapshot at = storage.Local;
         return resource switch
         {
+            GatewayApi.Classes => new StoredRoutes(storage, served.Current, at).State.GatewayClasses.Count > 0,
             "pods" => storage.Find<Pod>(at, @namespace, name)?.Value.Spec.NodeName == node,
             "volumeattachments" => storage.Find<VolumeAttachment>(at, "", name)?.Value.Spec.NodeName == node,
             "persistentvolumes" => storage.Find<PersistentVolume>(at, "", name) is { } volume && IsClaimed(at, node, volume.Value),
             PodReferences.Secrets when AcmeSecrets.IsReserved(@namespace, name) => name is AcmeSecrets.Hosts or AcmeSecrets.Challenges,
             // Every node serves all Ingresses.
-            PodReferences.Secrets => storage.Scan<Ingress>(at, @namespace).Any(ingress => HiveIngress.Needs(ingress, name))
+            PodReferences.Secrets => new StoredRoutes(storage, served.Current, at).Need(@namespace, name)
                 || IsReferredTo(at, node, resource, @namespace, name)
                 || storage.Scan<PersistentVolume>(at, "").Any(one => Needs(one.Spec, @namespace, name) && IsClaimed(at, node, one)),
             _ => IsReferredTo(at, node, resource, @namespace, name),

@@ -15,7 +15,7 @@ namespace Hive.Api.Settings;
 /// which null restores a default, and changes all of them or none. Both methods answer with
 /// <c>chosen</c>, the settings that were set, and <c>problems</c>.
 /// </summary>
-public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits, IPAddress clusterDns) : IEndpoint
+public sealed class SettingsEndpoint(StoreClient store, ObjectStorage storage, ApiLimits limits, IPAddress clusterDns) : IEndpoint
 {
     public const string Path = ClusterSettings.Route;
 
@@ -53,6 +53,9 @@ public sealed class SettingsEndpoint(StoreClient store, ApiLimits limits, IPAddr
                 return StatusErrors.BadRequest("a queen of an earlier release would ignore the settings; upgrade all queens first");
             }
             if (!Changed(settings, changes).TryGet(out settings, out error)) return error;
+            string? address = changes.FindLast(change => change.Setting == SettingTable.IngressAddress).Text;
+            string? conflict = address is null or "" ? null : AddressUse.FindConflict(storage, at, address);
+            if (conflict is not null) return StatusErrors.BadRequest(conflict);
             var write = new TxnOperation(
                 [ObjectStorage.Unchanged(HiveKeys.Settings, at.Get(StoredSettings.Key)?.ModRevision ?? Revision.Zero)],
                 [new PutOperation(StoredSettings.Key, settings.ToJson())], []);

@@ -70,7 +70,7 @@ internal sealed class AcmeKeeper(ObjectServer server, SelfCheck check, TimeSpan 
                 long begun = Stopwatch.GetTimestamp();
                 records.Load(state);
                 if (SetupOf(records)?.Digest != setup.Digest) return;
-                await desk.WorkAsync([.. server.Storage.Scan<Ingress>(state, "")], ending);
+                await desk.WorkAsync(new StoredRoutes(server.Storage, server.Served.Current, state).ForCertificates(), ending);
                 long rest = desk.IsOrdering ? 0 : Rest * Stopwatch.GetElapsedTime(begun).Ticks;
                 TimeSpan pause = TimeSpan.FromTicks(Math.Clamp(rest, tick.Ticks, LongestRest.Ticks));
                 await run.IdleAsync(desk.Finished.WaitAsync(pause, ending));

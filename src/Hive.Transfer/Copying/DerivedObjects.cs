@@ -32,7 +32,7 @@ internal sealed class DerivedObjects(IReadOnlyList<SavedObject> all)
             // Such a token would let machines of the old cluster join.
             "Secret" => item.IsJoinToken || (item.IsTokenSecret
                 && !_byKey.ContainsKey(("ServiceAccount", item.Namespace, item.Annotation("kubernetes.io/service-account.name") ?? ""))),
-            "Service" => item is { Namespace: "default", Name: "kubernetes" },
+            "Service" => item is { Namespace: "default", Name: "kubernetes" } or { Namespace: "kube-system", Name: "hive-ingress" },
             "Endpoints" => !HasManualEndpoints(item.Namespace, item.Name),
             "EndpointSlice.discovery.k8s.io" => item.Controller is not null
                 || !HasManualEndpoints(item.Namespace, item.Label("kubernetes.io/service-name") ?? ""),

@@ -119,7 +119,8 @@ internal sealed class Components
     private static bool IsDefault(SavedObject item) => IsDefaultRole(item)
         || item.Annotation("apf.kubernetes.io/autoupdate-spec") == "true"
         || (item.Type == "PriorityClass.scheduling.k8s.io" && item.Name.StartsWith("system-", StringComparison.Ordinal))
-        || (item.Type == "IngressClass.networking.k8s.io" && $"{item.Spec["controller"]}" == HiveIngress.Controller);
+        || (item is { Type: "IngressClass.networking.k8s.io", Name: HiveIngress.ClassName }
+            && $"{item.Spec["controller"]}" == HiveIngress.Controller);
 
     private Component? ByMarks(SavedObject item)
     {

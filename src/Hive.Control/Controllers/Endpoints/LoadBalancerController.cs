@@ -68,7 +68,8 @@ public sealed class LoadBalancerController(AddressSpan? range, MachineUse? machi
     private void GiveAddresses(IView view, PlanBuilder plan, AddressSpan span, Stored<Service>[] services)
     {
         IEnumerable<string> ofMachines = view.All<Node>().SelectMany(node => BalancerPorts.AddressesOf(node.Value))
-            .Concat(view.All<QueenRecord>().Select(one => one.Value.Address)).Concat(_machines.Addresses);
+            .Concat(view.All<QueenRecord>().Select(one => one.Value.Address)).Concat(_machines.Addresses)
+            .Append(view.Settings.Get(SettingTable.IngressAddress));
         IEnumerable<string> foreign = services.Select(one => one.Value)
             .Where(one => one.Spec.Type == ServiceType.LoadBalancer && !IsOurs(one))
             .SelectMany(one => one.Status.LoadBalancer.Ingress.Select(entry => entry.Ip))
