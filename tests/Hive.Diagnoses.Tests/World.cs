@@ -33,7 +33,7 @@ internal sealed class World : IObjectSource, ITimeline
 
     public ClusterSettings Settings { get; set; } = ClusterSettings.Inherited;
 
-    public ResourceCatalog Kinds => KindCatalog.BuiltIn;
+    public ResourceCatalog Kinds { get; set; } = KindCatalog.BuiltIn;
 
     public void Pass(double seconds) => Now += TimeSpan.FromSeconds(seconds);
 
@@ -72,7 +72,7 @@ internal sealed class World : IObjectSource, ITimeline
 
     public void Record(EntryType type, HiveObject value, IReadOnlyList<FieldChange>? changes = null, params string[] lines)
     {
-        KindDefinition kind = Kinds.Of(value);
+        KindDefinition kind = value is CustomObject ? Kinds.Stored.Single(one => one.Kind == value.Kind) : Kinds.Of(value);
         var name = new ObjectName(kind.Group, kind.Version, kind.Plural, kind.Kind, value.Namespace, value.Name);
         _entries.Add(new TimelineEntry(Revision + 1, Now, type, name) { User = "ada", Changes = changes ?? [], Lines = lines });
     }

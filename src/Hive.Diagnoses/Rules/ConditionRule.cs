@@ -10,7 +10,7 @@ internal static class ConditionRule
     private static readonly string[] Bad = ["Degraded", "Failed", "Stalled", "Error"];
 
     public static IEnumerable<Trouble> Examine(NamespaceView space) =>
-        Among(space.Cluster, CustomObjects(space.Cluster, space.Name))
+        Among(space.Cluster, CustomObjects(space.Cluster, space.Name).Where(one => !GatewayRule.Covers(space.Cluster, one)))
             .Where(own => !space.Found.HasOwner(own.Subject));
 
     public static IEnumerable<Trouble> Examine(ClusterView cluster) =>
@@ -23,7 +23,9 @@ internal static class ConditionRule
     /// <summary>The state of a custom resource without a diagnosis.</summary>
     public static (Health, string) Judge(HiveObject value)
     {
-        JsonObject[] all = ConditionsOf(value);
+        // A route of Gateway API has conditions for each of its parents.
+        var ofParents = new SpecReader((value as CustomObject)?["status"]).Items("parents").SelectMany(one => one.Items("conditions"));
+        JsonObject[] all = [.. ConditionsOf(value), .. ofParents.Select(condition => condition.Node).OfType<JsonObject>()];
         if (all.Length == 0) return (Health.Unknown, "It reports no conditions, so Hive does not know its state.");
         bool isWell = !all.Any(Fails) && all.Any(one => Good.Contains(Text(one, "type")));
         return (isWell ? Health.Healthy : Health.Unknown, $"Its conditions: {Words.List(all.Select(Show))}.");

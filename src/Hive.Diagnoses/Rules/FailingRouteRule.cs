@@ -81,7 +81,8 @@ internal static class FailingRouteRule
         const string Restore = "Restore the route. If it is gone on purpose, this trouble ends by itself.";
         string service = $"service/{Words.Quote(route.Service)}";
         var logs = ShellCommand.Of($"hive logs -n {space.Name} service/{route.Service} --since 10m");
-        string gone = space.Lacks<Ingress>(route.Ingress) ? "the Ingress was deleted" : "Hive no longer has this route";
+        bool isDeleted = DerivedIngress.SourceOf(route.Ingress) is null && space.Lacks<Ingress>(route.Ingress);
+        string gone = isDeleted ? "the Ingress was deleted" : "Hive no longer has this route";
         return route.Kind switch
         {
             CallFailure.ServerError => ($"the pods of {service} answer {route.Code}", $"Check what they call, and read their logs: {logs}"),

@@ -103,6 +103,7 @@ internal static class IngressRule
         string why = kind is null ? "it has no class"
             : $"IngressClass {Words.Quote(kind)} {(isMissing ? "does not exist" : "has not given it an address")}";
         string remedy = $"Set its class to {HiveIngress.ClassName}, or install the controller of its class.";
+        if (isMissing) remedy += $" Hive also serves an IngressClass of that name with the controller {HiveIngress.Controller}.";
         if (!ingress.Metadata.Annotations.ContainsKey(HiveIngress.ClassAnnotation))
         {
             remedy += $" To set it: {Corrections.Set(cluster.NameOf(ingress), "ingressClassName", HiveIngress.ClassName)}";

@@ -78,7 +78,19 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
 
     internal RouteClaims Routes => field ??= Present?.View.Routes ?? new(
         source.Scan(KindOf<Namespace>.Definition, "", "").SelectMany(space => source.Scan(KindOf<Ingress>.Definition, space.Name, ""))
-            .OfType<Ingress>(), Budget);
+            .OfType<Ingress>().Select(IngressState.Resolve), Budget);
+
+    /// <summary>Needs no right, because it tells only which classes are served, and where.</summary>
+    internal IngressState IngressState => field ??=
+        IngressState.Of(source.Find(KindOf<Service>.Definition, IngressState.Namespace, IngressState.ServiceName) as Service);
+
+    private DerivedIngresses Derived => field ??= new(this, source);
+
+    internal KindDefinition? FindGatewayKind(string plural) =>
+        CustomKinds.FirstOrDefault(kind => kind.Group == GatewayApi.Group && kind.Plural == plural);
+
+    private static (string Kind, string Plural, string Name)? SourceOf(KindDefinition kind, string name) =>
+        kind == KindOf<Ingress>.Definition ? DerivedIngress.SourceOf(name) : null;
 
     private Node[] ReadyNodes => field ??= [.. source.Scan(KindOf<Node>.Definition, "", "").OfType<Node>().Where(IsReady)];
 
@@ -130,8 +142,9 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     /// <summary>Needs no right, so it must only be used to hide something.</summary>
     internal Time? CreationOf(NamespaceView space) => source.Find(KindOf<Namespace>.Definition, "", space.Name)?.Metadata.CreationTimestamp;
 
-    internal static ObjectName NameOf(KindDefinition kind, string space, string name) =>
-        new(kind.Group, kind.Version, kind.Plural, kind.Kind, kind.Namespaced ? space : "", name);
+    internal static ObjectName NameOf(KindDefinition kind, string space, string name) => SourceOf(kind, name) is { } real
+        ? new(GatewayApi.Group, "v1", real.Plural, real.Kind, space, real.Name)
+        : new(kind.Group, kind.Version, kind.Plural, kind.Kind, kind.Namespaced ? space : "", name);
 
     internal static ObjectName NameOf<T>(string space, string name) where T : HiveObject => NameOf(KindOf<T>.Definition, space, name);
 
@@ -182,7 +195,9 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
         return _listable[(kind, space)] = (space.Length > 0 && MayList(kind, "")) || source.MayRead(kind, space, "");
     }
 
-    internal bool MayRead(KindDefinition kind, string space, string name) => MayList(kind, space) || source.MayRead(kind, space, name);
+    internal bool MayRead(KindDefinition kind, string space, string name) => SourceOf(kind, name) is { } real
+        ? FindGatewayKind(real.Plural) is { } custom && MayRead(custom, space, real.Name)
+        : MayList(kind, space) || source.MayRead(kind, space, name);
 
     internal bool MayRead(ObjectName name) => KindOf(name) is { } known && source.MayRead(known, name.Namespace, name.Name);
 
@@ -194,6 +209,7 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     internal HiveObject? Find(KindDefinition kind, string space, string name)
     {
         Budget.Spend(1);
+        if (SourceOf(kind, name) is not null) return Derived.In(space).GetValueOrDefault(name);
         if (_found.TryGetValue((kind, space, name), out HiveObject? known)) return known;
         bool may = MayRead(kind, space, name);
         if (!may) _unreadable.Add(kind.QualifiedResource);
@@ -239,10 +255,16 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
     internal IReadOnlyList<T> All<T>(string space = "") where T : HiveObject
     {
         KindDefinition kind = KindOf<T>.Definition;
-        if (Present is var (present, except) && kind != except) return present.All<T>(space);
+        bool isIngress = typeof(T) == typeof(Ingress);
+        if (Present is var (present, except) && kind != except && !(isIngress && except.Group == GatewayApi.Group))
+        {
+            return present.All<T>(space);
+        }
         if (!_lists.TryGetValue((kind, space), out object? list))
         {
-            _lists[(kind, space)] = list = new MeteredList<T>(Scan(kind, space).Cast<T>(), Budget);
+            IEnumerable<HiveObject> all = Scan(kind, space);
+            if (isIngress) all = all.Cast<Ingress>().Select(IngressState.Resolve).Concat(Derived.In(space).Values);
+            _lists[(kind, space)] = list = new MeteredList<T>(all.Cast<T>(), Budget);
         }
         return (MeteredList<T>)list;
     }

@@ -60,7 +60,9 @@ internal sealed class ManifestApplier(CommandContext context, string? givenNames
     {
         if (await FindAsync(manifest, cancellation) is not { } resource)
         {
-            return Skip(manifest, $"the server has no kind \"{manifest.Kind}\" in version \"{manifest.ApiVersion}\"");
+            bool isOfGateways = manifest.ApiVersion.Split('/')[0] == Objects.GatewayApi.Group;
+            string hint = isOfGateways ? $"; to install the definitions, {Objects.GatewayApi.HowToInstall}" : "";
+            return Skip(manifest, $"the server has no kind \"{manifest.Kind}\" in version \"{manifest.ApiVersion}\"{hint}");
         }
         string space = manifest.Namespace.Length > 0 ? manifest.Namespace : givenNamespace ?? context.Settings.Namespace;
         if (resource.Namespaced && givenNamespace is not null && space != givenNamespace)

@@ -24,6 +24,7 @@ internal sealed class RolloutRules(IReadOnlyList<HiveObject> objects, bool needs
             Pod pod => OfPods(pod, 1, [pod], old: 0),
             Service service => OfService(service),
             Ingress ingress => OfIngress(ingress),
+            CustomObject custom => GatewayRollout.Judge(custom),
             _ => throw Invariant.Fail($"no rule for {target}"),
         };
         bool isEnough = needsOnlyStart && state.Pods.Any(HasStarted);

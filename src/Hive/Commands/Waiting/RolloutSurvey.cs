@@ -14,7 +14,7 @@ internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, Cance
     private readonly PortTrial _ports = new(context.Client, cancellation);
     private Client.Kubernetes.ResourceCatalog? _catalog;
 
-    public static bool CanJudge(WaitTarget target) => (target.ApiVersion, target.Kind)
+    public static bool CanJudge(WaitTarget target) => GatewayRollout.PluralOf(target) is not null || (target.ApiVersion, target.Kind)
         is ("apps/v1", "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet")
         or ("batch/v1", "Job")
         or ("v1", "Pod" or "Service")
@@ -91,6 +91,13 @@ internal sealed class RolloutSurvey(CommandContext context, WaitGoal goal, Cance
         if (Has("DaemonSet")) objects.AddRange(await reader.ListAsync<ControllerRevision>());
         if (Has("Job")) objects.AddRange(await reader.ListAsync<Job>());
         if (Has("Ingress")) objects.AddRange(await reader.ListAsync<Ingress>());
+        foreach (WaitTarget kind in targets.DistinctBy(target => (target.ApiVersion, target.Kind)))
+        {
+            if (GatewayRollout.PluralOf(kind) is not { } plural) continue;
+            string path = $"/apis/{kind.ApiVersion}/namespaces/{kind.Namespace}/{plural}";
+            JsonArray items = RefusalException.Demand(await context.Client.GetAsync(path, cancellation))["items"] as JsonArray ?? [];
+            objects.AddRange(items.Select(item => HiveJson.Read<CustomObject>(HiveJson.WriteNode(item!)).Value).OfType<CustomObject>());
+        }
         objects.AddRange(await reader.ListAsync<Service>());
         objects.AddRange(await reader.ListAsync<Pod>());
         return objects;

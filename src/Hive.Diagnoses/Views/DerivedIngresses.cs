@@ -1,0 +1,21 @@
+namespace Hive.Diagnoses;
+
+/// <summary>The Gateways and HTTPRoutes that a caller may read, in the form of Ingresses.</summary>
+internal sealed class DerivedIngresses(ClusterView cluster, IObjectSource source)
+{
+    private readonly Dictionary<string, Dictionary<string, Ingress>> _bySpace = [];
+
+    private readonly GatewaySource _gateways = GatewaySource.Of(
+        cluster.IngressState, source.Kinds,
+        (kind, space) => cluster.Budget.Each(source.Scan(kind, space, ""), Cost.Examination),
+        name => source.Find(KindOf<Namespace>.Definition, "", name) as Namespace);
+
+    public IReadOnlyDictionary<string, Ingress> In(string space)
+    {
+        if (_bySpace.TryGetValue(space, out var known)) return known;
+        IEnumerable<Ingress> all = _gateways.GatewaysIn(space).Select(one => DerivedIngress.Of(one, withGranted: false))
+            .Concat(_gateways.RoutesIn(space).Select(DerivedIngress.Of));
+        IEnumerable<Ingress> readable = all.Where(one => cluster.MayRead(KindOf<Ingress>.Definition, space, one.Name));
+        return _bySpace[space] = readable.ToDictionary(one => one.Name);
+    }
+}
