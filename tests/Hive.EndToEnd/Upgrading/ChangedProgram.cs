@@ -13,7 +13,7 @@ internal sealed record ChangedProgram(string Assembly, string Text, string Check
     {
         ["ports"] = new("Hive.Platform", "LISTEN_PID", "http/"),
         ["certificates"] = new("Hive.Objects", "tls.key", "certificate/"),
-        ["dns"] = new("Hive.Network", "svc", "dns/"),
+        ["dns"] = new("Hive.Network", "kube-system/kube-dns", "dns/"),
         ["services"] = new("Hive.Network", " to numgen random mod ", "drone-loops/"),
         ["runtime"] = new("Hive.Drone", "--bundle", "runtime/"),
         ["pod-start"] = new("Hive.Drone", "sample-web", "pod-start/"),
@@ -48,10 +48,10 @@ internal sealed record ChangedProgram(string Assembly, string Text, string Check
         }
     }
 
-    /// <summary>Changes the second letter, except inside a longer text. The native compiler does not store the last zero.</summary>
+    /// <summary>Changes the second letter, except inside a longer text.</summary>
     private byte[] Changed(byte[] program)
     {
-        byte[] text = Encoding.Unicode.GetBytes(Text)[..^1];
+        byte[] text = Encoding.Unicode.GetBytes(Text);
         int changes = 0;
         for (int from = 0; program.AsSpan(from).IndexOf(text) is >= 0 and var offset; from += offset + 1)
         {

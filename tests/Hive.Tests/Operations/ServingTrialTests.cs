@@ -84,6 +84,23 @@ public sealed class ServingTrialTests
     }
 
     [Theory]
+    [InlineData("True", false)]
+    [InlineData("False", true)]
+    public async Task Service_without_endpoints_is_excused_only_without_a_ready_pod(string ready, bool isExcused)
+    {
+        StringMap labels = StringMap.Of(("app", "web"));
+        var service = new Service { Metadata = new() { Name = "web" }, Spec = new() { Selector = labels, Ports = [new() { Port = 80 }] } };
+        var pod = new Pod
+        {
+            Metadata = new() { Labels = labels },
+            Status = new() { Conditions = [new() { Type = "Ready", Status = ready }] },
+        };
+        var checks = new ServiceChecks([service], []) { Pods = [pod] };
+
+        Assert.Equal(isExcused, await checks.IsDownAsync("", new() { Name = "web", Port = new() { Number = 80 } }, default));
+    }
+
+    [Theory]
     [InlineData("True True False", true)]
     [InlineData("True False False", false)]
     public void Most_pods_that_were_ready_must_stay_ready(string states, bool passes)

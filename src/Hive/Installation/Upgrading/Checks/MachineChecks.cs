@@ -24,18 +24,19 @@ internal sealed class MachineChecks(UpgradeLink link, IReadOnlyList<UpgradeMembe
         List<ServingCheck> checks = [.. _members.SelectMany(member => member.List())];
         if (members.All(member => member.IsQueen)) return checks;
 
-        var services = new ServiceChecks(
-            await link.ListAsync<Service>("/api/v1/services", cancellation),
-            await link.ListAsync<EndpointSlice>("/apis/discovery.k8s.io/v1/endpointslices", cancellation));
-        Ingress[] ingresses = await link.ListAsync<Ingress>("/apis/networking.k8s.io/v1/ingresses", cancellation);
+        Service[] stored = await link.ListAsync<Service>("/api/v1/services", cancellation);
+        EndpointSlice[] slices = await link.ListAsync<EndpointSlice>("/apis/discovery.k8s.io/v1/endpointslices", cancellation);
+        Ingress[] ingresses = await RoutedObjects.ListAsync(link, stored, cancellation);
         Node[] nodes = await link.ListAsync<Node>("/api/v1/nodes", cancellation);
-        checks.AddRange(services.OfPorts());
         foreach (Node node in nodes.Where(one => members.Contains(new(one.Name, IsQueen: false))))
         {
+            Pod[] pods = await PodsOfAsync(node.Name, cancellation);
+            var services = new ServiceChecks(stored, slices) { Pods = pods };
             IPAddress local = DoorCall.LocalAddressOf(NodeRange.AddressesOf(node).FirstOrDefault(IPAddress.Loopback));
-            checks.AddRange(ingresses.Where(HiveIngress.Serves).SelectMany(new HostChecks(local, Cluster.Ingress, services).Of));
+            checks.AddRange(ingresses.SelectMany(new HostChecks(local, Cluster.Ingress, services).Of));
+            checks.AddRange(services.OfPorts());
             checks.AddRange(services.OfNames(node));
-            checks.AddRange(OfPods(node.Name, await PodsOfAsync(node.Name, cancellation)));
+            checks.AddRange(OfPods(node.Name, pods));
         }
         return [.. checks.DistinctBy(check => check.Id)];
     }

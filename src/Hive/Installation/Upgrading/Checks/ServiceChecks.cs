@@ -17,6 +17,9 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
     private readonly ILookup<(string, string?), EndpointSlice> _slices =
         slices.ToLookup(slice => (slice.Namespace, slice.Metadata.Labels.Get("kubernetes.io/service-name")));
 
+    /// <summary>The pods of this machine.</summary>
+    public IReadOnlyList<Pod> Pods { get; init; } = [];
+
     public IEnumerable<ServingCheck> OfPorts()
     {
         foreach ((Service service, IPAddress address) in Addresses())
@@ -82,8 +85,13 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
             from address in endpoint.Addresses.Take(1).Select(text => AddressText.Address(text)).OfType<IPAddress>()
             select new IPEndPoint(address, target.Port.GetValueOrDefault());
         SocketError[] errors = await Task.WhenAll(ready.Take(AskedEndpoints).Select(pod => ConnectAsync(pod, cancellation)));
-        return errors.All(error => error == SocketError.ConnectionRefused);
+        return errors.Length == 0 ? !HasReadyPodHere(service) : errors.All(error => error == SocketError.ConnectionRefused);
     }
+
+    /// <summary>If such a Service has no endpoint, the fault lies with Hive's controllers.</summary>
+    private bool HasReadyPodHere(Service service) => service.Spec.Selector.Count > 0 && Pods
+        .Where(pod => pod.Namespace == service.Namespace && pod.Metadata.DeletionTimestamp is null && PodStartCheck.IsReady(pod))
+        .Any(pod => service.Spec.Selector.All(label => pod.Metadata.Labels.Get(label.Key) == label.Value));
 
     private static Task<SocketError> ConnectAsync(IPEndPoint server, CancellationToken cancellation) => TryAsync(async limit =>
     {
