@@ -22,7 +22,7 @@ public sealed class ApiFeaturesTests
     }
 
     [Fact]
-    public void Autoscaler_that_was_stored_without_the_group_of_its_target_can_be_changed()
+    public void Autoscaler_without_the_group_of_its_target_is_accepted_with_a_warning()
     {
         KindDefinition kind = KindOf<HorizontalPodAutoscaler>.Definition;
         var stored = new HorizontalPodAutoscaler
@@ -33,7 +33,8 @@ public sealed class ApiFeaturesTests
 
         HiveObject next = ObjectLifecycle.Update(kind, stored with { Spec = stored.Spec with { MaxReplicas = 3 } }, stored, "");
 
-        Assert.NotEmpty(kind.ValidateCreate(next));
+        Assert.Empty(kind.ValidateCreate(next));
         Assert.Empty(kind.ValidateUpdate(next, stored));
+        Assert.StartsWith("spec.scaleTargetRef.apiVersion", Assert.Single(kind.WarningsOf(next)), StringComparison.Ordinal);
     }
 }

@@ -33,9 +33,14 @@ public static class IngressLimits
     {
         (int count, int longest) = Measure(ingress);
         (int storedCount, int storedLongest) = Measure(stored);
-        if (count > Math.Max(Paths, storedCount)) errors.TooMany("spec.rules[*].http.paths", count, Paths);
+        if (count > Math.Max(NamespacePaths, storedCount)) errors.TooMany("spec.rules[*].http.paths", count, NamespacePaths);
         if (longest > Math.Max(PathLength, storedLongest)) errors.TooLong("spec.rules[*].http.paths[*].path", PathLength);
     }
+
+    /// <summary>Returns null unless the Ingress takes a large part of its namespace's share.</summary>
+    internal static string? SizeWarning(Ingress ingress) => Measure(ingress).Count is > Paths and var count
+        ? $"this Ingress has {count} paths, and the nodes serve at most {NamespacePaths} for one namespace"
+        : null;
 
     private static (int Count, int Longest) Measure(Ingress? ingress) => ingress is not null && HiveIngress.Serves(ingress)
         ? (PathsOf(ingress).Count(), PathsOf(ingress).Select(path => path.Length).DefaultIfEmpty().Max())

@@ -72,13 +72,14 @@ public sealed class IngressLimitTests
     {
         KindDefinition kind = KindOf<Ingress>.Definition;
         static bool IsOfPaths(StatusCause cause) => cause.Field.Contains("paths", StringComparison.Ordinal);
-        Ingress large = Many("shop", IngressLimits.Paths + 1, "/p");
-        Assert.Empty(kind.ValidateCreate(Many("shop", IngressLimits.Paths, "/p")));
+        Ingress large = Many("shop", IngressLimits.NamespacePaths + 1, "/p");
+        Assert.Empty(kind.ValidateCreate(Many("shop", IngressLimits.NamespacePaths, "/p")));
         Assert.Empty(kind.ValidateCreate(large with { Spec = large.Spec with { IngressClassName = "another" } }));
+        Assert.Contains("has 2001 paths", Assert.Single(kind.WarningsOf(Many("shop", 2001, "/p"))), StringComparison.Ordinal);
         Assert.Contains(kind.ValidateCreate(large), IsOfPaths);
         Assert.Contains(kind.ValidateCreate(Route("shop", "/" + new string('a', IngressLimits.PathLength))), IsOfPaths);
-        Assert.DoesNotContain(kind.ValidateUpdate(Many("shop", IngressLimits.Paths + 1, "/q"), large), IsOfPaths);
-        Assert.Contains(kind.ValidateUpdate(Many("shop", IngressLimits.Paths + 2, "/p"), large), IsOfPaths);
+        Assert.DoesNotContain(kind.ValidateUpdate(Many("shop", IngressLimits.NamespacePaths + 1, "/q"), large), IsOfPaths);
+        Assert.Contains(kind.ValidateUpdate(Many("shop", IngressLimits.NamespacePaths + 2, "/p"), large), IsOfPaths);
     }
 
     private static Ingress Many(string name, int count, string start, params string[] annotations)

@@ -69,14 +69,16 @@ internal sealed class HorizontalPodAutoscalerKind : KindDefinition<HorizontalPod
             errors.Invalid("spec.maxReplicas", spec.MaxReplicas, "must be greater than or equal to `minReplicas`");
         }
         MetricValidation.Reference(spec.ScaleTargetRef, "spec.scaleTargetRef", errors);
-        if (spec.ScaleTargetRef is { Kind: not "ReplicationController" } target && target.ApiVersion.IndexOf('/') <= 0)
-        {
-            errors.Invalid("spec.scaleTargetRef.apiVersion", target.ApiVersion, "apiVersion must specify API group");
-        }
         foreach (var (metric, at) in spec.Metrics.At("spec.metrics")) MetricValidation.Validate(metric, at, errors);
         Rules(spec.Behavior?.ScaleUp, "spec.behavior.scaleUp", errors);
         Rules(spec.Behavior?.ScaleDown, "spec.behavior.scaleDown", errors);
     }
+
+    /// <summary>Kubernetes 1.34 refuses such a target, but earlier releases of Hive accepted it.</summary>
+    protected override IEnumerable<string> Warnings(HorizontalPodAutoscaler item) =>
+        item.Spec.ScaleTargetRef is { Kind: not "ReplicationController" } target && target.ApiVersion.IndexOf('/') <= 0
+            ? ["spec.scaleTargetRef.apiVersion: the autoscaler finds its target only with an API group, such as apps/v1"]
+            : [];
 
     protected override void ValidateStatus(HorizontalPodAutoscaler item, FieldErrors errors) => WorkloadStatus.Counts(item.Status, errors);
 

@@ -61,7 +61,7 @@ internal sealed class IngressKind : KindDefinition<Ingress>
 
     protected override IEnumerable<string> Warnings(Ingress item) =>
         HiveIngress.Serves(item) && IngressAnnotations.Read(item) is var options
-            ? new[] { options.RefusalText, options.IgnoredText }.OfType<string>()
+            ? new[] { options.RefusalText, options.IgnoredText, IngressLimits.SizeWarning(item) }.OfType<string>()
             : [];
 
     protected override void ValidateStatus(Ingress item, FieldErrors errors)
