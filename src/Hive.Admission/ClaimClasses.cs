@@ -23,7 +23,8 @@ public sealed class ClaimClasses : IAdmissionRule
     {
         // The validation refuses every change of a claim that is not bound.
         if (SizeOf(claim) <= SizeOf(old) || old.Status.Phase != PersistentVolumeClaimPhase.Bound) return null;
-        if (ClassOf(call, old) is { AllowVolumeExpansion: true }) return null;
+        // The size of a local volume is only a number, and the class of an earlier release lacks the field.
+        if (ClassOf(call, old) is { } kind && (kind.AllowVolumeExpansion ?? kind.Provisioner == LocalStorage.Provisioner)) return null;
         return AdmissionErrors.Forbidden(call,
             "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize");
     }

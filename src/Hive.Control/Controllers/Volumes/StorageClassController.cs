@@ -32,6 +32,7 @@ public sealed class StorageClassController : IController
         {
             Metadata = new ObjectMeta { Name = key.Name, Annotations = StringMap.Of((LocalStorage.DefaultClassAnnotation, "true")) },
             Provisioner = LocalStorage.Provisioner,
+            AllowVolumeExpansion = true,
             ReclaimPolicy = PersistentVolumeReclaimPolicy.Delete,
             VolumeBindingMode = VolumeBindingMode.WaitForFirstConsumer,
         });
