@@ -59,6 +59,7 @@ public sealed class DeletionTests
         string photo = machine.Write("photos/one");
         machine.Link("root/var/lib/hive", "large");
         machine.Link("large/drone-2", "photos");
+        machine.Write("large/drone-1/claims/pvc-1/rows");
         machine.Disk("large/drone-1/pods/uid/volumes/memory");
         machine.Bind("photos", "large/drone-1/pods/uid/subpaths/main/0-0");
 
@@ -66,6 +67,7 @@ public sealed class DeletionTests
 
         Assert.True(File.Exists(photo));
         Assert.Contains($"was a link to {machine["photos"]}; the files there were kept", purge.Must().Output, StringComparison.Ordinal);
+        Assert.Matches("deletes these volumes for ever:\n.*drone-1/claims/pvc-1: ", purge.Output);
         Assert.Empty(Directory.GetFileSystemEntries(machine["large"]));
     }
 

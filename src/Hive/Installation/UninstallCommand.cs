@@ -5,6 +5,7 @@ using Hive.Drone.Shell;
 using Hive.Hosting;
 using Hive.Local;
 using Hive.Platform;
+using Hive.Terminal;
 
 namespace Hive.Installation;
 
@@ -18,6 +19,7 @@ internal static class UninstallCommand
     {
         Description = "Also delete the data, the certificates and the pods of this machine",
     };
+    private static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask before volumes are deleted" };
     private static readonly Option<string> Root = new("--root")
     {
         Description = "Folder below which Hive was installed",
@@ -31,7 +33,10 @@ internal static class UninstallCommand
 
     public static Command Create()
     {
-        var command = new Command("uninstall", "Stop and remove the services of this machine, and the program") { Purge, Root, Prefix };
+        var command = new Command("uninstall", "Stop and remove the services of this machine, and the program")
+        {
+            Purge, Yes, Root, Prefix,
+        };
         command.SetAction((parsed, cancellation) => ErrorEdge.RunAsync(() => RunAsync(parsed, cancellation), cancellation));
         return command;
     }
@@ -41,8 +46,9 @@ internal static class UninstallCommand
         string root = Path.GetFullPath(parsed.GetValue(Root) ?? "/");
         var files = new InstalledFiles(root, parsed.GetValue(Prefix) ?? "/usr/local", parsed.RootCommandResult.Command);
         bool purge = parsed.GetValue(Purge);
-        if (root == "/" && Systemctl.IsHere) await StopAsync(purge, cancellation);
         string state = files.Real(InstalledPaths.StateFolder);
+        if (purge && !AgreesToLoseVolumes(state, parsed.GetValue(Yes))) return CommandContext.Misused;
+        if (root == "/" && Systemctl.IsHere) await StopAsync(purge, cancellation);
         new PodLogFolders(files.Real("/var/log")).RemoveAll(InstalledPaths.StateFolder);
         if (purge)
         {
@@ -61,6 +67,14 @@ internal static class UninstallCommand
             ? $"Hive was removed{(files.IsPackaged ? " except for its package" : " completely")}"
             : $"The services were removed. The state in {state} and the cluster file {files.Real(InstalledPaths.ClusterFile)} were kept; `hive uninstall --purge` deletes them");
         return 0;
+    }
+
+    /// <summary>A script gives its consent by <c>--purge</c>, as in earlier releases.</summary>
+    private static bool AgreesToLoseVolumes(string state, bool yes)
+    {
+        bool hasVolumes = DataFolders.NameVolumes(state);
+        if (!hasVolumes || yes || Console.IsInputRedirected) return true;
+        return Confirmation.Ask("`hive volume list` shows their claims. Delete them?", "nothing was removed");
     }
 
     private static async Task StopAsync(bool purge, CancellationToken cancellation)

@@ -1,4 +1,6 @@
+using Hive.Objects;
 using Hive.Platform;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Local;
 
@@ -22,6 +24,21 @@ internal static class DataFolders
         {
             Console.WriteLine($"{folder} was emptied but not deleted, because it is a link or a disk is mounted there");
         }
+    }
+
+    /// <summary>Prints the volumes with files that <see cref="Delete"/> would delete. Returns false if there is none.</summary>
+    public static bool NameVolumes(string folder)
+    {
+        static IEnumerable<DirectoryInfo> Below(DirectoryInfo parent) =>
+            parent.Exists ? parent.GetDirectories().Where(child => child.LinkTarget is null) : [];
+
+        var volumes = Below(new DirectoryInfo(folder)).SelectMany(Below).Where(part => part.Name == "claims").SelectMany(Below)
+            .Where(volume => LocalStorage.IsFolderName(volume.Name))
+            .Select(volume => (Path: volume.FullName, Use: DiskCalls.UseOf(volume.FullName)))
+            .Where(volume => volume.Use.Inodes > 1).OrderBy(volume => volume.Path, StringComparer.Ordinal).ToArray();
+        if (volumes.Length > 0) Console.WriteLine("This deletes these volumes for ever:");
+        foreach ((string path, var use) in volumes) Console.WriteLine(TerminalText.Line($"  {path}: {VolumeRow.Size(use.Bytes)}"));
+        return volumes.Length > 0;
     }
 
     private static void UnmountPods(string drone)

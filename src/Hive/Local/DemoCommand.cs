@@ -257,6 +257,7 @@ internal static class DemoCommand
 
     private static void Forget(ClusterFile cluster)
     {
+        DataFolders.NameVolumes(cluster.DataFolder);
         DataFolders.Delete(cluster.DataFolder);
         string above = Path.GetDirectoryName(cluster.DataFolder) ?? "/";
         try

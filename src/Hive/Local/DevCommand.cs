@@ -94,7 +94,11 @@ internal static class DevCommand
         ClusterFile cluster = ClusterFile.Single("hive-dev", data, parsed.GetValue(Api), parsed.GetValue(Etcd), plain,
             parsed.GetValue(DronePort), parsed.GetValue(Runtime) ?? "auto");
         cluster.AuditPolicy = parsed.GetValue(Policy);
-        if (parsed.GetValue(Fresh)) DataFolders.Delete(cluster.DataFolder);
+        if (parsed.GetValue(Fresh))
+        {
+            DataFolders.NameVolumes(cluster.DataFolder);
+            DataFolders.Delete(cluster.DataFolder);
+        }
         WritableFolder.Ensure(cluster.DataFolder, WritableFolder.ByOption);
         CertificateFolder certificates = ClusterCertificates.Ensure(cluster, TimeProvider.System.GetUtcNow());
         string profile = ClusterCertificates.WriteClients(cluster, certificates).Profile, advice = ShellSetup.Prepare(cluster);
