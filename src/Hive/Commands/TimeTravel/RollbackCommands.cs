@@ -127,8 +127,7 @@ internal static class RollbackCommands
             throw new UsageException((bool?)versions[0]["ending"] == true
                 ? $"{key} is still being deleted; try again later"
                 : versions.FirstOrDefault(version => (bool?)version["deleted"] == true) is { } deletion
-                ? $"{key} exists again; "
-                    + $"{ShellCommand.Cite($"hive rollback {key.Words} --to {RevisionBefore(deletion)}")} gives it the deleted content"
+                ? $"{key} exists again; {WayToDeleted(key, deletion)}"
                 : $"{key} exists; {ShellCommand.Cite($"hive rollback {key.Words} --to WHEN")} restores an earlier state");
         }
         int whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true && (bool?)version["ending"] != true);
@@ -141,6 +140,11 @@ internal static class RollbackCommands
         // Use the revision just before the deletion, when dependent objects still existed.
         return $"{(long)versions[whole - 1]["revision"]! - 1}";
     }
+
+    /// <summary>A rollback leaves a newer claim as it is, because it has other data.</summary>
+    private static string WayToDeleted(ObjectKey key, JsonNode deletion) => key.Resource is { Group: "", Kind: "PersistentVolumeClaim" }
+        ? $"{ShellCommand.Cite($"hive volume restore {key.Name} -n {key.Namespace} --as NAME")} brings the deleted data back beside it"
+        : $"{ShellCommand.Cite($"hive rollback {key.Words} --to {RevisionBefore(deletion)}")} gives it the deleted content";
 
     private static long RevisionBefore(JsonNode entry) => (long)entry["revision"]! - 1;
 }
