@@ -52,6 +52,9 @@ public sealed class RbacTests(ApiFixture api) : IClassFixture<ApiFixture>
     [InlineData("hook-changer", "log", "", "before-backup", "id", HttpStatusCode.Forbidden)]
     [InlineData("hook-reporter", "status", "/status", "before-backup", "id", HttpStatusCode.Forbidden)]
     [InlineData("hook-mover", "log", "", "backup-container", "other", HttpStatusCode.Forbidden)]
+    [InlineData("velero-first", "log", "", "pre.hook.backup.velero.io/command", "id", HttpStatusCode.Forbidden)]
+    [InlineData("velero-plain", "log", "", "hook.backup.velero.io/command", "id", HttpStatusCode.Forbidden)]
+    [InlineData("velero-second", "log", "", "post.hook.backup.velero.io/command", "id", HttpStatusCode.Forbidden)]
     [InlineData("hook-remover", "log", "", "before-backup", null, HttpStatusCode.OK)]
     [InlineData("hook-timer", "log", "", "backup-timeout", "1m", HttpStatusCode.OK)]
     [InlineData("hook-runner", "exec", "", "before-backup", "id", HttpStatusCode.OK)]
@@ -66,8 +69,9 @@ public sealed class RbacTests(ApiFixture api) : IClassFixture<ApiFixture>
              "spec":{"containers":[{"name":"db","image":"db"}]}}
             """, HttpStatusCode.Created);
         JsonObject notes = pod["metadata"]!["annotations"]!.AsObject();
-        if (value is null) notes.Remove($"hive.io/{annotation}");
-        else notes[$"hive.io/{annotation}"] = value;
+        string key = annotation.Contains('/') ? annotation : $"hive.io/{annotation}";
+        if (value is null) notes.Remove(key);
+        else notes[key] = value;
 
         JsonNode answer = await ApiFixture.SendAsync(user, HttpMethod.Put, $"{Pods}/{name}{path}", pod.ToJsonString(), expected);
 

@@ -37,6 +37,7 @@ public static class Routes
         new("POST", "/hive/v1/join", JoinToken, Plain, Writes, "a new drone's certificate"),
         new("POST", "/hive/v1/join-queen", QueenToken, Plain, Writes, "the cluster's keys"),
         new("GET PUT POST DELETE", "/hive/v1/nodes/*/image", Roles, Plain, Writes, "the node's images"),
+        new("POST", "/hive/v1/nodes/*/image/content", Roles, Plain, Writes, "the files of a pushed image"),
         new("GET PUT POST DELETE", "/hive/v1/nodes/*/volumes/**", Roles, Plain, Writes, "the files of the node's volumes"),
         new("GET", "/hive/v1/encryption", Roles, Plain, Writes, "the names of the encryption keys"),
         new("POST", "/hive/v1/encryption/keys", Roles, Plain, Writes, "an encryption key"),

@@ -5,6 +5,7 @@ using Hive.Api.Subresources;
 using Hive.Objects;
 using Hive.Store;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Hive.Api.Drones;
 
@@ -13,7 +14,8 @@ namespace Hive.Api.Drones;
 /// node has the image, PUT loads it from the body, and POST with <c>from=OTHER</c> makes the node
 /// fetch it from another one. <c>GET /hive/v1/drones/NODE/image-sources?name=NAME</c> tells a drone
 /// which nodes have the image, and <c>.../images</c> which version it must run. With <c>digest</c>, the
-/// first route moves single blobs, and its POST records the version.
+/// first route moves single blobs, and its POST records the version. A POST to <c>.../image/content</c> reads the
+/// archive or a blob for a backup. It is no GET, so that a role that may get all paths cannot read images.
 /// </summary>
 internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, ImageRecords records, DroneDialer dialer) : IEndpoint
 {
@@ -27,6 +29,9 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Im
         {
             case ["", "hive", "v1", "nodes", var node, "image"]:
                 error = await RelayAsync(request, node);
+                break;
+            case ["", "hive", "v1", "nodes", var node, "image", "content"]:
+                error = await GiveAsync(request, node);
                 break;
             case ["", "hive", "v1", "drones", var node, "image-sources"] when request.IsMethod("GET"):
                 await request.AnswerLineAsync(200, new JsonObject { ["sources"] = SourcesOf(request.Query.Text("name"), node) });
@@ -90,6 +95,28 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Im
         {
             return StatusErrors.Unavailable(
                 $"drone {drone.Node} at {drone.Host}:{drone.Port} cannot be reached: {(failed.InnerException ?? failed).Message}");
+        }
+    }
+
+    private async ValueTask<StatusError?> GiveAsync(ApiRequest request, string node)
+    {
+        if (!Find(storage.Local, node).TryGet(out DroneAddress? drone, out StatusError? error)) return error;
+        if (!request.TryBecomeStream()) return StatusErrors.Overloaded;
+        string key = request.Query.Text("digest").Length > 0 ? "digest" : "name";
+        string path = $"/images/content?{key}={Uri.EscapeDataString(request.Query.Text(key))}";
+        // The repository sets the pace.
+        request.Http.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = null;
+        try
+        {
+            using HttpResponseMessage answer = await dialer.SendAsync(HttpMethod.Get, drone, path, null, request.Cancellation);
+            if (answer.IsSuccessStatusCode) return await HttpForwarding.PassAsync(answer, request, location => location.OriginalString);
+            return new StatusError((int)answer.StatusCode, "", $"node {node}: {await PodLocator.WordsAsync(answer, request.Cancellation)}");
+        }
+        catch (Exception failed) when (!request.Cancellation.IsCancellationRequested && failed is HttpRequestException or IOException)
+        {
+            if (!request.Http.Response.HasStarted) return new StatusError(502, "", $"drone {node} does not answer: {failed.Message}");
+            request.Http.Abort();
+            return null;
         }
     }
 

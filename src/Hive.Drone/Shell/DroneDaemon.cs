@@ -47,7 +47,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         DroneServer server, DroneLoop loop,
         EventSender events, NodeKeeper keeper, UsageMeter meter, HealthWatch health, LogLinker logs, DevicePlugins plugins,
         CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, PressureWatch pressure, RecordedImages images, FormerLogs former,
-        FileStream @lock)
+        VolumeSizes sizes, FileStream @lock)
     {
         (_runtime, _link, _probes, _journal, _server, _loop, _lock, _options) =
             (runtime, link, probes, journal, server, loop, @lock, options);
@@ -71,6 +71,7 @@ public sealed class DroneDaemon : IAsyncDisposable
             .. csi.Loops,
             new("volume-sweep", run => claims.SweepAsync(options.Log).WaitAsync(run.Cancellation)) { Deadline = TimeSpan.FromHours(1) },
             images.Sweep,
+            sizes.Loop,
             new("pod-events", events.RunAsync),
         ]);
     }
@@ -165,10 +166,12 @@ public sealed class DroneDaemon : IAsyncDisposable
         var meter = new UsageMeter(loop, options.Clock);
         var pressure = new PressureWatch(loop, meter, volumes, pulled, paths, runtime, options);
         var health = new HealthWatch(loop, pressure, journal, sandboxes.Failures, options);
+        var sizes = new VolumeSizes(volumes.Folders, options.Clock);
         options = options with
         {
             MetricsSources = [.. options.MetricsSources, options.Loops, figures, pressure, new VolumeFigures(() => loop.View, volumes)],
         };
+        options = options with { MetricsSources = [.. options.MetricsSources, sizes] };
         DroneServer server;
         try
         {
@@ -191,7 +194,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         server.FormerLogs = former;
         server.Probes = figures.Probes;
         return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, health,
-            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, recorded, former, own);
+            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, recorded, former, sizes, own);
     }
 
     /// <summary>

@@ -43,4 +43,7 @@ public static class MessageParts
 
     /// <summary>True if the message quotes the system's text for ENOSPC, from Hive or from another program.</summary>
     public static bool SaysDiskIsFull(string message) => message.Contains("no space left", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Follows the path, in a drone's event about a local volume that has lost its folder.</summary>
+    public static string FolderIsMissing(string claim) => $"of persistentvolumeclaim \"{claim}\" is missing";
 }

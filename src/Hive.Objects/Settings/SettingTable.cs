@@ -135,6 +135,15 @@ public static class SettingTable
     public static readonly Setting<int> BackupsKept = Count("backupsKept", "14",
         "How many complete backups of this cluster the repository keeps. Incomplete ones do not push them out.");
 
+    public static readonly Setting<DailyTime> BackupAt = new("backupAt", "", DailyTime.Forms,
+        "When backups begin. With a `backupEvery` below a day, further ones follow from that time on.", DailyTime.TryRead);
+
+    public static readonly Setting<int> BackupsKeptDaily = Periods("backupsKeptDaily", "days");
+
+    public static readonly Setting<int> BackupsKeptWeekly = Periods("backupsKeptWeekly", "weeks");
+
+    public static readonly Setting<int> BackupsKeptMonthly = Periods("backupsKeptMonthly", "months");
+
     public static readonly Setting<long> BackupNamespaceTime = Seconds("backupNamespaceTime", "8h", "1s", "30d",
         "The time that the hooks and volumes of one namespace may take in one backup. The backup then goes on without the rest of them.");
 
@@ -165,6 +174,7 @@ public static class SettingTable
         CertificateNames, ClusterDomain, FormerDomains, DnsForwarders, DnsRecords, TrustedProxies, EncryptPodNetwork,
         KeepDeletedVolumes, PodPidsLimit, ControllerAccounts, SingleWriter, LoadBalancers, IngressAddress,
         SnapshotQueens, SnapshotEvery, SnapshotsKept, BackupRepository, BackupEvery, BackupsKept,
+        BackupAt, BackupsKeptDaily, BackupsKeptWeekly, BackupsKeptMonthly,
         BackupNamespaceTime, BackupVerifyEvery, BackupVerifyFolder,
         KeepTimeline, TimelineSize, KeepLogs, KeptLogsSize,
         .. OidcSettings.All,
@@ -195,6 +205,10 @@ public static class SettingTable
     private static Setting<int> Count(string name, string usual, string description) => new(name, usual, "a number from 1 to 1000",
         description,
         (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= 1000);
+
+    private static Setting<int> Periods(string name, string periods) => new(name, "0", "a number from 0 to 1000",
+        $"For how many {periods} the last complete backup of each stays too. Only {periods} that have one count.",
+        (text, out count) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count <= 1000);
 
     private static bool TryPorts(string text, out (int First, int Last) ports)
     {

@@ -22,6 +22,9 @@ public sealed record MemberReport
     /// <summary>Null if the cluster has no repository for backups.</summary>
     public RepositoryReport? Backups { get; init; }
 
+    /// <summary>The bytes in a drone's largest volumes, by the names of their folders.</summary>
+    public IReadOnlyDictionary<string, long>? Volumes { get; init; }
+
     /// <summary>Null if the member has no store with a quota.</summary>
     public QuotaReport? Store { get; init; }
 
@@ -54,7 +57,16 @@ public sealed record SnapshotReport(long? AgeSeconds, bool HasFailed, long? Inte
 
 /// <param name="AgeSeconds">Of the last complete backup. Null if there is none.</param>
 /// <param name="VerifiedAgeSeconds">Of the last verified backup. Null if there is none.</param>
-public sealed record RepositoryReport(long IntervalSeconds, long? AgeSeconds, long? VerifiedAgeSeconds, bool IsDamaged);
+public sealed record RepositoryReport(long IntervalSeconds, long? AgeSeconds, long? VerifiedAgeSeconds, bool IsDamaged)
+{
+    /// <summary>Null if the member has not looked at the repository.</summary>
+    public RepositorySight? Sight { get; init; }
+}
+
+/// <summary>The result of one look at the repository.</summary>
+/// <param name="Backup">The id of the last backup at that time. The look says nothing about a later one.</param>
+/// <param name="Problem">Null if the backups are there.</param>
+public sealed record RepositorySight(string Backup, string? Problem = null);
 
 /// <summary>The store's memory, in bytes.</summary>
 public sealed record QuotaReport(long Used, long Quota);

@@ -1,5 +1,6 @@
 using Hive.Images;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Microsoft.Extensions.Logging;
 
@@ -17,7 +18,8 @@ internal sealed class ClaimFolders(string dataDirectory) : IClaimFolders
     private readonly Gates _gates = new();
 
     public static VolumeException Missing(string folder, string claim) =>
-        new($"{folder} of persistentvolumeclaim \"{claim}\" is missing; mount its disk, or create it to start without data");
+        new($"{folder} {MessageParts.FolderIsMissing(claim)}; mount its disk, "
+            + "or load its backup with `hive backup restore node`. If you create the folder, the pod starts without data");
 
     /// <summary>The room for a load, which leaves a reserve free.</summary>
     public long FreeBytes =>

@@ -26,8 +26,12 @@ public static class LocalStorage
     /// <summary>Why no pod can start with the claim now. Null if it does not wait for data.</summary>
     public static string? LackOfData(PersistentVolumeClaim claim) => claim.Metadata.Annotations.Get(AwaitingData) is { } origin
         ? $"persistentvolumeclaim \"{claim.Name}\" waits for its data{(origin.Length > 0 ? $" ({origin})" : "")}; "
-            + $"{ShellCommand.Cite($"hive volume load {claim.Name} -n {claim.Namespace} FILE")} brings it"
+            + WayToData(claim, origin)
         : null;
+
+    private static string WayToData(PersistentVolumeClaim claim, string origin) => origin.Split(' ') is ["backup", _]
+        ? "if its `hive backup restore` has ended, repeat that command"
+        : $"{ShellCommand.Cite($"hive volume load {claim.Name} -n {claim.Namespace} FILE")} brings it";
 
     public static VolumeNodeAffinity AffinityTo(string node)
     {

@@ -32,9 +32,11 @@ public static class VolumeMove
         StringMap notes = volume.Metadata.Annotations;
         if (TargetOf(volume) is not { } node || notes.Get(Verified) != node || LocalStorage.NodeOf(volume) is not { } former) return volume;
         notes = notes.Without(To).Without(Verified);
+        // After a restore, the former folder is newer than the copy, and must not be removed.
+        bool keepsFormer = former == node || VolumeRecovery.Of(volume)?.To == node;
         return volume with
         {
-            Metadata = volume.Metadata with { Annotations = former == node ? notes : notes.With(From, former) },
+            Metadata = volume.Metadata with { Annotations = keepsFormer ? notes : notes.With(From, former) },
             Spec = volume.Spec with { NodeAffinity = LocalStorage.AffinityTo(node) },
         };
     }
