@@ -62,6 +62,7 @@ internal static class RuleCatalog
         AutoscalerRule.Examine,
         BudgetRule.Examine,
         RolloutOverlapRule.Examine,
+        VolumeFolderRule.Examine,
         FinalizerRule.Examine,
         ConditionRule.Examine,
     ];

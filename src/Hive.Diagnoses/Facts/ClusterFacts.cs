@@ -21,6 +21,8 @@ public sealed record ClusterFacts
     /// <summary>Null without a repository.</summary>
     public BackupHealth? Backups { get; init; }
 
+    public VolumeFacts Volumes { get; init; } = VolumeFacts.None;
+
     /// <summary>Null unless an upgrade is unfinished.</summary>
     public UpgradeFacts? Upgrade { get; init; }
 
@@ -70,6 +72,12 @@ public sealed record UpgradeFacts(int Upgraded, int Machines, string? Problem, b
 /// <param name="Age">Of the last good backup.</param>
 public sealed record BackupHealth(long Interval, long? Age = null, long? VerifiedAge = null)
 {
+    /// <summary>Null until a backup is stored.</summary>
+    public RepositoryFacts? Repository { get; init; }
+
+    /// <summary>The time of each claim's newest copy, by NAMESPACE/CLAIM. Null if that is not known.</summary>
+    public IReadOnlyDictionary<string, DateTime>? Copies { get; init; }
+
     /// <summary>The step of the running attempt.</summary>
     public string? Running { get; init; }
 

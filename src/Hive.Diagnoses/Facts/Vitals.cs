@@ -86,6 +86,7 @@ public static class Vitals
             yield break;
         }
         yield return OfRepository(backups);
+        foreach (Vital vital in backups.Repository?.Judge() ?? []) yield return vital;
         if (backups is { Damage: null, FailedVerification: { } failed })
         {
             yield return new("backup-damaged", Severity.Failure, "may not restore", failed,

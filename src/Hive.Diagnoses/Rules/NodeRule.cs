@@ -21,6 +21,7 @@ internal static class NodeRule
         bool isSilent = ready?.Status == ConditionStatus.Unknown;
         if (!isSilent && !cluster.HasLasted(node.Metadata.CreationTimestamp, DiagnosisLimits.Grace)) return null;
         var (cause, remedy) = ExplainLoss(cluster, node, ready);
+        if ((isSilent || NodeShutdown.IsShownBy(node)) && WayBack(cluster, node) is [var way]) remedy += $" If it is lost for good, {way}.";
         ObjectName name = cluster.NameOf(node);
         return new Trouble(name, $"not ready for {Words.Span(cluster.Age(ready?.LastTransitionTime ?? node.Metadata.CreationTimestamp))}",
             new Finding(NotReady, cause, remedy)
@@ -39,6 +40,14 @@ internal static class NodeRule
         static NodeCondition? Reason(Node node) => DroneConditions.Tainting.Select(pair => node.Status.Conditions.Find(pair.Condition))
             .FirstOrDefault(one => one?.Status == ConditionStatus.True);
         return nodes.Length > 0 && nodes.All(node => Reason(node) is not null) ? FindingOf(cluster, nodes[0], Reason(nodes[0])!) : null;
+    }
+
+    /// <summary>Empty if no volume of the node has a copy. It is computed once, because each pod of the node asks.</summary>
+    private static string[] WayBack(ClusterView cluster, Node node)
+    {
+        if (cluster.Facts.Volumes.Backups is null) return [];
+        string[] Find() => RestoreAdvice.For(cluster, node.Name, ClaimsOn(cluster, node)) is { } way ? [way] : [];
+        return cluster.In("").Once("way back", node.Name, Find);
     }
 
     private static Blame LossOf(Inquiry past, ObjectName node)

@@ -137,6 +137,13 @@ public sealed class ClusterView(IObjectSource source, DateTimeOffset now)
         return RolloutOverlap.Judge(deployment, claim, volume, source.Settings);
     }
 
+    /// <summary>Needs no right, so a rule must tell only of the claim's own data.</summary>
+    internal PersistentVolume? VolumeOfBound(PersistentVolumeClaim claim)
+    {
+        var volume = source.Find(KindOf<PersistentVolume>.Definition, "", claim.Spec.VolumeName) as PersistentVolume;
+        return volume is not null && ClaimReference.Names(volume, claim) ? volume : null;
+    }
+
     internal bool MayReadNamespace(string name) => MayRead(KindOf<Namespace>.Definition, "", name);
 
     /// <summary>Needs no right, so it must only be used to hide something.</summary>

@@ -32,6 +32,15 @@ internal sealed class ClusterSurvey(
             ? TakeAsync(Glance, cancellation)
             : Task.FromResult(ClusterFacts.None);
 
+    /// <summary>The facts for a question about a namespace or an object.</summary>
+    public async Task<ClusterFacts> OfVolumesAsync(CancellationToken cancellation)
+    {
+        byte[] prefix = KeySpace.Bytes(KindOf<PersistentVolume>.Definition.StoragePrefix(""));
+        if (!queen.Store.Snapshot().Scan(prefix, KeySpace.End(prefix)).Any()) return ClusterFacts.None;
+        await machines.RefreshAsync(Glance).WaitAsync(Glance, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return new ClusterFacts { Volumes = VolumesOf(machines.Readings, backups()) };
+    }
+
     /// <param name="patience">After this time, the last known figures of slow machines count.</param>
     public async Task<ClusterFacts> TakeAsync(TimeSpan patience, CancellationToken cancellation)
     {
@@ -44,13 +53,15 @@ internal sealed class ClusterSurvey(
         MachineReading[] readings = machines.Readings;
         // A queen that advances has a majority, even if the others are slow to answer it.
         bool advances = !queen.Status.Leader.IsNone && !queen.Alarm.Stall.IsFault;
+        BackupHealth? health = backups();
         return new ClusterFacts
         {
             Queens = [.. members.Select(member => FactsOf(member, advances ? state : null))],
             NoMajority = verdict.Level == QuorumVerdict.Down && !advances ? verdict.Text : null,
             EncryptsPods = StoredSettings.Read(state).Get(SettingTable.EncryptPodNetwork),
             Store = queen.Status.Space,
-            Backups = backups(),
+            Backups = WithSights(health, members, readings),
+            Volumes = VolumesOf(readings, health),
             Upgrade = upgrades.Read(state) is { } upgrade && upgrade.IsUnfinished()
                 ? new UpgradeFacts(upgrade.Machines.Count(one => upgrade.IsUpgraded(one.Report)), upgrade.Machines.Count, upgrade.Problem,
                     IsResting: options.Time.GetUtcNow() - upgrade.Changed > upgrade.Wish.Times.Patience())
@@ -63,6 +74,30 @@ internal sealed class ClusterSurvey(
             FailingReceivers = [.. AlertRecords.LedgerOf(state).Failing.Select(one => (one.Name, one.Problem))],
             Busiest = FindBusiest(state),
         };
+    }
+
+    private static VolumeFacts VolumesOf(MachineReading[] readings, BackupHealth? health)
+    {
+        IEnumerable<FolderSize> folders =
+            from reading in readings
+            where reading is { IsCurrent: true, Report.Volumes: not null }
+            from folder in reading.Report.Volumes!
+            select new FolderSize(reading.Owner.Name, folder.Key, folder.Value);
+        return new VolumeFacts { Backups = health, Folders = folders.ToLookup(folder => folder.Name) };
+    }
+
+    /// <summary>The last report of a queen counts while it answers at all, because a slow queen still has its folder.</summary>
+    private static BackupHealth? WithSights(BackupHealth? health, ProbedQueen[] members, MachineReading[] readings)
+    {
+        if (health?.Repository is not { } repository) return health;
+        RepositorySight?[] sights =
+        [
+            .. from member in members
+               let reading = readings.FirstOrDefault(one => one.Owner == ClusterFacts.Queen(member.Member.Name))
+               where member.Seen.Answers || reading is { IsCurrent: true, Report.Backups: not null }
+               select reading?.Report.Backups?.Sight,
+        ];
+        return health with { Repository = repository with { Sights = sights, SilentQueens = members.Length - sights.Length } };
     }
 
     private CertificateFacts Authority => field ??= AuthorityOf(options.Signer.AuthorityPem);

@@ -40,7 +40,9 @@ internal sealed class WhyEndpoint(
             return StatusErrors.BadRequest($"there is no parameter \"{other}\"; there are: {string.Join(", ", known)}");
         }
         bool isOfCluster = request.Path == Path && request.Query.Text("namespace").Length == 0;
-        Task<ClusterFacts> taken = isOfCluster ? survey.ForAsync(request.User, request.Cancellation) : Task.FromResult(ClusterFacts.None);
+        Task<ClusterFacts> taken = isOfCluster
+            ? survey.ForAsync(request.User, request.Cancellation)
+            : survey.OfVolumesAsync(request.Cancellation);
         bool hasMajority = await CatchUpAsync(request.Cancellation);
         ClusterFacts facts = await taken;
         Outcome<Report> outcome = await request.Account.WorkAsync(budget => Explain(request, facts, budget));
