@@ -11,6 +11,12 @@ internal sealed class BackupAttempt(
     private readonly BackupRepository _repository = new(restic);
     private readonly BackupTime _now = begun.Tried!;
 
+    /// <summary>See <see cref="BackupOrder.IsEnabling"/>.</summary>
+    public bool IsEnabling { get; init; }
+
+    /// <summary>The record of the repository as far as this queen knows it without restic.</summary>
+    public required KnownRepository Place { get; init; }
+
     /// <summary>What has been reached so far.</summary>
     public BackupStatus Status { get; private set; } = begun;
 
@@ -21,7 +27,8 @@ internal sealed class BackupAttempt(
     public async Task RunAsync(BackupRun run, CancellationToken cancellation)
     {
         string? oldRestic = await _repository.JudgeResticAsync(cancellation);
-        BackupCatalog catalog = await _repository.PrepareAsync(cancellation);
+        BackupCatalog catalog = await _repository.PrepareAsync(IsEnabling, cancellation);
+        KnownRepository known = await RecognizeAsync(catalog, run.Owner, cancellation);
         string[] warnings = [.. new[] { oldRestic, restic.HasChangedPassword ? RepositoryPassword.Changed : null }.OfType<string>()];
         Status = Status with { Opened = _now, Warning = warnings.Length > 0 ? BackupStatus.Summary(warnings) : null };
         await lease.SetAsync(BackupStatus.Key, Status.ToJson(), cancellation);
@@ -29,6 +36,9 @@ internal sealed class BackupAttempt(
         (string id, BackupManifest manifest) = await run.RunAsync(catalog, _now, IsDamaged(catalog), cancellation);
         history.Add(id, manifest);
         Status = Status.Stored(id, manifest.Account!);
+        Status = Status.WithRemarks(manifest.Remarks ?? []);
+        await lease.SetAsync(KnownRepository.Key, (known with { HasBackups = true }).ToJson(), cancellation);
+        await lease.SetAsync(LastCopies.Key, LastCopies.Of(id, _now, manifest).ToJson(), cancellation);
 
         await CheckAsync(catalog, cancellation);
         Verification verification = await VerifyAsync(id, cancellation);
@@ -40,6 +50,29 @@ internal sealed class BackupAttempt(
 
         bool isScheduled = live().SpanOf(SettingTable.BackupVerifyEvery) > TimeSpan.Zero;
         await ExpireAsync(catalog, run.Owner, isScheduled || verification.Failed is not null ? verification.Passed : null, cancellation);
+    }
+
+    /// <exception cref="BackupException">The cluster's backups are in another repository.</exception>
+    private async Task<KnownRepository> RecognizeAsync(BackupCatalog catalog, string owner, CancellationToken cancellation)
+    {
+        KnownRepository opened = Place with
+        {
+            Id = await _repository.IdentifyAsync(cancellation),
+            HasBackups = catalog.Of(owner).Length > 0,
+            Others = catalog.DescribeOthers(owner),
+        };
+        // After an upgrade or a restore, the store knows only whether there were backups.
+        KnownRepository known = live().Records.Known ?? opened with { HasBackups = Status.Written is not null };
+        if (!IsEnabling) opened = known.Meet(opened);
+        if (!opened.HasBackups)
+        {
+            // The ages of backups that are not here would promise too much.
+            Status = Status with { Written = null, Good = null, Id = null };
+            await lease.SetAsync(Verification.Key, null, cancellation);
+        }
+        await lease.SetAsync(KnownRepository.Key, opened.ToJson(), cancellation);
+        if (IsEnabling) await lease.SetAsync(KnownRepository.PermitKey, null, cancellation);
+        return opened;
     }
 
     private bool IsDamaged(BackupCatalog catalog) => catalog.DamageMarks.Count > 0 || live().Records.Damage is not null;
@@ -97,7 +130,8 @@ internal sealed class BackupAttempt(
             $"{last.Copy.Namespace}/{last.Copy.Claim} had {last.Copy.Bytes >> 10} KiB in the backup {last.Id}")];
         Status = Status with { Emptied = emptied.Length > 0 ? BackupStatus.Summary(emptied) : null };
         bool isDamaged = IsDamaged(catalog);
-        string[] expired = BackupExpiry.Expired(backups, live().Settings.Get(SettingTable.BackupsKept), isDamaged);
+        ClusterSettings settings = live().Settings;
+        string[] expired = BackupExpiry.Expired(backups, settings.Get(SettingTable.BackupsKept), isDamaged, KeptPeriods.Of(settings));
         Invariant.Check(!expired.Contains(backups[^1].Id));
         if (isDamaged || catalog.UnneededWithout(owner, expired) is not { Length: > 0 } parts) return;
         tell("deleting old backups");

@@ -22,7 +22,9 @@ internal sealed record BackupPart(string Id, DateTime Time, IReadOnlyList<string
 
     public long Volumes => NumberOf("volumes");
 
-    /// <summary>The parts of earlier backups that stand in for volumes which could not be copied.</summary>
+    public long Images => NumberOf("images");
+
+    /// <summary>The parts of earlier backups that stand in for volumes which could not be copied, or that have unchanged images.</summary>
     public IEnumerable<string> Uses => ValuesOf("uses");
 
     public bool IsState => Tags.Contains(StateTag);
@@ -85,13 +87,19 @@ internal sealed class BackupCatalog(IReadOnlyList<BackupPart> parts)
 
     public BackupPart[] Of(string cluster) => [.. Backups.Where(backup => backup.Cluster == cluster)];
 
+    /// <summary>Tells of the backups of other clusters, such as an earlier installation. Returns null if there are none.</summary>
+    public string? DescribeOthers(string cluster) =>
+        Backups.Where(backup => backup.Cluster != cluster).MaxBy(backup => backup.Time) is not { } newest ? null
+            : "the repository also has backups of another cluster, such as an earlier installation. A restore takes them only with "
+                + $"--backup; their newest is {newest.Id} of {BackupTime.Text(newest.Time)}";
+
     public bool Contains(string id) => _ids.Contains(id);
 
     /// <summary>The id that a part has now.</summary>
     public string PresentId(string known) => _ids[known].FirstOrDefault(known);
 
-    /// <summary>True if the copy of one of its volumes is no longer in the repository.</summary>
-    public bool LacksParts(BackupPart backup) => backup.Volumes > backup.Uses.Count(Contains)
+    /// <summary>True if the copy of one of its volumes or images is no longer in the repository.</summary>
+    public bool LacksParts(BackupPart backup) => backup.Volumes + backup.Images > backup.Uses.Count(Contains)
         + _attempts[backup.Attempt].Count(part => part is { IsState: false, IsRewritten: false });
 
     /// <summary>The parts of a cluster that none of its other backups needs.</summary>

@@ -7,7 +7,10 @@ internal sealed record CopyFacts(string Namespace, string Claim, long Bytes, boo
 
 /// <summary>What the expiry needs to know of one backup.</summary>
 /// <param name="IsPinned">True if the backup stays in any case.</param>
-internal sealed record BackupFacts(string Id, bool IsComplete, IReadOnlyList<CopyFacts> Copies, bool IsPinned = false);
+internal sealed record BackupFacts(string Id, bool IsComplete, IReadOnlyList<CopyFacts> Copies, bool IsPinned = false)
+{
+    public DateTime Time { get; init; }
+}
 
 /// <summary>Decides which backups of one cluster are deleted. All lists have the oldest backup first.</summary>
 internal static class BackupExpiry
@@ -20,19 +23,20 @@ internal static class BackupExpiry
     /// keeps as many in which none of its copies has failed, because another namespace may make all backups incomplete.
     /// </summary>
     /// <param name="isDamaged">True from a failed check until a check of all data has passed.</param>
-    public static string[] Expired(IReadOnlyList<BackupFacts> backups, int count, bool isDamaged)
+    public static string[] Expired(IReadOnlyList<BackupFacts> backups, int count, bool isDamaged, KeptPeriods? periods = null)
     {
         Invariant.Check(count >= 1);
         if (isDamaged || backups.Count == 0) return [];
         HashSet<string> kept = [.. LastWithData(backups).Select(last => last.Id)];
         void Keep(IEnumerable<BackupFacts> some) => kept.UnionWith(some.Select(backup => backup.Id));
+        void KeepWhole(BackupFacts[] whole) => Keep([.. whole.TakeLast(count), .. periods?.Choose(whole) ?? []]);
 
         Keep(backups.Where(backup => backup.IsPinned));
         Keep(backups.TakeLast(count));
-        Keep(backups.Where(backup => backup.IsComplete).TakeLast(count));
+        KeepWhole([.. backups.Where(backup => backup.IsComplete)]);
         foreach (string space in backups[^1].Copies.Select(copy => copy.Namespace).Distinct())
         {
-            Keep(backups.Where(backup => IsWholeFor(backup, space)).TakeLast(count));
+            KeepWhole([.. backups.Where(backup => IsWholeFor(backup, space))]);
         }
         return [.. backups.Select(backup => backup.Id).Where(id => !kept.Contains(id))];
     }

@@ -24,7 +24,8 @@ internal sealed class BackupHistory
                 ? copy.Facts with { HasFailed = copy.Facts.HasFailed || backup.IsOfRepair }
                 : copy.Facts with { HasFailed = true, Bytes = 0 })];
             bool isComplete = backup is { IsComplete: true, IsOfRepair: false } && !catalog.LacksParts(backup);
-            history.Add(new BackupFacts(backup.Id, isComplete, copies, IsPinned: pinned is not null && backup.Ids.Contains(pinned)));
+            bool isPinned = pinned is not null && backup.Ids.Contains(pinned);
+            history.Add(new BackupFacts(backup.Id, isComplete, copies, isPinned) { Time = backup.Time });
         }
         return history;
     }

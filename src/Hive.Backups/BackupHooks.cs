@@ -15,44 +15,25 @@ namespace Hive.Backups;
 internal static class BackupHooks
 {
     public const string Before = BackupHookRights.Before, After = BackupHookRights.After;
-    public const string Container = BackupHookRights.Container, Timeout = "hive.io/backup-timeout";
 
     private const int Output = 1, Errors = 2, Status = 3, Channels = 5, KeptCharacters = 300;
 
     /// <summary>True if the pod runs and has a hook. The volumes of other pods are copied as they are.</summary>
     public static bool AppliesTo(Pod pod) =>
-        pod.Status.Phase == PodPhase.Running
-            && (pod.Metadata.Annotations.ContainsKey(Before) || pod.Metadata.Annotations.ContainsKey(After));
+        pod.Status.Phase == PodPhase.Running && (BackupHook.Of(pod, Before) ?? BackupHook.Of(pod, After)) is not null;
 
-    /// <summary>A JSON array is the command itself, for images without a shell. Any other text is a line for the shell.</summary>
-    public static string[] CommandOf(string text)
+    /// <summary>Returns why the hook has failed, or null.</summary>
+    public static async Task<string?> RunAsync(KubernetesClient client, Pod pod, BackupHook hook, CancellationToken cancellation)
     {
-        try
+        string setting = hook.TimeoutAnnotation;
+        if (hook.Timeout is not { } time)
         {
-            if (DeepJson.Parse(text) is JsonArray { Count: > 0 } words) return [.. words.Select(word => $"{word}")];
+            return $"{setting} is \"{pod.Metadata.Annotations.Get(setting)}\", and needs a duration of at most 6h, such as 30m";
         }
-        catch (JsonException)
-        {
-            // A line for the shell may begin with a bracket too.
-        }
-        return ["/bin/sh", "-c", text];
-    }
-
-    /// <summary>Runs one hook, if the pod has it. Returns why it has failed, or null.</summary>
-    /// <param name="hook"><see cref="Before"/> or <see cref="After"/>.</param>
-    public static async Task<string?> RunAsync(KubernetesClient client, Pod pod, string hook, CancellationToken cancellation)
-    {
-        StringMap notes = pod.Metadata.Annotations;
-        if (notes.Get(hook) is not { } text) return null;
-        TimeSpan time = BackupLimits.Hook;
-        if (notes.Get(Timeout) is { } written && (!Moment.TrySpan(written, out time) || time > BackupLimits.LongStep))
-        {
-            return $"{Timeout} is \"{written}\", and needs a duration of at most 6h, such as 30m";
-        }
-        string container = notes.Get(Container) ?? pod.Spec.Containers[0].Name;
+        string container = hook.Container ?? pod.Spec.Containers[0].Name;
         string path = $"/api/v1/namespaces/{pod.Metadata.Namespace}/pods/{pod.Metadata.Name}/exec?stdout=true&stderr=true"
             + $"&container={Uri.EscapeDataString(container)}"
-            + string.Concat(CommandOf(text).Select(word => "&command=" + Uri.EscapeDataString(word)));
+            + string.Concat(hook.Command.Select(word => "&command=" + Uri.EscapeDataString(word)));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(time);
         try
@@ -61,7 +42,7 @@ internal static class BackupHooks
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return string.Create(CultureInfo.InvariantCulture, $"it took more than {time.TotalSeconds:0} s; {Timeout} allows more");
+            return string.Create(CultureInfo.InvariantCulture, $"it took more than {time.TotalSeconds:0} s; {setting} allows more");
         }
         catch (Exception broken) when (broken is IOException or WebSocketException or JsonException)
         {

@@ -25,6 +25,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
 
     private readonly BackupHistory _history = new();
     private volatile IQueen? _queen;
+    private volatile RepositoryWatch? _watch;
     private volatile string _step = "", _retry = "";
 
     /// <summary>Runs until cancelled.</summary>
@@ -37,12 +38,22 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
             BackupOrder order = OrderOf(queen);
             if (queen.IsRebuilding || !order.IsDue(BackupTime.Of(queen))) looks = 0;
             else if (queen.Status.Members.Length == 1
-                || looks++ >= LooksForEachLack * await CountLacksAsync(order.Address, run.Cancellation))
+                || looks++ >= LooksForEachLack * await CountLacksAsync(order, run.Cancellation))
             {
                 looks = 0;
                 await TakeAsync(queen, order, run);
             }
         }
+    }
+
+    /// <summary>Runs the <see cref="RepositoryWatch"/> until cancelled.</summary>
+    public Task WatchAsync(IQueen queen, LoopRun run)
+    {
+        Task<Restic> Open(RepositoryAddress address, CancellationToken cancellation) =>
+            OpenAsync(address, new SavedState(queen.Store.Snapshot(), codec), "look", cancellation);
+
+        _watch = new RepositoryWatch(queen, Open, TimeProvider.System);
+        return _watch.RunAsync(run);
     }
 
     public MemberReport AddTo(MemberReport report)
@@ -51,7 +62,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         BackupRecords records = order.Records;
         var backups = new RepositoryReport(
             (long)order.Interval.TotalSeconds, AgeOf(records.Status.Good), AgeOf(records.Verification.Time), records.Damage is not null);
-        return report with { Backups = backups };
+        return report with { Backups = backups with { Sight = _watch?.Sight } };
 
         long? AgeOf(BackupTime? time) => time?.AgeAt(BackupTime.Of(queen)) is { } age ? (long)age.TotalSeconds : null;
     }
@@ -84,18 +95,28 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
     private static BackupOrder OrderOf(IQueen queen) => new(queen.Store.Snapshot());
 
     /// <summary>A dead mount blocks a thread, and must not block the queen's stop.</summary>
-    private static async Task<bool> ExistsAsync(string path, CancellationToken cancellation)
+    private static async Task<bool> HoldsAsync(Func<bool> condition, CancellationToken cancellation)
     {
-        Task<bool> look = Task.Run(() => Path.Exists(path), cancellation);
+        Task<bool> look = Task.Run(condition, cancellation);
         return await Task.WhenAny(look, Task.Delay(BackupLimits.CleanUp, TimeProvider.System, cancellation)) == look && await look;
     }
 
-    private async Task<int> CountLacksAsync(RepositoryAddress address, CancellationToken cancellation)
+    private static Task<bool> ExistsAsync(string path, CancellationToken cancellation) => HoldsAsync(() => Path.Exists(path), cancellation);
+
+    private async Task<int> CountLacksAsync(BackupOrder order, CancellationToken cancellation)
     {
-        if (Restic.Find() is null) return 3;
+        const int Unfit = 4;
+        if (Restic.Find() is null) return Unfit;
+        RepositoryAddress address = order.Address;
         int lacks = ClusterCertificates.FolderOf(cluster).HasAuthority ? 0 : 1;
-        if (address.Kind != RepositoryKind.Folder || await ExistsAsync(Path.Combine(address.Text, "config"), cancellation)) return lacks;
-        return await ExistsAsync(address.Text, cancellation) ? lacks + 1 : 3;
+        if (address.Kind != RepositoryKind.Folder) return lacks;
+        if (!await ExistsAsync(address.Text, cancellation)) return Unfit;
+        if (order.Records.Known is not { } known)
+        {
+            return await ExistsAsync(Path.Combine(address.Text, "config"), cancellation) ? lacks : lacks + 1;
+        }
+        bool isKnown = await HoldsAsync(() => RepositoryFolder.List(address.Text, known.Id).Problem is null, cancellation);
+        return isKnown ? lacks : lacks + 2;
     }
 
     private async Task TakeAsync(IQueen queen, BackupOrder order, LoopRun run)
@@ -150,10 +171,16 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         try
         {
             SavedState Live() => new(queen.Store.Snapshot(), codec);
-            using Restic restic = await OpenAsync(order.Address, Live(), cancellation);
+            using Restic restic = await OpenAsync(order.Address, Live(), "work", cancellation);
+            bool sharesDisk = order.Address.Kind == RepositoryKind.Folder
+                && await HoldsAsync(() => RepositoryFolder.SharesDisk(order.Address.Text, cluster, self), cancellation);
             using var client = new KubernetesClient(new QueenPool([new Uri($"https://{self.Api}")], credentials));
             run = new BackupRun(new BackupRepository(restic), new CurrentCluster(cluster, queen).Read().Cluster, client, Live, Tell);
-            attempt = new BackupAttempt(restic, lease, _history, begun, () => OrderOf(queen), Tell);
+            attempt = new BackupAttempt(restic, lease, _history, begun, () => OrderOf(queen), Tell)
+            {
+                IsEnabling = order.IsEnabling,
+                Place = new KnownRepository(order.Address.Text, Id: "", self.Name, sharesDisk),
+            };
             await attempt.RunAsync(run, cancellation);
         }
         catch (Exception) when (cancellation.IsCancellationRequested)
@@ -180,7 +207,7 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
             ? $"{problem}. The service of a queen writes only below {InstalledPaths.BackupFolder}; mount the disk there"
             : problem;
 
-    private async Task<Restic> OpenAsync(RepositoryAddress address, SavedState state, CancellationToken cancellation)
+    private async Task<Restic> OpenAsync(RepositoryAddress address, SavedState state, string workFolder, CancellationToken cancellation)
     {
         Secret secret = state.Find<Secret>(RepositoryAccess.SecretNamespace, RepositoryAccess.SecretName) ?? throw new BackupException(
             $"the Secret {RepositoryAccess.SecretNamespace}/{RepositoryAccess.SecretName} is missing; `hive backup enable` writes it");
@@ -189,9 +216,10 @@ internal sealed class BackupKeeper(ClusterFile cluster, QueenEntry self, Storage
         // If the folder were created here, a disk that is not mounted would let the backups fill the one below.
         if (address.Kind == RepositoryKind.Folder && !await ExistsAsync(address.Text, cancellation))
         {
-            throw new BackupException($"there is no folder {address} on the machine of a queen; create it, or mount its disk");
+            throw new BackupException($"there is no folder {address} on the machine of a queen. Mount its disk, or start its machine. "
+                + "For a new repository, create the folder and run `hive backup enable`");
         }
-        string snapshots = SnapshotFolder.Of(cluster, self).Path, folder = Path.Combine(snapshots, "work");
+        string snapshots = SnapshotFolder.Of(cluster, self).Path, folder = Path.Combine(snapshots, workFolder);
         PrivateFiles.CreateFolder(snapshots);
         FileTree.Delete(folder);
         PrivateFiles.CreateFolder(folder);

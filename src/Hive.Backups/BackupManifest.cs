@@ -27,6 +27,11 @@ internal sealed record VolumeCopy(
         ? this
         : this with { HadDataIn = !earlier.IsEmpty && earlier.Bytes > Bytes ? backupId : earlier.HadDataIn };
 
+    /// <summary>The warning before a restore. Null unless the copy is known not to be that of one moment.</summary>
+    public string? Doubt() => Moment?.Change is null
+        ? null
+        : $"the copy of {this} has changed while it was made, so let its database check itself. --backup chooses another one";
+
     public override string ToString() => $"{Namespace}/{Claim}";
 }
 
@@ -46,6 +51,12 @@ internal sealed record BackupManifest(
     public static readonly string[] KeyFiles =
         ["ca.crt", "ca.key", "service-accounts.crt", "service-accounts.key", "secrets.keys", "queen-names"];
 
+    /// <summary>Null for a backup of an earlier release, which has no images.</summary>
+    public IReadOnlyList<ImageCopy>? Images { get; init; }
+
+    /// <summary>The lines of the account that are about images and hooks.</summary>
+    public IReadOnlyList<string>? Remarks { get; init; }
+
     /// <summary>Null for a backup of an earlier release, which did not note what it left out.</summary>
     [JsonIgnore]
     public ClaimAccount? Account => Claims is null ? null : new(Claims);
@@ -61,7 +72,8 @@ internal sealed record BackupManifest(
             }
             BackupManifest read =
                 JsonSerializer.Deserialize(json, BackupJson.Default.BackupManifest) ?? throw new JsonException("it is empty");
-            object?[] entries = [.. read.Volumes, .. read.Claims ?? [], .. read.Problems, .. read.Keys.Values];
+            object?[] entries =
+                [.. read.Volumes, .. read.Claims ?? [], .. read.Images ?? [], .. read.Remarks ?? [], .. read.Problems, .. read.Keys.Values];
             return Array.Exists(entries, entry => entry is null) ? throw new JsonException("an entry is null") : read;
         }
         catch (Exception damaged) when (damaged is JsonException or InvalidOperationException or ArgumentException)

@@ -25,10 +25,20 @@ internal sealed class BackupOrder(StoreSnapshot state)
 
     public long Request => RevisionOf(BackupStatus.RequestKey).Value;
 
+    /// <summary>True if <c>hive backup enable</c> has named the address, so that a queen may create or adopt a repository there.</summary>
+    public bool IsEnabling => HasPermit || IsEnabledByEarlierRelease;
+
+    private bool HasPermit =>
+        state.Get(KnownRepository.PermitKey) is { } permit && Encoding.UTF8.GetString(permit.Value.Span) == Address.Text;
+
+    /// <summary>That command writes no permit. It asks for a backup, and then sets a new address.</summary>
+    private bool IsEnabledByEarlierRelease => Records is { Known: null, Status: { Tried: null, Written: null } }
+        && Request > Records.Status.Request && Request < RevisionOf(StoredSettings.Key.ToArray()).Value;
+
     public TimeSpan SpanOf(Setting<long> seconds) => TimeSpan.FromSeconds(Settings.Get(seconds));
 
-    public bool IsDue(BackupTime now) =>
-        Address.Kind != RepositoryKind.None && Records.Step is null && Records.Status.IsDue(Credentials, Request, Interval, now);
+    public bool IsDue(BackupTime now) => Address.Kind != RepositoryKind.None && Records.Step is null
+        && Records.Status.IsDue(Credentials, Request, Interval, now, Settings.Get(SettingTable.BackupAt));
 
     /// <param name="space">Empty for the whole attempt that is running.</param>
     public bool IsCancelled(string space) =>

@@ -50,9 +50,27 @@ internal sealed record BackupRecords(BackupStatus Status, string? Step, Reposito
     /// <summary>The problem of the last attempt that has ended.</summary>
     public string? Problem => Step is not null && Status.Problem == BackupStatus.Interrupted ? Status.Earlier : Status.Problem;
 
+    /// <summary>Null until a queen of this release has opened the repository.</summary>
+    public KnownRepository? Known { get; private init; }
+
+    /// <summary>The id of the last backup that is known to be stored. Null if there is none.</summary>
+    public string? LastBackup => Copies?.Backup ?? Status.Id;
+
+    private byte[]? CopiesJson { get; init; }
+
+    /// <summary>It is read on demand, because it can be large.</summary>
+    private LastCopies? Copies =>
+        field ??= Parse(CopiesJson, RecordJson.Default.LastCopies) is { } copies && copies.Written == Status.Written ? copies : null;
+
     /// <summary>Adds the records to the ages.</summary>
     public BackupHealth Complete(BackupHealth ages) => ages with
     {
+        Repository = LastBackup is not { } last ? null : new RepositoryFacts(Path.IsPathRooted(Status.Repository), last, Known?.Queen)
+        {
+            SharesDisk = Known?.SharesDisk == true,
+            Loss = Known?.Loss,
+        },
+        Copies = Copies?.Times,
         Running = Step,
         Problem = Problem,
         Damage = Damage is null ? null : (RepositoryDamage.Describe(Damage.Problem), RepositoryDamage.Advice),
@@ -68,12 +86,17 @@ internal sealed record BackupRecords(BackupStatus Status, string? Step, Reposito
         BackupStatus? status = Parse(valueOf(BackupStatus.Key), BackupJson.Default.BackupStatus);
         RepositoryDamage? damage = Parse(valueOf(RepositoryDamage.Key), RecordJson.Default.RepositoryDamage);
         Verification? verification = Parse(valueOf(Verification.Key), RecordJson.Default.Verification);
+        KnownRepository? known = Parse(valueOf(KnownRepository.Key), RecordJson.Default.KnownRepository);
         repository ??= status?.Repository ?? "";
         return new BackupRecords(
             BackupStatus.For(repository, status),
             valueOf(BackupStatus.RunningKey) is { } step ? TerminalText.Escape(Encoding.UTF8.GetString(step)) : null,
             damage?.Repository == repository ? damage : null,
-            verification?.Repository == repository ? verification : new Verification(repository));
+            verification?.Repository == repository ? verification : new Verification(repository))
+        {
+            Known = known?.Repository == repository ? known : null,
+            CopiesJson = valueOf(LastCopies.Key),
+        };
     }
 
     /// <summary>Null if the store does not answer.</summary>
@@ -101,6 +124,8 @@ internal sealed record BackupRecords(BackupStatus Status, string? Step, Reposito
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(RepositoryDamage))]
+[JsonSerializable(typeof(KnownRepository))]
+[JsonSerializable(typeof(LastCopies))]
 [JsonSerializable(typeof(Verification))]
 [JsonSerializable(typeof(TrialReport))]
 internal sealed partial class RecordJson : JsonSerializerContext;

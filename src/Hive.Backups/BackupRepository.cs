@@ -35,8 +35,24 @@ internal sealed class BackupRepository(Restic restic)
     public async Task<string?> JudgeResticAsync(CancellationToken cancellation) =>
         ResticWords.AgeWarning(await restic.RunAsync(["version"], BackupLimits.Silence, cancellation));
 
-    /// <summary>Creates the repository if there is none, and removes the locks of processes that have died.</summary>
-    public async Task<BackupCatalog> PrepareAsync(CancellationToken cancellation)
+    /// <summary>The hash of restic's file <c>config</c>, which has a random id. Reading it needs neither restic nor a password.</summary>
+    public static string IdOfFolder(string folder) =>
+        Convert.ToHexStringLower(SHA256.HashData(SystemFile.ReadBytes(Path.Combine(folder, "config"))));
+
+    /// <summary>Tells this repository from another one at the same address.</summary>
+    public async Task<string> IdentifyAsync(CancellationToken cancellation)
+    {
+        if (Address.Kind == RepositoryKind.Folder)
+        {
+            return await Task.Run(() => IdOfFolder(Address.Text), cancellation).WaitAsync(cancellation);
+        }
+        string config = await restic.RunAsync(["cat", "config", "--no-lock", "--quiet"], BackupLimits.Silence, cancellation);
+        return $"{DeepJson.Parse(config)?["id"]}";
+    }
+
+    /// <summary>Removes the locks of processes that have died, and lists the backups.</summary>
+    /// <param name="mayCreate">False makes a missing repository an error, because its disk may only be away.</param>
+    public async Task<BackupCatalog> PrepareAsync(bool mayCreate, CancellationToken cancellation)
     {
         try
         {
@@ -44,6 +60,8 @@ internal sealed class BackupRepository(Restic restic)
         }
         catch (BackupException failure) when (ResticWords.FindsNoRepository(failure.Message))
         {
+            string reason = Address.Kind == RepositoryKind.Folder ? "" : $" ({failure.Message})";
+            if (!mayCreate) throw new BackupException($"no repository is found at {Address}{reason}. {KnownRepository.Advice}");
             // restic never initialises a repository twice, and this command tells at once why a server refuses.
             await restic.RunAsync(["init"], BackupLimits.Silence, cancellation);
         }
@@ -52,6 +70,15 @@ internal sealed class BackupRepository(Restic restic)
 
     public async Task<BackupManifest> ReadManifestAsync(string id, CancellationToken cancellation) => BackupManifest.Read(
         await restic.RunAsync(["dump", "--no-lock", id, "/" + BackupManifest.FileName], BackupLimits.Silence, cancellation));
+
+    /// <summary>Returns null if the last list has no such backup. The id may be a user's text, so other clusters do not count.</summary>
+    /// <param name="sameClusterAs">The id of another backup.</param>
+    public async Task<BackupManifest?> FindManifestAsync(string id, string sameClusterAs, CancellationToken cancellation)
+    {
+        string cluster = _catalog.Backups.First(backup => backup.Id == sameClusterAs).Cluster;
+        BackupPart? found = _catalog.Of(cluster).FirstOrDefault(backup => backup.Ids.Contains(id));
+        return found is null ? null : await ReadManifestAsync(found.Id, cancellation);
+    }
 
     /// <summary>Writes the state of a backup to <see cref="StateFile"/>.</summary>
     public Task FetchStateAsync(string id, Action<long> moved, CancellationToken cancellation) =>
@@ -66,6 +93,10 @@ internal sealed class BackupRepository(Restic restic)
         restic.ReadAsync(
             ["dump", "--no-lock", _catalog.PresentId(copy.Part), "/" + VolumeCopy.FileOf(copy.Namespace, copy.Claim)],
             copy.Bytes, read, moved, cancellation);
+
+    public Task ReadImageAsync(ImageCopy copy, Func<Stream, CancellationToken, Task> read, CancellationToken cancellation) =>
+        restic.ReadAsync(
+            ["dump", "--no-lock", _catalog.PresentId(copy.Part), "/" + ImageCopy.File], copy.Bytes, read, _ => { }, cancellation);
 
     /// <summary>Stores a stream, and returns the id of the new part with its length.</summary>
     public async Task<(string Id, long Bytes)> WriteVolumeAsync(

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
+using Hive.Objects;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 using Hive.Primitives;
@@ -42,9 +43,15 @@ internal sealed class BackupRun(
         await volumes.RunAsync(state, tags, cancellation);
         Problems.AddRange(volumes.Problems);
 
-        tell("sending the state and the keys");
-        bool looksBack = volumes.Missing.Count > 0 || volumes.Copies.Exists(copy => copy.IsEmpty);
+        List<ClusterImage> pushed = ClusterImage.AllOf(state);
+        bool looksBack = pushed.Count > 0 || volumes.Missing.Count > 0 || volumes.Copies.Exists(copy => copy.IsEmpty);
         BackupManifest? before = looksBack && last is not null ? await TryReadAsync(last, cancellation) : null;
+        ImageCopy[] storedImages = [.. before?.Images?.Where(copy => catalog.Contains(copy.Part)) ?? []];
+        var images = new ImageBackup(repository, client, storedImages, tags) { ReadsAll = isOfRepair };
+        await images.RunAsync(state, pushed, tell, cancellation);
+        Problems.AddRange(images.Problems);
+
+        tell("sending the state and the keys");
         // Without them, the last copy of a volume would expire while its node is broken.
         VolumeCopy[] earlier = [.. volumes.Missing.Select(claim => before?.Find(claim.Namespace, claim.Name)).OfType<VolumeCopy>()
             .Where(copy => catalog.Contains(copy.Part))];
@@ -53,9 +60,14 @@ internal sealed class BackupRun(
         var manifest = new BackupManifest(BackupManifest.NewestLevel, now,
             DeepJson.Parse((cluster with { Data = ".", AuditPolicy = null }).ToJson())!.AsObject(),
             cluster.AuditPolicyFile is { } policy ? UserFile.Read(policy).Text : null, keys,
-            [.. fresh, .. earlier], [.. Problems], volumes.Account.Entries);
+            [.. fresh, .. earlier], [.. Problems], volumes.Account.Entries)
+        {
+            Images = images.Copies,
+            Remarks = [.. images.Remarks, .. volumes.Remarks, .. BackupHook.DescribeIgnored(state.All<Pod>())],
+        };
+        string[] used = [.. earlier.Select(copy => copy.Part), .. images.Copies.Intersect(storedImages).Select(copy => copy.Part)];
         Id = await repository.WriteStateAsync(manifest,
-            [.. tags, .. BackupPart.StateTagsOf(manifest.Volumes.Count, Problems.Count == 0, earlier.Select(copy => copy.Part))],
+            [.. tags, $"images={images.Copies.Count}", .. BackupPart.StateTagsOf(manifest.Volumes.Count, Problems.Count == 0, used)],
             cancellation);
         return (Id, manifest);
     }

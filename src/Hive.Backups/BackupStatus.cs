@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Hive.Objects;
 using Hive.Transfer.Volumes;
 
 namespace Hive.Backups;
@@ -54,10 +55,10 @@ internal sealed record BackupStatus(
         stored?.Repository == repository ? stored : new BackupStatus(repository, Request: stored?.Request ?? 0);
 
     /// <summary>An incomplete backup is not repeated early, because a node that is away for a day would push out all older ones.</summary>
-    public bool IsDue(long credentials, long request, TimeSpan interval, BackupTime now)
+    public bool IsDue(long credentials, long request, TimeSpan interval, BackupTime now, DailyTime? at = null)
     {
         if (request > Request) return true;
-        if (Written?.IsWithin(interval, now) == true) return false;
+        if (Written is not null && !BackupSchedule.IsDue(Written, now, interval, at ?? DailyTime.None)) return false;
         return credentials != Credentials
             || Tried?.IsWithin(interval < BackupLimits.RetryAfter ? interval : BackupLimits.RetryAfter, now) != true;
     }
@@ -82,6 +83,12 @@ internal sealed record BackupStatus(
             + (account.Entries.Count > ToldClaims ? $"\n  {ShellCommand.Cite($"hive backup list {id}")} shows the others" : "");
         return this with { Written = Tried, Account = lines.Length > 0 ? lines : null, LeftOut = account.LeftOut.Count() };
     }
+
+    /// <summary>Adds lines to the account.</summary>
+    public BackupStatus WithRemarks(IReadOnlyList<string> remarks) => remarks.Count == 0 ? this : this with
+    {
+        Account = string.Join('\n', remarks.Take(ToldClaims).Select(line => TerminalText.Line(line)).Prepend(Account)).TrimStart(),
+    };
 
     /// <summary>What deserves a look although the backups are good.</summary>
     public IEnumerable<(string Found, string Advice)> Warnings()

@@ -31,6 +31,9 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
 
     public List<string> Problems { get; } = [];
 
+    /// <summary>The failures of hooks that leave the backup complete.</summary>
+    public List<string> Remarks { get; } = [];
+
     /// <param name="tags">The tags of the backup's parts.</param>
     public async Task RunAsync(SavedState state, string[] tags, CancellationToken cancellation)
     {
@@ -109,17 +112,20 @@ internal sealed class VolumeBackup(BackupRepository repository, KubernetesClient
     /// <summary>Returns why the hook has failed, or null.</summary>
     private async Task<string?> RunHookAsync(Pod pod, string hook, CancellationToken cancellation)
     {
-        if (!pod.Metadata.Annotations.ContainsKey(hook)) return null;
-        string name = $"{hook} of pod {pod.Namespace}/{pod.Name}";
+        if (BackupHook.Of(pod, hook) is not { } command) return null;
+        string name = $"{command.Annotation} of pod {pod.Namespace}/{pod.Name}";
         tell($"running {name}; {ShellCommand.Cite($"hive backup cancel {pod.Namespace}")} ends the wait");
         string? problem = hook == BackupHooks.Before
             ? await _turns.RunAsync(pod.Namespace, Run, Withdrawal, cancellation)
             : await _turns.FinishAsync(pod.Namespace, Run, cancellation);
-        return problem is null ? null : $"{name} has failed: {problem}";
+        if (problem is not null && command.MayFail) Remarks.Add($"{name} has failed, which its on-error allows: {problem}");
+        return problem is null || command.MayFail ? null : $"{name} has failed: {problem}";
 
-        Task<string?> Run(CancellationToken token) => BackupHooks.RunAsync(client, pod, hook, token);
+        Task<string?> Run(CancellationToken token) => BackupHooks.RunAsync(client, pod, command, token);
         string? Withdrawal() =>
-            live().Find<Pod>(pod.Namespace, pod.Name)?.Metadata.Annotations.ContainsKey(hook) == true ? null : "it was removed";
+            live().Find<Pod>(pod.Namespace, pod.Name)?.Metadata.Annotations.ContainsKey(command.Annotation) == true
+                ? null
+                : "it was removed";
     }
 
     private void Note(PersistentVolumeClaim claim, BackupChoice choice) => _choices[claim.Metadata.Uid] = (claim, choice);

@@ -112,6 +112,7 @@ internal sealed class KubernetesHost(
             new("api-address", new ApiAddressKeeper(queen, shared, log).RunAsync),
             new CertificateNameKeeper(queen, cluster, self.Name, tls.Own, log).Loop,
             new("timeline-gaps", gaps.RunAsync) { Deadline = TimeSpan.FromHours(1) },
+            new("backup-watch", run => Backups.WatchAsync(queen, run)) { Deadline = TimeSpan.FromMinutes(30) },
             new("backups", run => Backups.RunAsync(queen, run)) { Deadline = TimeSpan.FromMinutes(10) },
         ];
     }

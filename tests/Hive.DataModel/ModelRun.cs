@@ -195,7 +195,8 @@ internal sealed class ModelRun(IWorld world)
             ExpectBack(promises.Where(promise => promise.Claim.Namespace == step.App.Namespace), before, answer);
             return answer;
         }
-        Ledger.Demand(answer.IsOk, "the cluster was not restored");
+        bool leavesChoice = answer.Text.Contains("claims that wait for your choice of a copy", StringComparison.Ordinal);
+        Ledger.Demand(answer.IsOk || leavesChoice, "the cluster was not restored");
         IEnumerable<Promise> lasting = backup.Promises.Where(promise => promise.Claim.Metadata.DeletionTimestamp is null);
         if (step.Op == Op.RestoreQueens)
         {
@@ -225,7 +226,8 @@ internal sealed class ModelRun(IWorld world)
     {
         Scene before = _scene;
         Answer answer = await SettleAsync(world.ImportAsync());
-        Ledger.Demand(answer.IsOk, "the cluster was not imported");
+        bool leavesChoice = answer.Text.Contains("claims that wait for your choice of a copy", StringComparison.Ordinal);
+        Ledger.Demand(answer.IsOk || leavesChoice, "the cluster was not imported");
         LeaveCluster(before, ToCopy(before));
         (_hasOldCluster, _lastGoodBackup) = (true, null);
         _backups.Clear();

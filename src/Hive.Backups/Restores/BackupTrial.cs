@@ -29,6 +29,7 @@ internal sealed class BackupTrial(ChosenBackup backup, Action<string> tell, Canc
         await TryAsync("keys", () => Task.FromResult(TryKeys()));
         await TryAsync("state", TryStateAsync);
         foreach (VolumeCopy copy in backup.Manifest.Volumes) await TryAsync($"{copy}", () => TryVolumeAsync(copy, catalog));
+        foreach (ImageCopy copy in backup.Manifest.Images ?? []) await TryAsync($"{copy}", () => TryImageAsync(copy, catalog));
         return new TrialReport(backup.Id, _parts, _lacks, _damage);
     }
 
@@ -102,6 +103,17 @@ internal sealed class BackupTrial(ChosenBackup backup, Action<string> tell, Canc
             await trial.CompareAsync(bytes => progress.Tell(bytes, Math.Max(0, copy.Bytes - bytes)), cancellation);
         }
         return string.Create(CultureInfo.InvariantCulture, $"{VolumeRow.Size(copy.Bytes)}; files and folders compared: {trial.Entries}");
+    }
+
+    private async Task<string> TryImageAsync(ImageCopy copy, BackupCatalog catalog)
+    {
+        if (!catalog.Contains(copy.Part)) throw new BackupException($"its copy {copy.Part} is no longer in the repository");
+        await backup.Repository.ReadImageAsync(copy, ReadAsync, cancellation);
+        return $"{VolumeRow.Size(copy.Bytes)} in part {copy.Part}";
+
+        Task ReadAsync(Stream from, CancellationToken stop) => copy.HasRecord()
+            ? ImageBlobs.ReadAsync(copy, from, (blob, bytes) => ImageBlobs.CopyAsync(blob, bytes, Stream.Null, stop), stop)
+            : from.CopyToAsync(Stream.Null, stop);
     }
 
     /// <summary>Leaves the same reserve as a snapshot, because a queen or drone may use the disk too.</summary>

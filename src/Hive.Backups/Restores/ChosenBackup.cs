@@ -15,6 +15,9 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
     /// <summary>The value of <see cref="LocalStorage.AwaitingData"/> on the claims that wait for this backup.</summary>
     public string Origin => RestoredClaim.OriginOf(Id);
 
+    /// <summary>True if the user has chosen it by its id.</summary>
+    public bool IsNamed { get; init; }
+
     /// <summary>Reads the Secrets of the backup's state.</summary>
     public StorageCodec Codec => new(Manifest.Keys.TryGetValue(Api.Encryption.EncryptionKeyFile.FileName, out string? text)
         ? EncryptionKeys.Parse(text, out _)
@@ -40,7 +43,10 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
                 $"{repository.Address} has backups of several clusters; choose one from `hive backup list` with --backup");
         }
         if (catalog.Damage is { } damage) reporter.Warn(RepositoryDamage.Describe(damage));
-        return new ChosenBackup(repository, fitting[^1].Id, await repository.ReadManifestAsync(fitting[^1].Id, cancellation), reporter);
+        BackupPart newest = fitting[^1];
+        if (id is null && catalog.DescribeOthers(newest.Cluster) is { } others) reporter.Warn(others);
+        BackupManifest manifest = await repository.ReadManifestAsync(newest.Id, cancellation);
+        return new ChosenBackup(repository, newest.Id, manifest, reporter) { IsNamed = id is not null };
     }
 
     /// <summary>Opens the backup of the options, and says which it is.</summary>
@@ -70,12 +76,35 @@ internal sealed record ChosenBackup(BackupRepository Repository, string Id, Back
     public RestoredClaim[] ClaimsOf(SavedState state, string space) =>
         [.. ClaimFacts.Of(state, space).Select(saved => RestoredClaim.Of(saved, Manifest, Id))];
 
+    /// <summary>Asks for the node of the copy, or else for that of the claims which lay beside it.</summary>
+    public PlacementRequest RequestFor(PersistentVolumeClaim claim, VolumeCopy copy) => new(ClaimName.Of(claim), copy.Bytes)
+    {
+        Preferred = copy.Node,
+        Neighbours = [.. Manifest.Volumes.Where(other => other.Node == copy.Node && other.Namespace == copy.Namespace)
+            .Select(other => new ClaimName(claim.Namespace, other.Claim))],
+    };
+
+    /// <summary>Chooses nodes, and warns of claims that none suits. Those are missing in the result.</summary>
+    public async Task<Dictionary<ClaimName, string>> PlaceAsync(
+        KubernetesClient client, IReadOnlyList<PlacementRequest> requests, CancellationToken cancellation)
+    {
+        Dictionary<ClaimName, string> nodes = [];
+        if (requests.Count == 0) return nodes;
+        foreach (PlacedClaims placed in (await RestoreSite.ReadAsync(client, cancellation)).Place(requests))
+        {
+            if (placed.Problem is { } problem) Reporter.Warn($"no node suits {string.Join(", ", placed.Claims)}: {problem}");
+            foreach (ClaimName claim in placed.Node is null ? [] : placed.Claims) nodes[claim] = placed.Node!;
+        }
+        return nodes;
+    }
+
     /// <summary>Passes a copy to <paramref name="load"/>, and shows the progress.</summary>
     public async Task ReadAsync(
         VolumeCopy copy, PersistentVolumeClaim claim, Func<Stream, CancellationToken, Task> load, CancellationToken cancellation)
     {
         Reporter.Say(string.Create(CultureInfo.InvariantCulture,
             $"{claim.Namespace}/{claim.Name}: loading {copy.Bytes / (double)(1 << 20):0.0} MiB of {BackupTime.Text(copy.Time)}"));
+        if (copy.Doubt() is { } doubt) Reporter.Warn(doubt);
         using var progress = Reporter.Progress("loaded");
         await Repository.ReadVolumeAsync(copy, load, bytes => progress.Tell(bytes, copy.Bytes - bytes), cancellation);
     }

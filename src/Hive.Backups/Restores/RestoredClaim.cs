@@ -14,10 +14,19 @@ namespace Hive.Backups.Restores;
 internal sealed record RestoredClaim(
     PersistentVolumeClaim Claim, ClaimEntry Entry, PersistentVolume? Volume = null, VolumeCopy? Copy = null)
 {
-    private const string NoCopy = "no backup has it", OriginPrefix = "backup ";
+    /// <summary>The value of <see cref="LocalStorage.AwaitingData"/> on the claims for which a restore has found no fitting copy.</summary>
+    public const string NoCopy = "no backup has it";
+
+    private const string OriginPrefix = "backup ";
 
     /// <summary>The value of <see cref="LocalStorage.AwaitingData"/> on the claims that wait for a backup.</summary>
     public static string OriginOf(string backupId) => OriginPrefix + backupId;
+
+    /// <summary>The id of the backup for which a claim waits. Null if it waits for none.</summary>
+    public static string? BackupOf(PersistentVolumeClaim claim) =>
+        claim.Metadata.Annotations.Get(LocalStorage.AwaitingData) is { } origin && origin.StartsWith(OriginPrefix, StringComparison.Ordinal)
+            ? origin[OriginPrefix.Length..]
+            : null;
 
     public static RestoredClaim Of(ClaimFacts saved, BackupManifest manifest, string backupId)
     {

@@ -20,7 +20,8 @@ internal static class RestoredObjects
         foreach (PersistentVolume volume in saved.OfType<PersistentVolume>())
         {
             // A move may have been cancelled or reversed since, and a new volume may have been used.
-            StringMap notes = volume.Metadata.Annotations.Without(VolumeMove.Verified).Without(VolumeMove.From);
+            StringMap notes = volume.Metadata.Annotations.Without(VolumeMove.Verified).Without(VolumeMove.From)
+                .Without(VolumeRecovery.Annotation);
             if (LocalStorage.IsNew(volume)) notes = notes.Without(LocalStorage.UsedAnnotation);
             bool losesClaim = volume.Spec.ClaimRef is { Uid.Length: > 0 } held && !lasting.Contains(held.Uid);
             string policy = losesClaim ? PersistentVolumeReclaimPolicy.Retain : volume.Spec.PersistentVolumeReclaimPolicy;

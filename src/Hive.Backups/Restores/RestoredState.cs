@@ -59,6 +59,7 @@ internal sealed class RestoredState(KeyValueStore store, StorageCodec codec)
             settings.TextOf(SettingTable.BackupRepository), Written: new BackupTime(now, store.LastStamp.Log.Ticks));
         if (backup.Manifest.Problems.Count == 0) status = status with { Good = backup.Manifest.Time, Id = backup.Id };
         Apply(new PutOperation(BackupStatus.Key, status.ToJson()));
+        Apply(new PutOperation(LastCopies.Key, LastCopies.Of(backup.Id, status.Written!, backup.Manifest).ToJson()));
         return status.Repository;
     }
 

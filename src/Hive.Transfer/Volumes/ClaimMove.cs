@@ -47,6 +47,10 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
     {
         (PersistentVolumeClaim claim, PersistentVolume volume) = await ReadAsync();
         StringMap notes = volume.Metadata.Annotations;
+        if (VolumeRecovery.Of(volume) is { } restore)
+        {
+            throw new VolumeFailure($"a restore of {name} is unfinished; repeat {VolumeRecovery.CommandFor(restore.From)} first");
+        }
         string? target = VolumeMove.TargetOf(volume);
         if (target is not null && target != node)
         {
@@ -100,7 +104,8 @@ internal sealed class ClaimMove(KubernetesClient client, string space, string na
         NodeFolder source = NodeFolder.Of(client, volume);
         if (VolumeObjects.IsSilent(await _objects.GetAsync<Node>("", source.Node)))
         {
-            throw new VolumeFailure($"{source.Node} has the data, and is silent; start its drone first");
+            throw new VolumeFailure($"{source.Node} has the data, and is silent; start its drone first. "
+                + $"If it is lost, {VolumeRecovery.CommandFor(source.Node)} loads the backup");
         }
         FolderFacts original = await DescribeSourceAsync(volume), present = await (source with { Node = node }).DescribeAsync(cancellation);
         if (!present.IsEmpty) throw InTheWay(source.Name, node, "");

@@ -12,13 +12,15 @@ internal static class NodeData
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
 
     /// <param name="asksDrone">False if the drone is known not to answer.</param>
-    public static async Task<string[]> DescribeAsync(KubernetesClient client, string node, bool asksDrone, CancellationToken cancellation)
+    /// <param name="wayBack">Gets the claims, and says how a backup brings them back. Returns null if none does.</param>
+    public static async Task<string[]> DescribeAsync(
+        KubernetesClient client, string node, bool asksDrone, Func<string[], string?> wayBack, CancellationToken cancellation)
     {
         FolderFacts[]? folders = asksDrone ? await TryListAsync(client, node, cancellation) : null;
         try
         {
             PersistentVolume[] volumes = await new VolumeObjects(client, cancellation).ListAsync<PersistentVolume>();
-            return Describe(node, volumes, await new DeletedVolumes(client, cancellation).ListAsync(), folders);
+            return Describe(node, volumes, await new DeletedVolumes(client, cancellation).ListAsync(), folders, wayBack);
         }
         catch (VolumeFailure)
         {
@@ -28,7 +30,8 @@ internal static class NodeData
 
     /// <param name="folders">What its drone has seen. Null if it did not answer.</param>
     public static string[] Describe(
-        string node, IEnumerable<PersistentVolume> volumes, IEnumerable<DeletedVolume> deleted, FolderFacts[]? folders)
+        string node, IEnumerable<PersistentVolume> volumes, IEnumerable<DeletedVolume> deleted, FolderFacts[]? folders,
+        Func<string[], string?>? wayBack = null)
     {
         PersistentVolume[] here = [.. volumes.Where(volume => IsOn(volume, node))];
         DeletedVolume[] kept = [.. deleted.Where(one => one.Node == node)];
@@ -38,8 +41,10 @@ internal static class NodeData
         {
             if (string.Join(", ", names) is { Length: > 0 } all) lines.Add($"That machine has {what}: {all}. {consequence}");
         }
-        Add("the data of these claims", here.Select(ClaimOf).OfType<string>(),
-            "Their pods wait until it joins again, or until you delete the claims.");
+        string[] claims = [.. here.Select(ClaimOf).OfType<string>()];
+        Add("the data of these claims", claims, wayBack?.Invoke(claims) is { } way
+            ? $"{way}. Otherwise their pods wait until it joins again."
+            : "Hive knows no backup of them. Their pods wait until it joins again, or until you delete the claims.");
         Add("the data of these deleted claims", kept.Select(one => ClaimOf(one.ReadVolume()) ?? one.Folder),
             "If you bring one back, its pods wait until the machine joins again.");
         IEnumerable<string?> leftBehind = (folders ?? []).Select(string? (folder) => folder.Name).Except(known);

@@ -30,7 +30,14 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
             (string node, string name) = (LocalStorage.NodeOf(volume) ?? "", LocalStorage.FolderOf(volume)!);
             (string space, string claim) = (volume.Spec.ClaimRef?.Namespace ?? "", volume.Spec.ClaimRef?.Name ?? "");
             FolderFacts? facts = Find(node, name);
-            rows.Add(new(space, claim, name, node, facts?.Bytes, StateOf(volume, claims.GetValueOrDefault((space, claim)), facts)));
+            Quantity size = volume.Spec.Capacity.GetValueOrDefault(ResourceName.Storage);
+            rows.Add(new(space, claim, name, node, facts?.Bytes, StateOf(volume, claims.GetValueOrDefault((space, claim)), facts))
+            {
+                Requested = size,
+                Warning = facts?.Bytes > size.Value
+                    ? $"{space}/{claim} holds {VolumeRow.Size(facts.Bytes)}, and has requested {size}"
+                    : null,
+            });
         }
         foreach (DeletedVolume one in deleted.Where(one => !volumes.Any(volume => LocalStorage.Needs(volume, one.Folder, one.Node))))
         {
@@ -42,9 +49,21 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
         rows.AddRange([.. folders.SelectMany(node => node.Value
             .Where(folder => !volumes.Any(volume => LocalStorage.Needs(volume, folder.Name, node.Key))
                 && !deleted.Any(one => one.Folder == folder.Name && one.Node == node.Key))
-            .Select(folder => new VolumeRow("", "", folder.Name, node.Key, folder.Bytes, VolumeRow.LeftBehind)))]);
+            .Select(folder => LeftBehind(folder, node.Key, volumes)))]);
         return [.. rows.OrderBy(row => row.State == VolumeRow.LeftBehind).ThenBy(row => row.Deleted is not null)
             .ThenBy(row => $"{row.Namespace} {row.Claim} {row.Folder} {row.Node}", StringComparer.Ordinal)];
+    }
+
+    private static VolumeRow LeftBehind(FolderFacts folder, string node, PersistentVolume[] volumes)
+    {
+        bool WasHere(PersistentVolume volume) =>
+            LocalStorage.FolderOf(volume) == folder.Name && VolumeRecovery.FormerNodesOf(volume).Contains(node);
+
+        var row = new VolumeRow("", "", folder.Name, node, folder.Bytes, VolumeRow.LeftBehind);
+        if (Array.Find(volumes, WasHere)?.Spec.ClaimRef is not { } claim) return row;
+        string keep = ShellCommand.Cite($"hive volume restore {folder.Name} --node {node} -n {claim.Namespace} --as NAME");
+        string warning = $"{node} has the files that {claim.Namespace}/{claim.Name} had before its restore; {keep} gives them a claim";
+        return row with { Namespace = claim.Namespace, Claim = claim.Name, Warning = warning };
     }
 
     private static string StateOf(PersistentVolume volume, PersistentVolumeClaim? claim, FolderFacts? facts)

@@ -15,10 +15,13 @@ internal sealed class VolumeObjects(KubernetesClient client, CancellationToken c
     public static JsonObject Demand(ApiAnswer answer) =>
         answer is { Ok: true, Body: { } body } ? body : throw new VolumeFailure(answer.Message) { Code = answer.Code };
 
-    /// <summary>All kinds here are of the core group.</summary>
-    public static string PathOf<T>(string space, string name = "") where T : HiveObject =>
-        $"/api/v1{(space.Length > 0 ? $"/namespaces/{Uri.EscapeDataString(space)}" : "")}/{KindOf<T>.Definition.QualifiedResource}"
-        + (name.Length > 0 ? "/" + Uri.EscapeDataString(name) : "");
+    public static string PathOf<T>(string space, string name = "") where T : HiveObject
+    {
+        KindDefinition kind = KindOf<T>.Definition;
+        string root = kind.Group.Length == 0 ? "/api" : $"/apis/{kind.Group}";
+        return $"{root}/{kind.Version}{(space.Length > 0 ? $"/namespaces/{Uri.EscapeDataString(space)}" : "")}/{kind.Plural}"
+            + (name.Length > 0 ? "/" + Uri.EscapeDataString(name) : "");
+    }
 
     public static bool IsReady(Node node) => node.Status.Conditions.Find(NodeConditionType.Ready)?.Status == ConditionStatus.True;
 
@@ -55,9 +58,11 @@ internal sealed class VolumeObjects(KubernetesClient client, CancellationToken c
     }
 
     /// <summary>Does nothing if the object is gone, or was replaced by another of its name.</summary>
-    public async Task DeleteAsync<T>(T known) where T : HiveObject
+    /// <param name="atOnce">For a pod: the server does not wait for its node.</param>
+    public async Task DeleteAsync<T>(T known, bool atOnce = false) where T : HiveObject
     {
         var options = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = known.Metadata.Uid } };
+        if (atOnce) options["gracePeriodSeconds"] = 0;
         ApiAnswer answer = await client.DeleteAsync(PathOf(known), options, cancellation);
         if (answer.Code is not (404 or 409)) Demand(answer);
     }

@@ -10,11 +10,17 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
 {
     public const string LeftBehind = "LeftBehind";
 
-    public static readonly string[] Header = ["NAMESPACE", "CLAIM", "VOLUME", "NODE", "USED", "STATE", "EXPIRES"];
+    public static readonly string[] Header = ["NAMESPACE", "CLAIM", "VOLUME", "NODE", "USED", "STATE", "EXPIRES", "SIZE"];
 
     public DeletedVolume? Deleted { get; init; }
 
     public Time? Expires { get; init; }
+
+    /// <summary>What its claim has requested.</summary>
+    public Quantity? Requested { get; init; }
+
+    /// <summary>What deserves a look. Null if nothing does.</summary>
+    public string? Warning { get; init; }
 
     /// <summary>The one row that the user means, if no volume needs its folder.</summary>
     /// <exception cref="VolumeFailure">There is no such row, or there are several.</exception>
@@ -35,7 +41,8 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
     }
 
     public string[] Cells() =>
-        [.. new[] { Namespace, Claim, Folder, Node, Size(Bytes), State, $"{Expires}" }.Select(cell => cell.Length > 0 ? cell : "-")];
+        [.. new[] { Namespace, Claim, Folder, Node, Size(Bytes), State, $"{Expires}", $"{Requested}" }
+            .Select(cell => cell.Length > 0 ? cell : "-")];
 
     public JsonNode ToJson() => new JsonObject
     {
@@ -44,6 +51,7 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
         ["volume"] = Folder,
         ["node"] = Node,
         ["usedBytes"] = Bytes,
+        ["sizeBytes"] = Requested?.Value,
         ["state"] = State,
         ["expires"] = Expires?.ToString(),
     };

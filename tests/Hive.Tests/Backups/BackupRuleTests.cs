@@ -183,7 +183,7 @@ public sealed class BackupRuleTests
     [InlineData("[ -e /x ] && sync", "/bin/sh|-c|[ -e /x ] && sync")]
     [InlineData("true", "/bin/sh|-c|true")]
     public void Hook_is_a_json_array_or_a_line_for_the_shell(string text, string words) =>
-        Assert.Equal(words.Split('|'), BackupHooks.CommandOf(text));
+        Assert.Equal(words.Split('|'), BackupHook.CommandOf(text));
 
     [Theory]
     [InlineData("""{"level":2}""", "needs a later release")]

@@ -9,6 +9,9 @@ namespace Hive.Tests.Backups;
 /// <summary>A backup is good only while it can be restored. The tests share a cluster, and each has its own repository.</summary>
 public sealed partial class GoodBackupTests(BackedUpCluster hive) : IClassFixture<BackedUpCluster>, IAsyncLifetime
 {
+    /// <summary>The verdict on a repository that lies beside the cluster's data, as all here do.</summary>
+    private const string Exposed = "warning";
+
     public async Task InitializeAsync()
     {
         ApiAnswer settings = await hive.Cluster.Client.GetAsync("/hive/v1/settings", default);
@@ -34,7 +37,7 @@ public sealed partial class GoodBackupTests(BackedUpCluster hive) : IClassFixtur
         hive.Cluster.Start("queen-1");
         await hive.Cluster.UntilServingAsync("queen-1");
         Assert.Equal((1, 1), (await MetricAsync("damaged"), await MetricAsync("failed")));
-        Assert.Equal(["bad"], await DoctorAsync());
+        Assert.Equal(["bad", Exposed], await DoctorAsync());
 
         // A restored cluster has no record of the damage. Its next part is a sound one.
         await hive.Cluster.Store.DeleteAsync(RepositoryDamage.Key, false, default);
@@ -100,7 +103,7 @@ public sealed partial class GoodBackupTests(BackedUpCluster hive) : IClassFixtur
 
         Assert.Equal(rows, await hive.RestoreRowsAsync("--backup", full));
         Assert.Matches($@"has become empty.*shop/data had \d+ KiB in the backup {full}", now.Error);
-        Assert.Equal(["ok", "warning"], await DoctorAsync());
+        Assert.Equal(["ok", Exposed, "warning"], await DoctorAsync());
         (await hive.RunAsync("backup", "restore", "claim", "data", "-n", "shop", "--as", "x")).MustFail($"--backup {full} restores");
     }
 

@@ -23,9 +23,9 @@ internal static class BackupCommands
         Cancel(),
         List(),
         VerifyCommand.Create(),
-        new Command("restore", "Restore a claim, a namespace or the cluster from a backup")
+        new Command("restore", "Restore a claim, a namespace, the volumes of a node or the cluster from a backup")
         {
-            ClaimRestore.Create(), NamespaceRestore.Create(), ClusterRestore.Create(),
+            ClaimRestore.Create(), NamespaceRestore.Create(), NodeRestoreCommand.Create(), ClusterRestore.Create(),
         },
     };
 
@@ -125,6 +125,7 @@ internal static class BackupCommands
         var document = new JsonObject
         {
             ["problems"] = new JsonArray([.. manifest.Problems.Select(text => (JsonNode)text)]),
+            ["images"] = JsonSerializer.SerializeToNode(manifest.Images, BackupJson.Default.IReadOnlyListImageCopy!),
             ["claims"] = JsonSerializer.SerializeToNode(manifest.Claims, BackupJson.Default.IReadOnlyListClaimEntry!),
         };
         Print(form, "volumes", document,
@@ -141,6 +142,7 @@ internal static class BackupCommands
         {
             if (entry is { Outcome: not ClaimOutcome.Copied, IsProblem: false }) Console.Error.WriteLine($"{entry}");
         }
+        foreach (string remark in manifest.Remarks ?? []) Console.Error.WriteLine(TerminalText.Line(remark));
         foreach (string problem in manifest.Problems) Console.Error.WriteLine($"Warning: {problem}");
     }
 

@@ -59,6 +59,14 @@ internal static class ClaimRestore
                 + $"and --backup {backup.Id} the empty volume. Nothing was changed");
         }
         var replacement = new ClaimReplacement(context.Client, backup, copy, cancellation);
+        async Task<string?> ChooseNodeAsync(PersistentVolumeClaim next)
+        {
+            if (parsed.GetValue(OnNode) is not null || next.Spec.VolumeName.Length > 0) return parsed.GetValue(OnNode);
+            PlacementRequest request = backup.RequestFor(next, copy);
+            if (volume is not null) request = request with { Preferred = LocalStorage.NodeOf(volume) };
+            return (await backup.PlaceAsync(context.Client, [request], cancellation)).GetValueOrDefault(request.Claim);
+        }
+
         PersistentVolume? loaded = null;
         if (claim is null)
         {
@@ -76,9 +84,9 @@ internal static class ClaimRestore
             }
             claim = NewClaim(present, name, backup);
             await replacement.CheckAdmittedAsync(claim);
-            loaded = await replacement.LoadAndDeleteAsync(present, parsed.GetValue(OnNode));
+            loaded = await replacement.LoadAndDeleteAsync(present, await ChooseNodeAsync(claim));
         }
-        if (loaded is null) await backup.LoadAsync(context.Client, copy, claim, parsed.GetValue(OnNode), cancellation);
+        if (loaded is null) await backup.LoadAsync(context.Client, copy, claim, await ChooseNodeAsync(claim), cancellation);
         else await replacement.BindAsync(claim, loaded);
         new ClaimAccount([RestoredClaim.Loaded(claim, copy)]).Tell(backup.Reporter);
         return 0;
@@ -106,7 +114,8 @@ internal static class ClaimRestore
         }
         catch (VolumeFailure failure)
         {
-            throw new UsageException($"{failure.Message}. If {folder.Node} is lost, --replace makes the claim anew. Nothing was changed");
+            throw new UsageException($"{failure.Message}. If {folder.Node} is lost, {VolumeRecovery.CommandFor(folder.Node)} restores all "
+                + "its claims, and --replace makes this one anew. Nothing was changed");
         }
     }
 }

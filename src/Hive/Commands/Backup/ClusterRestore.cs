@@ -79,6 +79,8 @@ internal static class ClusterRestore
         string mark = Path.Combine(cluster.DataFolder, MarkName);
         string? begun = File.Exists(mark) && SystemFile.ReadText(mark).Split(' ') is [var id, var identity]
             && identity == cluster.RestoredAs ? id : null;
+        // The queens of an unfinished restore may have been lost again.
+        if (cluster.Queens.All(queen => IsLostHere(cluster, queen))) begun = null;
         if (begun is null) RestoredQueens.CheckEmpty(cluster);
         else if (parsed.GetValue(RepositoryOptions.Backup) is { } other && other != begun)
         {
@@ -106,8 +108,15 @@ internal static class ClusterRestore
         if (begun is not null || !parsed.GetValue(KeepVolumes))
         {
             using KubernetesClient client = KubernetesClient.Connect(ClientProfile.Load(ClusterCertificates.ProfileOf(cluster)));
+            var images = new ImageRestore(client, backup, cancellation);
+            images.WarnOfUnsaved(saved);
+            await images.AwaitNodeAsync(patience);
+            await images.RunAsync();
             ClaimAccount account = await new VolumeRestore(client, backup, cancellation)
                 .FillAsync(backup.ClaimsOf(saved, ""), "", copy => nodes.GetValueOrDefault(copy.Node, copy.Node), patience);
+            // Nodes of another architecture may have joined meanwhile.
+            await images.RunAsync();
+            images.Finish();
             isComplete = account.IsComplete;
         }
         else new ClaimAccount(ClaimFacts.Of(saved).Select(RestoredClaim.Kept)).Tell(backup.Reporter);
@@ -122,6 +131,9 @@ internal static class ClusterRestore
         return 0;
     }
 
+    private static bool IsLostHere(ClusterFile cluster, QueenEntry queen) =>
+        LocalEntry.IsOfThisMachine(queen.Home) && !Directory.Exists(Path.Combine(cluster.DataFolder, queen.Name));
+
     /// <summary>The installed cluster file, or that of a new machine.</summary>
     private static ClusterFile Machine(string? address)
     {
@@ -132,7 +144,7 @@ internal static class ClusterRestore
             || (address is not null && IPEndPoint.Parse(queen.Home).Address.ToString() != address))
         {
             throw new UsageException($"{InstalledPaths.ClusterFile} has other queens or addresses than this machine's; "
-                + "take them out of it, or remove that cluster with `hive uninstall --purge`. Nothing was changed");
+                + "edit it so that \"queens\" has only the one of this machine. That keeps its volumes. Nothing was changed");
         }
         return installed;
     }

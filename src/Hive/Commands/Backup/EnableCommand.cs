@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Api.Settings;
 using Hive.Backups;
@@ -45,6 +46,7 @@ internal static class EnableCommand
         bool works = false;
         try
         {
+            await queens.PutAsync(KnownRepository.PermitKey, Encoding.UTF8.GetBytes(access.Address.Text));
             // Before the setting, so that the request and the schedule do not start one backup each.
             request = await queens.PutAsync(BackupStatus.RequestKey, []);
             await SetRepositoryAsync(context.Client, access.Address.Text, cancellation);
@@ -55,10 +57,15 @@ internal static class EnableCommand
                 Console.WriteLine(
                     $"Backups go to {access}. Keep the password away from the cluster: without it, nothing can be restored.");
             }
-            return await queens.ResultAsync(IsWanted);
+            if (works) RepositoryWarnings.TellOfContent(former.Records?.Known, tried.Known);
+            int code = await queens.ResultAsync(IsWanted);
+            if (access.Address.Kind == RepositoryKind.Folder) await RepositoryWarnings.TellOfPlaceAsync(context.Settings, cancellation);
+            return code;
         }
         finally
         {
+            // The first values of a cluster stay after a failure, and so does their permit.
+            if (works || former.Secret is not null) await store.DeleteAsync(KnownRepository.PermitKey, false, CancellationToken.None);
             if (!works) await PutBackAsync(context.Client, store, former, request);
         }
     }
@@ -68,7 +75,7 @@ internal static class EnableCommand
         string repository = await RepositoryOptions.SettingAsync(client, cancellation);
         Secret? secret = await new VolumeObjects(client, cancellation)
             .FindAsync<Secret>(RepositoryAccess.SecretNamespace, RepositoryAccess.SecretName);
-        return new Former(repository, secret, (await BackupRecords.ReadAsync(store, repository, cancellation))?.Status);
+        return new Former(repository, secret, await BackupRecords.ReadAsync(store, repository, cancellation));
     }
 
     /// <summary>Also runs after Ctrl-C. The status goes back too, because the attempt says nothing about the former values.</summary>
@@ -78,7 +85,7 @@ internal static class EnableCommand
         long credentials = await WriteSecretAsync(client, RepositoryAccess.EntriesOf(former.Secret), CancellationToken.None);
         await SetRepositoryAsync(client, former.Repository.Length > 0 ? former.Repository : null, CancellationToken.None);
         ConsoleReporter.Instance.Warn("no queen has opened the repository, so the former repository and credentials are kept");
-        if (former.Status is not { } status) return;
+        if (former.Records?.Status is not { } status) return;
         status = status with { Credentials = credentials, Request = Math.Max(request, status.Request) };
         await new BackupFollower(store, CancellationToken.None).PutAsync(BackupStatus.Key, status.ToJson());
     }
@@ -113,5 +120,5 @@ internal static class EnableCommand
         return long.Parse(answer.ResourceVersion, CultureInfo.InvariantCulture);
     }
 
-    private sealed record Former(string Repository, Secret? Secret, BackupStatus? Status);
+    private sealed record Former(string Repository, Secret? Secret, BackupRecords? Records);
 }

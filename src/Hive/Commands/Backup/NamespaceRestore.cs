@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Hive.Backups;
 using Hive.Backups.Restores;
+using Hive.Configuration;
 using Hive.Context;
 using Hive.Objects;
 using Hive.Terminal;
@@ -17,6 +18,10 @@ internal static class NamespaceRestore
     {
         Description = "Give existing objects their saved content too. Claims keep their data",
     };
+    private static readonly Option<string?> As = new("--as")
+    {
+        Description = "Restore it as a new namespace with this name, which takes no host or address from the original",
+    };
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show what would change" };
     private static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Restore roles and bindings without asking" };
 
@@ -24,7 +29,7 @@ internal static class NamespaceRestore
     {
         Command command = RepositoryOptions.WithRepository(new("namespace", "Restore the objects and volumes that a namespace lacks")
         {
-            Name, RepositoryOptions.Backup, Overwrite, DryRun, Yes,
+            Name, RepositoryOptions.Backup, As, Overwrite, DryRun, Yes,
         });
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, context => RunAsync(parsed, context, cancellation)));
         return command;
@@ -33,23 +38,33 @@ internal static class NamespaceRestore
     private static async Task<int> RunAsync(ParseResult parsed, CommandContext context, CancellationToken cancellation)
     {
         string space = parsed.GetRequiredValue(Name);
+        string target = parsed.GetValue(As) ?? space;
+        if (target != space) await CheckTargetAsync(new VolumeObjects(context.Client, cancellation), space, target);
         using Restic restic = await RepositoryOptions.OpenAsync(parsed, context.Client, cancellation);
         ChosenBackup backup = await ChosenBackup.ToRestoreAsync(
             restic, parsed.GetValue(RepositoryOptions.Backup), context.Settings.ReadOwnAuthority(), ConsoleReporter.Instance, cancellation);
         var state = new SavedState((await backup.ReadStateAsync(cancellation)).Snapshot(), backup.Codec);
         RestoredClaim[] claims = backup.ClaimsOf(state, space);
         SavedObject[] saved = [.. SavedNamespace.ObjectsOf(space, state, claims).Select(json => new SavedObject(json))];
+        var renamed = new RenamedNamespace(space, target);
+        if (target != space) (saved, claims) = (renamed.Rename(saved), renamed.Rename(claims));
         var choices = new CopyChoices { Overwrites = parsed.GetValue(Overwrite) };
         CopyPlan plan = await PlanCheck.PlanAsync(context.Client, saved, null, choices, cancellation);
-        Console.WriteLine($"Restoring the objects of {space}");
+        Console.WriteLine($"Restoring the objects of {space}{(target == space ? "" : $" as {target}")}");
         PlanPreview.Write(Console.Out, plan);
+        renamed.Notes.ForEach(backup.Reporter.Say);
         TellClaims(plan, claims);
+        var images = new ImageRestore(context.Client, backup, cancellation) { Only = ClusterImage.NamedIn(state, space) };
+        images.WarnOfUnsaved(state);
         if (parsed.GetValue(DryRun))
         {
             Console.WriteLine($"Objects: {plan.Changes.Count()} would be restored. Nothing was changed.");
             return plan.Steps.Any(step => step.Action == CopyAction.Refuse) ? CommandContext.Failed : 0;
         }
-        if (!parsed.GetValue(Yes)) plan = PlanPreview.AskForRights(plan);
+        // The roles of a deleted namespace went with it, and apply only there. In one that exists, a missing role was taken away.
+        bool wasDeleted = target == space && plan.Changes.Any(step => step is { Object.Type: "Namespace", Present: null });
+        if (!parsed.GetValue(Yes) && !wasDeleted) plan = PlanPreview.AskForRights(plan);
+        await images.RunAsync();
         IReadOnlyList<CopyResult> results =
             await ObjectCopier.RunAsync(context.Client, plan, new CopyOptions { Waiting = Console.WriteLine }, cancellation);
         foreach (CopyResult result in results.Where(result => result is { Note.Length: > 0, Outcome: not CopyOutcome.Derived }))
@@ -59,10 +74,21 @@ internal static class NamespaceRestore
         int Count(params CopyOutcome[] outcomes) => results.Count(result => outcomes.Contains(result.Outcome));
         Console.WriteLine(
             $"Objects: {Count(CopyOutcome.Copied)} restored, {Count(CopyOutcome.Present, CopyOutcome.Differs)} left as they are");
-        await new VolumeRestore(context.Client, backup, cancellation).FillAsync(claims, space, _ => null, VolumeObjects.Patience);
+        var volumes = new VolumeRestore(context.Client, backup, cancellation) { SavedSpace = space };
+        await volumes.FillAsync(claims, target, _ => null, VolumeObjects.Patience);
+        images.Finish();
         return Count(CopyOutcome.Failed, CopyOutcome.Waits) is > 0 and var missing
             ? throw new BackupException($"objects that were not restored: {missing}. Remove the cause, and run this command again")
             : 0;
+    }
+
+    /// <summary>The users of another namespace must not get the Secrets and the data by a slip.</summary>
+    private static async Task CheckTargetAsync(VolumeObjects objects, string space, string target)
+    {
+        if (Names.Label(target) is { } problem) throw new UsageException($"--as needs the name of a namespace: {problem}");
+        Namespace? present = await objects.FindAsync<Namespace>("", target);
+        if (present is null || present.Metadata.Annotations.Get(RenamedNamespace.Annotation) == space) return;
+        throw new UsageException($"the namespace {target} exists, and is no copy of {space}; choose a new name. Nothing was changed");
     }
 
     /// <summary>Names beforehand each claim that will not get its data from the backup.</summary>

@@ -10,7 +10,7 @@ namespace Hive.Commands.Health;
 /// <param name="queens">See <see cref="StatusCommand.QueensAsync"/>.</param>
 internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
 {
-    private const string Figures = "backups";
+    private const string Figures = "backups", Sight = "repository";
 
     /// <summary>One queen's figures. <c>hive status -o json</c> prints them under the names of their metrics.</summary>
     public static JsonObject FiguresOf(MemberReport report)
@@ -28,6 +28,7 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
             Add(BackupKeeper.IntervalMetric, backups.IntervalSeconds);
             Add(BackupKeeper.VerifiedMetric, backups.VerifiedAgeSeconds);
             Add(BackupKeeper.DamagedMetric, backups.IsDamaged ? 1 : 0);
+            if (backups.Sight is { } sight) figures[Sight] = new JsonObject { ["backup"] = sight.Backup, ["problem"] = sight.Problem };
         }
         return figures;
 
@@ -43,7 +44,10 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
         JsonNode? leader = queens.FirstOrDefault(queen => (string?)queen?["state"] == "leader");
         if (leader is null || report.Least(BackupKeeper.IntervalMetric) is null) return report;
         using var client = EtcdClient.Connect(profile with { Etcd = [(string)leader["address"]!, .. profile.Etcd] });
-        return new BackupReport(queens, await BackupRecords.ReadAsync(client, null, cancellation));
+        // A queen that the profile lacks may be the one that has the folder.
+        ClientProfile asked = profile with { Etcd = [.. queens.Select(queen => $"{queen?["address"]}")] };
+        (JsonArray all, _) = await StatusCommand.WithNewQueensAsync(asked, queens, cancellation);
+        return new BackupReport(all, await BackupRecords.ReadAsync(client, null, cancellation));
     }
 
     /// <summary>The findings for the repository, and one for the snapshots if a queen keeps any.</summary>
@@ -68,9 +72,13 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
         ["problem"] = records?.Problem ?? Damage ?? records?.Verification.Problem,
         ["claimsLeftOut"] = records?.Status.LeftOut,
         ["damage"] = Damage,
+        ["repositoryTroubles"] = new JsonArray([.. (Repository?.Judge() ?? []).Select(trouble => (JsonNode)trouble.Found)]),
         ["verifiedAgeSeconds"] = Least(BackupKeeper.VerifiedMetric),
         ["warnings"] = new JsonArray([.. (records?.Status.Warnings() ?? []).Select(warning => (JsonNode)warning.Found)]),
     };
+
+    /// <summary>Null until a backup is stored, and without a leader.</summary>
+    public RepositoryFacts? Repository => Facts()?.Repository;
 
     /// <summary>Without a leader, only the queens' reports can be read.</summary>
     private string? Damage => records is null && Least(BackupKeeper.DamagedMetric) > 0
@@ -81,8 +89,18 @@ internal sealed class BackupReport(JsonArray queens, BackupRecords? records)
     {
         if (Least(BackupKeeper.IntervalMetric) is not { } interval) return null;
         var ages = new BackupHealth(interval, Least(BackupKeeper.AgeMetric), Least(BackupKeeper.VerifiedMetric));
-        if (records is not null) return records.Complete(ages);
+        if (records is not null) return WithSights(records.Complete(ages));
         return Damage is { } damage ? ages with { Damage = (RepositoryDamage.Describe(damage), RepositoryDamage.Advice) } : ages;
+    }
+
+    private BackupHealth WithSights(BackupHealth health)
+    {
+        if (health.Repository is not { } repository) return health;
+        RepositorySight?[] sights = [.. queens.Select(queen => queen?[Figures]).OfType<JsonNode>().Select(SightOf)];
+        return health with { Repository = repository with { Sights = sights, SilentQueens = queens.Count - sights.Length } };
+
+        static RepositorySight? SightOf(JsonNode figures) =>
+            figures[Sight] is { } sight ? new($"{sight["backup"]}", (string?)sight["problem"]) : null;
     }
 
     /// <summary>A wrong clock only makes an age larger, so the least one is the best.</summary>

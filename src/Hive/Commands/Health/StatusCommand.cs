@@ -189,7 +189,7 @@ internal static class StatusCommand
     }
 
     /// <summary>Adds the queens that joined after the client profile was written.</summary>
-    private static async Task<(JsonArray Queens, IReadOnlyList<EtcdMember> Members)> WithNewQueensAsync(
+    public static async Task<(JsonArray Queens, IReadOnlyList<EtcdMember> Members)> WithNewQueensAsync(
         ClientProfile profile, JsonArray known, CancellationToken cancellation)
     {
         JsonNode? serving = known.Where(queen => queen?["id"] is not null && (string?)queen["state"] != "rebuilding")

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Hive.Backups;
+using Hive.Client.Etcd;
 using Hive.Client.Kubernetes;
 using Hive.Context;
+using Hive.Diagnoses;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
@@ -52,7 +55,9 @@ internal static class NodeCommands
             {
                 await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
             }
-            string[] volumes = await NodeData.DescribeAsync(context.Client, node, isReady, cancellation);
+            BackupHealth? backups = await ReadBackupsAsync(context, cancellation);
+            string? WayBack(string[] claims) => RestoreAdvice.For(node, claims, backups, TimeProvider.System.GetUtcNow());
+            string[] volumes = await NodeData.DescribeAsync(context.Client, node, isReady, WayBack, cancellation);
             // Invalidate the certificate first. Otherwise the drone would register its node again.
             answer = await context.Client.SendAsync(HttpMethod.Post, RemovalOf(node), null,
                 KubernetesClient.Json, KubernetesClient.Json, cancellation);
@@ -66,6 +71,16 @@ internal static class NodeCommands
             return 0;
         }));
         return command;
+    }
+
+    /// <summary>Returns null if no backup was stored. For a user who cannot read the store, the ages are unknown.</summary>
+    private static async Task<BackupHealth?> ReadBackupsAsync(CommandContext context, CancellationToken cancellation)
+    {
+        var unknown = new BackupHealth(Interval: 0);
+        if (context.Settings.Etcd.Count == 0) return unknown;
+        using EtcdClient store = EtcdClient.Connect(context.Settings);
+        if (await BackupRecords.ReadAsync(store, null, cancellation) is not { } records) return unknown;
+        return records.Status.Written is null ? null : records.Complete(unknown);
     }
 
     private static string RemovalOf(string node) => $"/hive/v1/drones/{Uri.EscapeDataString(node)}/remove";

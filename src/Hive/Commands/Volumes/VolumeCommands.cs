@@ -31,6 +31,7 @@ internal static class VolumeCommands
             string? space = parsed.GetValue(CommandContext.Namespace);
             VolumeRow[] rows = [.. (await new VolumeInventory(context.Client, cancellation).ReadAsync(ConsoleReporter.Instance.Warn))
                 .Where(row => space is null || row.Namespace == space)];
+            foreach (string warning in rows.Select(row => row.Warning).OfType<string>()) ConsoleReporter.Instance.Warn(warning);
             if (Output.TryWrite(parsed.GetValue(form), new JsonArray([.. rows.Select(row => row.ToJson())]))) return;
             if (parsed.GetValue(form) == OutputForm.Name) Array.ForEach(rows, row => Console.WriteLine(row.Folder));
             else if (rows.Length == 0) await Console.Error.WriteLineAsync("No volumes of the class local were found.");

@@ -1,0 +1,63 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Hive.Transfer.Copying;
+
+namespace Hive.Backups.Restores;
+
+/// <summary>
+/// Rewrites names such as <c>db.shop.svc</c> for the copy of a namespace. Charts often spell them out, and the copy
+/// would then write to the database of its original. Pure.
+/// </summary>
+internal sealed partial class ServiceNames(HashSet<string> services, string from, string to)
+{
+    /// <summary>The fields whose texts a program reads as its configuration.</summary>
+    private static readonly string[] Settings = ["value", "command", "args", "externalName", "host", "searches"];
+
+    /// <summary>Returns true if the object has changed.</summary>
+    public bool Rewrite(SavedObject item)
+    {
+        bool isData = item.Type is "Secret" or "ConfigMap";
+        bool hasChanged = false;
+        foreach (JsonValue value in TextsOf(item.Json[isData ? "data" : "spec"], isData || item.IsCustom).ToArray())
+        {
+            string text = (string)value!;
+            string next = item.Type == "Secret" ? RewriteEncoded(text) : Rewrite(text);
+            if (next == text) continue;
+            if (value.Parent is JsonArray list) list[value.GetElementIndex()] = next;
+            else value.Parent![value.GetPropertyName()] = next;
+            hasChanged = true;
+        }
+        return hasChanged;
+    }
+
+    private static IEnumerable<JsonValue> TextsOf(JsonNode? node, bool counts) => node switch
+    {
+        JsonObject map => map.SelectMany(field => TextsOf(field.Value, counts || Settings.Contains(field.Key))),
+        JsonArray list => list.SelectMany(item => TextsOf(item, counts)),
+        JsonValue value when counts && value.TryGetValue(out string? _) => [value],
+        _ => [],
+    };
+
+    private string RewriteEncoded(string encoded)
+    {
+        byte[] bytes = Convert.FromBase64String(encoded);
+        return Utf8.IsValid(bytes) ? Convert.ToBase64String(Encoding.UTF8.GetBytes(Rewrite(Encoding.UTF8.GetString(bytes)))) : encoded;
+    }
+
+    private string Rewrite(string text) => HostName().Replace(text, host =>
+    {
+        string[] labels = host.Value.Split('.');
+        for (int at = 0; at < labels.Length; at++)
+        {
+            bool isFull = labels.ElementAtOrDefault(at + 1) == "svc";
+            bool isShort = at > 0 && at == labels.Length - 1 && services.Contains(labels[at - 1]);
+            if (labels[at] == from && (isFull || isShort)) labels[at] = to;
+        }
+        return string.Join('.', labels);
+    });
+
+    [GeneratedRegex(@"[\w.-]+")]
+    private static partial Regex HostName();
+}
