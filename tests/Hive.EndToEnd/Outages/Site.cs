@@ -45,6 +45,10 @@ public sealed class Site : IAsyncDisposable
     /// <summary>The file of a machine's network namespace.</summary>
     public string Place(int machine) => $"/run/netns/{Name(machine)}";
 
+    /// <summary>Asks the machine's kernel, and starts no program.</summary>
+    public bool HasAddress(int machine, string address) =>
+        Inside.Run(Place(machine), () => File.ReadAllText("/proc/thread-self/net/fib_trie")).Contains(address, StringComparison.Ordinal);
+
     /// <summary>Runs a shell command in a machine's network namespace, and returns its output. Fails if the command fails.</summary>
     public async Task<string> RunAsync(int machine, string command) =>
         (await Tool.RunAsync("nsenter", [$"--net={Place(machine)}", "sh", "-ec", command])).Must().Output;
