@@ -72,8 +72,10 @@ internal sealed class ShopRun(RackOptions options, int seed, Action<string> say)
 
     private async Task PlayAsync(Owner owner, IEnumerable<ShopStep> steps, CancellationToken cancellation)
     {
+        System.Net.IPAddress address = await Steps.AddressMoves.SetUpAsync(owner);
         using X509Certificate2 certificate = await owner.OpenShopAsync();
-        await using var visitor = new Visitor(owner.Rack.Site, certificate, IsIndependentOfSpeed ? Poll.Limit / 2 : Caller.Timeout);
+        await using var visitor =
+            new Visitor(owner.Rack.Site, address, certificate, IsIndependentOfSpeed ? Poll.Limit / 2 : Caller.Timeout);
         await CheckAsync(owner, visitor, mustServeAtOnce: true, cancellation);
         var machines = new Random(seed);
         foreach (ShopStep step in steps)

@@ -23,7 +23,7 @@ internal sealed class Visitor : IAsyncDisposable
     private readonly Task _ordering;
 
     /// <param name="patience">A request that takes longer has failed.</param>
-    public Visitor(Site site, X509Certificate2 trusted, TimeSpan patience)
+    public Visitor(Site site, IPAddress address, X509Certificate2 trusted, TimeSpan patience)
     {
         var policy = new X509ChainPolicy
         {
@@ -32,7 +32,7 @@ internal sealed class Visitor : IAsyncDisposable
             RevocationMode = X509RevocationMode.NoCheck,
         };
         var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
-        _caller = new Caller(site, tls, IPAddress.Parse(Site.Address(1)), patience);
+        _caller = new Caller(site, tls, address, patience);
         _ordering = OrderAsync();
     }
 
