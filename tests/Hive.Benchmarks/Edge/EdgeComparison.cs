@@ -7,8 +7,9 @@ internal static class EdgeComparison
 {
     public const string Usage =
         """
-        usage: Hive.Benchmarks edge [--hive PROGRAM] [--rounds 5] [--seconds 2] [--only TEXT]
+        usage: Hive.Benchmarks edge [--hive PROGRAM] [--rounds 5] [--seconds 2] [--only TEXT] [--routes 0] [--before PROGRAM]
                  the Ingress and DNS beside nginx, traefik and coredns of the PATH, under wrk and dnsperf; as root, with tests/isolated
+                 --before compares the Ingress with that of an earlier hive, in place of the peers
         """;
 
     private const int Connections = 32;
@@ -21,24 +22,28 @@ internal static class EdgeComparison
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        if (BenchmarkOptions.Read(args, "--hive", "--rounds", "--seconds", "--only") is not { } options)
+        if (BenchmarkOptions.Read(args, "--hive", "--rounds", "--seconds", "--only", "--routes", "--before") is not { } options)
         {
             await Console.Error.WriteLineAsync(Usage);
             return 2;
         }
         int seconds = options.Number("--seconds", 2);
         await using EdgeSite site = await EdgeSite.StartAsync(options.Hive);
-        EdgeServer[] proxies = [site.Ingress, await EdgePeers.StartNginxAsync(site), await EdgePeers.StartTraefikAsync(site)];
-        EdgeServer[] resolvers = [site.Dns, await EdgePeers.StartCoreDnsAsync(site)];
+        await site.AddRoutesAsync(options.Number("--routes", 0));
+        string? before = options.Text("--before");
+        EdgeServer[] proxies = before is null
+            ? [site.Ingress, await EdgePeers.StartNginxAsync(site), await EdgePeers.StartTraefikAsync(site)]
+            : [site.Ingress, await site.StartSecondDroneAsync(before)];
+        EdgeServer[] resolvers = before is null ? [site.Dns, await EdgePeers.StartCoreDnsAsync(site)] : [site.Dns];
         FigureTable ingress = new([.. proxies.Select(one => one.Name)]), dns = new([.. resolvers.Select(one => one.Name)]);
         foreach ((string name, bool isTls, string file, string[] words) in Loads)
         {
             string UrlOf(EdgeServer proxy) => isTls ? $"https://localhost:{proxy.TlsPort}/{file}" : $"http://localhost:{proxy.Port}/{file}";
             await CompareAsync(ingress, name, proxies, proxy => RequestAsync(proxy, UrlOf(proxy), seconds, words));
         }
-        await CompareAsync(dns, "a Service's name", resolvers, server => ResolveAsync(site, server, seconds));
+        if (before is null) await CompareAsync(dns, "a Service's name", resolvers, server => ResolveAsync(site, server, seconds));
         ingress.Print();
-        dns.Print();
+        if (before is null) dns.Print();
         return 0;
 
         async Task CompareAsync(FigureTable table, string name, EdgeServer[] servers, Func<EdgeServer, Task<Sample>> load)

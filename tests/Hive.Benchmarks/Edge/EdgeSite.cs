@@ -30,7 +30,7 @@ internal sealed class EdgeSite(TestCluster cluster) : IAsyncDisposable
 
     public static async Task<EdgeSite> StartAsync(string program)
     {
-        var site = new EdgeSite(await TestCluster.CreateAsync(program, [], queens: 1, drones: 1));
+        var site = new EdgeSite(await TestCluster.CreateAsync(program, [], queens: 1, drones: 2));
         try
         {
             await site.FillAsync();
@@ -83,6 +83,34 @@ internal sealed class EdgeSite(TestCluster cluster) : IAsyncDisposable
 
     public async Task ApplyAsync(string objects) => (await cluster.HiveAsync("apply", "-f", Write("objects.yaml", objects))).Must();
 
+    /// <summary>Adds routes that no request matches. Each tenth is a path of the called host.</summary>
+    public async Task AddRoutesAsync(int count)
+    {
+        static string IngressOf(int i) => $$$"""
+            apiVersion: networking.k8s.io/v1
+            kind: Ingress
+            metadata: {name: r{{{i}}} }
+            spec:
+              rules:
+                - host: {{{(i % 10 == 0 ? "localhost" : $"h{i}.test")}}}
+                  http: {paths: [{path: /p{{{i}}}, pathType: Prefix, backend: {service: {name: s0, port: {number: 80}} }}]}
+            ---
+
+            """;
+        if (count > 0) await ApplyAsync(string.Concat(Enumerable.Range(0, count).Select(IngressOf)));
+    }
+
+    /// <summary>Starts a drone of another program, which serves the same routes on other ports.</summary>
+    public Task<EdgeServer> StartSecondDroneAsync(string program)
+    {
+        const int Http = 8083, Https = 8443;
+        var description = cluster.Description.DeepClone();
+        (description["ingressHttpPort"], description["ingressHttpsPort"]) = (Http, Https);
+        string file = Write("second.json", description.ToJsonString());
+        cluster.Start("drone-2", [program, "drone", "--cluster", file, "--name", "drone-2", "--remove-pods-at-exit"]);
+        return UntilServesAsync(new("before", cluster.ProcessId("drone-2"), Http, Https));
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (Running program in _programs) await program.DisposeAsync();
@@ -91,7 +119,11 @@ internal sealed class EdgeSite(TestCluster cluster) : IAsyncDisposable
 
     private async Task FillAsync()
     {
-        await cluster.StartAllAsync();
+        cluster.Start("queen-1");
+        await cluster.UntilServingAsync("queen-1");
+        if (cluster.NodeTimeout is { } timeout) await cluster.Client.SetNodeTimeoutAsync(timeout);
+        cluster.Start("drone-1");
+        await cluster.UntilReadyAsync("drone-1");
         Write("small", new string('x', 1_000));
         Write("large", new string('x', 1_000_000));
         Write("queries", string.Concat(Enumerable.Range(0, Services).Select(i => $"s{i}.default.svc.cluster.local A\n")));
