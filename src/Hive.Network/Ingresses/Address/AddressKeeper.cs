@@ -21,7 +21,7 @@ internal sealed class AddressKeeper(NetworkView view, NodeNames names, NodeNetwo
     private readonly AddressAnnouncer _announcer = new(names, options.Address) { Label = names.IngressLabel };
     private readonly HolderRule _rule = new();
     private string _holdable = "", _handOver = "";
-    private bool _holds;
+    private bool _holds, _isFormer;
 
     /// <summary>The address if it lies on a segment of this machine, and is no member's own. Empty otherwise.</summary>
     public string FindHoldable()
@@ -60,7 +60,10 @@ internal sealed class AddressKeeper(NetworkView view, NodeNames names, NodeNetwo
         IPAddress[] unanswered = await _announcer.FindUnansweredAsync(asked, options.Clock, run.Cancellation);
         bool holds = _rule.After(place, session.IsEstablished, unanswered.Length > 0);
 
-        if (_holds && !holds) ingress.ShedConnections();
+        // A drone that has restarted never held the address, but accepts the callers that have waited for it.
+        bool isFormer = state.FormerHolder == options.Node;
+        if ((_holds && !holds) || (isFormer && !_isFormer)) ingress.ShedConnections();
+        _isFormer = isFormer;
         await HandOverAsync(address, place == 0 ? state.FormerHolder : "", run.Cancellation);
         _announcer.LeaseSeconds = (uint)Math.Max(ShortestLeaseSeconds, options.Settings().Get(SettingTable.NodeTimeout));
         string? problem = _announcer.Apply(holds ? [address!] : []) ?? _announcer.Repeat(hasSession: true, state.Holders);
