@@ -32,10 +32,7 @@ internal static class QuietStreams
         }
     }
 
-    public static void KeepAlive(HttpContext context)
-    {
-        if (context.Features.Get<LoopConnection>() is { } connection) KeepAlive(connection.Socket);
-    }
+    public static void KeepAlive(HttpContext context) => context.Features.Get<LoopConnection>()?.KeepAlive();
 
     /// <summary>True if a body of unknown length follows. A failed gRPC call has none, and its head must end the stream.</summary>
     public static bool MayPause(HttpContext context, HttpResponseMessage answer) =>

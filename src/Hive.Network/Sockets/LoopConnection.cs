@@ -37,7 +37,6 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
         Features.Set<IConnectionLifetimeFeature>(this);
     }
 
-    public Socket Socket => _socket;
     public long OpenedAt { get; } = Environment.TickCount64;
     public PipeReader Input { get; }
     public PipeWriter Output { get; }
@@ -60,6 +59,9 @@ internal sealed class LoopConnection : ConnectionContext, IDuplexPipe, IMemoryPo
         if (context.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true }) context.Response.OnStarting(NoteUpgrade, context);
         return next(context);
     };
+
+    /// <inheritdoc cref="Ingresses.QuietStreams.KeepAlive(Socket)"/>
+    public void KeepAlive() => Ingresses.QuietStreams.KeepAlive(_socket);
 
     /// <summary>Resets the connection, so that the client cannot take a cut answer for a whole one.</summary>
     public override void Abort(ConnectionAbortedException abortReason)

@@ -52,7 +52,8 @@ public sealed class OneAddressTests : IAsyncLifetime
             Assert.Contains("Location: https://a.test/a", await answer.ReadToEndAsync().WaitAsync(Poll.Limit), StringComparison.Ordinal);
         }
 
-        await _cluster.UntilAsync(() => HasStored("services", "drone-1,drone-2") && HasStored("httproutes", "to-https"), "all is stored");
+        string[] needed = ["drone-1,drone-2", "to-https", "backendRefs", "certificateRefs", "tls.key", Private, "kube-node-lease"];
+        await _cluster.UntilAsync(() => needed.All(HasStored), "machine 2 has stored the state");
         await _site.PlugAsync(1, isPlugged: false);
         await _cluster.KillAsync(SiteCluster.Drone(2));
         _cluster.Start(SiteCluster.Drone(2));
@@ -148,9 +149,9 @@ public sealed class OneAddressTests : IAsyncLifetime
         return new NetworkStream(socket, ownsSocket: true);
     }
 
-    private bool HasStored(string collection, string text) =>
-        Path.Combine(_cluster.Folder, SiteCluster.Drone(2), "network", "known", collection) is var file
-        && File.Exists(file) && File.ReadAllText(file).Contains(text, StringComparison.Ordinal);
+    private bool HasStored(string text) => Directory
+        .EnumerateFiles(Path.Combine(_cluster.Folder, SiteCluster.Drone(2), "network", "known"), "*", SearchOption.AllDirectories)
+        .Any(file => !Path.HasExtension(file) && File.ReadAllText(file).Contains(text, StringComparison.Ordinal));
 
     private Task<ToolResult> HiveAsync(params string[] words) =>
         Tool.RunAsync("nsenter",

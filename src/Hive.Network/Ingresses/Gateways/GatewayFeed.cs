@@ -11,7 +11,10 @@ internal sealed class GatewayFeed(KubernetesClient client, NodeNetworkOptions op
     /// <summary>A starting proxy waits this long, because it would answer 404. Ingresses must not wait without an end.</summary>
     private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(10);
 
-    private readonly long _start = options.Clock.GetTimestamp();
+    /// <summary>Stored Gateways get longer, because a table without them deletes their stored certificates.</summary>
+    private static readonly TimeSpan LongestRecall = TimeSpan.FromMinutes(1);
+
+    private long? _start;
     private Dictionary<string, Followed<CustomObject>> _collections = [];
     private Followed<Namespace>? _namespaces;
     private LoopGroup? _loops;
@@ -30,7 +33,11 @@ internal sealed class GatewayFeed(KubernetesClient client, NodeNetworkOptions op
         _state = state;
         bool isComplete = _namespaces?.IsComplete != false && _collections.Values.All(one => one.IsComplete);
         if (isComplete && _isOutdated) _routes = Read();
-        return _routes ?? (options.Clock.GetElapsedTime(_start) < LongestStart ? null : GatewayRoutes.None);
+        if (_routes is not null) return _routes;
+        _start ??= options.Clock.GetTimestamp();
+        TimeSpan patience = File.Exists(options.StateFile(GatewayApi.Gateways)) ? LongestRecall : LongestStart;
+        if (options.Clock.GetElapsedTime(_start.Value) >= patience) _routes = GatewayRoutes.None;
+        return _routes;
     }
 
     public ValueTask DisposeAsync() => _loops?.DisposeAsync() ?? ValueTask.CompletedTask;

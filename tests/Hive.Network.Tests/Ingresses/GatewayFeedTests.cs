@@ -1,0 +1,54 @@
+using Hive.Client.Connections;
+using Hive.Client.Kubernetes;
+using Hive.Network.Ingresses;
+using Hive.Objects;
+using Hive.Platform.Loops;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace Hive.Network.Tests.Ingresses;
+
+public sealed class GatewayFeedTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("hive-gateways-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Theory]
+    [InlineData(false, 10)]
+    [InlineData(true, 60)]
+    public async Task Slow_start_does_not_shorten_the_wait_for_Gateways(bool isStored, int seconds)
+    {
+        var clock = new FakeTimeProvider();
+        using var client = new KubernetesClient(new QueenPool([new Uri("https://queen")], new AbsentQueen()));
+        var options = new NodeNetworkOptions
+        {
+            Node = "here",
+            Cluster = "test",
+            Address = System.Net.IPAddress.Loopback,
+            ServiceRanges = AddressRanges.Parse("10.43.0.0/16"),
+            DataDirectory = _folder.FullName,
+            Log = NullLogger.Instance,
+            Clock = clock,
+            Loops = new LoopSupervisor(new FakeTimeProvider()),
+        };
+        _folder.CreateSubdirectory("network/known");
+        if (isStored) await File.WriteAllTextAsync(options.StateFile(GatewayApi.Gateways), "\n");
+        var state = new IngressState { GatewayClasses = ["hive"], GatewayResources = ["v1/gateways"] };
+        await using var feed = new GatewayFeed(client, options);
+        clock.Advance(TimeSpan.FromHours(1));
+
+        Assert.Null(await feed.ApplyAsync(state));
+        clock.Advance(TimeSpan.FromSeconds(seconds - 1));
+        Assert.Null(await feed.ApplyAsync(state));
+        clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Same(GatewayRoutes.None, await feed.ApplyAsync(state));
+    }
+
+    private sealed class AbsentQueen : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            throw new HttpRequestException(HttpRequestError.ConnectionError);
+    }
+}
