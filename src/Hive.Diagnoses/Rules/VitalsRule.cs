@@ -17,7 +17,13 @@ internal static class VitalsRule
             string cause = Words.Quote(first.Found, LongestCause), remedy = $"{char.ToUpperInvariant(first.Advice[0])}{first.Advice[1..]}.";
             yield return new Trouble(same.Key.Subject, first.Summary, new Finding(first.Rule, cause, remedy)
             {
-                PublicCause = first.Rule is "backup-failed" or "backup-damaged" ? BackupWords.WithoutOutput(cause) : null,
+                PublicCause = first.Rule switch
+                {
+                    "backup-failed" or "backup-damaged" => BackupWords.WithoutOutput(cause),
+                    // The address of the repository follows the colon.
+                    "backup-missing" => cause.Split(": ")[0],
+                    _ => null,
+                },
                 Machine = MachineOf(cluster, same.Key.Subject),
                 Severity = first.Severity!.Value,
                 Evidence = [.. same.Skip(1).Select(one => Words.Quote($"{one.Vital!.Found}; {one.Vital.Advice}", LongestCause))],
