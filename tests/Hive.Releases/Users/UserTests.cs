@@ -37,6 +37,23 @@ public sealed class UserTests(UsersCluster shared) : IClassFixture<UsersCluster>
     }
 
     [Theory]
+    [InlineData("f884134a")]
+    [InlineData("e58f03fe")]
+    public async Task Script_backs_up_and_restores(string release)
+    {
+        Needs.Installed("restic");
+        // The key of this repository takes restic almost no time.
+        string empty = Path.Combine(Tool.Repository, "tests/Hive.Tests/Backups/empty-repository.tar.gz");
+        string repository = Directory.CreateDirectory(Path.Combine(shared.Cluster.Folder, $"backups-{release}")).FullName;
+        (await Tool.RunAsync("tar", ["-xf", empty, "-C", repository])).Must();
+        string[] words = ["RESTIC_PASSWORD=open sesame", "bash", Source(release, "backups.sh"), Tool.Hive, Profile, repository];
+
+        ToolResult run = await Tool.RunAsync("env", words, folder: shared.Cluster.Folder);
+
+        Assert.True(run.ExitCode == 0, run.All);
+    }
+
+    [Theory]
     [MemberData(nameof(Releases))]
     public async Task Program_compiles_and_runs(string release)
     {
