@@ -32,6 +32,7 @@ internal abstract class RepositoryServer(BackedUpCluster hive) : IAsyncDisposabl
         (await EnableAsync(hasRightKey: false)).MustFail(Refusal);
         await DisposeAsync();
         (await hive.RunAsync("backup", "now")).MustFail("onnection refused");
+        await hive.Cluster.Client.UntilSaysAsync("/hive/v1/why", "no queen finds the backups");
         await StartAsync();
 
         Assert.Equal(rows, await hive.RestoreRowsAsync());

@@ -33,6 +33,9 @@ public sealed class WholeRestoreTests(BackedUpCluster hive) : IClassFixture<Back
         (await hive.RunAsync("backup", "now")).MustFail("is another repository");
         ToolResult second = (await hive.RunAsync("backup", "enable", folder)).Must();
         Assert.Matches("(?s)backups of another cluster.*another repository than before", second.Error);
+
+        foreach (string file in Directory.GetFiles(Path.Combine(folder, "snapshots"))) File.Delete(file);
+        await hive.Cluster.Client.UntilSaysAsync("/hive/v1/why", $"is no longer in {folder}");
     }
 
     [Fact]

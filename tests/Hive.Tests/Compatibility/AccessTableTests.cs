@@ -82,6 +82,7 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("api GET /hive/v1/upgrade/programs/nothing", Top),
         ("api PUT /hive/v1/upgrade/programs/nothing", Top),
         ("api GET /hive/v1/nodes/nobody/image", Top),
+        ("api POST /hive/v1/nodes/nobody/image/content", Top),
         ("api GET /hive/v1/nodes/nobody/volumes", Top),
         ("api PUT /hive/v1/nodes/nobody/volumes/nothing", Top),
         ("api DELETE /hive/v1/nodes/nobody/volumes/nothing", Top),
