@@ -40,15 +40,19 @@ internal static class AddressMoves
         (await owner.RestartAsync("web")).Must();
         Machine holder = await HolderWithoutDatabaseAsync(owner);
         using var caller = new Caller(owner.Rack.Site);
-        await holder.SufferAsync(Trouble.PowerOff, async () =>
+        Task cut = holder.SufferAsync(Trouble.PowerOff, () => Upkeep.UntilMissedAsync(owner, holder));
+        TimeSpan answeredAt = Period.Now;
+        double longest = 0;
+        await Poll.UntilAsync(async () =>
         {
-            TimeSpan cut = Period.Now;
-            await Poll.UntilAsync(() => caller.ConnectsAsync(new(IPAddress.Parse(Address), 443)), "the address answers again");
-            double seconds = (Period.Now - cut).TotalSeconds;
-            Console.WriteLine($"the address was away for {seconds:0.0} s");
-            Assert.InRange(seconds, 0, BackWithinSeconds);
-            await Upkeep.UntilMissedAsync(owner, holder);
-        });
+            bool answers = await caller.ConnectsAsync(new(IPAddress.Parse(Address), 443));
+            longest = Math.Max(longest, (Period.Now - answeredAt).TotalSeconds);
+            if (answers) answeredAt = Period.Now;
+            return answers && cut.IsCompleted;
+        }, "the machine is back, and the address answers");
+        await cut;
+        Console.WriteLine($"the address was away for {longest:0.0} s");
+        Assert.InRange(longest, 0, BackWithinSeconds);
     }
 
     /// <summary>The machine stays up, and must stop answering for an address whose ports are closed.</summary>
