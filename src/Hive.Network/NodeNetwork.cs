@@ -43,6 +43,7 @@ public sealed class NodeNetwork : IAsyncDisposable
     private readonly PolicyEnforcer? _policies;
     private readonly NodeNetworkOptions _options;
     private readonly NetworkEvents _events;
+    private readonly Sharing.RefusalReporter _refusals;
     private readonly NetworkView _view;
     private readonly RouteKeeper _routes;
     private readonly DnsKeeper _dns;
@@ -65,6 +66,7 @@ public sealed class NodeNetwork : IAsyncDisposable
         (_pods, _options, _encrypted) = (pods, options, encrypted);
         _session = new SessionView { Standing = options.Standing };
         _events = new NetworkEvents(client, options);
+        _refusals = new Sharing.RefusalReporter(_events);
         _view = new NetworkView(options);
         encrypted.Nodes = () => _view.Nodes.IsHeard ? _view.Nodes.All() : null;
         encrypted.Services = () => _view.Services.IsComplete ? _view.Services.All() : null;
@@ -279,6 +281,7 @@ public sealed class NodeNetwork : IAsyncDisposable
             Pods = pods,
             Denied = _dns.Denied?.Close() ?? [],
             TakenPorts = _services.TakenPorts,
+            Refused = _refusals.Report([.. _services.Refused, .. _policies?.Refused ?? [], .. _pods?.HostPorts.Losers ?? []]),
             Tunnels = [.. tunnelled.Select(path => path.To.Node)],
         };
     }

@@ -126,7 +126,8 @@ public sealed class NodeBalancerTests
 
     private Service Get(string name) => _cluster.Get<Service>("default", name);
 
-    private bool Holds(string name, int port) => NodeBalancing.Holds(Get(name), PortOf(port));
+    private bool Holds(string name, int port) =>
+        NodeBalancing.HeldBy(Get(name)).Select(NodeBalancing.KeyOf).Contains(NodeBalancing.KeyOf(PortOf(port)));
 
     private string AddressesOf(string name) => string.Join(' ', Get(name).Status.LoadBalancer.Ingress.Select(entry => entry.Ip));
 

@@ -83,7 +83,7 @@ public sealed class DnsServerTests : IAsyncLifetime, IAsyncDisposable
         using var stop = new CancellationTokenSource();
 
         Task[] asked = [.. Enumerable.Range(0, Upstream.MostWaiting + 1)
-            .Select(_ => upstream.AskAsync(request, DnsMessage.TryRead(request)!, tcp: false, stop.Token))];
+            .Select(party => upstream.AskAsync(request, DnsMessage.TryRead(request)!, tcp: false, $"{party}", stop.Token))];
 
         Assert.Same(asked[^1], Assert.Single(asked, query => query.IsCompleted));
         await stop.CancelAsync();

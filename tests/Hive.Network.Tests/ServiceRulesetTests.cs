@@ -16,7 +16,7 @@ public sealed class ServiceRulesetTests
 
         Assert.Equal("""
             flush chain ip t all/tcp/default/s1/http
-            add rule ip t all/tcp/default/s1/http meta l4proto tcp dnat ip to numgen random mod 1 map { 0 : 10.42.0.6 . 8080 }
+            add rule ip t all/tcp/default/s1/http meta l4proto tcp numgen random mod 1 0 dnat ip to 10.42.0.6:8080
             add element ip t to-itself { 10.42.0.6 . 10.42.0.6 }
 
             """, NftContents.Difference("t", before, after));

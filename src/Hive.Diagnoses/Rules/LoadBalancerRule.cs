@@ -30,7 +30,7 @@ internal static class LoadBalancerRule
         }
     }
 
-    private static string? FindLackingPort(NamespaceView space, Service service)
+    public static string? FindLackingPort(NamespaceView space, Service service)
     {
         if (service.Status.LoadBalancer.Ingress.Count == 0 || !NodeBalancing.IsOn(service)) return null;
         Condition? pending = service.Status.Conditions.FirstOrDefault(one => one.Type == NodeBalancing.Pending);

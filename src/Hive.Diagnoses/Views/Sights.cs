@@ -14,6 +14,7 @@ public sealed class Sights(IEnumerable<ReceivedSight> reports)
     private readonly Dictionary<string, ReceivedSight> _byNode = reports.ToDictionary(one => one.Node, StringComparer.Ordinal);
     private ILookup<string, (ReceivedSight From, FailingRoute Route)>? _routes;
     private ILookup<(string, string), IngressFlaw>? _flaws;
+    private ILookup<string, (string Node, RefusedRule Rule)>? _refused;
     private bool? _hasClosedPorts;
 
     internal bool IsEmpty => _byNode.Count == 0;
@@ -42,6 +43,13 @@ public sealed class Sights(IEnumerable<ReceivedSight> reports)
     {
         _flaws ??= All.SelectMany(one => one.Sight.Flaws).Distinct().ToLookup(flaw => (flaw.Namespace, flaw.Ingress));
         return _flaws[(ingress.Namespace, ingress.Name)];
+    }
+
+    /// <summary>The caller must look each object up, which checks its rights.</summary>
+    internal IEnumerable<(string Node, RefusedRule Rule)> RefusedIn(NamespaceView space)
+    {
+        _refused ??= All.SelectMany(one => one.Sight.Refused, (from, rule) => (from.Node, rule)).ToLookup(one => one.rule.Owner.Namespace);
+        return space.Budget.Each(_refused[space.Name]);
     }
 
     internal bool MayLackFlaws(NamespaceView space) =>

@@ -27,6 +27,7 @@ internal sealed class DnsServer : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _questions = new(QuestionsAtOnce, QuestionsAtOnce),
         _connections = new(ConnectionsAtOnce, ConnectionsAtOnce);
+    private readonly Sharing.FairSlots _shares = new(ConnectionsAtOnce);
     private readonly Task _work;
     private readonly ILogger _log;
     private bool _hasLoggedFailure;
@@ -43,6 +44,9 @@ internal sealed class DnsServer : IAsyncDisposable
     /// clients repeat them.
     /// </summary>
     public ClusterNames? Names { get; set; }
+
+    /// <summary>Names the namespace of a client. Each gets only a part of the connections and of the waiting queries.</summary>
+    public Func<IPAddress, string> PartyOf { get; set; } = address => $"{address}";
 
     public DeniedNames Denied { get; } = new();
 
@@ -121,7 +125,9 @@ internal sealed class DnsServer : IAsyncDisposable
         bool hasSlot = await _questions.WaitAsync(0, CancellationToken.None);
         try
         {
-            if (await AnswerAsync(request, tcp: false, mayWait: hasSlot) is { } response) DatagramBatch.Send(_datagrams, response, client);
+            string party = PartyOf(((IPEndPoint)_datagrams.LocalEndPoint!.Create(client)).Address);
+            byte[]? response = await AnswerAsync(request, party, tcp: false, mayWait: hasSlot);
+            if (response is not null) DatagramBatch.Send(_datagrams, response, client);
         }
         catch (Exception failure) when (failure is OperationCanceledException or SocketException or IOException)
         {
@@ -154,15 +160,18 @@ internal sealed class DnsServer : IAsyncDisposable
     private async Task ServeStreamAsync(TcpClient client)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        string party = PartyOf(((IPEndPoint)client.Client.RemoteEndPoint!).Address);
+        bool hasShare = _shares.TryTake(party);
         try
         {
             using TcpClient _ = client;
+            if (!hasShare) return;
             await using NetworkStream stream = client.GetStream();
             while (true)
             {
                 limit.CancelAfter(IdleLimit);
                 if (await DnsStream.ReadAsync(stream, limit.Token) is not { } request
-                    || await AnswerAsync(request, tcp: true) is not { } response)
+                    || await AnswerAsync(request, party, tcp: true) is not { } response)
                 {
                     return;
                 }
@@ -175,12 +184,13 @@ internal sealed class DnsServer : IAsyncDisposable
         }
         finally
         {
+            if (hasShare) _shares.Return(party);
             _connections.Release();
         }
     }
 
     /// <summary>Null if the message is not a valid query, or if it would wait and may not.</summary>
-    private async Task<byte[]?> AnswerAsync(byte[] request, bool tcp, bool mayWait = true)
+    private async Task<byte[]?> AnswerAsync(byte[] request, string party, bool tcp, bool mayWait = true)
     {
         if (DnsMessage.TryRead(request) is not { } query) return null;
         int limit = tcp ? ushort.MaxValue : query.Limit;
@@ -194,11 +204,11 @@ internal sealed class DnsServer : IAsyncDisposable
         if (answer is { Records: [DnsRecord.Pointer { Type: DnsType.Cname } alias] } && query.Question.Type is DnsType.A or DnsType.Aaaa)
         {
             if (!mayWait) return null;
-            answer = await FollowAsync(names, alias, query.Question.Type);
+            answer = await FollowAsync(names, alias, query.Question.Type, party);
         }
         if (answer is not null) return DnsMessage.Write(request, query, answer, zone, limit);
         if (!mayWait) return null;
-        byte[]? response = await _upstream.AskAsync(request, query, tcp, _stop.Token);
+        byte[]? response = await _upstream.AskAsync(request, query, tcp, party, _stop.Token);
         DnsAnswer? node = response is null || DnsMessage.CodeOf(response) != DnsCode.Ok ? names.FindNode(query.Question) : null;
         if (node is null && response is not null) return response;
         return DnsMessage.Write(request, query, node ?? Failure, zone, limit);
@@ -210,7 +220,7 @@ internal sealed class DnsServer : IAsyncDisposable
     /// Adds the addresses of the target name, because the resolvers in pods do not ask a second
     /// time.
     /// </summary>
-    private async Task<DnsAnswer> FollowAsync(ClusterNames names, DnsRecord.Pointer alias, DnsType type)
+    private async Task<DnsAnswer> FollowAsync(ClusterNames names, DnsRecord.Pointer alias, DnsType type, string party)
     {
         List<DnsRecord> records = [alias];
         while (names.Find(new DnsQuestion(alias.Target, type)) is { } known)
@@ -225,7 +235,7 @@ internal sealed class DnsServer : IAsyncDisposable
         var question = new DnsQuestion(alias.Target, type);
         byte[] request = DnsMessage.WriteQuestion((ushort)Random.Shared.Next(ushort.MaxValue), question);
         byte[]? response = DnsMessage.TryRead(request) is { } query
-            ? await _upstream.AskAsync(request, query, tcp: false, _stop.Token)
+            ? await _upstream.AskAsync(request, query, tcp: false, party, _stop.Token)
             : null;
         records.AddRange(DnsMessage.ReadAddresses(response).Select(a => new DnsRecord.Address(question.Name, a.Address) { Life = a.Life }));
         if (response is null || DnsMessage.CodeOf(response) != DnsCode.Ok) records.AddRange(names.FindNode(question)?.Records ?? []);

@@ -22,7 +22,7 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
     /// once, so that silent servers cannot hold up the names of the cluster.
     /// </summary>
     public const int MostWaiting = 256;
-    private const int MaxKept = 10_000;
+    private const int MaxKept = 10_000, LargestKept = 1232;
 
     /// <summary>The size of an OPT record without options. Responses to options, such as cookies, are for one client only.</summary>
     private const int LongestKeptOptions = 11;
@@ -38,7 +38,7 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
 
     /// <summary>The silent servers, each with the last query that tests it again.</summary>
     private readonly ConcurrentDictionary<(IPEndPoint Server, bool Tcp), Task> _silent = [];
-    private int _waiting;
+    private readonly Sharing.FairSlots _waiting = new(MostWaiting);
 
     /// <summary>The servers of the cluster's settings. After a change, no earlier response is used.</summary>
     public ImmutableArray<DnsForwarder> Forwarders { get; set; } = [];
@@ -54,7 +54,9 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
     }
 
     /// <summary>Returns the response with the client's id and spelling. Null if no DNS server answers.</summary>
-    public async Task<byte[]?> AskAsync(ReadOnlyMemory<byte> request, DnsQuery query, bool tcp, CancellationToken cancellation)
+    /// <param name="party">The namespace that asks. It gets only a part of <see cref="MostWaiting"/>.</param>
+    public async Task<byte[]?> AskAsync(
+        ReadOnlyMemory<byte> request, DnsQuery query, bool tcp, string party, CancellationToken cancellation)
     {
         // The client's flags and options decide about the size and the records of a response.
         var key = new Key(query.Question, tcp, Convert.ToHexString([request.Span[3], .. request.Span[query.QuestionEnd..]]), Forwarders);
@@ -62,18 +64,16 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
         {
             return ForClient(known.Response, request.Span, query);
         }
+        if (!_waiting.TryTake(party)) return null;
         try
         {
-            if (Interlocked.Increment(ref _waiting) > MostWaiting || await ForwardAsync(request, key, cancellation) is not { } response)
-            {
-                return null;
-            }
+            if (await ForwardAsync(request, key, cancellation) is not { } response) return null;
             if (request.Length - query.QuestionEnd <= LongestKeptOptions) Keep(key, response);
             return ForClient(response, request.Span, query);
         }
         finally
         {
-            Interlocked.Decrement(ref _waiting);
+            _waiting.Return(party);
         }
     }
 
@@ -150,7 +150,7 @@ internal sealed class Upstream(Func<IPEndPoint[]> servers, TimeProvider clock)
     {
         DnsCode code = DnsMessage.CodeOf(response);
         bool truncated = (response[2] & 2) != 0;
-        if (truncated || code is not (DnsCode.Ok or DnsCode.NoSuchName)) return;
+        if (truncated || response.Length > LargestKept || code is not (DnsCode.Ok or DnsCode.NoSuchName)) return;
         TimeSpan life = TimeSpan.FromSeconds(DnsMessage.ShortestLife(response) ?? DnsRecord.UsualLife);
         if (life > LongestKept) life = LongestKept;
         if (_kept.Count >= MaxKept) _kept.Clear();

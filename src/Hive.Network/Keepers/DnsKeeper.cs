@@ -61,11 +61,13 @@ internal sealed class DnsKeeper(NetworkView view, PodNetwork? pods, NodeNetworkO
     private async Task ServeAsync(IPEndPoint at, LoopRun run)
     {
         ClusterSettings settings = options.Settings();
-        var names = new ClusterNames(view.Services.All(), view.Slices.All(), view.Nodes.All(), settings);
+        EndpointSlice[] slices = [.. view.Slices.All()];
+        var names = new ClusterNames(new Sharing.ServiceShares(view.Services.All(), slices).Admitted, slices, view.Nodes.All(), settings);
         if (!at.Equals(_address)) await DisposeAsync();
         _server ??= TryStart(at, run);
         if (_server is null) return;
         _server.Upstream.Forwarders = settings.Get(SettingTable.DnsForwarders);
+        _server.PartyOf = pods!.PartyOf;
         _server.Names = names;
         _address = at;
     }

@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
-using Hive.Network.LoadBalancers;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
 using Hive.Network.Routes;
 using Hive.Network.Services;
+using Hive.Network.Sharing;
 using Hive.Network.Userspace;
+using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 
 namespace Hive.Network;
@@ -18,10 +20,17 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
     /// <summary>The Service that every node answers itself.</summary>
     private const string DnsService = "kube-system/kube-dns";
 
-    private readonly MachinePorts _ports =
-        new(options.Node, proxies.OfType<UserspaceServiceProxy>().FirstOrDefault(one => one.HasNodeAddress));
+    /// <summary>The proxy that has the node's address in place of the kernel. It cannot take a port that is in use.</summary>
+    private readonly UserspaceServiceProxy? _userspace = proxies.OfType<UserspaceServiceProxy>().FirstOrDefault(one => one.HasNodeAddress);
 
-    public IReadOnlyList<string> TakenPorts => _ports.Taken;
+    private volatile HashSet<PortClaim> _listening = [];
+    private volatile HostPortClaim[] _hostPorts = [];
+    private volatile RefusedRule[] _refused = [];
+    private volatile string[] _takenPorts = [];
+
+    public IReadOnlyList<string> TakenPorts => _userspace?.Unserved ?? _takenPorts;
+
+    public IEnumerable<RefusedRule> Refused => _refused.Concat(proxies.OfType<NftServiceProxy>().SelectMany(proxy => proxy.Refused));
 
     /// <summary>Uses the kernel where this machine allows it.</summary>
     public static async Task<List<IServiceProxy>> OpenProxiesAsync(
@@ -44,17 +53,28 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
         return proxies;
     }
 
-    /// <inheritdoc cref="MachinePorts.LookAsync"/>
-    public Task<bool> LookAtPortsAsync() => _ports.LookAsync(view.Services.All(), view.Nodes.All(), pods?.HostPorts() ?? []);
+    /// <summary>Finds out which of the Services' ports the machine's programs and the pods have. Returns true if that has changed.</summary>
+    public async Task<bool> LookAtPortsAsync()
+    {
+        HashSet<int> wanted = _userspace is not null ? [] : [.. view.Services.All()
+            .Where(service => service.Spec.ExternalIPs.Count + service.Status.LoadBalancer.Ingress.Count > 0)
+            .SelectMany(service => service.Spec.Ports, (_, port) => port.Port)];
+        HashSet<PortClaim> listening = await MachineClaims.ReadListeningAsync(wanted) ?? _listening;
+        HostPortClaim[] hostPorts = [.. (pods?.WantedHostPorts() ?? []).Where(one => wanted.Contains(one.Claim.Port))];
+        bool hasChanged = !listening.SetEquals(_listening) || !hostPorts.SequenceEqual(_hostPorts);
+        (_listening, _hostPorts) = (listening, hostPorts);
+        return hasChanged;
+    }
 
     /// <summary>Returns false if it must be tried again.</summary>
     public async Task<bool> ApplyAsync(ImmutableArray<Backend> dns, LoopRun run)
     {
         await LookAtPortsAsync();
+        Dictionary<AddressFamily, ServiceTable> tables = Decide(dns);
         bool isDone = true;
         foreach (IServiceProxy proxy in proxies)
         {
-            if (await proxy.ApplyAsync(TableWith(dns, proxy.Family), run.Cancellation) is not { } problem) continue;
+            if (await proxy.ApplyAsync(tables[proxy.Family], run.Cancellation) is not { } problem) continue;
             isDone = false;
             Report(proxy, problem, run);
         }
@@ -74,7 +94,8 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
     public async Task LendDnsAsync(ImmutableArray<Backend> others)
     {
         if (others.IsEmpty) return;
-        foreach (IServiceProxy proxy in proxies) await proxy.ApplyAsync(TableWith(others, proxy.Family), CancellationToken.None);
+        Dictionary<AddressFamily, ServiceTable> tables = Decide(others);
+        foreach (IServiceProxy proxy in proxies) await proxy.ApplyAsync(tables[proxy.Family], CancellationToken.None);
     }
 
     public async Task RemoveAsync()
@@ -94,12 +115,33 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
         if (proxy is NftServiceProxy) run.Fail(problem);
     }
 
-    private ServiceTable TableWith(ImmutableArray<Backend> dns, AddressFamily family)
+    private Dictionary<AddressFamily, ServiceTable> Decide(ImmutableArray<Backend> dns)
+    {
+        EndpointSlice[] slices = [.. view.Slices.All()];
+        var shares = new ServiceShares(view.Services.All(), slices);
+        MachineClaims machine = DescribeMachine();
+        PortArbiter[] arbiters = [.. proxies.Select(proxy => proxy.Family).Distinct()
+            .Select(family => new PortArbiter(machine, WantedTable(shares.Admitted, slices, dns, family), _hostPorts))];
+        foreach (PortArbiter arbiter in arbiters) pods?.HostPorts.Follow(arbiter);
+        _refused = [.. shares.Refused, .. arbiters.SelectMany(arbiter => arbiter.Losers)];
+        _takenPorts = [.. arbiters.SelectMany(arbiter => arbiter.TakenPorts).Distinct()];
+        return arbiters.ToDictionary(arbiter => arbiter.Table.Family, arbiter => arbiter.Table);
+    }
+
+    private MachineClaims DescribeMachine()
+    {
+        Node[] nodes = [.. view.Nodes.All()];
+        IEnumerable<IPAddress> own = nodes.Where(node => node.Name == options.Node).SelectMany(NodeRange.AddressesOf);
+        IEnumerable<IPNetwork> ofPods = NodeRange.Of(nodes).Select(range => range.Pods);
+        return MachineClaims.Of(options, own, nodes.SelectMany(NodeRange.AddressesOf), ofPods) with { Listening = _listening };
+    }
+
+    private ServiceTable WantedTable(List<Service> services, EndpointSlice[] slices, ImmutableArray<Backend> dns, AddressFamily family)
     {
         var own = new SortedDictionary<string, ImmutableArray<Backend>>(StringComparer.Ordinal) { [DnsService] = dns };
-        var reach = new EndpointReach(options.Node, view.ReachableNodes) { FreePorts = _ports.Free, DeadNodes = view.DeadNodes };
-        ServiceTable table = ServiceTable.Build(view.Services.All(), view.Slices.All(), reach, own, family);
-        table = Ingresses.AddressRules.AddTo(table, view.OwnNode, options.Address);
-        return ReservedPorts.Of(options, view.Nodes.All().SelectMany(NodeRange.AddressesOf)).Restrict(table);
+        bool isBalancer = view.OwnNode?.Metadata.Labels.ContainsKey(NodeOutline.NoBalancingLabel) == false;
+        var reach = new EndpointReach(options.Node, view.ReachableNodes) { IsBalancer = isBalancer, DeadNodes = view.DeadNodes };
+        ServiceTable table = ServiceTable.Build(services, slices, reach, own, family);
+        return Ingresses.AddressRules.AddTo(table, view.OwnNode, options.Address);
     }
 }

@@ -9,6 +9,8 @@ internal static class NftCommand
     /// <summary>The deadline grows by a second for this much input, so that a large ruleset is not killed again and again.</summary>
     private const int CharactersPerSecond = 10_000;
 
+    private const string Rejection = "nft rejected the ruleset: ";
+
     /// <summary>The longest deadline stays below that of a loop's step, which is two minutes.</summary>
     private static readonly int[] DeadlineSeconds = [20, 40, 80];
 
@@ -21,6 +23,16 @@ internal static class NftCommand
     /// </summary>
     public static async Task<string?> ApplyAsync(string ruleset, CancellationToken cancellation) =>
         ProblemOf(await RunAsync("nft", ["-f", "-"], ruleset, cancellation));
+
+    /// <summary>False for a timeout, which says nothing about the rules.</summary>
+    public static bool IsRejection(string? problem) => problem?.StartsWith(Rejection, StringComparison.Ordinal) == true;
+
+    /// <summary>Lets the kernel try a transaction, and drop it. Returns the first line of the error, or null.</summary>
+    public static async Task<string?> FindRejectionAsync(string ruleset, CancellationToken cancellation)
+    {
+        ProgramResult result = await RunAsync("nft", ["--check", "-f", "-"], ruleset, cancellation);
+        return result.ExitCode is 0 or null ? null : result.Error.Split('\n')[0].Split("Error: ")[^1];
+    }
 
     /// <summary>
     /// Finds out whether this machine can use nftables. Returns null, or why it cannot. A timeout is
@@ -54,6 +66,6 @@ internal static class NftCommand
     {
         0 => null,
         null => result.Error,
-        _ => $"nft rejected the ruleset: {result.Error}",
+        _ => Rejection + result.Error,
     };
 }

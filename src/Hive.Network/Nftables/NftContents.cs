@@ -10,6 +10,9 @@ namespace Hive.Network.Nftables;
 /// </summary>
 public sealed class NftContents
 {
+    private static readonly Comparer<(string Set, string Key)> ElementOrder = Comparer<(string Set, string Key)>.Create(
+        (one, other) => one.Set == other.Set ? string.CompareOrdinal(one.Key, other.Key) : string.CompareOrdinal(one.Set, other.Set));
+
     /// <summary>The address family of the table.</summary>
     public NftFamily Family { get; init; } = NftFamily.IPv4;
 
@@ -22,12 +25,9 @@ public sealed class NftContents
     /// <summary>
     /// Elements by set and key. The value is empty for a set, and the target of the key for a map.
     /// </summary>
-    public SortedDictionary<(string Set, string Key), string> Elements { get; } = [];
+    public SortedDictionary<(string Set, string Key), string> Elements { get; } = new(ElementOrder);
 
-    /// <summary>
-    /// Adds an element unless the key exists. If two Services claim the same external address, the
-    /// first one by name gets it.
-    /// </summary>
+    /// <summary>Adds an element unless the key exists.</summary>
     public void Claim(string set, string key, string value = "") => Elements.TryAdd((set, key), value);
 
     /// <summary>

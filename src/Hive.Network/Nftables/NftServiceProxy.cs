@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Hive.Network.Kernel;
 using Hive.Network.Services;
+using Hive.Objects.Contracts;
 
 namespace Hive.Network.Nftables;
 
@@ -25,6 +26,9 @@ public sealed class NftServiceProxy : IServiceProxy
     }
 
     public string Name => "nftables";
+
+    /// <inheritdoc cref="NftTable.Refused"/>
+    public IReadOnlyList<RefusedRule> Refused => _table.Refused;
 
     public AddressFamily Family => _family.Family;
 
@@ -52,7 +56,8 @@ public sealed class NftServiceProxy : IServiceProxy
             _wanted = next ?? _wanted;
             if (_wanted is null) return null;
             if (next is null && !_table.Check()) return _flows.ForgetHalfOpen();
-            return await _table.ApplyAsync(ServiceRuleset.Write(_wanted), cancellation)
+            HashSet<RuleOwner> owners = [.. _wanted.Rules.Select(rule => rule.Owner).OfType<RuleOwner>()];
+            return await _table.ApplyAsync(owners, included => ServiceRuleset.Write(_wanted.Only(included)), cancellation)
                 ?? _flows.Apply(FrontsOf(_wanted), _table.WholeWrites);
         }
         finally

@@ -1,4 +1,6 @@
 using Hive.Network.Kernel;
+using Hive.Network.Sharing;
+using Hive.Objects.Contracts;
 using Hive.Platform.Netlink;
 
 namespace Hive.Network.Nftables;
@@ -13,6 +15,9 @@ internal sealed class NftTable(NftFamily family, string name, string skeleton, R
 {
     private const int MostListings = 4;
 
+    private readonly Quarantine _quarantine = new((contents, cancellation) =>
+        NftCommand.FindRejectionAsync(skeleton + NftContents.Difference(name, new NftContents(), contents), cancellation));
+
     /// <summary>Null if the content of the kernel's table is unknown.</summary>
     private NftContents? _inForce;
     private ulong? _handle;
@@ -24,6 +29,13 @@ internal sealed class NftTable(NftFamily family, string name, string skeleton, R
 
     /// <summary>How often the whole table was written. Before each time, packets may have passed without its rules.</summary>
     public int WholeWrites { get; private set; }
+
+    /// <summary>The objects whose rules the kernel rejects.</summary>
+    public IReadOnlyList<RefusedRule> Refused => _quarantine.Refused;
+
+    /// <inheritdoc cref="Quarantine.ApplyAsync"/>
+    public Task<string?> ApplyAsync(IReadOnlySet<RuleOwner> owners, Quarantine.Writer write, CancellationToken cancellation) =>
+        _quarantine.ApplyAsync(owners, write, contents => ApplyAsync(contents, cancellation), cancellation);
 
     /// <summary>Returns null if the contents are in force, otherwise the error.</summary>
     public async Task<string?> ApplyAsync(NftContents wanted, CancellationToken cancellation)

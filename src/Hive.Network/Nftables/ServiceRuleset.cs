@@ -15,6 +15,9 @@ public static class ServiceRuleset
     private const string ByAddress = "addresses", ByNodePort = "node-ports", Refused = "refused", RefusedNodePorts = "refused-node-ports",
         ToItself = "to-itself", Balancers = "balancers";
 
+    /// <summary>Up to this many backends are chosen by rules. More get a map, whose creation costs more with each other one.</summary>
+    public const int LongestCascade = 8;
+
     /// <summary>The table without any Service.</summary>
     public static string Skeleton(NodeNames names, NftFamily family)
     {
@@ -32,6 +35,8 @@ public static class ServiceRuleset
                 fib daddr type local {{ip}} daddr != {{family.Loopback}} meta l4proto . th dport vmap @{{ByNodePort}}
               }
               chain refuse {
+                # The machine's own calls may have the port of a Service as their source.
+                ct direction reply return
                 # This machine's own packets to Services are routed to loopback, where the kernel sends no ICMP errors: a reset arrives everywhere.
                 meta l4proto tcp {{ip}} daddr . meta l4proto . th dport @{{Refused}} reject with tcp reset
                 meta l4proto tcp meta l4proto . th dport @{{RefusedNodePorts}} fib daddr type local reject with tcp reset
@@ -156,6 +161,12 @@ public static class ServiceRuleset
         if (backends.IsEmpty)
         {
             contents.Chains[chain] = ["drop"];
+        }
+        else if (rule.Affinity == TimeSpan.Zero && backends.Length <= LongestCascade)
+        {
+            // Each rule takes its part of what the rules before it have left.
+            contents.Chains[chain] = [.. backends.Select((b, i) => $"meta l4proto {transport} numgen random mod {backends.Length - i} 0 "
+                + $"dnat {contents.Family.Table} to {new IPEndPoint(b.Address, b.Port)}")];
         }
         else if (rule.Affinity == TimeSpan.Zero)
         {

@@ -9,6 +9,7 @@ using Hive.Drone.Runtimes;
 using Hive.Network.Nftables;
 using Hive.Network.Pods;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 using Microsoft.Extensions.Logging;
 
@@ -55,6 +56,9 @@ internal sealed class PolicyEnforcer : IDisposable
         _file = Path.Combine(options.DataDirectory, "network", "policies");
         _kept = PolicyFile.Read(_file) ?? new PolicyFile(null, []);
     }
+
+    /// <summary>The policies that allow nothing on this node, because their rules cannot be written.</summary>
+    public IReadOnlyList<RefusedRule> Refused { get; private set; } = [];
 
     /// <summary>Follows the policies until cancelled.</summary>
     public async Task RunAsync(LoopRun run)
@@ -267,11 +271,14 @@ internal sealed class PolicyEnforcer : IDisposable
     private async Task<string?> WriteTablesAsync(NodePolicies policies, CancellationToken cancellation)
     {
         _isRefused = true;
+        HashSet<RuleOwner> owners = [.. policies.Rules.Select(PolicyRuleset.OwnerOf)];
         string? problem = null;
         foreach (NftFamily family in _pods.Families)
         {
-            problem = await TableOf(family).ApplyAsync(ContentsOf(policies, family), cancellation) ?? problem;
+            NftContents Write(IReadOnlySet<RuleOwner> included) => ContentsOf(PolicyRuleset.Only(policies, included), family);
+            problem = await TableOf(family).ApplyAsync(owners, Write, cancellation) ?? problem;
         }
+        Refused = [.. policies.Refused ?? [], .. _tables.Values.SelectMany(table => table.Refused)];
         _isRefused = problem is not null;
         return problem;
     }

@@ -3,6 +3,7 @@ using System.Net;
 using Hive.Drone.Pods;
 using Hive.Network.Nftables;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Network.Policies;
 
@@ -105,6 +106,21 @@ public static class PolicyRuleset
         return contents;
     }
 
+    /// <summary>The policy of some rules. An older queen names it only in their id.</summary>
+    public static RuleOwner OwnerOf(PolicyRules rules) =>
+        rules.Owner ?? new RuleOwner(nameof(NetworkPolicy), rules.Id.Split('/')[1], rules.Id.Split('/')[2]);
+
+    /// <summary>Lets all other policies allow nothing. Their pods stay restricted.</summary>
+    public static NodePolicies Only(NodePolicies policies, IReadOnlySet<RuleOwner> included)
+    {
+        ImmutableArray<PolicyRules> rules = policies.Rules.RemoveAll(one => !included.Contains(OwnerOf(one)));
+        if (rules.Length == policies.Rules.Length) return policies;
+        HashSet<string> kept = [.. rules.Select(one => one.Id), .. rules.SelectMany(one => one.Allowed).SelectMany(one => one.Groups)];
+        bool IsDropped(string id) => !kept.Contains(id);
+        PodPolicies Restricted(PodPolicies pod) => new(pod.Uid, pod.Ingress?.RemoveAll(IsDropped), pod.Egress?.RemoveAll(IsDropped));
+        return new NodePolicies([.. policies.Pods.Select(Restricted)], rules, policies.Groups.RemoveAll(group => IsDropped(group.Id)));
+    }
+
     private static bool MayAdmitIngress(PolicyRules rules) =>
         rules.Allowed.Any(allowed => allowed.AdmitsIngress || !allowed.Blocks.IsEmpty || allowed.BlocksIPv6?.Length > 0);
 
@@ -133,32 +149,31 @@ public static class PolicyRuleset
     {
         string[] ports = [.. WritePorts(allowed.Ports)];
         foreach (string from in allowed.Groups.Select(group => $"{peer} @{group} ")
-            .Concat(allowed.Blocks.Concat(allowed.BlocksIPv6 ?? []).Select(block => WriteBlock(block, peer, family)).OfType<string>()))
+            .Concat(WriteBlocks(allowed.Blocks.Concat(allowed.BlocksIPv6 ?? []), peer, family)))
         {
             foreach (string port in ports) yield return $"{from}{port}accept";
         }
     }
 
-    /// <summary>Null if the block is invalid or of the other family. It then allows nothing.</summary>
-    private static string? WriteBlock(AddressBlock block, string peer, NftFamily family) =>
-        block.Read() is var (range, except) && range.BaseAddress.AddressFamily == family.Family
-            ? (range.PrefixLength == 0 ? "" : $"{peer} {range} ")
-                + WriteExceptions(except.Where(part => part.BaseAddress.AddressFamily == family.Family), peer)
-            : null;
-
-    /// <summary>Writes one set, because the kernel limits the comparisons of a rule. nft refuses ranges that overlap in it.</summary>
-    private static string WriteExceptions(IEnumerable<IPNetwork> ranges, string peer)
+    /// <summary>
+    /// Writes at most one condition, because the kernel limits the comparisons of a rule. A block that is
+    /// invalid or of the other family allows nothing.
+    /// </summary>
+    private static IEnumerable<string> WriteBlocks(IEnumerable<AddressBlock> blocks, string peer, NftFamily family)
     {
-        var widest = new List<IPNetwork>();
-        foreach (IPNetwork range in ranges.OrderBy(one => Pods.AddressRange.OrderOf(one.BaseAddress)).ThenBy(one => one.PrefixLength))
+        bool IsOfFamily(IPNetwork range) => range.BaseAddress.AddressFamily == family.Family;
+        List<(IPNetwork Range, IPNetwork[] Except)> valid = [];
+        foreach (AddressBlock block in blocks)
         {
-            if (widest.Count == 0 || !widest[^1].Contains(range.BaseAddress)) widest.Add(range);
+            if (block.Read() is var (range, except) && IsOfFamily(range)) valid.Add((range, [.. except.Where(IsOfFamily)]));
         }
-        return widest switch
+        if (valid is [({ PrefixLength: 0 }, [])]) return [""];
+        string[] intervals = [.. AddressIntervals.Of(valid, family.Family)];
+        return intervals switch
         {
-            [] => "",
-            [var only] => $"{peer} != {only} ",
-            _ => $"{peer} != {{ {string.Join(", ", widest)} }} ",
+            [] => [],
+            [var only] => [$"{peer} {only} "],
+            _ => [$"{peer} {{ {string.Join(", ", intervals)} }} "],
         };
     }
 

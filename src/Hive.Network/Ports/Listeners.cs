@@ -21,7 +21,9 @@ internal static class Listeners
         {
             if (space is not null) NetworkNamespaces.Enter($"/proc/self/fd/{space.DangerousGetHandle()}");
             if (udp) return [.. OfUdp().Take(MostLines)];
-            return [.. Tables.Where(File.Exists).SelectMany(table => Parse(SystemFile.EachLine(table)))];
+            // Each node port has a socket on the machine. Those must not hide the machine's programs.
+            int most = space is null ? ushort.MaxValue : MostLines;
+            return [.. Tables.Where(File.Exists).SelectMany(table => Parse(SystemFile.EachLine(table).Take(1 + most)))];
         }
         catch (Exception unread) when (unread is IOException or UnauthorizedAccessException or Win32Exception)
         {
@@ -32,7 +34,7 @@ internal static class Listeners
     /// <summary>The kernel lists listening sockets first, so the connections of a busy pod are not read.</summary>
     private static IEnumerable<IPEndPoint> Parse(IEnumerable<string> lines)
     {
-        foreach (string line in lines.Skip(1).Take(MostLines))
+        foreach (string line in lines.Skip(1))
         {
             if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is not [_, var local, _, Listening, ..]) yield break;
             yield return AddressOf(local);

@@ -27,8 +27,8 @@ public sealed class EndpointReach
             StringComparer.Ordinal);
     }
 
-    /// <summary>The ports of <see cref="OwnAddresses"/> that load balancers may have, such as <c>53/UDP</c>.</summary>
-    public IReadOnlySet<string> FreePorts { get; init; } = ImmutableHashSet<string>.Empty;
+    /// <summary>True if load balancers may ask for ports of <see cref="OwnAddresses"/>.</summary>
+    public bool IsBalancer { get; init; }
 
     /// <summary>Endpoints on these nodes are used only if a Service has no others. See <see cref="Routes.DeadNodes"/>.</summary>
     public IReadOnlySet<string> DeadNodes { get; init; } = ImmutableHashSet<string>.Empty;

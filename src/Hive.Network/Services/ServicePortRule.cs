@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Hive.Objects.Contracts;
 
 namespace Hive.Network.Services;
 
@@ -12,6 +13,12 @@ public sealed record ServicePortRule
     /// <summary><c>namespace/service/port</c>. Unique in a table, and valid as a name in nftables.</summary>
     public required string Name { get; init; }
     public required Transport Transport { get; init; }
+
+    /// <summary>The Service. Null for a rule of the node itself.</summary>
+    public RuleOwner? Owner { get; init; }
+
+    /// <summary>Of two rules that ask for the same in the same way, the one with the lower number gets it.</summary>
+    public int Seniority { get; init; }
 
     /// <summary>Addresses for calls from inside the cluster.</summary>
     public ImmutableArray<IPAddress> ClusterAddresses { get; init; } = [];

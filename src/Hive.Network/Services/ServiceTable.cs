@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Network.Services;
 
@@ -25,6 +26,7 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
     /// no rule, because DNS resolves their names to the endpoints. Only addresses of one family are used, because
     /// the kernel cannot translate between families.
     /// </summary>
+    /// <param name="services">The oldest comes first.</param>
     /// <param name="own">Services that this node answers itself, by <c>namespace/name</c>, unless
     /// they have endpoints.</param>
     public static ServiceTable Build(
@@ -41,17 +43,21 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
                 continue;
             }
             string key = ServiceKeys.Of(service);
+            RuleOwner owner = ServiceKeys.OwnerOf(service);
+            HashSet<ServicePort> onNodes = reach.IsBalancer ? [.. NodeBalancing.HeldBy(service)] : [];
+            ILookup<string, EndpointSlice> byPort = SplitByPort(byService[key]);
             foreach (ServicePort port in service.Spec.Ports)
             {
                 if (TransportOf(port.Protocol) is not { } transport) continue;
-                ImmutableArray<Backend> backends = Backends(byService[key], port, service.Spec.PublishNotReadyAddresses, reach, family);
+                ImmutableArray<Backend> backends = Backends(byPort[port.Name], port, service.Spec.PublishNotReadyAddresses, reach, family);
                 if (backends.IsEmpty && own is not null && own.TryGetValue(key, out ImmutableArray<Backend> here))
                 {
                     backends = [.. here.Where(b => b.Address.AddressFamily == family)];
                 }
                 string name = $"{key}/{(port.Name.Length > 0 ? port.Name : port.Port)}";
                 ServicePortRule rule = RuleOf(service, port, transport, name, backends, family);
-                if (NodeBalancing.Holds(service, port) && reach.FreePorts.Contains(NodeBalancing.KeyOf(port)))
+                rule = rule with { Owner = owner, Seniority = 1 + rules.Count };
+                if (onNodes.Contains(port))
                 {
                     // The kernel cannot forward from loopback. The proxy in this process serves that address.
                     ImmutableArray<IPAddress> addresses = Addresses(reach.OwnAddresses, family).RemoveAll(IPAddress.IsLoopback);
@@ -66,6 +72,15 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
             NodeAddresses = [.. rules.SelectMany(rule => rule.BalancerAddresses).Distinct().Where(reach.IsOfNode)],
         };
     }
+
+    /// <summary>Leaves out the rules of all other Services.</summary>
+    public ServiceTable Only(IReadOnlySet<RuleOwner> included) =>
+        this with { Rules = Rules.RemoveAll(rule => rule.Owner is { } owner && !included.Contains(owner)) };
+
+    /// <summary>Without this, each port of a Service would search all ports of its slices.</summary>
+    private static ILookup<string, EndpointSlice> SplitByPort(IEnumerable<EndpointSlice> slices) => slices
+        .SelectMany(slice => slice.Ports, (slice, port) => slice.Ports.Count == 1 ? slice : slice with { Ports = [port] })
+        .ToLookup(slice => slice.Ports[0].Name ?? "", StringComparer.Ordinal);
 
     /// <summary>False for a Service whose addresses are all of the other family. Its node ports are not open in this one.</summary>
     private static bool IsServedIn(Service service, AddressFamily family) =>
@@ -104,7 +119,7 @@ public sealed record ServiceTable(ImmutableArray<ServicePortRule> Rules)
         }
         : rule;
 
-    private static Transport? TransportOf(string? protocol) => protocol switch
+    internal static Transport? TransportOf(string? protocol) => protocol switch
     {
         null or "" or "TCP" => Transport.Tcp,
         "UDP" => Transport.Udp,

@@ -27,6 +27,9 @@ public sealed record NodeSight(
     /// <summary>The missing Services for which this node's pods keep asking DNS.</summary>
     public IReadOnlyList<DeniedService> Denied { get; init; } = [];
 
+    /// <summary>The objects whose network rules this node lacks.</summary>
+    public IReadOnlyList<RefusedRule> Refused { get; init; } = [];
+
     public TimeSpan RepeatAfter() =>
         Routes.Count + Flaws.Count + Manifests.Count > 0 || Pods.Any(pod => pod.Closed.Count > 0) ? RepeatTroubled : RepeatQuiet;
 
@@ -51,6 +54,8 @@ public sealed record NodeSight(
             new PodPorts(Cut(one.Namespace), Cut(one.Uid), Cut(one.Open), Cut(one.Loopback), Cut(one.Closed)) { Udp = Cut(one.Udp) })],
         [.. Share(Manifests, _ => "", MostItems).Select(one => new ManifestProblem(Cut(one.Name), one.Runs, Cut(one.Text)))])
     {
+        Refused = [.. Share(Refused?.Where(one => one?.Owner is not null), one => one.Owner.Namespace, MostItems).Select(one =>
+            new RefusedRule(new(Cut(one.Owner.Kind), Cut(one.Owner.Namespace), Cut(one.Owner.Name)), one.Reason, Cut(one.Text)))],
         TakenPorts = [.. (TakenPorts ?? []).Take(MostPods).Select(Cut)],
         Denied = [.. Share(Denied, one => one.Namespace, MostItems).Select(one => new DeniedService(Cut(one.Namespace), Cut(one.Name)))],
         Tunnels = [.. (Tunnels ?? []).Take(MostTunnels).Select(Cut)],

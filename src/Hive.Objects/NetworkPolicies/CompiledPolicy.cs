@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Objects.Contracts;
 
 namespace Hive.Objects;
 
@@ -11,6 +12,7 @@ internal sealed class CompiledPolicy
     {
         Namespace = policy.Metadata.Namespace;
         Name = policy.Metadata.Name;
+        Owner = new RuleOwner(nameof(NetworkPolicy), Namespace, Name, policy.Metadata.Uid);
         _pods = Compile(policy.Spec.PodSelector);
         ForIngress = policy.Spec.PolicyTypes.Contains(PolicyType.Ingress);
         ForEgress = policy.Spec.PolicyTypes.Contains(PolicyType.Egress);
@@ -21,6 +23,8 @@ internal sealed class CompiledPolicy
     public string Namespace { get; }
 
     public string Name { get; }
+
+    public RuleOwner Owner { get; }
 
     public bool ForIngress { get; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Hive.Objects.Contracts;
 
 namespace Hive.Objects;
 
@@ -16,6 +17,9 @@ public sealed record NodePolicies(ImmutableArray<PodPolicies> Pods, ImmutableArr
 {
     /// <summary>No pod on the node is restricted.</summary>
     public static NodePolicies None { get; } = new([], [], []);
+
+    /// <summary>The policies that exceed their namespace's share, and so allow nothing. Null from an older queen.</summary>
+    public ImmutableArray<RefusedRule>? Refused { get; init; }
 }
 
 /// <summary>
@@ -30,7 +34,11 @@ public sealed record PodPolicies(string Uid, ImmutableArray<string>? Ingress, Im
 /// <param name="Id">Unique in the cluster, and valid as a name in nftables.</param>
 /// <param name="Dns">Transports over which pods may query the cluster's DNS. Only in egress rules.
 /// Every node answers DNS queries itself, so there is no DNS pod that a rule could name.</param>
-public sealed record PolicyRules(string Id, ImmutableArray<Allowance> Allowed, ImmutableArray<string> Dns);
+public sealed record PolicyRules(string Id, ImmutableArray<Allowance> Allowed, ImmutableArray<string> Dns)
+{
+    /// <summary>The policy. Null from an older queen.</summary>
+    public RuleOwner? Owner { get; init; }
+}
 
 /// <summary>Allows connections with any of these peers on any of these ports.</summary>
 /// <param name="Groups">Names of groups of pods.</param>

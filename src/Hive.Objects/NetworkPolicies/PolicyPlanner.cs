@@ -27,13 +27,14 @@ public sealed class PolicyPlanner
     /// <summary>Groups that a node has needed. They are the same for all nodes.</summary>
     private readonly ConcurrentDictionary<string, PeerPods> _groups = new(StringComparer.Ordinal);
 
-    /// <summary>Numbers that the cluster's pods have for a named port.</summary>
-    private readonly ConcurrentDictionary<(string Transport, string Name), ImmutableArray<int>> _numbers = new();
+    /// <summary>The pods that have an address, by the names of their ports.</summary>
+    private ILookup<string, Pod>? _byPortName;
 
     /// <param name="dns">The address of the cluster's DNS, for rules with address ranges.</param>
     public PolicyPlanner(IEnumerable<NetworkPolicy> policies, IEnumerable<Namespace> namespaces, IEnumerable<Pod> pods, IPAddress dns)
     {
-        _policies = policies.Select(policy => new CompiledPolicy(policy)).OrderBy(policy => policy.Name, StringComparer.Ordinal)
+        _policies = policies.OrderBy(policy => policy.Metadata.CreationTimestamp).ThenBy(policy => policy.Name, StringComparer.Ordinal)
+            .Select(policy => new CompiledPolicy(policy))
             .ToLookup(policy => policy.Namespace, StringComparer.Ordinal);
         _namespaces = namespaces.ToImmutableSortedDictionary(space => space.Metadata.Name, space => space.Metadata.Labels,
             StringComparer.Ordinal);
@@ -87,34 +88,38 @@ public sealed class PolicyPlanner
     /// </summary>
     public NodePolicies For(string node)
     {
-        var pods = ImmutableArray.CreateBuilder<PodPolicies>();
-        var rules = new SortedDictionary<string, PolicyRules>(StringComparer.Ordinal);
-        var groups = new SortedDictionary<string, PeerGroup>(StringComparer.Ordinal);
-        foreach (var pod in _byNode.TryGetValue(node, out var here) ? here.Values : [])
+        var plan = new NodePlan();
+        IEnumerable<Pod> pods = _byNode.TryGetValue(node, out var here) ? here.Values : [];
+        foreach (IGrouping<string, Pod> space in pods.GroupBy(pod => pod.Metadata.Namespace))
         {
-            CompiledPolicy[] selecting = [.. _policies[pod.Metadata.Namespace].Where(policy => policy.Selects(pod))];
-            if (selecting.Length == 0) continue;
-            ImmutableArray<string> ingress = [.. selecting.Where(policy => policy.ForIngress)
-                .Select(policy => Ingress(policy, pod, rules, groups))];
-            ImmutableArray<string> egress = [.. selecting.Where(policy => policy.ForEgress)
-                .Select(policy => Egress(policy, rules, groups))];
-            pods.Add(new PodPolicies(pod.Metadata.Annotations.Get(MirrorPod.Annotation) ?? pod.Metadata.Uid,
-                ingress.IsEmpty ? null : ingress, egress.IsEmpty ? null : egress));
+            // The older policies take their part of the share first.
+            foreach (CompiledPolicy policy in _policies[space.Key])
+            {
+                foreach (Pod pod in space.Where(policy.Selects)) Restrict(pod, policy, plan);
+            }
         }
-        return new NodePolicies([.. pods.OrderBy(pod => pod.Uid, StringComparer.Ordinal)], [.. rules.Values], [.. groups.Values]);
+        return plan.Finish();
+    }
+
+    private void Restrict(Pod pod, CompiledPolicy policy, NodePlan plan)
+    {
+        bool fits = plan.Shares.TrySpend(policy, 1);
+        if (policy.ForIngress) plan.RestrictIngress(pod, fits ? Ingress(policy, pod, plan) : null);
+        if (policy.ForEgress) plan.RestrictEgress(pod, fits ? Egress(policy, plan) : null);
     }
 
     /// <summary>
     /// A named port is looked up in the pod itself, so pods with different numbers for the name get
     /// separate rules.
     /// </summary>
-    private string Ingress(
-        CompiledPolicy policy, Pod pod, SortedDictionary<string, PolicyRules> rules, SortedDictionary<string, PeerGroup> groups)
+    private string? Ingress(CompiledPolicy policy, Pod pod, NodePlan plan)
     {
         var numbers = string.Join(',', policy.Ingress.SelectMany(rule => rule.NamedPorts).Distinct()
             .Select(named => $"{named.Transport}/{named.Name}={NumberOf(pod, named)}"));
         var id = IdOf("in", policy, numbers);
-        if (rules.ContainsKey(id)) return id;
+        if (plan.Rules.ContainsKey(id)) return id;
+        long entries = policy.Ingress.Sum(rule => PolicyShares.EntriesOf(rule, rule.NumberedPorts.Length + rule.NamedPorts.Length));
+        if (!plan.Shares.TrySpend(policy, entries)) return null;
         var allowed = ImmutableArray.CreateBuilder<Allowance>();
         foreach (var rule in policy.Ingress)
         {
@@ -122,43 +127,43 @@ public sealed class PolicyPlanner
                 .. rule.NamedPorts.Select(named => (named.Transport, Number: NumberOf(pod, named))).Where(p => p.Number > 0)
                     .Select(p => new PortSpan(p.Transport, p.Number, p.Number))];
             if (rule.HasPorts && ports.IsEmpty) continue;
-            var peers = Allowance.Of(GroupsOf(policy, rule, null, groups),
+            var peers = Allowance.Of(GroupsOf(policy, rule, null, plan),
                 rule.IsForEverybody ? AddressBlock.Everywhere : rule.Blocks, ports);
             bool admitsIngress = IngressPeer.IsNamedBy(
                 rule, policy.Namespace, space => _namespaces.TryGetValue(space, out var labels) ? labels : null);
             allowed.Add(peers with { AdmitsIngress = admitsIngress });
         }
-        rules.Add(id, new PolicyRules(id, allowed.ToImmutable(), []));
-        return id;
+        return plan.Add(policy, new PolicyRules(id, allowed.ToImmutable(), []));
     }
 
     /// <summary>
     /// A named port is looked up in each peer, so peers are grouped by their number for the name.
     /// </summary>
-    private string Egress(CompiledPolicy policy, SortedDictionary<string, PolicyRules> rules, SortedDictionary<string, PeerGroup> groups)
+    private string? Egress(CompiledPolicy policy, NodePlan plan)
     {
         var id = IdOf("out", policy, "");
-        if (rules.ContainsKey(id)) return id;
+        if (plan.Rules.ContainsKey(id)) return id;
+        if (!plan.Shares.TrySpend(policy, policy.Egress.Sum(rule => PolicyShares.EntriesOf(rule, rule.NumberedPorts.Length)))) return null;
         var allowed = ImmutableArray.CreateBuilder<Allowance>();
         foreach (var rule in policy.Egress)
         {
             if (!rule.HasPorts || !rule.NumberedPorts.IsEmpty)
             {
-                allowed.Add(Allowance.Of(GroupsOf(policy, rule, null, groups),
+                allowed.Add(Allowance.Of(GroupsOf(policy, rule, null, plan),
                     rule.IsForEverybody ? AddressBlock.Everywhere : rule.Blocks, rule.NumberedPorts));
             }
             foreach (var named in rule.NamedPorts)
             {
-                foreach (var number in _numbers.GetOrAdd(named, NumbersOf))
+                foreach (var number in NumbersOf(named, policy, rule))
                 {
-                    var peers = GroupsOf(policy, rule, (named, number), groups);
+                    if (!plan.Shares.TrySpend(policy, PolicyShares.EntriesOf(rule, ports: 1))) return null;
+                    var peers = GroupsOf(policy, rule, (named, number), plan);
                     if (!peers.IsEmpty) allowed.Add(new Allowance(peers, [], [new PortSpan(named.Transport, number, number)]));
                 }
             }
         }
-        rules.Add(id, new PolicyRules(id, allowed.ToImmutable(),
+        return plan.Add(policy, new PolicyRules(id, allowed.ToImmutable(),
             [.. DnsPorts.Where(port => policy.Egress.Any(rule => AllowsDns(policy, rule, port))).Select(port => port.Transport)]));
-        return id;
     }
 
     /// <summary>
@@ -180,37 +185,44 @@ public sealed class PolicyPlanner
     /// inside address ranges are then listed as groups.</param>
     private ImmutableArray<string> GroupsOf(
         CompiledPolicy policy, CompiledRule rule, ((string Transport, string Name) Port, int Number)? having,
-        SortedDictionary<string, PeerGroup> groups)
+        NodePlan plan)
     {
         var found = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var selector in rule.Selectors)
         {
-            found.Add(Group(
+            found.Add(Group(policy,
                 $"{(selector.Namespaces is null ? "=" + policy.Namespace : selector.Namespaces)}|{selector.Pods}",
-                Selected(_namespaces, policy, selector), having, groups));
+                Selected(_namespaces, policy, selector), having, plan));
         }
         if (having is null) return [.. found];
         foreach (var block in rule.IsForEverybody ? AddressBlock.Everywhere : rule.Blocks)
         {
-            found.Add(Group($"{block.Cidr}|{string.Join(',', block.Except)}", InBlock(block), having, groups));
+            found.Add(Group(policy, $"{block.Cidr}|{string.Join(',', block.Except)}", InBlock(block), having, plan));
         }
         return [.. found];
     }
 
     private string Group(
-        string meaning, Func<Pod, IPAddress, bool> isPeer, ((string Transport, string Name) Port, int Number)? having,
-        SortedDictionary<string, PeerGroup> groups)
+        CompiledPolicy policy, string meaning, Func<Pod, IPAddress, bool> isPeer, ((string Transport, string Name) Port, int Number)? having,
+        NodePlan plan)
     {
         var id = "peers/" + Hash($"{meaning}|{having}");
-        if (!groups.ContainsKey(id))
-        {
-            groups.Add(id, _groups.GetOrAdd(id, _ => PeerPods.Of(id, _pods, having is { } port ? Having(port, isPeer) : isPeer)).Peers);
-        }
+        if (plan.Groups.ContainsKey(id) || !plan.Shares.TrySpend(policy, PolicyShares.EntriesOfSet)) return id;
+        PeerGroup group = _groups.GetOrAdd(id, _ => PeerPods.Of(id, _pods, having is { } port ? Having(port, isPeer) : isPeer)).Peers;
+        if (plan.Shares.TrySpend(policy, group.Addresses.Length)) plan.Groups.Add(id, group);
         return id;
     }
 
-    private ImmutableArray<int> NumbersOf((string Transport, string Name) named) =>
-        [.. _pods.Values.Select(pod => NumberOf(pod, named)).Where(number => number > 0).Distinct().Order()];
+    /// <summary>Only possible peers count, so that the ports of other pods cannot use up the policy's share.</summary>
+    private IEnumerable<int> NumbersOf((string Transport, string Name) named, CompiledPolicy policy, CompiledRule rule)
+    {
+        _byPortName ??= _pods.Values.Where(pod => pod.Status.PodIP.Length > 0)
+            .SelectMany(pod => pod.Spec.Containers.SelectMany(container => container.Ports), (pod, port) => (Pod: pod, port.Name))
+            .ToLookup(one => one.Name, one => one.Pod, StringComparer.Ordinal);
+        bool MayBePeer(Pod pod) => rule.IsForEverybody || !rule.Blocks.IsEmpty
+            || rule.Selectors.Any(selector => Matches(_namespaces, policy, selector, pod.Metadata.Namespace, pod.Metadata.Labels));
+        return _byPortName[named.Name].Where(MayBePeer).Select(pod => NumberOf(pod, named)).Where(number => number > 0).Distinct().Order();
+    }
 
     private static string KeyOf(Pod pod) => $"{pod.Metadata.Namespace}/{pod.Metadata.Name}";
 

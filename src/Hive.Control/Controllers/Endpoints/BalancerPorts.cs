@@ -39,7 +39,7 @@ internal sealed class BalancerPorts
             .ToLookup(use => use.Key, use => use.Value, StringComparer.Ordinal);
         foreach (Service service in services)
         {
-            foreach (ServicePort port in service.Spec.Ports.Where(port => NodeBalancing.Holds(service, port)))
+            foreach (ServicePort port in NodeBalancing.HeldBy(service))
             {
                 _holders.TryAdd(NodeBalancing.KeyOf(port), service);
             }

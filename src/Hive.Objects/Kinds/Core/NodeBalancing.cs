@@ -19,10 +19,13 @@ public static class NodeBalancing
     public static bool IsOn(Service service) => service.Status.Conditions.Any(one => one.Type == Condition)
         && service.Status.LoadBalancer.Ingress.All(entry => entry is { IpMode: LoadBalancerIPMode.Proxy, Ports.Count: > 0 });
 
-    /// <summary>True if the queens have given the Service this port of the nodes.</summary>
-    public static bool Holds(Service service, ServicePort port) => service.Spec.Type == ServiceType.LoadBalancer && IsOn(service)
-        && service.Status.LoadBalancer.Ingress.Take(1).SelectMany(entry => entry.Ports)
-            .Any(given => given.Port == port.Port && given.Protocol == ProtocolOf(port));
+    /// <summary>The Service's ports for which the queens have given it the port of the nodes.</summary>
+    public static IEnumerable<ServicePort> HeldBy(Service service)
+    {
+        if (service.Spec.Type != ServiceType.LoadBalancer || !IsOn(service)) return [];
+        var given = service.Status.LoadBalancer.Ingress.Take(1).SelectMany(entry => entry.Ports).Select(one => (one.Port, one.Protocol));
+        return service.Spec.Ports.IntersectBy(given, port => (port.Port, ProtocolOf(port)));
+    }
 
     public static string ProtocolOf(ServicePort port) => string.IsNullOrEmpty(port.Protocol) ? "TCP" : port.Protocol;
 
