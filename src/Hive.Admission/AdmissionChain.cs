@@ -30,6 +30,7 @@ public sealed class AdmissionChain(
         new ClaimClasses(),
         new PodPriority(),
         new PodFencing(),
+        new ConfinementMarks(),
         new ExtendedResources(),
         new LimitRanges(),
         new NodeEpochs(),
@@ -38,6 +39,7 @@ public sealed class AdmissionChain(
     [
         new EndpointTargets(),
         new PodSecurity(),
+        new ConfinementRule(),
         new PodOverhead(),
         new DeviceAdminAccess(),
         new AdmissionPolicies(),

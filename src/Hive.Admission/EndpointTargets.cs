@@ -20,7 +20,7 @@ public sealed class EndpointTargets : IAdmissionRule
         return errors.None ? null : call.Kind.InvalidStatus(call.New.Name, errors.Causes);
     }
 
-    private static IEnumerable<(string Text, string Field)> AddressesOf(HiveObject? item) => item switch
+    internal static IEnumerable<(string Text, string Field)> AddressesOf(HiveObject? item) => item switch
     {
         Endpoints endpoints => endpoints.Subsets.SelectMany((subset, s) => subset.Addresses
             .Select((address, i) => (address.Ip, $"subsets[{s}].addresses[{i}].ip"))

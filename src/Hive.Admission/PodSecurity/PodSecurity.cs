@@ -33,13 +33,14 @@ public sealed class PodSecurity : IAdmissionRule
         return null;
     }
 
-    /// <summary>A new level does not stop running pods, so the user is told which of them break it.</summary>
+    /// <summary>A new level does not stop running pods, so the user is told which of them break it. A confinement does that itself.</summary>
     private static Status? Admit(AdmissionCall call, Namespace space)
     {
         StringMap labels = space.Metadata.Labels;
         if (BadLabel(call, labels) is { } refused) return refused;
         string level = labels.Get(Labels + "enforce") ?? Privileged;
         if (level == Privileged || call.Old is null || call.Old.Metadata.Labels.Get(Labels + "enforce") == level) return null;
+        if (level == Baseline && Confinement.Holds(space)) return null;
         string? version = labels.Get(Labels + "enforce-version");
         string[] broken =
         [
@@ -63,7 +64,7 @@ public sealed class PodSecurity : IAdmissionRule
         call.Subresource is "" or "ephemeralcontainers"
             && (call.Old is not Pod old || !Images(old.Spec).SequenceEqual(Images(((Pod)call.New).Spec)));
 
-    private static IEnumerable<string> Images(PodSpec spec) =>
+    internal static IEnumerable<string> Images(PodSpec spec) =>
         [.. spec.InitContainers.Select(container => container.Image), .. spec.Containers.Select(container => container.Image),
             .. spec.EphemeralContainers.Select(container => container.Image)];
 

@@ -17,7 +17,7 @@ internal static class PodSecurityChecks
     private static readonly SecurityContext NoContext = new();
 
     private static readonly Func<Subject, string?>[] Shared = [AppArmor, HostNamespaces, HostPorts, ProbeHosts, Privileged,
-        ProcMount, SeLinux, Sysctls];
+        ProcMount, SeLinux, Sysctls, HostImage];
     private static readonly Func<Subject, string?>[] Baseline = [.. Shared, AddedCapabilities, HostPaths, Seccomp];
     private static readonly Func<Subject, string?>[] Restricted = [.. Shared, Escalation, DroppedCapabilities, VolumeTypes, RunsAsNonRoot,
         RunsAsUser, SeccompStated];
@@ -54,6 +54,11 @@ internal static class PodSecurityChecks
         ], minor);
         return (restricted ? Restricted : Baseline).Select(check => check(subject)).OfType<string>();
     }
+
+    /// <summary>Kubernetes has no such image, and so no such check.</summary>
+    private static string? HostImage(Subject pod) => PodSecurity.Images(pod.Spec).Contains(Confinement.HostImage)
+        ? $"the node's file system (image \"{Confinement.HostImage}\")"
+        : null;
 
     private static string? AppArmor(Subject pod)
     {

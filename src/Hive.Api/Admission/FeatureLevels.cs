@@ -15,6 +15,10 @@ internal sealed class FeatureLevels(IQueen queen) : IAdmissionRule
     public Status? Admit(AdmissionCall call)
     {
         if (call.New is CustomObject || Reached() == FormatTable.Newest) return null;
+        if (Confinement.Holds(call.New as Namespace) && !Confinement.Holds(call.Old as Namespace))
+        {
+            return Refusal(call, $"the label {Confinement.Key}");
+        }
         if (call.IsCreate && ApiFeatures.All.Any(feature => feature.Level > _reached && feature.Kinds.Contains(call.New.GetType())))
         {
             return Refusal(call, $"the kind {call.Kind.Kind}");

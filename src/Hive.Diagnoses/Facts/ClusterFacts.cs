@@ -18,6 +18,9 @@ public sealed record ClusterFacts
 
     public StoreSpace Store { get; init; }
 
+    /// <summary>The namespace that holds the most of a store that is nearly full.</summary>
+    public (string Namespace, long Bytes)? Largest { get; init; }
+
     /// <summary>Null without a repository.</summary>
     public BackupHealth? Backups { get; init; }
 

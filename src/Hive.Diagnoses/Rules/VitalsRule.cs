@@ -44,7 +44,7 @@ internal static class VitalsRule
         foreach (SlowDiskFacts disk in facts.SlowDisks) yield return (ClusterFacts.Queen(disk.Queen), disk.Judge());
         foreach (LoopFacts loop in facts.FailingLoops) yield return (loop.Owner, loop.Judge());
         if (facts.Upgrade is { } upgrade) yield return (ClusterFacts.Part("upgrade"), Vitals.OfUpgrade(upgrade));
-        yield return (ClusterFacts.Part("store"), Vitals.OfStore(facts.Store));
+        yield return (ClusterFacts.Part("store"), OfStore(facts));
         yield return (ClusterFacts.Part("backups"), Vitals.OfSnapshots(facts.Snapshots));
         foreach (Vital one in Vitals.OfBackups(facts.Backups, facts.Snapshots.Count > 0)) yield return (ClusterFacts.Part("backups"), one);
         foreach (DiskFacts disk in facts.Disks)
@@ -69,6 +69,13 @@ internal static class VitalsRule
         if (!Uri.TryCreate(queen?.Address, UriKind.Absolute, out Uri? url) || !cluster.MayList(KindOf<Node>.Definition, "")) return null;
         Node[] there = [.. cluster.All<Node>().Where(node => node.Status.Addresses.Any(one => one.Address == url.IdnHost))];
         return there is [var only] ? cluster.NameOf(only) : null;
+    }
+
+    private static Vital OfStore(ClusterFacts facts)
+    {
+        Vital store = Vitals.OfStore(facts.Store);
+        if (facts.Largest is not var (space, bytes)) return store;
+        return store with { Found = $"{store.Found}. The largest namespace is {space}, with {bytes >> 10} KiB" };
     }
 
     private static Trouble? Busy(ClusterView cluster)

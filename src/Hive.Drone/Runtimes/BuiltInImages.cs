@@ -27,7 +27,7 @@ public static class BuiltInImages
     internal const string Fill = "hive.io/fill:1";
 
     /// <summary>For the process runtime: the host's file system, with a private layer for changes.</summary>
-    public const string Host = "hive.io/host:1";
+    public const string Host = Objects.Confinement.HostImage;
 
     /// <summary>Path of the cell inside the images.</summary>
     public const string CellPath = "/hive-cell";

@@ -33,7 +33,7 @@ public interface IFeatureSource
     Task<string?> FindLackAsync(PodFeatures feature, string handler, CancellationToken cancellation);
 
     /// <summary>What holds for all of these containers. With the process runtime, that depends on their images.</summary>
-    IFeatureSource For(IEnumerable<Container> containers) => this;
+    IFeatureSource For(Pod pod, IEnumerable<Container> containers) => this;
 }
 
 /// <summary>
@@ -213,6 +213,9 @@ public sealed record ContainerSpec
     public bool HostNetwork { get; init; }
     public bool HostPid { get; init; }
     public bool HostIpc { get; init; }
+
+    /// <summary>True if the container must not run without isolation, whatever its image.</summary>
+    public bool IsConfined { get; init; }
 
     /// <summary>True if the pod's containers can see each other's processes.</summary>
     public bool SharedPid { get; init; }

@@ -60,6 +60,7 @@ internal sealed class ClusterSurvey(
             NoMajority = verdict.Level == QuorumVerdict.Down && !advances ? verdict.Text : null,
             EncryptsPods = StoredSettings.Read(state).Get(SettingTable.EncryptPodNetwork),
             Store = queen.Status.Space,
+            Largest = queen.Status.Space.Level == SpaceLevel.Plenty ? null : Api.Fairness.StoreShares.FindLargest(served.Current, state),
             Backups = WithSights(health, members, readings),
             Volumes = VolumesOf(readings, health),
             Upgrade = upgrades.Read(state) is { } upgrade && upgrade.IsUnfinished()

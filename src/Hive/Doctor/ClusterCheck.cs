@@ -23,6 +23,7 @@ internal sealed class ClusterCheck : ICheck
         var troubles = new ToldTroubles(await client.GetAsync(ToldTroubles.Route, cancellation));
         bool hasPaths = (await VersionCheck.NodesAsync(profile, cancellation)).Nodes is { Count: > 1 };
         if (hasPaths) findings.AddRange(troubles.OfWorkingPaths());
+        if (store is not null) findings.AddRange(await AccountCheck.LookAsync(client, cancellation));
         return [.. findings, .. troubles.OfMachines(knowsStore: store is not null), troubles.OfWorkloads()];
     }
 

@@ -74,8 +74,8 @@ public sealed class ProcessRuntime : IContainerRuntime
     public Task<string?> FindLackAsync(PodFeatures feature, string handler, CancellationToken cancellation) =>
         _plainFeatures.FindLackAsync(feature, handler, cancellation);
 
-    public IFeatureSource For(IEnumerable<Container> containers) =>
-        containers.Any(container => _plainImages.Has(container.Image)) ? _plainFeatures : _isolatedFeatures;
+    public IFeatureSource For(Pod pod, IEnumerable<Container> containers) =>
+        !Confinement.Holds(pod) && containers.Any(container => _plainImages.Has(container.Image)) ? _plainFeatures : _isolatedFeatures;
 
     /// <param name="hasPodNetwork">True if sandboxes have an address and get their own network
     /// namespaces.</param>
@@ -165,7 +165,10 @@ public sealed class ProcessRuntime : IContainerRuntime
         if (_containers.WasStarted(id)) return OrderOutcome.Done;
         if (_plainImages.Find(spec.Image) is { } plain)
         {
-            return RefuseWithoutCommand(id, spec, plain) ?? await _plain.StartAsync(id, spec, plain, cancellation);
+            if (RefuseWithoutCommand(id, spec, plain) is { } refusal) return refusal;
+            if (!spec.IsConfined) return await _plain.StartAsync(id, spec, plain, cancellation);
+            if (plain.IsHost) return OrderOutcome.Retry("CreateContainerError", $"a confined pod cannot use the image {spec.Image}");
+            return await _isolated.StartAsync(id, spec, plain, cancellation);
         }
         if (_registryImages.Claim(spec) is not StoredImage stored)
         {

@@ -13,13 +13,13 @@ internal sealed record FeatureCheck(string Refusal, IReadOnlyList<OrderWarning> 
     public const string Reason = "NotEnforced";
 
     public static Task<FeatureCheck> OfPodAsync(IFeatureSource runtime, Pod pod, string handler, CancellationToken cancellation) =>
-        RunAsync(runtime.For(PodPlanner.AllContainers(pod)), "the pod", FeatureTable.Rows.Where(row => row.OfPod?.Invoke(pod) == true),
-            handler, cancellation);
+        RunAsync(runtime.For(pod, PodPlanner.AllContainers(pod)), "the pod",
+            FeatureTable.Rows.Where(row => row.OfPod?.Invoke(pod) == true), handler, cancellation);
 
     public static Task<FeatureCheck> OfContainerAsync(
         IFeatureSource runtime, Pod pod, Container container, string handler, CancellationToken cancellation) => RunAsync(
-        runtime.For([container]), "the container", FeatureTable.Rows.Where(row => row.OfContainer?.Invoke(pod.Spec, container) == true),
-        handler, cancellation);
+        runtime.For(pod, [container]), "the container",
+        FeatureTable.Rows.Where(row => row.OfContainer?.Invoke(pod.Spec, container) == true), handler, cancellation);
 
     /// <summary>Why the runtime cannot honour a feature, and what to do. Null if it can.</summary>
     private static async Task<string?> FindLackAsync(

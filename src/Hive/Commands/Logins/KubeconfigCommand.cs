@@ -24,7 +24,7 @@ internal static class KubeconfigCommand
         var command = new Command("kubeconfig",
             "Print a kubeconfig for this cluster, or for the cluster as it was."
             + "\nhive kubeconfig --at 10m > past; kubectl --kubeconfig past get pods"
-            + "\nhive kubeconfig --user alice --role edit -n shop > alice.yaml") { PastCluster.At, CommandContext.Namespace, Oidc };
+            + "\nhive kubeconfig --user alice --role edit -n shop --confine > alice.yaml") { PastCluster.At, CommandContext.Namespace, Oidc };
         foreach (Option option in Person.Options) command.Add(option);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
@@ -44,6 +44,9 @@ internal static class KubeconfigCommand
             }
             if (person is not null)
             {
+                var confiner = new NamespaceConfiner(context.Client, person, cancellation);
+                bool goesOn = await confiner.RunAsync(parsed.GetValue(NamespaceConfiner.Confine), parsed.GetValue(NamespaceConfiner.Yes));
+                if (!goesOn) return CommandContext.Failed;
                 if (await person.EnrollAsync(context.Client, cancellation) is not { } issued) return CommandContext.Failed;
                 credentials = Kubeconfig.User(new ClientProfile { CertificatePem = issued.CertificatePem, KeyPem = issued.PrivateKeyPem });
             }

@@ -31,7 +31,8 @@ internal sealed record Person(string Name, string[] Groups, TimeSpan Life, strin
         Description = "Give the person a cluster role, such as view, edit or cluster-admin, in the namespace of -n, or with -A everywhere",
     };
 
-    public static IEnumerable<Option> Options => [User, Group, For, Grant, CommandContext.AllNamespaces];
+    public static IEnumerable<Option> Options =>
+        [User, Group, For, Grant, CommandContext.AllNamespaces, NamespaceConfiner.Confine, NamespaceConfiner.Yes];
 
     /// <summary>Null without <c>--user</c>.</summary>
     /// <exception cref="UsageException">The options contradict each other.</exception>
@@ -55,6 +56,9 @@ internal sealed record Person(string Name, string[] Groups, TimeSpan Life, strin
         bool everywhere = parsed.GetValue(CommandContext.AllNamespaces);
         if (role is null && everywhere) throw new UsageException("-A needs --role NAME");
         if (role is not null && everywhere == space is not null) throw new UsageException("--role needs either -n NAMESPACE or -A");
+        bool confines = parsed.GetValue(NamespaceConfiner.Confine) == true;
+        if (confines && (role is null || space is null)) throw new UsageException("--confine needs --role NAME and -n NAMESPACE");
+        if (!confines && parsed.GetValue(NamespaceConfiner.Yes)) throw new UsageException("--yes needs --confine");
         return new(name, groups, life, role, space);
     }
 

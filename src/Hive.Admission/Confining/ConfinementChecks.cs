@@ -1,0 +1,78 @@
+using Hive.Objects;
+
+namespace Hive.Admission;
+
+/// <summary>Lists what an object asks for that a confined namespace may not have. Each item completes "may not ...".</summary>
+public static class ConfinementChecks
+{
+    public static IEnumerable<string> Of(HiveObject? item, IClusterReader cluster) => item switch
+    {
+        null => [],
+        Service service => Of(service),
+        Endpoints or EndpointSlice => OfEndpoints(item, cluster),
+        Ingress ingress => OfAnnotations(ingress).Concat(OfHosts(ingress)),
+        CustomObject { Kind: "Gateway" } when RouteHosts.IsOfGatewayApi(item) => ["have a Gateway"],
+        CustomObject => OfHosts(item),
+        _ => PodSpecs.Of(item) is { } spec ? Of(spec) : [],
+    };
+
+    /// <summary>What a pod has that runs from before the confinement. Its users reach the node through it.</summary>
+    public static IEnumerable<string> OfRunning(Pod pod)
+    {
+        if (pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed) return [];
+        bool isUnisolated = !Confinement.Holds(pod)
+            && pod.Spec.Containers.Any(container => container.Image.StartsWith("hive.io/", StringComparison.Ordinal));
+        return isUnisolated ? Of(pod.Spec).Append("run a built-in image without isolation (a new pod gets that)") : Of(pod.Spec);
+    }
+
+    private static IEnumerable<string> Of(PodSpec pod)
+    {
+        // The namespace's label may name an older version of the level, which allows probes of any host.
+        foreach (string violation in PodSecurityChecks.Run(pod, restricted: false, version: null)) yield return $"use {violation}";
+        if (SystemPriorities.All.ContainsKey(pod.PriorityClassName)) yield return $"use the priority class {pod.PriorityClassName}";
+        if (pod.Volumes.Any(volume => volume.Nfs is not null)) yield return "let the node mount NFS, except through a claim";
+    }
+
+    private static IEnumerable<string> Of(Service service)
+    {
+        ServiceSpec spec = service.Spec;
+        if (spec.ExternalIPs.Count > 0)
+        {
+            yield return $"use the externalIPs {Shown(spec.ExternalIPs)} with the ports {Shown(spec.Ports.Select(NodeBalancing.KeyOf))}";
+        }
+        if (spec.Type == ServiceType.ExternalName) yield return $"lead a Service to the external name {spec.ExternalName}";
+        foreach ((string key, string value) in service.Metadata.Annotations)
+        {
+            if (key.EndsWith("/allow-shared-ip", StringComparison.Ordinal)) yield return $"share an address by the key {Shown([value])}";
+        }
+    }
+
+    private static IEnumerable<string> OfEndpoints(HiveObject item, IClusterReader cluster)
+    {
+        IEnumerable<string> own = cluster.All<Pod>(item.Metadata.Namespace).SelectMany(pod => pod.Status.PodIPs, (_, address) => address.Ip);
+        return EndpointTargets.AddressesOf(item).Select(address => address.Text).Except(own)
+            .Select(address => $"lead a Service to {address}, which is none of its pods");
+    }
+
+    /// <summary>The node makes this call, so no network policy of its target would stop it.</summary>
+    private static IEnumerable<string> OfAnnotations(Ingress ingress) =>
+        from note in ingress.Metadata.Annotations
+        where note.Key.EndsWith("/auth-url", StringComparison.Ordinal) && !IsOwnService(note.Value, ingress.Namespace)
+        select $"let the nodes call {Shown([note.Value])}, which is none of its Services";
+
+    private static bool IsOwnService(string url, string space) => Uri.TryCreate(url, UriKind.Absolute, out Uri? target)
+        && target.Host.Split('.', 3) is [_, var named, "svc" or "svc.cluster.local"] && named == space;
+
+    private static IEnumerable<string> OfHosts(HiveObject route) =>
+        RouteHosts.Of(route).Contains(RouteHosts.All) ? ["serve all hosts by a default backend, or by an entry without a host"] : [];
+
+    /// <summary>A long list ends with its hash, so that a change anywhere in it gives another text.</summary>
+    private static string Shown(IEnumerable<string> values)
+    {
+        const int Longest = 100;
+        string all = string.Join(", ", values);
+        if (all.Length <= Longest) return all;
+        byte[] hash = System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(all));
+        return $"{all[..Longest]}... ({Convert.ToHexStringLower(hash)[..16]})";
+    }
+}

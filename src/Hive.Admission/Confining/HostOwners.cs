@@ -1,0 +1,58 @@
+using Hive.Objects;
+
+namespace Hive.Admission;
+
+/// <summary>
+/// Tells one namespace which hosts belong to others. The setting <c>acmeHosts</c> decides first, and then the
+/// stored holds. A host that has neither belongs to the namespaces whose routes name it now.
+/// </summary>
+internal sealed class HostOwners
+{
+    private readonly string _space;
+    private readonly ILookup<string, string> _holders;
+
+    /// <summary>The hosts of other namespaces, by each domain above them.</summary>
+    private readonly HashSet<string> _foreignDomains;
+
+    /// <param name="routes">The Ingresses and HTTPRoutes of all namespaces.</param>
+    /// <param name="gateways">The namespaces of a route's Gateways. They hold its hosts for their certificates.</param>
+    public HostOwners(string space, IClusterReader cluster, IEnumerable<HiveObject> routes, IEnumerable<string> gateways)
+    {
+        _space = space;
+        (HostHold Hold, bool IsShared)[] named = [.. routes.SelectMany(route => NamedBy(route, space))];
+        Secret? secret = cluster.Find<Secret>(AcmeSecrets.Namespace, AcmeSecrets.Hosts);
+        HashSet<string> ofGateways = [.. gateways];
+        IEnumerable<HostHold>[] sources =
+        [
+            cluster.Settings.Get(AcmeSettings.Hosts).Select(grant => new HostHold(grant.Name, grant.Namespace)),
+            secret is null ? [] : HostHolds.Read(secret).All.Where(hold => !ofGateways.Contains(hold.Namespace)),
+            named.Select(one => one.Hold),
+        ];
+        HostHold[] holds = [.. sources.SelectMany(source => source.GroupBy(hold => hold.Host)).DistinctBy(same => same.Key).SelectMany(same => same)];
+
+        HashSet<HostHold> shared = [.. named.Where(one => one.IsShared).Select(one => one.Hold)];
+        _holders = holds.ToLookup(hold => hold.Host, hold => shared.Contains(hold with { UnusedSince = 0 }) ? space : hold.Namespace);
+        _foreignDomains = [.. _holders.Where(same => !same.Contains(space)).SelectMany(same => WildcardsOver(same.Key))];
+    }
+
+    public bool IsForeign(string host)
+    {
+        if (host == RouteHosts.All) return false;
+        if (_holders.Contains(host)) return !_holders[host].Contains(_space);
+        if (_foreignDomains.Contains(host)) return true;
+        return WildcardsOver(host).FirstOrDefault(_holders.Contains) is { } wildcard && !_holders[wildcard].Contains(_space);
+    }
+
+    private static IEnumerable<(HostHold, bool)> NamedBy(HiveObject route, string asker)
+    {
+        bool isShared = Confinement.SharesHostsWith(route.Metadata, asker);
+        return RouteHosts.Of(route).Select(host => (new HostHold(host, route.Metadata.Namespace), isShared));
+    }
+
+    /// <summary>The nearest comes first. One over a top-level domain holds nothing.</summary>
+    private static IEnumerable<string> WildcardsOver(string host)
+    {
+        string[] labels = host.Split('.');
+        for (int skipped = 1; skipped <= labels.Length - 2; skipped++) yield return "*." + string.Join('.', labels[skipped..]);
+    }
+}

@@ -1,0 +1,45 @@
+using Hive.Api.Authorization;
+using Hive.Objects;
+
+namespace Hive.Commands.Logins;
+
+/// <summary>Tells whether the rules of a role lead to root on the nodes. Pure.</summary>
+internal static class RootRights
+{
+    private static readonly string[] Writes = ["create", "update", "patch"];
+
+    private static readonly (string Group, string Resource, string Part)[] OfPods =
+    [
+        ("", "pods", ""), ("", "pods", "exec"), ("", "pods", "ephemeralcontainers"), ("", "replicationcontrollers", ""),
+        ("apps", "deployments", ""), ("apps", "replicasets", ""), ("apps", "statefulsets", ""), ("apps", "daemonsets", ""),
+        ("batch", "jobs", ""), ("batch", "cronjobs", ""),
+    ];
+
+    private static readonly (string Verb, string Group, string Resource, string Part)[] OfCluster =
+    [
+        ("get", "", "secrets", ""), ("list", "", "secrets", ""), ("get", "", "nodes", "proxy"), ("create", "", "serviceaccounts", "token"),
+        ("create", "", "persistentvolumes", ""), ("impersonate", "", "users", ""), ("impersonate", "", "serviceaccounts", ""),
+        ("bind", "rbac.authorization.k8s.io", "clusterroles", ""), ("escalate", "rbac.authorization.k8s.io", "clusterroles", ""),
+        ("create", "admissionregistration.k8s.io", "mutatingwebhookconfigurations", ""),
+    ];
+
+    public static bool RunPods(IReadOnlyList<PolicyRule> rules) =>
+        OfPods.Any(kind => Writes.Any(verb => Allow(rules, verb, kind.Group, kind.Resource, kind.Part)));
+
+    /// <summary>A binding in a namespace also gives its rights on the Namespace object itself.</summary>
+    public static bool ChangeNamespace(IReadOnlyList<PolicyRule> rules) =>
+        Allow(rules, "update", "", "namespaces", "") || Allow(rules, "patch", "", "namespaces", "");
+
+    /// <summary>Returns a right that leads to root if it holds in the whole cluster, or null.</summary>
+    public static string? FindInCluster(IReadOnlyList<PolicyRule> rules)
+    {
+        if (RunPods(rules)) return "run pods";
+        return OfCluster.Where(right => Allow(rules, right.Verb, right.Group, right.Resource, right.Part))
+            .Select(right => $"{right.Verb} {right.Resource}/{right.Part}".TrimEnd('/'))
+            .FirstOrDefault();
+    }
+
+    /// <summary>A rule for one named object counts too, because one Deployment is enough.</summary>
+    private static bool Allow(IReadOnlyList<PolicyRule> rules, string verb, string group, string resource, string part) => rules.Any(rule =>
+        RuleMatching.Allows(rule, new AccessRequest(verb, group, resource, part, "", rule.ResourceNames.Count > 0 ? rule.ResourceNames[0] : "")));
+}
