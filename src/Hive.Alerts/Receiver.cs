@@ -58,6 +58,7 @@ public sealed record Receiver(
         string[] schemes = Kind == Mail ? [Smtp, Smtps, PlainSmtp] : ["https", "http"];
         if (!Uri.TryCreate(Url, UriKind.Absolute, out Uri? url) || !schemes.Contains(url.Scheme) || url.Host.Length == 0)
         {
+            if (url is null && Url.Count(letter => letter == '@') > 1) return "an @ in its user or password must be written as %40";
             return $"its address must begin with {string.Join(" or ", schemes.Select(scheme => scheme + "://"))} and name a host";
         }
         if (Token.Any(char.IsControl)) return "its token must be one line";
@@ -73,9 +74,9 @@ public sealed record Receiver(
 
     private string? MailProblem(Uri url)
     {
-        static bool IsAddress(string text) => System.Net.Mail.MailAddress.TryCreate(text, out var parsed) && parsed.Address == text;
-        if (Recipients().Length == 0 || !Recipients().All(IsAddress)) return "mail needs --to with addresses such as ada@example.com";
-        if (From.Length > 0 && !IsAddress(From)) return "--from must be an address such as hive@example.com";
+        bool hasRecipients = Recipients().Length > 0 && Recipients().All(Names.IsMailAddress);
+        if (!hasRecipients) return "mail needs --to with addresses such as ada@example.com";
+        if (From.Length > 0 && !Names.IsMailAddress(From)) return "--from must be an address such as hive@example.com";
         if (Token.Length > 0 && Login() is null) return "a password needs a user, as in smtp://USER@HOST";
         return url.Scheme == PlainSmtp && Login() is not null ? "a password needs TLS; use smtp:// or smtps://" : null;
     }

@@ -30,6 +30,10 @@ public sealed partial class RuleCoverageTests
     }
 
     [Fact]
+    public void Names_for_silences_are_those_of_the_manual() =>
+        Assert.Equal("", string.Join(' ', Listed.Except(RuleNames.All).Concat(RuleNames.All.Except(Listed))));
+
+    [Fact]
     public void No_remedy_names_kubectl() => Assert.DoesNotMatch("(?m)^(?! *//).*kubectl", Rules);
 
     private static string SourcesOf(string folder) => string.Concat(

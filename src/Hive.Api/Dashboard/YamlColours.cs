@@ -51,7 +51,7 @@ internal static class YamlColours
     {
         try
         {
-            return parser.MoveNext() ? parser.Current : null;
+            return Objects.Yaml.YamlReader.NextOf(parser);
         }
         catch (YamlException)
         {

@@ -22,7 +22,7 @@ public static class AcmeSettings
     { Longest = 256 * 1024 };
 
     public static readonly Setting<string> Email = OidcSettings.Text("acmeEmail", "", "a mail address", "The contact of the ACME account.",
-        text => text.Length == 0 || (OidcSettings.IsWord(text) && text.Split('@') is [{ Length: > 0 }, { Length: > 0 }]));
+        text => text.Length == 0 || (OidcSettings.IsWord(text) && Names.IsMailAddress(text)));
 
     public static readonly Setting<string> Profile = OidcSettings.Word("acmeProfile", "", "a profile of the authority, such as shortlived",
         "The kind of certificate that the next orders ask for. Without it, the authority chooses.");

@@ -17,9 +17,10 @@ public sealed record ListSetting<T>(string Name, int Most, string Entries, strin
     {
         string[] entries = Split(text);
         if (entries.Length > Most) return $"{Name} cannot have {entries.Length} entries; it takes {Expected}";
-        return entries.FirstOrDefault(entry => ParseEntry(Folded(entry)) is null) is { } wrong
-            ? $"{Name} cannot have the entry {Shown(wrong)}; it takes {Expected}"
-            : null;
+        if (entries.FirstOrDefault(entry => ParseEntry(Folded(entry)) is null) is not { } wrong) return null;
+
+        // A password may contain the separator, so an entry alone may be a part of one.
+        return $"{Name} cannot have the entry {Shown(text.Contains('@') ? text : wrong)}; it takes {Expected}";
     }
 
     private static string Folded(string entry)

@@ -26,9 +26,13 @@ public abstract record Setting(string Name, string Default, string Expected, str
 
     internal virtual string? Refusal(string text) => TryRead(text, out _) ? null : $"{Name} cannot be {Shown(text)}; it needs {Expected}";
 
-    /// <summary>The content of a file is not repeated, because it may be a secret.</summary>
-    private protected static string Shown(string text) =>
-        text.Length > 300 || text.Contains('\n') ? $"this text of {text.Length} characters" : $"\"{text}\"";
+    /// <summary>The content of a file is not repeated, because it may be a secret. Neither is the login of an address.</summary>
+    private protected static string Shown(string text)
+    {
+        if (text.Length > 300 || text.Contains('\n')) return $"this text of {text.Length} characters";
+        int at = text.LastIndexOf('@'), colon = text.IndexOf(':');
+        return colon >= 0 && at > colon ? $"\"{text[..colon]}:***{text[at..]}\"" : $"\"{text}\"";
+    }
 
     internal abstract bool TryRead(string text, [NotNullWhen(true)] out object? value);
 }

@@ -174,4 +174,7 @@ public static class Names
 
     private static string Rule(string text, string first, string second, string third, string pattern) =>
         $"{text} (e.g. '{first}',  or '{second}',  or '{third}', regex used for validation is '{pattern}')";
+
+    /// <summary>True only for a bare address, without a name, brackets or a scheme.</summary>
+    public static bool IsMailAddress(string text) => System.Net.Mail.MailAddress.TryCreate(text, out var parsed) && parsed.Address == text;
 }

@@ -87,7 +87,21 @@ public sealed class YamlReader
 
     private static YamlException Wrong(ParsingEvent at, string message) => new(at.Start, at.Start, message);
 
-    private ParsingEvent Next() => _parser.MoveNext() ? _parser.Current! : throw new YamlException("unexpected end of the text");
+    private ParsingEvent Next() => NextOf(_parser) ?? throw new YamlException("unexpected end of the text");
+
+    /// <summary>Returns null at the end. The library does not check the largest escapes, such as <c>\UFFFFFFFF</c>.</summary>
+    public static ParsingEvent? NextOf(IParser parser)
+    {
+        try
+        {
+            return parser.MoveNext() ? parser.Current : null;
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            Mark at = parser.Current?.End ?? Mark.Empty;
+            throw new YamlException(at, at, "an escape in quotes is not a Unicode character");
+        }
+    }
 
     private JsonNode? Document()
     {

@@ -62,6 +62,11 @@ public sealed class MajorityAlertTests
     private static async Task SilenceAsync(TestCluster cluster)
     {
         (await cluster.HiveAsync("alert", "silence", "--for", "ever")).MustFail("needs a duration");
+        (await cluster.HiveAsync("alert", "silence", "-n", "", "--for", "1h")).MustFail("--namespace is empty");
+        (await cluster.HiveAsync("alert", "add", "webhook", "http://127.0.0.1:1", "--token-file", "/dev/null")).MustFail("is empty");
+        ToolResult misspelt = await cluster.HiveAsync("alert", "silence", "-n", "defualt", "--rule", "Crash", "--for", "1h");
+        Assert.Matches("(?s)Did you mean crash.*Did you mean default", misspelt.Must().All);
+        (await cluster.HiveAsync("alert", "unsilence", misspelt.Output.Split("unsilence ")[1][..8])).Must();
         string told = (await cluster.HiveAsync("alert", "silence", "deploy/web", "--for", "1h")).Must().Output;
         Assert.Contains("deployment/web in default", (await cluster.HiveAsync("alert", "list")).Output, StringComparison.Ordinal);
         string[] end = told.Split('`')[1].Split(' ')[1..];

@@ -69,6 +69,10 @@ internal static class AlertCommands
         var command = new Command("silence", "Hold back messages for a time") { what, length, CommandContext.Namespace, rule, reason };
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
+            if (new[] { CommandContext.Namespace, rule }.FirstOrDefault(one => parsed.GetValue(one)?.Trim().Length == 0) is { } empty)
+            {
+                throw new UsageException($"{empty.Name} is empty, which would silence more than you mean; give it a value, or leave it out");
+            }
             (string? space, string subject) = parsed.GetValue(what) is { } word
                 ? await SubjectAsync(context, word, context.NamespaceOf(parsed), cancellation)
                 : (parsed.GetValue(CommandContext.Namespace), "");
@@ -78,6 +82,7 @@ internal static class AlertCommands
             if (answer is not { Ok: true, Body: { } silence }) return Complain(answer);
             string end = ShellCommand.Cite($"hive alert unsilence {silence["id"]}");
             Console.WriteLine($"silenced until {TimeOf(silence["until"])}: {ScopeOf(silence)}; {end} ends that earlier");
+            await new SilenceSpelling(context, cancellation).WarnAsync(space, parsed.GetValue(what), parsed.GetValue(rule));
             return 0;
         }));
         return command;

@@ -35,10 +35,10 @@ internal static class ReceiverCommands
             string address = parsed.GetRequiredValue(url);
             var receiver = new Receiver(parsed.GetRequiredValue(kind), address.StartsWith('/') ? ReadLine(address) : address)
             {
-                Token = parsed.GetValue(token) is { } file ? ReadLine(file) : "",
+                Token = parsed.GetValue(token) is { } file ? NotEmpty(ReadLine(file), token) : "",
                 To = string.Join(',', parsed.GetValue(to) ?? []),
                 From = parsed.GetValue(from) ?? "",
-                Authority = parsed.GetValue(authority) is { } pem ? UserFile.ReadPem(pem) : "",
+                Authority = parsed.GetValue(authority) is { } pem ? NotEmpty(UserFile.ReadPem(pem), authority) : "",
                 Warnings = parsed.GetValue(warnings),
                 Details = parsed.GetValue(details),
             };
@@ -68,6 +68,9 @@ internal static class ReceiverCommands
     }
 
     internal static string ReadLine(string file) => UserFile.ReadText(file).Trim();
+
+    private static string NotEmpty(string content, Option option) =>
+        content.Trim().Length > 0 ? content : throw new UsageException($"the file of {option.Name} is empty; fill it, or leave the option out");
 
     private static async Task<int> AddAsync(KubernetesClient client, Receiver receiver, bool replaces, CancellationToken cancellation)
     {

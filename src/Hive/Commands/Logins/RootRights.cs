@@ -1,4 +1,5 @@
 using Hive.Api.Authorization;
+using Hive.Api.Authorization.Rbac;
 using Hive.Objects;
 
 namespace Hive.Commands.Logins;
