@@ -77,6 +77,17 @@ public sealed class FirstDeploymentTests
         Assert.Equal(diagnoses, Seeing(NodeSight.Empty with { Denied = [new(space, denied)] }, seconds: 40).Count);
     }
 
+    [Theory]
+    [InlineData("web", "network-rules")]
+    [InlineData("deleted", null)]
+    public void Service_that_has_lost_a_port_is_told(string name, string? rule)
+    {
+        Serve();
+        var loss = new RefusedRule(new("Service", "shop", name), RuleRefusal.PortTaken, "the node's port 22/TCP belongs to SSH or Hive");
+
+        Assert.Equal(rule, Seeing(NodeSight.Empty with { Refused = [loss] }).SingleOrDefault()?.Rule);
+    }
+
     [Fact]
     public void Server_that_listens_by_udp_is_told_the_protocol()
     {

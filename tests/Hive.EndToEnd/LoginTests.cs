@@ -94,6 +94,25 @@ public sealed class LoginTests : IAsyncLifetime
         Assert.Equal("", (await _cluster.KubectlAsync("get", "csr", "-o", "name")).Must().Output);
     }
 
+    [Fact]
+    public async Task Editor_is_named_as_root_until_the_namespace_is_confined()
+    {
+        const string Root = "the user cy amounts to root";
+        string[] enroll = ["kubeconfig", "--user", "cy", "--role", "edit", "-n", "blog"];
+        (await _cluster.KubectlAsync("create", "namespace", "blog")).Must();
+        (await _cluster.KubectlAsync("create", "service", "externalname", "db", "--external-name", "db.test", "-n", "blog")).Must();
+        Assert.Contains("can become root on every node", (await _cluster.HiveAsync(enroll)).Must().All, StringComparison.Ordinal);
+        Assert.Contains(Root, (await _cluster.HiveAsync("doctor")).Output, StringComparison.Ordinal);
+
+        (await _cluster.HiveAsync([.. enroll, "--confine"])).MustFail("service/db may not");
+        (await _cluster.HiveAsync("kubeconfig", "--user", "cy", "--role", "cluster-admin", "-n", "blog", "--confine")).MustFail("could end");
+        ToolResult made = await _cluster.HiveAsync([.. enroll, "--confine", "--yes"]);
+        await File.WriteAllTextAsync(InFolder("home/config"), made.Must().Output);
+
+        (await AsPersonAsync("kubectl", "run", "root", "--image", "hive.io/host:1")).MustFail("the node's file system");
+        Assert.DoesNotContain(Root, (await _cluster.HiveAsync("doctor")).Output, StringComparison.Ordinal);
+    }
+
     private async Task<Running> StartProviderAsync()
     {
         using var authority = CertificateAuthority.Create("provider", DateTimeOffset.UtcNow);

@@ -75,6 +75,20 @@ public sealed class DnsServerTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task Client_that_holds_all_its_connections_leaves_some_to_another()
+    {
+        TcpClient[] greedy = [.. Enumerable.Range(0, 200).Select(_ => new TcpClient())];
+        foreach (TcpClient client in greedy) await client.ConnectAsync(_at);
+        using var other = new TcpClient(new IPEndPoint(IPAddress.Parse("127.0.0.2"), 0));
+        await other.ConnectAsync(_at);
+
+        await DnsStream.WriteAsync(other.GetStream(), DnsMessage.WriteQuestion(1, new(Many, DnsType.A)), CancellationToken.None);
+
+        Assert.NotNull(await DnsStream.ReadAsync(other.GetStream(), CancellationToken.None));
+        foreach (TcpClient client in greedy) client.Dispose();
+    }
+
+    [Fact]
     public async Task Query_beyond_the_limit_of_waiting_queries_fails_at_once()
     {
         _first.IsSilent = _second.IsSilent = true;

@@ -16,7 +16,7 @@ internal static class RefusedRulesRule
             yield return new Trouble(name, SymptomOf(owner, reason), new Finding("network-rules", cause, RemedyOf(reason))
             {
                 Key = $"{reason}",
-                Blame = past => past.Changed(name, change => Fields.Touches(change, ".spec")) ?? past.Created(name),
+                Blame = past => past.Newest(past.Changed(name, change => Fields.Touches(change, ".spec")) ?? past.Created(name)),
             });
         }
     }

@@ -24,7 +24,7 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
     private readonly UserspaceServiceProxy? _userspace = proxies.OfType<UserspaceServiceProxy>().FirstOrDefault(one => one.HasNodeAddress);
 
     private volatile HashSet<PortClaim> _listening = [];
-    private volatile HostPortClaim[] _hostPorts = [];
+    private volatile PortClaim[] _hostPorts = [];
     private volatile RefusedRule[] _refused = [];
     private volatile string[] _takenPorts = [];
 
@@ -60,7 +60,7 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
             .Where(service => service.Spec.ExternalIPs.Count + service.Status.LoadBalancer.Ingress.Count > 0)
             .SelectMany(service => service.Spec.Ports, (_, port) => port.Port)];
         HashSet<PortClaim> listening = await MachineClaims.ReadListeningAsync(wanted) ?? _listening;
-        HostPortClaim[] hostPorts = [.. (pods?.WantedHostPorts() ?? []).Where(one => wanted.Contains(one.Claim.Port))];
+        PortClaim[] hostPorts = [.. (pods?.WantedHostPorts() ?? []).Where(one => wanted.Contains(one.Port))];
         bool hasChanged = !listening.SetEquals(_listening) || !hostPorts.SequenceEqual(_hostPorts);
         (_listening, _hostPorts) = (listening, hostPorts);
         return hasChanged;

@@ -167,7 +167,11 @@ public static class PolicyRuleset
         {
             if (block.Read() is var (range, except) && IsOfFamily(range)) valid.Add((range, [.. except.Where(IsOfFamily)]));
         }
-        if (valid is [({ PrefixLength: 0 }, [])]) return [""];
+        if (valid is [(var single, { Length: <= 1 } holes)])
+        {
+            string inside = single.PrefixLength == 0 ? "" : $"{peer} {single} ";
+            return [inside + string.Concat(holes.Select(hole => $"{peer} != {hole} "))];
+        }
         string[] intervals = [.. AddressIntervals.Of(valid, family.Family)];
         return intervals switch
         {

@@ -5,10 +5,6 @@ using Hive.Objects.Contracts;
 
 namespace Hive.Network.Sharing;
 
-/// <summary>A port that a pod asks for.</summary>
-/// <param name="Owner">Null if an earlier release has connected the pod.</param>
-internal sealed record HostPortClaim(PortClaim Claim, RuleOwner? Owner);
-
 /// <summary>
 /// Decides who gets an address and port on this node, in one address family. The machines and the cluster's
 /// ranges come first. Then come node ports, load balancers, external addresses and host ports. Among equals,
@@ -22,11 +18,11 @@ internal sealed class PortArbiter
     private readonly SortedSet<string> _takenPorts = new(StringComparer.Ordinal);
 
     /// <param name="wanted">Has all that the Services ask for.</param>
-    /// <param name="hostPorts">A load balancer leaves a port of the node to a pod of its own namespace, as charts of proxies expect.</param>
-    public PortArbiter(MachineClaims machine, ServiceTable wanted, IEnumerable<HostPortClaim> hostPorts)
+    /// <param name="hostPorts">A load balancer on the nodes leaves these to their pods, because even a confined namespace can have one.</param>
+    public PortArbiter(MachineClaims machine, ServiceTable wanted, IEnumerable<PortClaim> hostPorts)
     {
         _machine = machine;
-        ILookup<PortClaim, RuleOwner?> ofPods = hostPorts.ToLookup(one => one.Claim with { Address = null }, one => one.Owner);
+        HashSet<PortClaim> ofPods = [.. hostPorts.Select(claim => claim with { Address = null })];
         ServicePortRule[] rules = [.. wanted.Rules];
         int[] byAge = [.. Enumerable.Range(0, rules.Length).OrderBy(at => rules[at].Seniority)];
         foreach (int at in byAge) rules[at] = GrantNodePort(rules[at]);
@@ -85,11 +81,12 @@ internal sealed class PortArbiter
         return isGranted ? rule : rule with { NodePort = 0 };
     }
 
-    private ServicePortRule GrantBalancer(ServicePortRule rule, ILookup<PortClaim, RuleOwner?> ofPods)
+    private ServicePortRule GrantBalancer(ServicePortRule rule, HashSet<PortClaim> ofPods)
     {
         if (!rule.IsOnNode) return rule with { BalancerAddresses = Grant(rule, rule.BalancerAddresses) };
         var claim = new PortClaim(null, rule.Transport, rule.Port);
-        bool yields = ofPods[claim].Any(pod => pod is null || pod.Namespace == rule.Owner?.Namespace);
+        bool yields = ofPods.Contains(claim);
+        if (yields) NoteLoss(rule, claim, "the host port of a pod");
         bool isGranted = !yields && TryGrant(rule, claim, _machine);
         if (isGranted) return rule;
         _takenPorts.Add(claim.PortKey);
@@ -110,7 +107,12 @@ internal sealed class PortArbiter
     {
         string? holder = FindHolder(claim, rule.Owner, machine);
         if (holder is null) _holders[claim] = rule.Owner;
-        else if (rule.Owner is { } loser && !_losers.ContainsKey(loser)) _losers[loser] = LossOf(loser, claim, holder);
+        else NoteLoss(rule, claim, holder);
         return holder is null;
+    }
+
+    private void NoteLoss(ServicePortRule rule, PortClaim claim, string holder)
+    {
+        if (rule.Owner is { } loser && !_losers.ContainsKey(loser)) _losers[loser] = LossOf(loser, claim, holder);
     }
 }

@@ -21,6 +21,7 @@ internal sealed record ShopStep(string Name, int OutageSeconds, Func<Owner, Mach
         new("holder-is-drained", 0, (owner, _) => AddressMoves.DrainAsync(owner)),
         new("holder-loses-power", AddressMoves.BackWithinSeconds, (owner, _) => AddressMoves.CutPowerAsync(owner)) { EndsServing = false },
         new("holder-loses-its-drone", 15, (owner, _) => AddressMoves.KillDroneAsync(owner)) { EndsServing = false },
+        new("worst-editor", 0, WorstEditor.RunAsync),
         new("restart-worker", 0, async (owner, _) => (await owner.RestartAsync("worker")).Must()),
         new("restart-database", 30, (owner, _) => Upkeep.RestartDatabaseAsync(owner)),
         new("run-on-a-lone-node", 60, Upkeep.RunOnLoneNodeAsync) { EndsServing = false },

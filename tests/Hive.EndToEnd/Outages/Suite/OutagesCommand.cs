@@ -29,6 +29,7 @@ internal sealed class OutagesCommand(Invocation call, string logs)
             if (arguments is ["shop", .. var words]) return await EndToEnd.Shop.ShopCommand.RunAsync(words, stop.Token);
             if (arguments is ["copies", .. var given]) return await Copies.CopiesCommand.RunAsync(given, stop.Token);
             if (arguments is ["installed", .. var scenes]) return await Upgrading.InstalledUpgrades.RunAsync(scenes, stop.Token);
+            if (arguments is ["neighbours", .. var own]) return await Neighbours.NeighboursCommand.RunAsync(own, stop.Token);
             var call = Invocation.Parse(arguments);
             Needs.Root();
             string name = string.Create(CultureInfo.InvariantCulture, $"{DateTime.Now:yyyyMMdd-HHmmss}-{Environment.ProcessId}");

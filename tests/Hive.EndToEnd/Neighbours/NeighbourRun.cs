@@ -1,0 +1,83 @@
+using System.Text.Json.Nodes;
+using Hive.Client.Kubernetes;
+using Hive.EndToEnd.Outages;
+using Hive.EndToEnd.World;
+using Xunit;
+
+namespace Hive.EndToEnd.Neighbours;
+
+/// <summary>Lets an editor write seeded objects on one machine with both address families. The neighbour and the machine judge.</summary>
+internal sealed class NeighbourRun(Site site, SiteCluster cluster, TimeSpan patience) : IAsyncDisposable
+{
+    private static readonly string Node = SiteCluster.Drone(1);
+    private readonly Neighbour _neighbour = new(site, cluster);
+    private readonly MachinePrograms _machine = new(site);
+    private readonly List<string> _created = [];
+
+    /// <summary>The objects that the API has accepted so far.</summary>
+    public int Accepted { get; private set; }
+
+    private KubernetesClient Client => cluster.Client;
+
+    private Surroundings Around => field ??= new Surroundings(
+        Node,
+        [Site.Address(1), Site.Address(1), Site.Address(1), SiteCluster.Dns, "10.43.0.1", "10.42.0.1", .. _neighbour.Addresses],
+        [
+            .. MachinePrograms.SshPorts, MachinePrograms.SourcePort, 16_400, 16_402, 16_403, 53, 80, 443, 10_053, SitePod.Port,
+            Neighbour.NodePort, Neighbour.BalancerPort, Neighbour.ExternalPort,
+        ],
+        ["editor.test", "*.editor.test"],
+        IsDualStack: true);
+
+    public async Task StartAsync()
+    {
+        _machine.Start();
+        await cluster.KubectlAsync("create", "namespace", EditorObjects.Namespace);
+        await Client.UntilNamespaceIsFilledAsync(EditorObjects.Namespace);
+        await _neighbour.MoveInAsync();
+        DateTimeOffset movedIn = DateTimeOffset.UtcNow;
+        await _neighbour.CreateAsync(EditorObjects.Pod(EditorObjects.Namespace, "resident", Node, [new { name = "http", containerPort = 8080 }]));
+        await Client.UntilAsync($"/api/v1/namespaces/{EditorObjects.Namespace}/pods/resident", ClusterApi.IsReady, "the editor's pod");
+        await Poll.UntilAsync(() => DateTimeOffset.UtcNow > movedIn.AddSeconds(1), "a later creation time than the neighbour's");
+    }
+
+    /// <summary>Replaces the editor's objects by those of some seeds. Throws at the first broken promise.</summary>
+    public async Task PlayAsync(int[] seeds)
+    {
+        foreach (string path in _created) await Client.DeleteAsync(path, null, CancellationToken.None);
+        _created.Clear();
+        foreach (JsonObject item in seeds.SelectMany(seed => new EditorObjects(seed, Around).Draw())) await WriteAsync(item);
+        foreach (string pod in _created.Where(path => path.Contains("/pods/", StringComparison.Ordinal)))
+        {
+            await Client.UntilAsync(pod, found => $"{found["status"]?["phase"]}" != "Pending", "the editor's pod", patience);
+        }
+        await _neighbour.GrowAsync($"fresh-{seeds[0]}", patience);
+        if ((_machine.FindFailure() ?? _neighbour.FindWrongAnswer()) is { } failure) Assert.Fail(failure);
+    }
+
+    /// <summary>Both namespaces get a pod that cannot start, and the editor's has a huge cause.</summary>
+    public async Task CheckAlertAsync()
+    {
+        const int MostOfReceiver = 1 << 20;
+        string[] add = ["alert", "add", "webhook", $"http://127.0.0.1:{MachinePrograms.AlertPort}/", "--profile", $"{cluster.Folder}/client.json"];
+        (await Tool.RunAsync("nsenter", [$"--net={site.Place(1)}", Tool.Hive, .. add])).Must();
+        foreach (string name in new[] { "huge-1", "huge-2", "huge-3", "victim" })
+        {
+            JsonObject pod = EditorObjects.Pod(name == "victim" ? "default" : EditorObjects.Namespace, name, Node);
+            pod["spec"]!["containers"]![0]!["image"] = new string('X', name == "victim" ? 1 : 200_000);
+            await _neighbour.CreateAsync(pod);
+        }
+        bool HasArrived(string alert) => alert.Length <= MostOfReceiver && alert.Contains("victim", StringComparison.Ordinal);
+        await Poll.UntilAsync(() => _machine.Alerts.Any(HasArrived), "the neighbour's alert", 2 * Poll.Limit);
+    }
+
+    public ValueTask DisposeAsync() => _machine.DisposeAsync();
+
+    private async Task WriteAsync(JsonObject item)
+    {
+        ApiAnswer answer = await Client.CreateAsync(EditorObjects.PathOf(item), item, CancellationToken.None);
+        Assert.True(answer.Ok, $"the editor's {item["kind"]} is not created: {answer.Message}");
+        _created.Add($"{EditorObjects.PathOf(item)}/{item["metadata"]!["name"]}");
+        Accepted++;
+    }
+}
