@@ -88,6 +88,27 @@ public sealed class FirstDeploymentTests
         Assert.Equal(rule, Seeing(NodeSight.Empty with { Refused = [loss] }).SingleOrDefault()?.Rule);
     }
 
+    [Theory]
+    [InlineData("", 2)]
+    [InlineData("blog", 0)]
+    public void Both_sides_are_warned_of_a_host_that_was_not_shared(string sharedWith, int warned)
+    {
+        Serve();
+        _world.Put("{kind: Ingress, metadata: {name: web}, spec: {ingressClassName: hive, rules: [{host: shop.test}]}}");
+        var own = new Objects.Ingress
+        {
+            Metadata = new() { Namespace = "shop", Name = "web", Annotations = Objects.StringMap.Of(("hive.io/share-hosts", sharedWith)) },
+            Spec = new() { Rules = [new() { Host = "shop.test" }] },
+        };
+        var later = Objects.Time.From(DateTimeOffset.UnixEpoch.AddDays(1));
+        var other = own with { Metadata = new() { Namespace = "blog", Name = "web", CreationTimestamp = later } };
+
+        NodeSight sight = NodeSight.Empty with { Flaws = [.. Objects.SharedHosts.Among([other, own], [])] };
+
+        Assert.Equal(warned, sight.Flaws.DistinctBy(flaw => flaw.Namespace).Count());
+        Assert.Equal(warned > 0, Seeing(sight, seconds: 40).Any(one => one.Rule == "shared-host"));
+    }
+
     [Fact]
     public void Server_that_listens_by_udp_is_told_the_protocol()
     {

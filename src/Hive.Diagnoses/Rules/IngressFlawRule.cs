@@ -103,6 +103,7 @@ internal static class IngressFlawRule
         ObjectName name = ClusterView.NameOf<Ingress>(space.Name, flaw.Ingress);
         ObjectName secret = ClusterView.NameOf<Secret>(space.Name, flaw.Source);
         if (flaw.Kind is FlawKind.RouteTaken or FlawKind.RouteRepeated) return Conflict(space, name, flaw);
+        if (flaw.Kind == FlawKind.HostShared) return SharedHost(name, flaw);
         string cause = Words.Quote(flaw.Text);
         Suspect? OfSecret(Inquiry past) =>
             past.Deleted(secret) ?? past.Changed(secret, change => Fields.Touches(change, ".data")) ?? past.Created(secret);
@@ -147,6 +148,14 @@ internal static class IngressFlawRule
                 return past.Newest(suspects.Where(one => !(one?.Entry.Time < flaw.ExpiredAt)));
             },
         });
+    }
+
+    private static Trouble SharedHost(ObjectName name, IngressFlaw flaw)
+    {
+        const string Remedy = $"If that is meant, name the other namespace in the annotation {Confinement.ShareHosts} of the older Ingress. "
+            + "Otherwise remove the newer one.";
+        var finding = new Finding("shared-host", Words.Quote(flaw.Text), Remedy) { Severity = Severity.Warning };
+        return new(name, "shares a host with another namespace", finding);
     }
 
     private static Trouble Conflict(NamespaceView space, ObjectName name, IngressFlaw flaw)

@@ -16,7 +16,12 @@ internal sealed class AcmeKeeper(ObjectServer server, SelfCheck check, TimeSpan 
     /// <summary>The pause after an idle round is this multiple of its duration, so a large cluster is looked at less often.</summary>
     private const int Rest = 20;
 
+    /// <summary>Without ACME, the holds are updated once in this many ticks.</summary>
+    private const int TicksForHolds = 10;
+
     private static readonly TimeSpan AfterDamage = TimeSpan.FromSeconds(30);
+
+    private int _ticks;
 
     private TimeSpan ShortestRest => tick / 20;
 
@@ -34,7 +39,7 @@ internal sealed class AcmeKeeper(ObjectServer server, SelfCheck check, TimeSpan 
                 var records = new AcmeRecords(server.Storage, server.Store.InTerm(term), time, log);
                 bool isOn = StoredSettings.Read(records.State).Get(AcmeSettings.AcceptTerms);
                 if (isOn) await run.UntilAsync(part => OrderAsync(records, term, part), CancellationToken.None);
-                else await records.DeleteAsync(AcmeSecrets.Challenges, run.Cancellation);
+                else await KeepWithoutOrdersAsync(records, run.Cancellation);
             }
             catch (Exception damage) when (damage is InvalidDataException or UndecryptableObjectException)
             {
@@ -43,6 +48,17 @@ internal sealed class AcmeKeeper(ObjectServer server, SelfCheck check, TimeSpan 
                 pause = AfterDamage;
             }
         }
+    }
+
+    /// <summary>The holds also keep a confined namespace from taking a host whose Ingress is deleted for a while.</summary>
+    private async Task KeepWithoutOrdersAsync(AcmeRecords records, CancellationToken cancellation)
+    {
+        await records.DeleteAsync(AcmeSecrets.Challenges, cancellation);
+        if (++_ticks % TicksForHolds != 0) return;
+        StoreSnapshot state = records.State;
+        if (records.Find(AcmeSecrets.Hosts) is null && !server.Storage.Scan<Namespace>(state, "").Any(Confinement.Holds)) return;
+        Ingress[] ingresses = new StoredRoutes(server.Storage, server.Served.Current, state).ForCertificates();
+        await records.UpdateHoldsAsync(ingresses, StoredSettings.Read(state), cancellation);
     }
 
     /// <summary>Returns when the setup has changed.</summary>
@@ -56,7 +72,10 @@ internal sealed class AcmeKeeper(ObjectServer server, SelfCheck check, TimeSpan 
         }
         using var authority = new AuthorityCalls(setup, check, time, ending);
         var secrets = new TlsSecrets(server.Storage, server.Served, server.Writer, term);
-        var desk = new OrderDesk(records, secrets, authority, time, log);
+        var desk = new OrderDesk(records, secrets, authority, time, log)
+        {
+            StoreHasRoom = () => server.Queen.Status.Space.Level == SpaceLevel.Plenty,
+        };
         try
         {
             while (true)

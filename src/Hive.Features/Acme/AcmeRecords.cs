@@ -54,6 +54,14 @@ internal sealed class AcmeRecords(ObjectStorage storage, StoreClient store, Time
         return true;
     }
 
+    /// <summary>Returns null if the new holds may not have been stored.</summary>
+    public async Task<HostHolds?> UpdateHoldsAsync(Ingress[] ingresses, ClusterSettings settings, CancellationToken cancellation)
+    {
+        HostHolds stored = Find(AcmeSecrets.Hosts) is { } hosts ? HostHolds.Read(hosts) : HostHolds.None;
+        HostHolds holds = HostClaims.Next(stored, ingresses, settings, time.GetUtcNow());
+        return await PutAsync(AcmeSecrets.Hosts, [(HostHolds.Key, holds.ToText())], cancellation) ? holds : null;
+    }
+
     public async Task<bool> PutAsync(string name, IEnumerable<(string Key, string Value)> entries, CancellationToken cancellation)
     {
         OrdinalMap<Bytes> data = OrdinalMap.FromPairs(entries.Select(one => KeyValuePair.Create(one.Key, Bytes.FromText(one.Value))));

@@ -12,9 +12,14 @@ internal sealed class OrderDesk(AcmeRecords records, TlsSecrets secrets, Authori
     /// <summary>The slow hosts of one namespace must leave room for the others.</summary>
     private const int MostCalls = 16, NamespaceCalls = 4;
 
+    /// <summary>A namespace gets this many records in any case.</summary>
+    private const int SureRecords = 20;
+
     private readonly Dictionary<string, Call> _calls = [];
     private readonly Dictionary<string, (OrderMemory Memory, long Turn)> _seen = [];
     private long _turns;
+
+    public required Func<bool> StoreHasRoom { get; init; }
 
     public WakeSignal Finished { get; } = new();
 
@@ -27,9 +32,7 @@ internal sealed class OrderDesk(AcmeRecords records, TlsSecrets secrets, Authori
     public async Task WorkAsync(Ingress[] ingresses, CancellationToken cancellation)
     {
         DateTimeOffset now = time.GetUtcNow();
-        HostHolds stored = records.Find(AcmeSecrets.Hosts) is { } hosts ? HostHolds.Read(hosts) : HostHolds.None;
-        HostHolds holds = HostClaims.Next(stored, ingresses, Setup.Settings, now);
-        if (!await records.PutAsync(AcmeSecrets.Hosts, [(HostHolds.Key, holds.ToText())], cancellation)) return;
+        if (await records.UpdateHoldsAsync(ingresses, Setup.Settings, cancellation) is not { } holds) return;
         HashSet<string> justChecked = [.. _calls.Where(entry => entry.Value.IsCheck).Select(entry => entry.Key)];
         await CollectAsync(now, cancellation);
         IEnumerable<string> tokens = records.All.Values.Where(record => record.Status is not null)
@@ -58,6 +61,7 @@ internal sealed class OrderDesk(AcmeRecords records, TlsSecrets secrets, Authori
             await records.DeleteAsync(name, cancellation);
             return;
         }
+        if (!records.All.ContainsKey(name) && !MayAddRecord(step)) return;
         // An order that is stored and not sent would have to be searched for.
         if (step.Call == OrderCall.Place && !hasRoom) return;
         bool isStored = await records.SaveAsync(name, step.Record, cancellation);
@@ -68,6 +72,14 @@ internal sealed class OrderDesk(AcmeRecords records, TlsSecrets secrets, Authori
         result.GetAwaiter().OnCompleted(Finished.Set);
         _calls[name] = new Call(scene, wish, step, result);
         _seen[name] = (memory, ++_turns);
+    }
+
+    /// <summary>Records lie in kube-system, where no quota or share of their own namespace counts them.</summary>
+    private bool MayAddRecord(OrderStep first)
+    {
+        bool isRefusal = first is { Call: OrderCall.None, Record.Certificate: null };
+        if (!isRefusal && StoreHasRoom()) return true;
+        return records.All.Values.Count(other => other.Namespace == first.Record.Namespace) < SureRecords;
     }
 
     /// <summary>A result that cannot be stored is kept for the next round.</summary>

@@ -32,7 +32,9 @@ public sealed class IngressTable
 
     internal IEnumerable<IngressRoute> Routes => _hosts.Values.SelectMany(routes => routes);
 
-    internal IngressFlaw[] Conflicts => field ??= [.. IngressFlaws.OfRoutes(Ingresses).DistinctBy(flaw => flaw with { Text = "" })];
+    internal IngressFlaw[] Conflicts => field ??= [.. IngressFlaws.OfRoutes(Ingresses)
+        .Concat(SharedHosts.Among(Ingresses.Select(one => one.Ingress), Grants))
+        .DistinctBy(flaw => flaw with { Text = "" })];
 
     internal ImmutableArray<IPNetwork> TrustedProxies { get; private init; } = [];
 
@@ -47,6 +49,8 @@ public sealed class IngressTable
 
     /// <summary>The Ingresses of further classes. Their resolved forms must stay the same objects, or they are parsed again.</summary>
     private ConditionalWeakTable<Ingress, Ingress> Resolved { get; init; } = [];
+
+    private IEnumerable<NameGrant> Grants { get; init; } = [];
 
     private HostHolds Holds { get; init; } = HostHolds.None;
 
@@ -86,6 +90,7 @@ public sealed class IngressTable
         {
             Parsed = served,
             Holds = holds,
+            Grants = settings.Get(AcmeSettings.Hosts),
             HasListeners = gateways.HasListeners,
             Turns = targets.Turns,
             Resolved = resolved,

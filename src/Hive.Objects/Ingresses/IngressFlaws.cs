@@ -19,6 +19,9 @@ public enum FlawKind
 
     /// <summary>The Secret is missing, but handshakes show a valid certificate, such as a wildcard.</summary>
     CertificateBorrowed,
+
+    /// <summary>See <see cref="SharedHosts"/>.</summary>
+    HostShared,
 }
 
 /// <summary>A reason why an Ingress is not served as it asks.</summary>
