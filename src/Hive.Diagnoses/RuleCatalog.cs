@@ -47,6 +47,7 @@ internal static class RuleCatalog
         NextPodRule.Examine,
         IdleDaemonRule.Examine,
         ClaimRule.Examine,
+        ChangedCloneRule.Examine,
         RefusedRulesRule.Examine,
         SelectorRule.Examine,
         TargetPortRule.Examine,

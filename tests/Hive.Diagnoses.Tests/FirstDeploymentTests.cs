@@ -110,6 +110,17 @@ public sealed class FirstDeploymentTests
     }
 
     [Fact]
+    public void Pod_on_a_clone_that_changed_while_it_was_copied_is_a_warning()
+    {
+        const string Spec = $"volumes: [{{name: data, persistentVolumeClaim: {{claimName: clone}}}}], {World.Web}";
+        _world.Deploy("web", "a", Spec, status: "replicas: 1, readyReplicas: 1");
+        _world.PodOf("web", "a", Spec, _world.Running(isReady: true));
+        _world.Warn("web-a-0", "CloneChanged", "the original changed while it was copied");
+
+        Assert.Contains(Seeing(NodeSight.Empty), one => one is { Rule: "clone-changed", Severity: Severity.Warning });
+    }
+
+    [Fact]
     public void Server_that_listens_by_udp_is_told_the_protocol()
     {
         Serve();

@@ -17,7 +17,8 @@ internal static class CopiesCommand
     public static async Task<int> RunAsync(string[] arguments, CancellationToken cancellation)
     {
         var command = new RootCommand("Copies databases while they are written") { Rounds, Scale, Engine, PausesIn };
-        command.SetAction(parsed => parsed.GetValue(PausesIn) is null ? JudgeAsync(parsed, cancellation) : MeasureAsync(parsed, cancellation));
+        command.SetAction(parsed =>
+            parsed.GetValue(PausesIn) is null ? JudgeAsync(parsed, cancellation) : MeasureAsync(parsed, cancellation));
         // The machines must be switched off after an interruption, however long that takes.
         var settings = new InvocationConfiguration { ProcessTerminationTimeout = null };
         return await command.Parse(arguments).InvokeAsync(settings, cancellation);
@@ -42,7 +43,10 @@ internal static class CopiesCommand
             await using CopiesRun run = RunOf(parsed);
             await run.StartAsync(parsed.GetValue(Scale), volumes.FullName, cancellation);
             await run.AllowLongPausesAsync();
-            for (int round = 0; round < parsed.GetValue(Rounds) && !cancellation.IsCancellationRequested; round++) await run.TellPauseAsync();
+            for (int round = 0; round < parsed.GetValue(Rounds) && !cancellation.IsCancellationRequested; round++)
+            {
+                await run.TellPauseAsync();
+            }
             return 0;
         }
         finally
