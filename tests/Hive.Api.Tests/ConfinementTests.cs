@@ -28,7 +28,8 @@ public sealed class ConfinementTests(ApiFixture api) : IClassFixture<ApiFixture>
 
     [Theory]
     [InlineData("pods", $"hostNetwork: true, {Web}", "host namespaces")]
-    [InlineData("pods", "containers: [{name: c, image: 'hive.io/host:1'}]", "violates PodSecurity \"baseline:latest\": the node's file system")]
+    [InlineData(
+        "pods", "containers: [{name: c, image: 'hive.io/host:1'}]", "violates PodSecurity \"baseline:latest\": the node's file system")]
     [InlineData("pods", $"priorityClassName: system-node-critical, {Web}", "priority class")]
     [InlineData("pods", $"volumes: [{{name: v, nfs: {{server: nas, path: /}}}}], {Web}", "NFS")]
     [InlineData("services", $"externalIPs: [192.0.2.1], {Port}", "externalIPs")]
@@ -67,20 +68,23 @@ public sealed class ConfinementTests(ApiFixture api) : IClassFixture<ApiFixture>
         Assert.StartsWith("only an", await WriteAsync(_space, "services", $"{External}, {Port}", user: null), StringComparison.Ordinal);
 
         Assert.Equal("", await WriteAsync(_space, "services", $"{External}, {Port}, selector: {{app: web}}"));
-        Assert.StartsWith("Forbidden", await WriteAsync(_space, "services", $"{External}, ports: [{{port: 443}}]"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Forbidden", await WriteAsync(_space, "services", $"{External}, ports: [{{port: 443}}]"), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Holder_can_share_its_hosts()
     {
-        await api.PatchAsync(PathOf(Neighbour, "ingresses"), $$"""{"metadata": {"annotations": {"hive.io/share-hosts": "x, {{_space}}"} } }""");
+        await api.PatchAsync(
+            PathOf(Neighbour, "ingresses"), $$"""{"metadata": {"annotations": {"hive.io/share-hosts": "x, {{_space}}"} } }""");
 
         Assert.Equal("", await WriteAsync(_space, "ingresses", "rules: [{host: shop.DOMAIN}, {host: x.lab.DOMAIN}]"));
     }
 
     [Fact]
     public async Task Unconfined_namespace_gets_a_foreign_host_with_a_warning() =>
-        Assert.StartsWith("the host shop.", await WriteAsync("default", "ingresses", "rules: [{host: shop.DOMAIN}]", user: null), StringComparison.Ordinal);
+        Assert.StartsWith("the host shop.",
+            await WriteAsync("default", "ingresses", "rules: [{host: shop.DOMAIN}]", user: null), StringComparison.Ordinal);
 
     private static string PathOf(string space, string plural) =>
         $"/{(plural == "ingresses" ? "apis/networking.k8s.io" : "api")}/v1/namespaces/{space}/{plural}/one";
@@ -88,7 +92,8 @@ public sealed class ConfinementTests(ApiFixture api) : IClassFixture<ApiFixture>
     /// <summary>Returns the refusal, or the warnings.</summary>
     private async Task<string> WriteAsync(string space, string plural, string spec, string? user = "ed")
     {
-        string type = plural switch { "pods" => "v1, kind: Pod", "services" => "v1, kind: Service", _ => "networking.k8s.io/v1, kind: Ingress" };
+        string type =
+            plural switch { "pods" => "v1, kind: Pod", "services" => "v1, kind: Service", _ => "networking.k8s.io/v1, kind: Ingress" };
         string text = $"--- {{apiVersion: {type}, metadata: {{name: one}}, spec: {{{spec}}}}}";
         using var request = new HttpRequestMessage(HttpMethod.Patch, PathOf(space, plural) + "?fieldManager=test");
         text = text.Replace("DOMAIN", $"{_space}.test", StringComparison.Ordinal);

@@ -135,7 +135,8 @@ public sealed class TenantTests : IAsyncLifetime
     [InlineData(91, 507)]
     public async Task Small_growth_of_a_large_namespace_ends_at_90_percent_of_the_store(int percent, int code)
     {
-        await _editor.AskAsync($"POST {Home}/configmaps", 201, $$$"""{"metadata":{"name":"m"},"data":{"k":"{{{new string('x', 500_000)}}}"}}""");
+        await _editor.AskAsync(
+            $"POST {Home}/configmaps", 201, $$$"""{"metadata":{"name":"m"},"data":{"k":"{{{new string('x', 500_000)}}}"}}""");
         _api.Queen.Space = new StoreSpace(Used: percent * 80_000, History: 0, Quota: 8_000_000);
 
         await _editor.AskAsync($"PATCH {Home}/configmaps/m", code, """{"data":{"more":"x"}}""");

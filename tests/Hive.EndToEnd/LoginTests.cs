@@ -105,7 +105,8 @@ public sealed class LoginTests : IAsyncLifetime
         Assert.Contains(Root, (await _cluster.HiveAsync("doctor")).Output, StringComparison.Ordinal);
 
         (await _cluster.HiveAsync([.. enroll, "--confine"])).MustFail("service/db may not");
-        (await _cluster.HiveAsync("kubeconfig", "--user", "cy", "--role", "cluster-admin", "-n", "blog", "--confine")).MustFail("could end");
+        (await _cluster.HiveAsync("kubeconfig", "--user", "cy", "--role", "cluster-admin", "-n", "blog", "--confine")).MustFail(
+            "could end");
         ToolResult made = await _cluster.HiveAsync([.. enroll, "--confine", "--yes"]);
         await File.WriteAllTextAsync(InFolder("home/config"), made.Must().Output);
 

@@ -390,6 +390,13 @@ public sealed class NetworkPolicyTests
             {
                 string address = field == "saddr" ? packet.Source : packet.Target;
                 if (value.StartsWith('@')) return rules.Elements.ContainsKey((value[1..], address));
+                if (value == "{")
+                {
+                    bool isListed = false;
+                    for (string span; (span = words.Dequeue()) != "}";) isListed |= IsWithin(span.TrimEnd(','), address);
+                    return isListed;
+                }
+                if (value.Contains('-', StringComparison.Ordinal)) return IsWithin(value, address);
                 bool isNot = value == "!=";
                 string range = isNot ? words.Dequeue() : value;
                 return isNot != IPNetwork.Parse(range.Contains('/', StringComparison.Ordinal) ? range : range + "/32")
@@ -399,6 +406,9 @@ public sealed class NetworkPolicyTests
             while (value == "{" && words.Dequeue() is var span && span != "}") isAmong |= IsWithin(span.TrimEnd(','), packet.Port);
             return isAmong && word == packet.Transport.ToLowerInvariant();
         }
+
+        private static bool IsWithin(string span, string address) =>
+            span.Split('-') is var ends && new Version(address) >= new Version(ends[0]) && new Version(address) <= new Version(ends[^1]);
 
         private static bool IsWithin(string span, int port) =>
             span.Split('-') is [var first, .. var rest] && port >= int.Parse(first, CultureInfo.InvariantCulture)

@@ -49,7 +49,8 @@ public static class ConfinementChecks
 
     private static IEnumerable<string> OfEndpoints(HiveObject item, IClusterReader cluster)
     {
-        IEnumerable<string> own = cluster.All<Pod>(item.Metadata.Namespace).SelectMany(pod => pod.Status.PodIPs, (_, address) => address.Ip);
+        IEnumerable<string> own =
+            cluster.All<Pod>(item.Metadata.Namespace).SelectMany(pod => pod.Status.PodIPs, (_, address) => address.Ip);
         return EndpointTargets.AddressesOf(item).Select(address => address.Text).Except(own)
             .Select(address => $"lead a Service to {address}, which is none of its pods");
     }

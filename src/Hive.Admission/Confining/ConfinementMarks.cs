@@ -25,7 +25,8 @@ public sealed class ConfinementMarks : IAdmissionRule
         (StringMap labels, StringMap notes) = (space.Metadata.Labels, space.Metadata.Annotations);
         if (labels.Get(Confinement.Key) is { } value and not ("true" or "false"))
         {
-            return AdmissionErrors.Invalid(call, $"metadata.labels[{Confinement.Key}]", $"Invalid value: \"{value}\": must be true or false");
+            return AdmissionErrors.Invalid(
+                call, $"metadata.labels[{Confinement.Key}]", $"Invalid value: \"{value}\": must be true or false");
         }
         if (!Confinement.Holds(space)) return null;
         if (labels.Get(Enforce) is null or "privileged")

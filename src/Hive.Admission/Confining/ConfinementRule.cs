@@ -25,13 +25,17 @@ public sealed class ConfinementRule : IAdmissionRule
         string? host = FindForeignHost(call);
         if (!Confinement.Holds(call.Cluster.Find<Namespace>("", call.New.Metadata.Namespace)))
         {
-            if (host is not null) call.Warnings.Add($"the host {host} belongs to another namespace, whose calls this can take. {HowToShare}");
+            if (host is not null)
+            {
+                call.Warnings.Add($"the host {host} belongs to another namespace, whose calls this can take. {HowToShare}");
+            }
             return null;
         }
         string? violation = host is null
             ? ConfinementChecks.Of(call.New, call.Cluster).Except(ConfinementChecks.Of(call.Old, call.Cluster)).FirstOrDefault()
             : $"use the host {host}, which belongs to another namespace. {HowToShare}";
-        return violation is null ? null : Judge(call, $"the namespace {call.New.Metadata.Namespace} is confined, so it may not {violation}");
+        if (violation is null) return null;
+        return Judge(call, $"the namespace {call.New.Metadata.Namespace} is confined, so it may not {violation}");
     }
 
     private static Status? Judge(AdmissionCall call, string violation)
@@ -59,7 +63,10 @@ public sealed class ConfinementRule : IAdmissionRule
         return hosts.FirstOrDefault(owners.IsForeign);
     }
 
-    /// <summary>The confinement stops nothing that exists, so the administrator is told what stays, and what cannot be made again.</summary>
+    /// <summary>
+    /// The confinement stops nothing that exists, so the administrator is told what stays, and what cannot
+    /// be made again.
+    /// </summary>
     private static void NameViolations(AdmissionCall call, string space)
     {
         string[] found = [.. ViolationsIn(space, call.Cluster).DistinctBy(one => one.Name).Select(one => $"{one.Name} may not {one.Text}")];

@@ -28,7 +28,9 @@ internal sealed class HostOwners
             secret is null ? [] : HostHolds.Read(secret).All.Where(hold => !ofGateways.Contains(hold.Namespace)),
             named.Select(one => one.Hold),
         ];
-        HostHold[] holds = [.. sources.SelectMany(source => source.GroupBy(hold => hold.Host)).DistinctBy(same => same.Key).SelectMany(same => same)];
+        HostHold[] holds = [.. sources.SelectMany(source => source.GroupBy(hold => hold.Host))
+            .DistinctBy(same => same.Key)
+            .SelectMany(same => same)];
 
         HashSet<HostHold> shared = [.. named.Where(one => one.IsShared).Select(one => one.Hold)];
         _holders = holds.ToLookup(hold => hold.Host, hold => shared.Contains(hold with { UnusedSince = 0 }) ? space : hold.Namespace);

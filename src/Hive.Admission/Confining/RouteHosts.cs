@@ -9,7 +9,8 @@ internal static class RouteHosts
     /// <summary>Stands for a rule or a certificate without a host.</summary>
     public const string All = "";
 
-    public static bool IsOfGatewayApi(HiveObject item) => item.ApiVersion.StartsWith("gateway.networking.k8s.io/", StringComparison.Ordinal);
+    public static bool IsOfGatewayApi(HiveObject item) =>
+        item.ApiVersion.StartsWith("gateway.networking.k8s.io/", StringComparison.Ordinal);
 
     public static IEnumerable<string> Of(HiveObject? item) => Named(item).Select(host => host.TrimEnd('.').ToLowerInvariant()).Distinct();
 
@@ -22,7 +23,8 @@ internal static class RouteHosts
         Ingress { Spec: var spec } => spec.Rules.Select(rule => rule.Host)
             .Concat(spec.Tls.SelectMany(tls => tls.Hosts.DefaultIfEmpty(All)))
             .Concat(spec.DefaultBackend is null ? [] : [All]),
-        CustomObject { Kind: "HTTPRoute" } when IsOfGatewayApi(item) => ListOf(item, "hostnames").Select(host => $"{host}").DefaultIfEmpty(All),
+        CustomObject { Kind: "HTTPRoute" } when IsOfGatewayApi(item) =>
+            ListOf(item, "hostnames").Select(host => $"{host}").DefaultIfEmpty(All),
         _ => [],
     };
 

@@ -33,7 +33,10 @@ public sealed class PodSecurity : IAdmissionRule
         return null;
     }
 
-    /// <summary>A new level does not stop running pods, so the user is told which of them break it. A confinement does that itself.</summary>
+    /// <summary>
+    /// A new level does not stop running pods, so the user is told which of them break it. A confinement
+    /// does that itself.
+    /// </summary>
     private static Status? Admit(AdmissionCall call, Namespace space)
     {
         StringMap labels = space.Metadata.Labels;

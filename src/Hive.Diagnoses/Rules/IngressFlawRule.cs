@@ -152,7 +152,8 @@ internal static class IngressFlawRule
 
     private static Trouble SharedHost(ObjectName name, IngressFlaw flaw)
     {
-        const string Remedy = $"If that is meant, name the other namespace in the annotation {Confinement.ShareHosts} of the older Ingress. "
+        const string Remedy =
+            $"If that is meant, name the other namespace in the annotation {Confinement.ShareHosts} of the older Ingress. "
             + "Otherwise remove the newer one.";
         var finding = new Finding("shared-host", Words.Quote(flaw.Text), Remedy) { Severity = Severity.Warning };
         return new(name, "shares a host with another namespace", finding);

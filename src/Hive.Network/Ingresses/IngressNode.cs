@@ -62,7 +62,8 @@ internal sealed class IngressNode : IAsyncDisposable
     public BackgroundLoop[] Loops(Action changed)
     {
         _acme.Changed = _gateways.Changed = changed;
-        return [.. _ingresses.Loops("ingresses", _client, _options, changed), new("ingress-warnings", _warnings.RunAsync), _door.Loop(changed)];
+        return [.. _ingresses.Loops("ingresses", _client, _options, changed),
+            new("ingress-warnings", _warnings.RunAsync), _door.Loop(changed)];
     }
 
     /// <summary>Applies the current objects. False if something must be tried again.</summary>

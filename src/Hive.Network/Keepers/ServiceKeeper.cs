@@ -53,7 +53,10 @@ internal sealed class ServiceKeeper(NetworkView view, IReadOnlyList<IServiceProx
         return proxies;
     }
 
-    /// <summary>Finds out which of the Services' ports the machine's programs and the pods have. Returns true if that has changed.</summary>
+    /// <summary>
+    /// Finds out which of the Services' ports the machine's programs and the pods have. Returns true if
+    /// that has changed.
+    /// </summary>
     public async Task<bool> LookAtPortsAsync()
     {
         HashSet<int> wanted = _userspace is not null ? [] : [.. view.Services.All()

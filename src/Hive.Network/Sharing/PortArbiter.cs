@@ -18,7 +18,10 @@ internal sealed class PortArbiter
     private readonly SortedSet<string> _takenPorts = new(StringComparer.Ordinal);
 
     /// <param name="wanted">Has all that the Services ask for.</param>
-    /// <param name="hostPorts">A load balancer on the nodes leaves these to their pods, because even a confined namespace can have one.</param>
+    /// <param name="hostPorts">
+    /// A load balancer on the nodes leaves these to their pods, because even a confined namespace can have
+    /// one.
+    /// </param>
     public PortArbiter(MachineClaims machine, ServiceTable wanted, IEnumerable<PortClaim> hostPorts)
     {
         _machine = machine;

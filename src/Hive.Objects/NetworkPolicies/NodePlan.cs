@@ -36,7 +36,7 @@ internal sealed class NodePlan
         HashSet<string> used = [.. Rules.Values.SelectMany(rules => rules.Allowed).SelectMany(allowed => allowed.Groups)];
         return new NodePolicies([.. pods], [.. Rules.Values], [.. Groups.Values.Where(group => used.Contains(group.Id))])
         {
-            Refused = [.. Shares.Refused],
+            Refused = Shares.Refused.Any() ? [.. Shares.Refused] : null,
         };
     }
 

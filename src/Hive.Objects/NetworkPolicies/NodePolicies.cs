@@ -18,7 +18,7 @@ public sealed record NodePolicies(ImmutableArray<PodPolicies> Pods, ImmutableArr
     /// <summary>No pod on the node is restricted.</summary>
     public static NodePolicies None { get; } = new([], [], []);
 
-    /// <summary>The policies that exceed their namespace's share, and so allow nothing. Null from an older queen.</summary>
+    /// <summary>The policies that exceed their namespace's share, and so allow nothing. Null if there is none.</summary>
     public ImmutableArray<RefusedRule>? Refused { get; init; }
 }
 

@@ -203,8 +203,8 @@ public sealed class PolicyPlanner
     }
 
     private string Group(
-        CompiledPolicy policy, string meaning, Func<Pod, IPAddress, bool> isPeer, ((string Transport, string Name) Port, int Number)? having,
-        NodePlan plan)
+        CompiledPolicy policy, string meaning, Func<Pod, IPAddress, bool> isPeer,
+        ((string Transport, string Name) Port, int Number)? having, NodePlan plan)
     {
         var id = "peers/" + Hash($"{meaning}|{having}");
         if (plan.Groups.ContainsKey(id) || !plan.Shares.TrySpend(policy, PolicyShares.EntriesOfSet)) return id;

@@ -5,7 +5,10 @@ using Hive.Transfer.Volumes;
 
 namespace Hive.Doctor;
 
-/// <summary>Lists the accounts that amount to root. One that has a role in only one namespace is a warning, because it looks harmless.</summary>
+/// <summary>
+/// Lists the accounts that amount to root. One that has a role in only one namespace is a warning,
+/// because it looks harmless.
+/// </summary>
 internal static class AccountCheck
 {
     private const string Name = "accounts";

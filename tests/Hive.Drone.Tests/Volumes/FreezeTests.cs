@@ -89,7 +89,8 @@ public sealed class FreezeTests : IDisposable
     private FreezerGroup Start(bool prefersVersion2)
     {
         Needs.Root();
-        string[] roots = [.. prefersVersion2 ? ["/sys/fs/cgroup/unified"] : Array.Empty<string>(), "/sys/fs/cgroup/freezer", "/sys/fs/cgroup"];
+        string[] roots =
+            [.. prefersVersion2 ? ["/sys/fs/cgroup/unified"] : Array.Empty<string>(), "/sys/fs/cgroup/freezer", "/sys/fs/cgroup"];
         string folder = Directory.CreateDirectory(Path.Combine(roots.First(Directory.Exists), _id)).FullName;
         _group = new FreezerGroup(File.Exists($"{folder}/freezer.state") ? $"{folder}/freezer.state" : $"{folder}/cgroup.freeze");
         _sleeper = Process.Start("sleep", "600");

@@ -57,7 +57,8 @@ public sealed class VolumeSnapshotTests : IDisposable, IVolumeWriters
         using var file = MemoryMappedFile.CreateFromFile($"{Volume}/mapped", FileMode.CreateNew, null, 4096);
         using MemoryMappedViewAccessor page = file.CreateViewAccessor();
         page.Write(0, 1);
-        await Poll.UntilAsync(() => DateTime.UtcNow - File.GetLastWriteTimeUtc($"{Volume}/mapped") > TimeSpan.FromSeconds(2.1), "an old time");
+        await Poll.UntilAsync(() =>
+            DateTime.UtcNow - File.GetLastWriteTimeUtc($"{Volume}/mapped") > TimeSpan.FromSeconds(2.1), "an old time");
         _beforePause = () => page.Write(0, 2);
 
         VolumeSnapshot snapshot = TakeWhileBusy(StagingScope.Likely);

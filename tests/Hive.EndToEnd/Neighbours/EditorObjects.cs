@@ -6,7 +6,10 @@ namespace Hive.EndToEnd.Neighbours;
 /// <summary>What the cluster and the neighbour use. A careless editor writes the same values.</summary>
 internal sealed record Surroundings(string Node, string[] Addresses, int[] Ports, string[] Hosts, bool IsDualStack);
 
-/// <summary>Makes the objects of one seed for the namespace <c>editor</c>. Most are small, and some are as large as the API takes.</summary>
+/// <summary>
+/// Makes the objects of one seed for the namespace <c>editor</c>. Most are small, and some are as large
+/// as the API takes.
+/// </summary>
 internal sealed class EditorObjects(int seed, Surroundings around)
 {
     public const string Namespace = "editor";
@@ -15,7 +18,10 @@ internal sealed class EditorObjects(int seed, Surroundings around)
 
     /// <summary>Ranges at the ends of both address spaces, and with unusual spellings.</summary>
     private static readonly string[] OddRanges =
-        ["0.0.0.0/0", "0.0.0.0/32", "255.255.255.255/32", "128.0.0.0/1", "10.42.0.0/16", "::/0", "::/96", "::1/128", "ff00::/8", "fd42::/48"];
+    [
+        "0.0.0.0/0", "0.0.0.0/32", "255.255.255.255/32", "128.0.0.0/1", "10.42.0.0/16",
+        "::/0", "::/96", "::1/128", "ff00::/8", "fd42::/48",
+    ];
 
     private readonly Random _random = new(seed);
     private int _named;
@@ -30,9 +36,11 @@ internal sealed class EditorObjects(int seed, Surroundings around)
         containers = new[] { new { name = "web", image = "hive.io/sample-web:1", ports } },
     });
 
-    public static JsonObject Object(string apiVersion, string kind, string space, string name, object? spec) =>
-        JsonSerializer.SerializeToNode(new { apiVersion, kind, metadata = new { name, @namespace = space, labels = new { app = name } }, spec })!
-            .AsObject();
+    public static JsonObject Object(string apiVersion, string kind, string space, string name, object? spec)
+    {
+        var metadata = new { name, @namespace = space, labels = new { app = name[..Math.Min(name.Length, 63)] } };
+        return JsonSerializer.SerializeToNode(new { apiVersion, kind, metadata, spec })!.AsObject();
+    }
 
     public static string PathOf(JsonObject item)
     {

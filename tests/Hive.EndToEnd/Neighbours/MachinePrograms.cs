@@ -22,8 +22,12 @@ internal sealed class MachinePrograms(Site site) : IAsyncDisposable
 
     public void Start()
     {
-        foreach (int port in SshPorts) Serve(1, IPAddress.Any, port, (caller, closing) => MockHttp.AnswerAsync(caller, "200 OK", "ssh", closing));
-        Serve(1, IPAddress.Loopback, AlertPort, async (caller, closing) => Alerts.Enqueue(await MockHttp.AnswerAsync(caller, "200 OK", "", closing)));
+        foreach (int port in SshPorts)
+        {
+            Serve(1, IPAddress.Any, port, (caller, closing) => MockHttp.AnswerAsync(caller, "200 OK", "ssh", closing));
+        }
+        Serve(1, IPAddress.Loopback, AlertPort, async (caller, closing) =>
+            Alerts.Enqueue(await MockHttp.AnswerAsync(caller, "200 OK", "", closing)));
         Serve(Site.Client, IPAddress.Any, OutsidePort, (_, _) => Task.CompletedTask);
     }
 
@@ -38,7 +42,8 @@ internal sealed class MachinePrograms(Site site) : IAsyncDisposable
         string problem = Inside.Run(site.Place(1), () =>
         {
             using var client = new TcpClient(new IPEndPoint(IPAddress.Any, SourcePort)) { LingerState = new LingerOption(true, 0) };
-            return Inside.Connects(client, IPAddress.Parse(Site.Address(Site.Client)), OutsidePort, TimeSpan.FromSeconds(10)) ? "" : "timeout";
+            return Inside.Connects(
+                client, IPAddress.Parse(Site.Address(Site.Client)), OutsidePort, TimeSpan.FromSeconds(10)) ? "" : "timeout";
         });
         return problem.Length == 0 ? null : $"the machine's connection from its port {SourcePort} fails: {problem}";
     }
@@ -48,9 +53,13 @@ internal sealed class MachinePrograms(Site site) : IAsyncDisposable
         foreach (MockServer server in _servers) await server.DisposeAsync();
     }
 
-    private void Serve(int machine, IPAddress address, int port, MockServer.Handler handler) => Xunit.Assert.Empty(Inside.Run(site.Place(machine), () =>
+    private void Serve(int machine, IPAddress address, int port, MockServer.Handler handler)
     {
-        _servers.Add(MockServer.Tcp(new IPEndPoint(address, port), handler));
-        return "";
-    }));
+        string problem = Inside.Run(site.Place(machine), () =>
+        {
+            _servers.Add(MockServer.Tcp(new IPEndPoint(address, port), handler));
+            return "";
+        });
+        Xunit.Assert.Empty(problem);
+    }
 }

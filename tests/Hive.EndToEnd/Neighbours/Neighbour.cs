@@ -27,7 +27,8 @@ internal sealed class Neighbour(Site site, SiteCluster cluster)
     {
         (_web, _ofPod) = await StartPodAsync("web");
         (_friend, _) = await StartPodAsync("friend");
-        _ofService = AddressesOf(await CreateAsync(Service("web", "web", "NodePort", new { port = 80, targetPort = 8080, nodePort = NodePort })));
+        _ofService =
+            AddressesOf(await CreateAsync(Service("web", "web", "NodePort", new { port = 80, targetPort = 8080, nodePort = NodePort })));
         await CreateAsync(Service("balanced", "web", "LoadBalancer", new { port = BalancerPort, targetPort = 8080 }));
         JsonObject external = Service("external", "web", "ClusterIP", new { port = ExternalPort, targetPort = 8080 });
         external["spec"]!["externalIPs"] = new JsonArray(Site.Address(1));
@@ -86,7 +87,8 @@ internal sealed class Neighbour(Site site, SiteCluster cluster)
     }
 
     private static JsonObject Service(string name, string app, string type, object port) => EditorObjects.Object(
-        "v1", "Service", Namespace, name, new { type, ipFamilyPolicy = "RequireDualStack", selector = new { app }, ports = new[] { port } });
+        "v1", "Service", Namespace, name,
+        new { type, ipFamilyPolicy = "RequireDualStack", selector = new { app }, ports = new[] { port } });
 
     private static string[] AddressesOf(JsonNode service) => [.. service["spec"]!["clusterIPs"]!.AsArray().Select(one => $"{one}")];
 
@@ -99,7 +101,8 @@ internal sealed class Neighbour(Site site, SiteCluster cluster)
     private async Task<(string Place, string[] Addresses)> StartPodAsync(string name, TimeSpan? patience = null)
     {
         await CreateAsync(EditorObjects.Pod(Namespace, name, Node));
-        JsonNode pod = await cluster.Client.UntilAsync($"{ClusterApi.Core}/pods/{name}", ClusterApi.IsReady, "the neighbour's pod", patience);
+        JsonNode pod =
+            await cluster.Client.UntilAsync($"{ClusterApi.Core}/pods/{name}", ClusterApi.IsReady, "the neighbour's pod", patience);
         string place = Path.Combine(cluster.Folder, Node, "process", "pods", $"{pod["metadata"]!["uid"]}", "network-0");
         return (place, [.. pod["status"]!["podIPs"]!.AsArray().Select(one => $"{one!["ip"]}")]);
     }

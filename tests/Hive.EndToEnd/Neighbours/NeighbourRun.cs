@@ -36,7 +36,8 @@ internal sealed class NeighbourRun(Site site, SiteCluster cluster, TimeSpan pati
         await Client.UntilNamespaceIsFilledAsync(EditorObjects.Namespace);
         await _neighbour.MoveInAsync();
         DateTimeOffset movedIn = DateTimeOffset.UtcNow;
-        await _neighbour.CreateAsync(EditorObjects.Pod(EditorObjects.Namespace, "resident", Node, [new { name = "http", containerPort = 8080 }]));
+        await _neighbour.CreateAsync(
+            EditorObjects.Pod(EditorObjects.Namespace, "resident", Node, [new { name = "http", containerPort = 8080 }]));
         await Client.UntilAsync($"/api/v1/namespaces/{EditorObjects.Namespace}/pods/resident", ClusterApi.IsReady, "the editor's pod");
         await Poll.UntilAsync(() => DateTimeOffset.UtcNow > movedIn.AddSeconds(1), "a later creation time than the neighbour's");
     }
@@ -59,7 +60,8 @@ internal sealed class NeighbourRun(Site site, SiteCluster cluster, TimeSpan pati
     public async Task CheckAlertAsync()
     {
         const int MostOfReceiver = 1 << 20;
-        string[] add = ["alert", "add", "webhook", $"http://127.0.0.1:{MachinePrograms.AlertPort}/", "--profile", $"{cluster.Folder}/client.json"];
+        string[] add =
+            ["alert", "add", "webhook", $"http://127.0.0.1:{MachinePrograms.AlertPort}/", "--profile", $"{cluster.Folder}/client.json"];
         (await Tool.RunAsync("nsenter", [$"--net={site.Place(1)}", Tool.Hive, .. add])).Must();
         foreach (string name in new[] { "huge-1", "huge-2", "huge-3", "victim" })
         {

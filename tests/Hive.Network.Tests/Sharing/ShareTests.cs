@@ -70,7 +70,8 @@ public sealed class ShareTests
         var blocks = range.Zip(range.ArrayOf(3)).ArrayOf(3);
         Prop.ForAll(blocks.ToArbitrary(), given =>
         {
-            bool IsAllowed(IPAddress address) => given.Any(one => one.Item1.Contains(address) && !one.Item2.Any(hole => hole.Contains(address)));
+            bool IsAllowed(IPAddress address) =>
+                given.Any(one => one.Item1.Contains(address) && !one.Item2.Any(hole => hole.Contains(address)));
             IEnumerable<int> written = AddressIntervals.Of(given, AddressFamily.InterNetwork)
                 .Select(text => text.Split('-').Select(end => (int)IPAddress.Parse(end).GetAddressBytes()[3]).ToArray())
                 .SelectMany(ends => Enumerable.Range(ends[0], ends[^1] - ends[0] + 1));
@@ -105,10 +106,12 @@ public sealed class ShareTests
         string[] cidrs = [.. Addresses(ranges).Select(address => address + "/31")];
         Service service = PortArbiterTests.Balancer(numbers);
         LoadBalancerIngress entry = service.Status.LoadBalancer.Ingress[0];
+        entry = entry with { Ports = new Counted<PortStatus>(entry.Ports, countRead) };
         service = service with
         {
-            Spec = service.Spec with { ExternalIPs = new Counted<string>(Addresses(addresses), countRead), LoadBalancerSourceRanges = cidrs },
-            Status = service.Status with { LoadBalancer = new() { Ingress = [entry with { Ports = new Counted<PortStatus>(entry.Ports, countRead) }] } },
+            Spec =
+                service.Spec with { ExternalIPs = new Counted<string>(Addresses(addresses), countRead), LoadBalancerSourceRanges = cidrs },
+            Status = service.Status with { LoadBalancer = new() { Ingress = [entry] } },
         };
         var slice = new EndpointSlice
         {
@@ -120,7 +123,8 @@ public sealed class ShareTests
         var wanted = ServiceTable.Build([Assert.Single(new ServiceShares([service], [slice]).Admitted)], [slice], reach);
         NftContents.Difference("t", new(), ServiceRuleset.Write(new PortArbiter(PortArbiterTests.Machine, wanted, []).Table));
 
-        IEnumerable<IPBlock> blocks = cidrs.Select(cidr => new IPBlock { Cidr = cidr }).Append(new() { Cidr = "0.0.0.0/0", Except = cidrs });
+        IEnumerable<IPBlock> blocks =
+            cidrs.Select(cidr => new IPBlock { Cidr = cidr }).Append(new() { Cidr = "0.0.0.0/0", Except = cidrs });
         NodePolicies planned = Plan(Policy("a", [.. blocks.Select(block => new NetworkPolicyPeer { IpBlock = block })], ports));
         Assert.Single(planned.Rules);
         NftContents.Difference("t", new(), Write(planned));
@@ -128,13 +132,16 @@ public sealed class ShareTests
 
     private static string[] Addresses(int count) => [.. Enumerable.Range(0, count).Select(at => $"10.99.{at / 64}.{at % 64 * 4}")];
 
+    private static NetworkPolicyPort[] OddPorts(int count) =>
+        [.. Enumerable.Range(0, count).Select(at => new NetworkPolicyPort { Port = 1 + (2 * at) })];
+
     private static NetworkPolicy Policy(string space, NetworkPolicyPeer[] peers, int ports) => new()
     {
         Metadata = new() { Namespace = space, Name = "policy" },
         Spec = new()
         {
             PolicyTypes = [PolicyType.Ingress],
-            Ingress = [new() { From = peers, Ports = [.. Enumerable.Range(0, ports).Select(at => new NetworkPolicyPort { Port = 1 + (2 * at) })] }],
+            Ingress = [new() { From = peers, Ports = OddPorts(ports) }],
         },
     };
 
@@ -145,7 +152,8 @@ public sealed class ShareTests
     }
 
     private static NftContents Write(NodePolicies policies) =>
-        PolicyRuleset.Write(policies, TwoNodes.Pods.ToDictionary(pod => new PodUid(pod.Name), pod => IPAddress.Parse(pod.Status.PodIP)), []);
+        PolicyRuleset.Write(
+            policies, TwoNodes.Pods.ToDictionary(pod => new PodUid(pod.Name), pod => IPAddress.Parse(pod.Status.PodIP)), []);
 
     private sealed class Counted<T>(IReadOnlyList<T> items, Action countRead) : IReadOnlyList<T>
     {

@@ -71,7 +71,8 @@ internal static class AlertCommands
         {
             if (new[] { CommandContext.Namespace, rule }.FirstOrDefault(one => parsed.GetValue(one)?.Trim().Length == 0) is { } empty)
             {
-                throw new UsageException($"{empty.Name} is empty, which would silence more than you mean; give it a value, or leave it out");
+                throw new UsageException(
+                    $"{empty.Name} is empty, which would silence more than you mean; give it a value, or leave it out");
             }
             (string? space, string subject) = parsed.GetValue(what) is { } word
                 ? await SubjectAsync(context, word, context.NamespaceOf(parsed), cancellation)

@@ -69,8 +69,9 @@ internal static class ReceiverCommands
 
     internal static string ReadLine(string file) => UserFile.ReadText(file).Trim();
 
-    private static string NotEmpty(string content, Option option) =>
-        content.Trim().Length > 0 ? content : throw new UsageException($"the file of {option.Name} is empty; fill it, or leave the option out");
+    private static string NotEmpty(string content, Option option) => content.Trim().Length > 0
+        ? content
+        : throw new UsageException($"the file of {option.Name} is empty; fill it, or leave the option out");
 
     private static async Task<int> AddAsync(KubernetesClient client, Receiver receiver, bool replaces, CancellationToken cancellation)
     {

@@ -24,7 +24,10 @@ internal static class KubeconfigCommand
         var command = new Command("kubeconfig",
             "Print a kubeconfig for this cluster, or for the cluster as it was."
             + "\nhive kubeconfig --at 10m > past; kubectl --kubeconfig past get pods"
-            + "\nhive kubeconfig --user alice --role edit -n shop --confine > alice.yaml") { PastCluster.At, CommandContext.Namespace, Oidc };
+            + "\nhive kubeconfig --user alice --role edit -n shop --confine > alice.yaml")
+        {
+            PastCluster.At, CommandContext.Namespace, Oidc,
+        };
         foreach (Option option in Person.Options) command.Add(option);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {

@@ -99,8 +99,11 @@ internal sealed class NamespaceConfiner(KubernetesClient client, Person person, 
         bool isConfined = Confinement.Holds(await _objects.GetAsync<Namespace>("", Space));
         IEnumerable<Pod> older = isConfined ? await _objects.ListAsync<Pod>(Space) : [];
         List<RootAccount> accounts = await RootAccounts.FindAsync(client, Space, cancellation);
-        return accounts.Where(one => IsWithinReach(one.Subject)).Select(one => $"the {one} {one.Reason}")
-            .Concat(older.SelectMany(pod => Admission.ConfinementChecks.OfRunning(pod).Take(1), (pod, text) => $"pod/{pod.Name} may not {text}"));
+        IEnumerable<string> ofPods =
+            from pod in older
+            from text in Admission.ConfinementChecks.OfRunning(pod).Take(1)
+            select $"pod/{pod.Name} may not {text}";
+        return accounts.Where(one => IsWithinReach(one.Subject)).Select(one => $"the {one} {one.Reason}").Concat(ofPods);
     }
 
     private Task<ApiAnswer> LabelAsync(string query)

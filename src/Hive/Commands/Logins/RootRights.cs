@@ -41,6 +41,9 @@ internal static class RootRights
     }
 
     /// <summary>A rule for one named object counts too, because one Deployment is enough.</summary>
-    private static bool Allow(IReadOnlyList<PolicyRule> rules, string verb, string group, string resource, string part) => rules.Any(rule =>
-        RuleMatching.Allows(rule, new AccessRequest(verb, group, resource, part, "", rule.ResourceNames.Count > 0 ? rule.ResourceNames[0] : "")));
+    private static bool Allow(IReadOnlyList<PolicyRule> rules, string verb, string group, string resource, string part)
+    {
+        var request = new AccessRequest(verb, group, resource, part, "", "");
+        return rules.Any(rule => RuleMatching.Allows(rule with { ResourceNames = [] }, request));
+    }
 }

@@ -28,6 +28,7 @@ public sealed class ConfinedPodTests(BuiltInEngine engine)
         }
 
         Assert.Equal("1\nCapEff:\t00000000a80425fb\n", await drone.LogAsync($"brought/{brought.Spec.Containers[0].Name}", lines: 2));
-        await drone.UntilAsync("the refusal", () => Of(drone, "host")?.State.Waiting?.Message.Contains("confined", StringComparison.Ordinal) == true);
+        await drone.UntilAsync("the refusal", () =>
+            Of(drone, "host")?.State.Waiting?.Message.Contains("confined", StringComparison.Ordinal) == true);
     }
 }

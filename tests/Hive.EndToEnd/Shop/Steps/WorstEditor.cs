@@ -21,7 +21,8 @@ internal static class WorstEditor
         Rack rack = owner.Rack;
         (await rack.KubectlAsync(null, "create", "namespace", Space)).Must();
         (await owner.TypeAsync("kubeconfig", "--user", "ed", "--role", "edit", "-n", Space, "--confine")).Must();
-        await Poll.UntilAsync(async () => await rack.View.GetAsync($"/api/v1/namespaces/{Space}/serviceaccounts/default") is not null, "its account");
+        await Poll.UntilAsync(async () =>
+            await rack.View.GetAsync($"/api/v1/namespaces/{Space}/serviceaccounts/default") is not null, "its account");
         (await WriteAsync(rack, [EditorObjects.Pod(Space, "resident", machine.Node)])).Must();
         (await rack.KubectlAsync(null, "wait", "--for=condition=Ready", "pod/resident", "-n", Space, "--timeout=100s")).Must();
         Surroundings around = await LookAroundAsync(rack, machine);
@@ -30,7 +31,8 @@ internal static class WorstEditor
         string said = "";
         for (TimeSpan end = Period.Now + Duration; Period.Now < end; await pace.WaitForNextTickAsync())
         {
-            said += (await WriteAsync(rack, Enumerable.Range(0, SeedsOfRound).SelectMany(_ => new EditorObjects(++_seed, around).Draw()))).All;
+            var items = Enumerable.Range(0, SeedsOfRound).SelectMany(_ => new EditorObjects(++_seed, around).Draw());
+            said += (await WriteAsync(rack, items)).All;
         }
         Assert.Contains("is confined", said, StringComparison.Ordinal);
         Assert.Contains(" created", said, StringComparison.Ordinal);
@@ -50,5 +52,6 @@ internal static class WorstEditor
     }
 
     private static Task<ToolResult> WriteAsync(Rack rack, IEnumerable<JsonObject> items) =>
-        rack.KubectlAsync(string.Join('\n', items.Select(item => item.ToJsonString())), "--as", "ed", "create", "--validate=false", "-f", "-");
+        rack.KubectlAsync(
+            string.Join('\n', items.Select(item => item.ToJsonString())), "--as", "ed", "create", "--validate=false", "-f", "-");
 }
