@@ -21,6 +21,12 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
 
     public string SessionKey { get; set; } = "first";
 
+    /// <summary>From the start of a backup until the loss of the database. Only the orders of these times may be missing.</summary>
+    public List<(TimeSpan From, TimeSpan To)> LostTimes { get; } = [];
+
+    /// <summary>A folder outside all machines, which each of them sees like a share.</summary>
+    public string Share => _home.CreateSubdirectory("share").FullName;
+
     public string ExpectedAnswer =>
         $"version {Release.Version} key {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(SessionKey)))[..16]}";
 

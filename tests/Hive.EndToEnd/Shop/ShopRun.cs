@@ -52,6 +52,10 @@ internal sealed class ShopRun(RackOptions options, int seed, Action<string> say)
         return await view.NodesProblemAsync() ?? await view.QueensProblemAsync();
     }
 
+    /// <summary>Includes the order that was under way at the start.</summary>
+    private static IEnumerable<int> OrdersOf(Visitor visitor, (TimeSpan From, TimeSpan To) time) =>
+        visitor.Since(time.From).Where(visit => visit.At < time.To).SelectMany(visit => new[] { visit.Order - 1, visit.Order });
+
     private static bool IsRolledOut(JsonNode workload) => ((string[])["replicas", "updatedReplicas", "readyReplicas"])
         .All(count => (int?)workload["status"]?[count] == (int?)workload["spec"]!["replicas"]);
 
@@ -63,7 +67,7 @@ internal sealed class ShopRun(RackOptions options, int seed, Action<string> say)
             async () => await HealthProblemAsync(view) ?? await VisitProblemAsync(owner, visitor) ?? await HealthProblemAsync(view),
             cancellation);
 
-        int[] lost = await visitor.LostOrdersAsync();
+        int[] lost = [.. (await visitor.LostOrdersAsync()).Except(owner.LostTimes.SelectMany(time => OrdersOf(visitor, time)))];
         Assert.True(lost.Length == 0, $"acknowledged orders are lost: {string.Join(", ", lost)}");
         ToolResult check = await owner.Rack.KubectlAsync(null, "exec", "-n", Owner.Namespace, "deployment/worker", "--", "shop", "check");
         Assert.Equal("ok", check.Must().Output.Trim());

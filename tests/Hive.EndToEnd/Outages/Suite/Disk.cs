@@ -52,6 +52,13 @@ internal sealed class Disk(string folder, string image)
         await SetAsync(wasStalled, _isReadOnly, _isFull);
     }
 
+    /// <summary>Puts an empty disk in its place. The machine must be off.</summary>
+    public async Task ReplaceAsync()
+    {
+        await RunAsync("umount -l $0; rm $1");
+        await CreateAsync();
+    }
+
     public Task RemoveAsync() => Tool.RunAsync("umount", ["-l", folder]);
 
     private async Task RunAsync(string script) => (await Tool.RunAsync("sh", ["-ec", script, folder, image])).Must();

@@ -57,6 +57,9 @@ public sealed class Machine : IAsyncDisposable
         foreach (Disk disk in _disks.Values) await disk.CreateAsync();
     }
 
+    /// <summary>The machine must be off.</summary>
+    public Task ReplaceDisksAsync() => InTurnAsync(() => Task.WhenAll(_disks.Values.Select(disk => disk.ReplaceAsync())));
+
     public Task CopyDiskAsync(Parts part, Machine to) => InTurnAsync(() => _disks[part].CopyToAsync(to._disks[part]));
 
     /// <summary>Adds a service, which starts with the machine. Programs in Go do not notice the machine's clock.</summary>

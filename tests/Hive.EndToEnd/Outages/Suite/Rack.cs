@@ -39,6 +39,9 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
 
     public ClusterView View { get; private set; } = null!;
 
+    /// <summary>The cluster file and the certificates, which the administrator has and each new machine gets.</summary>
+    public string FirstFiles => Path.GetDirectoryName(Profile)!;
+
     private string Image => Path.Combine(_folder, "image");
 
     private string Profile => Path.Combine(_folder, "first", "client.json");
@@ -119,6 +122,18 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         await Site.PlugAsync(Spare, isPlugged: false);
     }
 
+    /// <summary>Gives a machine that is off new disks, with nothing but <see cref="FirstFiles"/>.</summary>
+    public async Task ReinstallAsync(Machine machine)
+    {
+        await machine.ReplaceDisksAsync();
+        (await Tool.RunAsync("cp", ["-a", FirstFiles + "/.", machine.QueenDisk])).Must();
+        (await Tool.RunAsync("cp", ["-a", FirstFiles + "/.", machine.Disk])).Must();
+        Engines.Install(machine, options.Runtime);
+    }
+
+    /// <summary>Gives a reinstalled machine that is on the images that the others had from the start.</summary>
+    public Task LoadImagesAsync(Machine machine) => Engines.LoadImageAsync(machine, options.Runtime, Image);
+
     /// <summary>The faults that have ended since the last call.</summary>
     public Fault[] TakeFaults()
     {
@@ -171,7 +186,8 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     private string[] Service(string service, Machine machine, string disk) =>
         [options.Program, service, "--cluster", Path.Combine(disk, "cluster.json"), "--name", $"{service}-{machine.Number}"];
 
-    private JsonObject Describe() => new()
+    /// <summary>The cluster file as its user writes it.</summary>
+    public JsonObject Describe() => new()
     {
         ["name"] = "outages",
         ["data"] = ".",

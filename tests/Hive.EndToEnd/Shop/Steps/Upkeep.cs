@@ -26,12 +26,14 @@ internal static class Upkeep
         Machine[] others = [.. owner.Rack.Machines.Where(other => other != machine)];
         return others[0].SufferAsync(Trouble.DroneKilled, () => others[1].SufferAsync(Trouble.DroneKilled, RunAsync));
 
-        async Task RunAsync()
-        {
-            string placement = $$"""--overrides={"spec": {"nodeName": "{{machine.Node}}"} }""";
-            string[] pod = ["chore", "--image=shop:latest", "--restart=Never", "--rm", "--attach", placement];
-            (await owner.Rack.KubectlAsync(null, ["run", "-n", Owner.Namespace, .. pod, "--command", "--", "sleep", "0"])).Must();
-        }
+        Task RunAsync() => RunChoreAsync(owner, machine);
+    }
+
+    public static async Task RunChoreAsync(Owner owner, Machine machine)
+    {
+        string placement = $$"""--overrides={"spec": {"nodeName": "{{machine.Node}}"} }""";
+        string[] pod = ["chore", "--image=shop:latest", "--restart=Never", "--rm", "--attach", placement];
+        (await owner.Rack.KubectlAsync(null, ["run", "-n", Owner.Namespace, .. pod, "--command", "--", "sleep", "0"])).Must();
     }
 
     public static async Task DrainAsync(Owner owner, Machine machine)
