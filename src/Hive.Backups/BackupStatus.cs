@@ -87,7 +87,7 @@ internal sealed record BackupStatus(
     /// <summary>Adds lines to the account.</summary>
     public BackupStatus WithRemarks(IReadOnlyList<string> remarks) => remarks.Count == 0 ? this : this with
     {
-        Account = string.Join('\n', remarks.Take(ToldClaims).Select(line => TerminalText.Line(line)).Prepend(Account)).TrimStart(),
+        Account = string.Join('\n', remarks.Take(ToldClaims).Select(TerminalText.Line).Prepend(Account)).TrimStart(),
     };
 
     /// <summary>What deserves a look although the backups are good.</summary>

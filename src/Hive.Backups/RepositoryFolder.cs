@@ -30,7 +30,7 @@ internal static class RepositoryFolder
     public static bool SharesDisk(string folder, ClusterFile cluster, QueenEntry queen)
     {
         if (DeviceOf(folder) is not { } device) return false;
-        ulong? OfVolumes(string drone) => DeviceOf(Path.Combine(drone, "claims")) ?? DeviceOf(drone);
+        static ulong? OfVolumes(string drone) => DeviceOf(Path.Combine(drone, "claims")) ?? DeviceOf(drone);
         return DeviceOf(Path.Combine(cluster.DataFolder, queen.Name)) == device
             || cluster.Drones.Any(drone => OfVolumes(Path.Combine(cluster.DataFolder, drone.Name)) == device);
     }

@@ -53,7 +53,7 @@ internal static class AddressIntervals
         if (family == AddressFamily.InterNetwork) return $"{new IPAddress(bytes[^4..])}";
 
         // The framework ends some addresses in dotted numbers, which nft does not read.
-        return string.Join(':', bytes.Chunk(2).Select(group => Convert.ToHexStringLower(group)));
+        return string.Join(':', bytes.Chunk(2).Select(Convert.ToHexStringLower));
     }
 
     private readonly record struct Interval(UInt128 First, UInt128 Last);

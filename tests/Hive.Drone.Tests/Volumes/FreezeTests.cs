@@ -89,6 +89,7 @@ public sealed class FreezeTests : IDisposable
     private FreezerGroup Start(bool prefersVersion2)
     {
         Needs.Root();
+        Needs.Program("sleep");
         string[] roots =
             [.. prefersVersion2 ? ["/sys/fs/cgroup/unified"] : Array.Empty<string>(), "/sys/fs/cgroup/freezer", "/sys/fs/cgroup"];
         string folder = Directory.CreateDirectory(Path.Combine(roots.First(Directory.Exists), _id)).FullName;

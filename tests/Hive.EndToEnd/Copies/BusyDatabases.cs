@@ -80,7 +80,8 @@ internal sealed class BusyDatabases(Rack rack) : IDisposable
 
     private async Task<bool> IsReadyAsync()
     {
-        if (await StatusAsync("busy", "phase") == "Failed") throw new InvalidOperationException((await HiveAsync("logs", "busy")).All);
+        bool hasEnded = await StatusAsync("busy", "phase") is "Succeeded" or "Failed";
+        if (hasEnded) throw new InvalidOperationException((await HiveAsync("logs", "busy")).All);
         return (await StatusAsync("busy", "containerStatuses")).Contains("\"ready\": true", StringComparison.Ordinal);
     }
 

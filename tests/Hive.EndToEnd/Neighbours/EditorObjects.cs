@@ -55,7 +55,7 @@ internal sealed class EditorObjects(int seed, Surroundings around)
         4 => ServiceWithEndpoints(),
         < 8 => [Policy()],
         8 => [Ingress()],
-        _ => new[] { PodWithHostPorts() },
+        _ => [PodWithHostPorts()],
     });
 
     private static T[] Several<T>(int count, Func<int, T> make) => [.. Enumerable.Range(0, count).Select(make)];

@@ -69,7 +69,7 @@ internal sealed class NeighbourRun(Site site, SiteCluster cluster, TimeSpan pati
             pod["spec"]!["containers"]![0]!["image"] = new string('X', name == "victim" ? 1 : 200_000);
             await _neighbour.CreateAsync(pod);
         }
-        bool HasArrived(string alert) => alert.Length <= MostOfReceiver && alert.Contains("victim", StringComparison.Ordinal);
+        static bool HasArrived(string alert) => alert.Length <= MostOfReceiver && alert.Contains("victim", StringComparison.Ordinal);
         await Poll.UntilAsync(() => _machine.Alerts.Any(HasArrived), "the neighbour's alert", 2 * Poll.Limit);
     }
 

@@ -53,7 +53,7 @@ public sealed class ShareTests
             CancellationToken.None);
 
         Assert.Null(await ApplyAsync(Plan(Policy("a", [], 3), Policy("b", [], 1))));
-        Assert.Equal(["ip saddr 10.42.0.2 accept", "drop"], inForce.Chains["ingress/10.42.0.2"].ToArray());
+        Assert.Equal("ip saddr 10.42.0.2 accept; drop", string.Join("; ", inForce.Chains["ingress/10.42.0.2"]));
         Assert.Contains("jump in/b/policy", inForce.Chains["ingress/10.42.0.3"]);
         Assert.Equal(("a", RuleRefusal.RulesRejected), quarantine.Refused.Select(one => (one.Owner.Namespace, one.Reason)).Single());
 

@@ -18,7 +18,6 @@ internal sealed class UpgradeLink : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    private readonly ClusterFile _cluster = ClusterOption.Load(InstalledPaths.ClusterFile);
     private readonly QueenAddresses _addresses;
     private readonly KubernetesClient _queens;
     private readonly HttpClient _direct;
@@ -26,17 +25,17 @@ internal sealed class UpgradeLink : IDisposable
 
     public UpgradeLink(UpgradeMember self)
     {
-        CertificateFolder certificates = ClusterCertificates.FolderOf(_cluster);
+        CertificateFolder certificates = ClusterCertificates.FolderOf(Cluster);
         var credentials = new ClientCredentials(certificates.LoadAuthority(), certificates.Load(self.Name));
         _addresses = self.IsQueen
-            ? new QueenAddresses([new Uri("https://" + _cluster.FindQueen(self.Name).Api)])
-            : new KnownQueens(_cluster, Path.Combine(_cluster.DataFolder, self.Name), NullLogger.Instance).Addresses;
+            ? new QueenAddresses([new Uri("https://" + Cluster.FindQueen(self.Name).Api)])
+            : new KnownQueens(Cluster, Path.Combine(Cluster.DataFolder, self.Name), NullLogger.Instance).Addresses;
         _queens = new KubernetesClient(new QueenPool(_addresses, credentials));
         _direct = new HttpClient(ClientHandlers.Create(credentials)) { Timeout = Patience };
         _route = self.IsQueen ? "/hive/v1/upgrade" : $"/hive/v1/drones/{self.Name}/upgrade";
     }
 
-    public ClusterFile Cluster => _cluster;
+    public ClusterFile Cluster { get; } = ClusterOption.Load(InstalledPaths.ClusterFile);
 
     /// <exception cref="UpgradeException">No queen has sent the list.</exception>
     public async Task<T[]> ListAsync<T>(string path, CancellationToken cancellation) where T : HiveObject, new()
@@ -91,8 +90,8 @@ internal sealed class UpgradeLink : IDisposable
     public async Task<string?> ProblemOfAsync(UpgradeMember member, CancellationToken cancellation)
     {
         var check = new Uri(member.IsQueen
-            ? $"https://{_cluster.FindQueen(member.Name).Api}/readyz?linearizable=true"
-            : $"http://{_cluster.FindDrone(member.Name).Listen}/readyz");
+            ? $"https://{Cluster.FindQueen(member.Name).Api}/readyz?linearizable=true"
+            : $"http://{Cluster.FindDrone(member.Name).Listen}/readyz");
         try
         {
             string answer = await _direct.GetStringAsync(check, cancellation);

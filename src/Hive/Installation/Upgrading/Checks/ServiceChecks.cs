@@ -82,7 +82,7 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
             where (target.Name ?? "") == port.Name && target.Port is > 0 and <= IPEndPoint.MaxPort
             from endpoint in slice.Endpoints
             where endpoint.Conditions.Ready != false
-            from address in endpoint.Addresses.Take(1).Select(text => AddressText.Address(text)).OfType<IPAddress>()
+            from address in endpoint.Addresses.Take(1).Select(AddressText.Address).OfType<IPAddress>()
             select new IPEndPoint(address, target.Port.GetValueOrDefault());
         SocketError[] errors = await Task.WhenAll(ready.Take(AskedEndpoints).Select(pod => ConnectAsync(pod, cancellation)));
         return errors.Length == 0 ? !HasReadyPodHere(service) : errors.All(error => error == SocketError.ConnectionRefused);
