@@ -20,7 +20,7 @@ public static class ConfinementChecks
     public static IEnumerable<string> OfRunning(Pod pod)
     {
         if (pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed) return [];
-        bool isUnisolated = !Confinement.Holds(pod)
+        bool isUnisolated = !Confinement.IsConfined(pod)
             && pod.Spec.Containers.Any(container => container.Image.StartsWith("hive.io/", StringComparison.Ordinal));
         return isUnisolated ? Of(pod.Spec).Append("run a built-in image without isolation (a new pod gets that)") : Of(pod.Spec);
     }

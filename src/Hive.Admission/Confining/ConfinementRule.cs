@@ -17,13 +17,13 @@ public sealed class ConfinementRule : IAdmissionRule
         if (call.IsDelete || call.Body is not null || call.Subresource.Length > 0) return null;
         if (call.New is Namespace space)
         {
-            if (Confinement.Holds(space) && call.Old is Namespace old && !Confinement.Holds(old)) NameViolations(call, space.Name);
+            if (Confinement.IsConfined(space) && call.Old is Namespace old && !Confinement.IsConfined(old)) NameViolations(call, space.Name);
             return null;
         }
         if (call.New.Metadata.Namespace.Length == 0 || (call.New is not Pod && ControllerWrites.IsController(call.Writer))) return null;
 
         string? host = FindForeignHost(call);
-        if (!Confinement.Holds(call.Cluster.Find<Namespace>("", call.New.Metadata.Namespace)))
+        if (!Confinement.IsConfined(call.Cluster.Find<Namespace>("", call.New.Metadata.Namespace)))
         {
             if (host is not null)
             {

@@ -43,7 +43,7 @@ public sealed class PodSecurity : IAdmissionRule
         if (BadLabel(call, labels) is { } refused) return refused;
         string level = labels.Get(Labels + "enforce") ?? Privileged;
         if (level == Privileged || call.Old is null || call.Old.Metadata.Labels.Get(Labels + "enforce") == level) return null;
-        if (level == Baseline && Confinement.Holds(space)) return null;
+        if (level == Baseline && Confinement.IsConfined(space)) return null;
         string? version = labels.Get(Labels + "enforce-version");
         string[] broken =
         [

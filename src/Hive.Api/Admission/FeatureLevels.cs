@@ -15,7 +15,7 @@ internal sealed class FeatureLevels(IQueen queen) : IAdmissionRule
     public Status? Admit(AdmissionCall call)
     {
         if (call.New is CustomObject || Reached() == FormatTable.Newest) return null;
-        if (Confinement.Holds(call.New as Namespace) && !Confinement.Holds(call.Old as Namespace))
+        if (Confinement.IsConfined(call.New as Namespace) && !Confinement.IsConfined(call.Old as Namespace))
         {
             return Refusal(call, $"the label {Confinement.Key}");
         }

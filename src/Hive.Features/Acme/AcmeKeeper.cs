@@ -56,7 +56,7 @@ internal sealed class AcmeKeeper(ObjectServer server, SelfCheck check, TimeSpan 
         await records.DeleteAsync(AcmeSecrets.Challenges, cancellation);
         if (++_ticks % TicksForHolds != 0) return;
         StoreSnapshot state = records.State;
-        if (records.Find(AcmeSecrets.Hosts) is null && !server.Storage.Scan<Namespace>(state, "").Any(Confinement.Holds)) return;
+        if (records.Find(AcmeSecrets.Hosts) is null && !server.Storage.Scan<Namespace>(state, "").Any(Confinement.IsConfined)) return;
         Ingress[] ingresses = new StoredRoutes(server.Storage, server.Served.Current, state).ForCertificates();
         await records.UpdateHoldsAsync(ingresses, StoredSettings.Read(state), cancellation);
     }

@@ -75,7 +75,7 @@ public sealed class ProcessRuntime : IContainerRuntime
         _plainFeatures.FindLackAsync(feature, handler, cancellation);
 
     public IFeatureSource For(Pod pod, IEnumerable<Container> containers) =>
-        !Confinement.Holds(pod) && containers.Any(container => _plainImages.Has(container.Image)) ? _plainFeatures : _isolatedFeatures;
+        !Confinement.IsConfined(pod) && containers.Any(container => _plainImages.Has(container.Image)) ? _plainFeatures : _isolatedFeatures;
 
     /// <param name="hasPodNetwork">True if sandboxes have an address and get their own network
     /// namespaces.</param>

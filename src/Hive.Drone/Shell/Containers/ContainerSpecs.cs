@@ -148,7 +148,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
             WorkingDirectory = container.WorkingDir,
             HostNetwork = pod.Spec.HostNetwork,
             HostPid = pod.Spec.HostPID,
-            IsConfined = Confinement.Holds(pod),
+            IsConfined = Confinement.IsConfined(pod),
             HostIpc = pod.Spec.HostIPC,
             HasOwnUsers = pod.Spec.HostUsers == false,
             SharedPid = pod.Spec.ShareProcessNamespace == true,

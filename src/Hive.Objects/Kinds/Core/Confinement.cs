@@ -15,9 +15,9 @@ public static class Confinement
     /// <summary>The image that is the node's own file system.</summary>
     public const string HostImage = "hive.io/host:1";
 
-    public static bool Holds(Namespace? space) => space?.Metadata.Labels.Get(Key) == "true";
+    public static bool IsConfined(Namespace? space) => space?.Metadata.Labels.Get(Key) == "true";
 
-    public static bool Holds(Pod pod) => pod.Metadata.Annotations.Get(Key) == "true";
+    public static bool IsConfined(Pod pod) => pod.Metadata.Annotations.Get(Key) == "true";
 
     public static bool SharesHostsWith(ObjectMeta route, string space) =>
         (route.Annotations.Get(ShareHosts) ?? "").Split(',', StringSplitOptions.TrimEntries).Contains(space);

@@ -58,7 +58,7 @@ internal sealed class NamespaceConfiner(KubernetesClient client, Person person, 
     {
         if (!RootRights.RunPods(rules)) return false;
         bool canBeConfined = !RootRights.ChangeNamespace(rules);
-        if (canBeConfined && Confinement.Holds(await _objects.GetAsync<Namespace>("", Space))) return false;
+        if (canBeConfined && Confinement.IsConfined(await _objects.GetAsync<Namespace>("", Space))) return false;
         Say($"Warning: {person.Name} can run any pod in {Space}, and so can become root on every node, and take other namespaces' traffic. "
             + (canBeConfined ? "--confine prevents that." : "--role admin --confine prevents that."));
         return canBeConfined && mayAsk && HasTerminal && Ask("Confine the namespace now?");
@@ -96,7 +96,7 @@ internal sealed class NamespaceConfiner(KubernetesClient client, Person person, 
             "Group" => groups.Contains(subject.Name),
             _ => subject.Namespace == Space,
         };
-        bool isConfined = Confinement.Holds(await _objects.GetAsync<Namespace>("", Space));
+        bool isConfined = Confinement.IsConfined(await _objects.GetAsync<Namespace>("", Space));
         IEnumerable<Pod> older = isConfined ? await _objects.ListAsync<Pod>(Space) : [];
         List<RootAccount> accounts = await RootAccounts.FindAsync(client, Space, cancellation);
         IEnumerable<string> ofPods =

@@ -58,7 +58,7 @@ internal static class RootAccounts
     /// <summary>Returns why the pods of a namespace reach the nodes, or null.</summary>
     private static async Task<string?> FindOpeningAsync(Namespace space, VolumeObjects objects)
     {
-        if (!Confinement.Holds(space)) return "which is not confined";
+        if (!Confinement.IsConfined(space)) return "which is not confined";
         Pod? older = (await objects.ListAsync<Pod>(space.Name)).FirstOrDefault(pod => ConfinementChecks.OfRunning(pod).Any());
         return older is null ? null : $"whose pod {older.Name} is older than its confinement";
     }
