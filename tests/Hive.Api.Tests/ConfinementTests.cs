@@ -67,9 +67,30 @@ public sealed class ConfinementTests(ApiFixture api) : IClassFixture<ApiFixture>
         const string External = "externalIPs: [192.0.2.1]";
         Assert.StartsWith("only an", await WriteAsync(_space, "services", $"{External}, {Port}", user: null), StringComparison.Ordinal);
 
-        Assert.Equal("", await WriteAsync(_space, "services", $"{External}, {Port}, selector: {{app: web}}"));
+        Assert.Equal("", await WriteAsync(_space, "services", $"{External}, {Port}"));
         Assert.StartsWith(
             "Forbidden", await WriteAsync(_space, "services", $"{External}, ports: [{{port: 443}}]"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Editor_cannot_change_the_path_of_an_administrators_rule_for_all_hosts()
+    {
+        static string Rule(string path) =>
+            $$"""rules: [{http: {paths: [{path: {{path}}, pathType: Prefix, backend: {service: {name: web, port: {number: 80} } } }]} }]""";
+        Assert.StartsWith("only an", await WriteAsync(_space, "ingresses", Rule("/blog"), user: null), StringComparison.Ordinal);
+
+        Assert.StartsWith("Forbidden", await WriteAsync(_space, "ingresses", Rule("/login")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Load_balancer_cannot_wait_behind_the_host_port_of_a_neighbour()
+    {
+        const string Pod = "containers: [{name: c, image: 'web:1', ports: [{containerPort: 80, hostPort: 8054}]}]";
+        Assert.Equal("", await WriteAsync(Neighbour, "pods", Pod, user: null));
+
+        string answer = await WriteAsync(_space, "services", "type: LoadBalancer, ports: [{port: 8054}]");
+
+        Assert.Matches("^Forbidden.*8054/TCP, which is a host port", answer);
     }
 
     [Fact]

@@ -112,6 +112,13 @@ public sealed class LoginTests : IAsyncLifetime
 
         (await AsPersonAsync("kubectl", "run", "root", "--image", "hive.io/host:1")).MustFail("the node's file system");
         Assert.DoesNotContain(Root, (await _cluster.HiveAsync("doctor")).Output, StringComparison.Ordinal);
+        (await _cluster.HiveAsync([.. enroll, "--confine"])).MustFail("service/db may not");
+
+        (await _cluster.KubectlAsync("create", "clusterrole", "labeller", "--verb=patch", "--resource=namespaces")).Must();
+        (await _cluster.KubectlAsync("create", "clusterrolebinding", "labeller", "--clusterrole=labeller", "--user=cy")).Must();
+        Assert.Contains(Root, (await _cluster.HiveAsync("doctor")).Output, StringComparison.Ordinal);
+        ToolResult ended = await _cluster.KubectlAsync("label", "namespace", "blog", "hive.io/confined-");
+        Assert.Contains("no longer confined", ended.Must().All, StringComparison.Ordinal);
     }
 
     private async Task<Running> StartProviderAsync()

@@ -8,7 +8,7 @@ public static class ConfinementChecks
     public static IEnumerable<string> Of(HiveObject? item, IClusterReader cluster) => item switch
     {
         null => [],
-        Service service => Of(service),
+        Service service => Of(service).Concat(OfBalancer(service, cluster)),
         Endpoints or EndpointSlice => OfEndpoints(item, cluster),
         Ingress ingress => OfAnnotations(ingress).Concat(OfHosts(ingress)),
         CustomObject { Kind: "Gateway" } when RouteHosts.IsOfGatewayApi(item) => ["have a Gateway"],
@@ -21,7 +21,7 @@ public static class ConfinementChecks
     {
         if (pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed) return [];
         bool isUnisolated = !Confinement.IsConfined(pod)
-            && pod.Spec.Containers.Any(container => container.Image.StartsWith("hive.io/", StringComparison.Ordinal));
+            && PodSecurity.Images(pod.Spec).Any(image => image.StartsWith("hive.io/", StringComparison.Ordinal));
         return isUnisolated ? Of(pod.Spec).Append("run a built-in image without isolation (a new pod gets that)") : Of(pod.Spec);
     }
 
@@ -45,6 +45,23 @@ public static class ConfinementChecks
         {
             if (key.EndsWith("/allow-shared-ip", StringComparison.Ordinal)) yield return $"share an address by the key {Shown([value])}";
         }
+    }
+
+    /// <summary>A load balancer on the nodes would get the calls of such a port whenever its pod is replaced.</summary>
+    private static IEnumerable<string> OfBalancer(Service service, IClusterReader cluster)
+    {
+        if (service.Spec.Type != ServiceType.LoadBalancer) return [];
+        HiveObject[] users =
+            [.. cluster.All<Pod>(), .. cluster.All<Deployment>(), .. cluster.All<StatefulSet>(), .. cluster.All<DaemonSet>()];
+        IEnumerable<string> hostPorts =
+            from user in users
+            where user.Metadata.Namespace != service.Namespace
+            let pod = PodSpecs.Of(user)!
+            from container in pod.Containers.Concat(pod.InitContainers)
+            from port in container.Ports
+            select $"{(pod.HostNetwork ? port.Port : port.HostPort)}/{port.Protocol}";
+        return service.Spec.Ports.Select(NodeBalancing.KeyOf).Intersect(hostPorts)
+            .Select(port => $"have a load balancer on {port}, which is a host port of another namespace");
     }
 
     private static IEnumerable<string> OfEndpoints(HiveObject item, IClusterReader cluster)

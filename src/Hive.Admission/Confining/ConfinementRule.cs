@@ -1,10 +1,11 @@
+using System.Text.Json.Nodes;
 using Hive.Objects;
 
 namespace Hive.Admission;
 
 /// <summary>
 /// Refuses what a confined namespace may not have. An administrator can still write such a Service or route,
-/// and it then stays valid. In other namespaces, a host that belongs to another one gives a warning.
+/// and only an administrator can change it. In other namespaces, a host that belongs to another one gives a warning.
 /// </summary>
 public sealed class ConfinementRule : IAdmissionRule
 {
@@ -17,7 +18,7 @@ public sealed class ConfinementRule : IAdmissionRule
         if (call.IsDelete || call.Body is not null || call.Subresource.Length > 0) return null;
         if (call.New is Namespace space)
         {
-            if (Confinement.IsConfined(space) && call.Old is Namespace old && !Confinement.IsConfined(old)) NameViolations(call, space.Name);
+            if (call.Old is Namespace old) WarnOfChange(call, old, space);
             return null;
         }
         if (call.New.Metadata.Namespace.Length == 0 || (call.New is not Pod && ControllerWrites.IsController(call.Writer))) return null;
@@ -32,10 +33,37 @@ public sealed class ConfinementRule : IAdmissionRule
             return null;
         }
         string? violation = host is null
-            ? ConfinementChecks.Of(call.New, call.Cluster).Except(ConfinementChecks.Of(call.Old, call.Cluster)).FirstOrDefault()
+            ? ConfinementChecks.Of(call.New, call.Cluster).Except(Tolerated(call)).FirstOrDefault()
             : $"use the host {host}, which belongs to another namespace. {HowToShare}";
         if (violation is null) return null;
         return Judge(call, $"the namespace {call.New.Metadata.Namespace} is confined, so it may not {violation}");
+    }
+
+    /// <summary>The violations that the object may keep through this write.</summary>
+    private static IEnumerable<string> Tolerated(AdmissionCall call)
+    {
+        if (call.Old is not { } old) return [];
+        bool mayKeep = PodSpecs.Of(old) is not null || JsonNode.DeepEquals(RoutingOf(old), RoutingOf(call.New));
+        return mayKeep ? ConfinementChecks.Of(old, call.Cluster) : [];
+    }
+
+    /// <summary>The parts of an object that decide which calls it gets. A new path or port can take further ones.</summary>
+    private static JsonObject RoutingOf(HiveObject item)
+    {
+        JsonObject routing = HiveJson.ToNode(item).AsObject();
+        routing["metadata"] = item is Ingress ? routing["metadata"]?["annotations"]?.DeepClone() : null;
+        routing.Remove("status");
+        return routing;
+    }
+
+    private static void WarnOfChange(AdmissionCall call, Namespace old, Namespace space)
+    {
+        bool wasConfined = Confinement.IsConfined(old), isConfined = Confinement.IsConfined(space);
+        if (isConfined && (!wasConfined || call.DryRun)) NameViolations(call, space.Name);
+        if (wasConfined && !isConfined)
+        {
+            call.Warnings.Add($"the namespace {space.Name} is no longer confined. The label {Confinement.Key}=true confines it again");
+        }
     }
 
     private static Status? Judge(AdmissionCall call, string violation)
@@ -78,17 +106,26 @@ public sealed class ConfinementRule : IAdmissionRule
     {
         IEnumerable<(string, string)> Of<T>(Func<T, IEnumerable<string>>? check = null) where T : HiveObject =>
             from item in cluster.All<T>(space)
+            where item is not (ReplicaSet or Job) || item.Metadata.OwnerReferences.Count == 0
             from text in check?.Invoke(item) ?? ConfinementChecks.Of(item, cluster)
             select ($"{KindOf<T>.Definition.Kind.ToLowerInvariant()}/{item.Name}", text);
 
-        HashSet<string> ofOthers = [.. cluster.All<Ingress>()
-            .Where(other => other.Namespace != space && !Confinement.SharesHostsWith(other.Metadata, space))
-            .SelectMany(RouteHosts.Of)];
         return
         [
-            .. Of<Deployment>(), .. Of<StatefulSet>(), .. Of<DaemonSet>(), .. Of<CronJob>(), .. Of<Service>(), .. Of<Ingress>(),
-            .. Of<Ingress>(own => RouteHosts.Of(own).Where(ofOthers.Contains).Select(host => $"share {host} with another namespace")),
+            .. Of<Deployment>(), .. Of<StatefulSet>(), .. Of<DaemonSet>(), .. Of<ReplicaSet>(), .. Of<ReplicationController>(),
+            .. Of<CronJob>(), .. Of<Job>(), .. Of<Service>(), .. Of<Ingress>(),
+            .. Of<Ingress>(own => ContestedHosts(own, cluster).Select(host => $"share {host} with another namespace")),
             .. Of<Pod>(ConfinementChecks.OfRunning),
         ];
     }
+
+    /// <summary>The hosts that another namespace names too, without the holder's consent.</summary>
+    private static IEnumerable<string> ContestedHosts(Ingress own, IClusterReader cluster) => cluster.All<Ingress>()
+        .Where(other => other.Namespace != own.Namespace)
+        .Where(other => !Confinement.SharesHostsWith(other.Metadata, own.Namespace))
+        .Where(other => !Confinement.SharesHostsWith(own.Metadata, other.Namespace) || IsOlder(other, own))
+        .SelectMany(RouteHosts.Of)
+        .Intersect(RouteHosts.Of(own));
+
+    private static bool IsOlder(Ingress one, Ingress other) => one.Metadata.CreationTimestamp < other.Metadata.CreationTimestamp;
 }

@@ -45,6 +45,10 @@ internal sealed class ServiceShares
     private static long EntriesOf(Service service, IEnumerable<EndpointSlice> slices)
     {
         ServiceSpec spec = service.Spec;
+
+        // A headless Service has no rules. Its names in the DNS grow only with its endpoints.
+        if (spec.ClusterIP == "None") return 1 + slices.Sum(slice => slice.Endpoints.Count);
+
         long balancers = NodeBalancing.IsOn(service) ? 1 : service.Status.LoadBalancer.Ingress.Count;
         long addresses = 1 + spec.ExternalIPs.Count + balancers + LoadBalancerSources.Of(service).Count;
 

@@ -10,14 +10,11 @@ public sealed record NodeProxy(int HttpPort, int HttpsPort, string Address)
 {
     public const string Annotation = "hive.io/ingress-proxy";
 
-    /// <summary>A drone that went back to one of these releases leaves the annotation behind.</summary>
-    private static readonly string[] EarlierReleases = ["+hive0.1.", "+hive0.2."];
-
     /// <summary>Returns null if the node does not serve, or has a drone of an earlier release.</summary>
     public static NodeProxy? Of(Node node)
     {
-        string version = node.Status.NodeInfo.KubeletVersion;
-        if (!HiveIngress.IsServing(node) || EarlierReleases.Any(one => version.Contains(one, StringComparison.Ordinal))) return null;
+        // A drone that went back to an earlier release leaves the annotation behind.
+        if (!HiveIngress.IsServing(node) || DroneReleases.IsBeforeVersion03(node)) return null;
         if (node.Metadata.Annotations.Get(Annotation)?.Split(',') is not [var http, var https, var address, ..]) return null;
 
         string[] open = node.Metadata.Annotations.Get(HiveIngress.PortsAnnotation)!.Split(',');

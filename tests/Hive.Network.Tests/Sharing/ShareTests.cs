@@ -29,6 +29,15 @@ public sealed class ShareTests
     }
 
     [Fact]
+    public void Headless_service_is_not_charged_for_rules()
+    {
+        Service service = PortArbiterTests.Balancer([.. Enumerable.Range(1, 40_000)]);
+        service = service with { Spec = service.Spec with { Type = ServiceType.ClusterIP, ClusterIP = "None" } };
+
+        Assert.Empty(new ServiceShares([service], []).Refused);
+    }
+
+    [Fact]
     public void Policy_beyond_the_share_closes_only_its_own_pods()
     {
         NetworkPolicyPeer[] peers = [.. Enumerable.Range(0, 1200).Select(_ => new NetworkPolicyPeer { PodSelector = new() })];

@@ -27,6 +27,7 @@ internal sealed class NamespaceConfiner(KubernetesClient client, Person person, 
     public async Task<bool> RunAsync(bool? isWanted, bool acceptsViolations)
     {
         if (person.Role is null || person.Namespace is null) return true;
+        if (isWanted == true && Space.Length == 0) return Refuse("--confine needs the name of a namespace after -n");
         try
         {
             IReadOnlyList<PolicyRule> rules = (await _objects.GetAsync<ClusterRole>("", person.Role)).Rules;
@@ -73,7 +74,7 @@ internal sealed class NamespaceConfiner(KubernetesClient client, Person person, 
         {
             return Refuse("a queen of an earlier release cannot confine a namespace. Upgrade the cluster first");
         }
-        string[] violations = [.. trial.Warnings, .. await FindOtherWaysAsync()];
+        string[] violations = [.. trial.Warnings, .. await FindOtherWaysAsync(), .. await FindEarlierDronesAsync()];
         if (violations.Length > 0)
         {
             Say($"These break the confinement of {Space}. They keep their access until you remove them, and such pods cannot start again:");
@@ -96,15 +97,14 @@ internal sealed class NamespaceConfiner(KubernetesClient client, Person person, 
             "Group" => groups.Contains(subject.Name),
             _ => subject.Namespace == Space,
         };
-        bool isConfined = Confinement.IsConfined(await _objects.GetAsync<Namespace>("", Space));
-        IEnumerable<Pod> older = isConfined ? await _objects.ListAsync<Pod>(Space) : [];
         List<RootAccount> accounts = await RootAccounts.FindAsync(client, Space, cancellation);
-        IEnumerable<string> ofPods =
-            from pod in older
-            from text in Admission.ConfinementChecks.OfRunning(pod).Take(1)
-            select $"pod/{pod.Name} may not {text}";
-        return accounts.Where(one => IsWithinReach(one.Subject)).Select(one => $"the {one} {one.Reason}").Concat(ofPods);
+        return accounts.Where(one => IsWithinReach(one.Subject)).Select(one => $"the {one} {one.Reason}");
     }
+
+    private async Task<IEnumerable<string>> FindEarlierDronesAsync() =>
+        from node in await _objects.ListAsync<Node>()
+        where DroneReleases.IsBeforeVersion03(node)
+        select $"node/{node.Name} runs an earlier release, which does not isolate every image";
 
     private Task<ApiAnswer> LabelAsync(string query)
     {

@@ -32,14 +32,15 @@ internal static class RootAccounts
         {
             openings[space.Name] = space.Name == assumedConfined ? null : await FindOpeningAsync(space, objects);
         }
+        bool IsClosed(string space) => openings.TryGetValue(space, out string? opening) && opening is null;
         while (true)
         {
             List<RootAccount> found = [.. grants.Select(grant => Judge(grant, openings)).OfType<RootAccount>()];
 
             // A user who runs pods in a namespace has the rights of its service accounts.
-            RootAccount? lent = found.Find(one => one.IsServiceAccount && openings.GetValueOrDefault(one.Subject.Namespace, "") is null);
-            if (lent is null) return found;
-            openings[lent.Subject.Namespace] = $"which has the {lent}";
+            RootAccount? inside = found.Find(one => one.IsServiceAccount && IsClosed(one.Subject.Namespace));
+            if (inside is null) return found;
+            openings[inside.Subject.Namespace] = $"which has the {inside}";
         }
     }
 
@@ -49,10 +50,20 @@ internal static class RootAccounts
         {
             return RootRights.FindInCluster(grant.Rules) is { } right ? new(grant.Subject, "", $"may {right} in the whole cluster") : null;
         }
-        if (!RootRights.RunPods(grant.Rules)) return null;
-        string? opening = openings.GetValueOrDefault(grant.Namespace);
-        if (opening is null && RootRights.ChangeNamespace(grant.Rules)) opening = "and may end its confinement";
-        return opening is null ? null : new(grant.Subject, grant.Namespace, $"may run pods in the namespace {grant.Namespace}, {opening}");
+        return FindReason(grant, openings.GetValueOrDefault(grant.Namespace)) is { } reason
+            ? new(grant.Subject, grant.Namespace, reason)
+            : null;
+    }
+
+    /// <param name="opening">Why the pods of the binding's namespace reach the nodes. Null if they do not.</param>
+    private static string? FindReason(Grant grant, string? opening)
+    {
+        string space = grant.Namespace;
+        if (opening is not null && RootRights.RunPods(grant.Rules)) return $"may run pods in the namespace {space}, {opening}";
+
+        // The right to run pods may come from another binding, or from a group.
+        if (opening is null && RootRights.ChangeNamespace(grant.Rules)) return $"may end the confinement of the namespace {space}";
+        return space == "kube-system" && RootRights.ReadCredentials(grant.Rules) ? $"may read the credentials in {space}" : null;
     }
 
     /// <summary>Returns why the pods of a namespace reach the nodes, or null.</summary>

@@ -31,10 +31,15 @@ internal static class RootRights
     public static bool ChangeNamespace(IReadOnlyList<PolicyRule> rules) =>
         Allow(rules, "update", "", "namespaces", "") || Allow(rules, "patch", "", "namespaces", "");
 
+    public static bool ReadCredentials(IReadOnlyList<PolicyRule> rules) =>
+        Allow(rules, "get", "", "secrets", "") || Allow(rules, "list", "", "secrets", "")
+        || Allow(rules, "create", "", "serviceaccounts", "token");
+
     /// <summary>Returns a right that leads to root if it holds in the whole cluster, or null.</summary>
     public static string? FindInCluster(IReadOnlyList<PolicyRule> rules)
     {
         if (RunPods(rules)) return "run pods";
+        if (ChangeNamespace(rules)) return "change namespaces";
         return OfCluster.Where(right => Allow(rules, right.Verb, right.Group, right.Resource, right.Part))
             .Select(right => $"{right.Verb} {right.Resource}/{right.Part}".TrimEnd('/'))
             .FirstOrDefault();

@@ -1,0 +1,10 @@
+namespace Hive.Objects;
+
+/// <summary>Tells the release of a node's drone from its status.</summary>
+public static class DroneReleases
+{
+    private static readonly string[] BeforeVersion03 = ["+hive0.1.", "+hive0.2."];
+
+    public static bool IsBeforeVersion03(Node node) =>
+        BeforeVersion03.Any(mark => node.Status.NodeInfo.KubeletVersion.Contains(mark, StringComparison.Ordinal));
+}
