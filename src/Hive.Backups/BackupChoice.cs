@@ -37,7 +37,8 @@ internal sealed record BackupChoice(ClaimEntry Entry, bool Copies = false, bool 
         bool isKnownLoss = !folder.Exists && LocalStorage.HasData(volume);
         if (facts.Awaited is not null && !isKnownLoss) return Waits(facts);
         if (folder.Exists || LocalStorage.IsNew(volume)) return new(ClaimEntry.Empty(claim), Copies: folder.Exists);
-        return Failed(claim, $"there is no folder {folder.Name} on {LocalStorage.NodeOf(volume)}. Mount its disk, restore the claim, "
+        string node = LocalStorage.NodeOf(volume)!;
+        return Failed(claim, $"there is no folder {folder.Name} on {node}. Mount its disk, run {VolumeRecovery.CommandFor(node)}, "
             + $"or give it up with {ShellCommand.Cite($"hive volume load {claim.Name} -n {claim.Namespace} --empty")}");
     }
 

@@ -26,6 +26,7 @@ internal sealed class BackupTrial(ChosenBackup backup, Action<string> tell, Canc
         BackupCatalog catalog = await backup.Repository.ListAsync(cancellation);
         _lacks.AddRange(backup.Manifest.Problems);
         _lacks.AddRange(backup.Manifest.Account?.LeftOut.Where(entry => !entry.IsProblem).Select(entry => $"{entry}") ?? []);
+        _lacks.AddRange(backup.Manifest.Volumes.Select(copy => copy.Doubt()).OfType<string>());
         await TryAsync("keys", () => Task.FromResult(TryKeys()));
         await TryAsync("state", TryStateAsync);
         foreach (VolumeCopy copy in backup.Manifest.Volumes) await TryAsync($"{copy}", () => TryVolumeAsync(copy, catalog));

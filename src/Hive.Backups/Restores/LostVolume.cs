@@ -33,12 +33,12 @@ internal sealed record LostVolume(PersistentVolumeClaim Claim, PersistentVolume 
         }
         string? awaited = Claim.Metadata.Annotations.Get(LocalStorage.AwaitingData);
         bool awaitsBackup = RestoredClaim.BackupOf(Claim) is not null;
-        if (awaited is not null && !awaitsBackup && LocalStorage.IsNew(Volume)) return this;
+        if (awaited is not null && !awaitsBackup && LocalStorage.IsNew(Volume)) return WithoutData();
         if (manifest.Find(Claim.Namespace, Claim.Name) is not { } copy)
         {
             string reason = manifest.Account?.Find(Claim.Namespace, Claim.Name)?.Reason is { Length: > 0 } told ? $" ({told})" : "";
             return allowsEmpty || LocalStorage.IsNew(Volume)
-                ? this
+                ? WithoutData()
                 : Refused($"this backup has no copy of it{reason}; --backup chooses another one, and --empty starts it without data");
         }
         if (isNamed) return this with { Copy = copy };
@@ -48,10 +48,12 @@ internal sealed record LostVolume(PersistentVolumeClaim Claim, PersistentVolume 
         }
         bool isOlderThanClaim = copy.Time < Claim.Metadata.CreationTimestamp?.ToDateTimeOffset().UtcDateTime;
         if (!isOlderThanClaim || awaitsBackup) return this with { Copy = copy };
-        return allowsEmpty
-            ? this
-            : Refused($"its copy is that of an earlier claim with this name; --backup {backupId} loads it, and --empty none");
+
+        // A restored claim is younger than its copy too. So no option for all claims gives such a copy up.
+        return Refused($"its copy is that of an earlier claim with this name, as after a restore; --backup {backupId} loads it");
     }
 
     public LostVolume Refused(string obstacle) => this with { Obstacle = obstacle };
+
+    private LostVolume WithoutData() => this with { Copy = null };
 }

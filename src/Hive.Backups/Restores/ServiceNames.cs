@@ -18,9 +18,8 @@ internal sealed partial class ServiceNames(HashSet<string> services, string from
     /// <summary>Returns true if the object has changed.</summary>
     public bool Rewrite(SavedObject item)
     {
-        bool isData = item.Type is "Secret" or "ConfigMap";
         bool hasChanged = false;
-        foreach (JsonValue value in TextsOf(item.Json[isData ? "data" : "spec"], isData || item.IsCustom).ToArray())
+        foreach (JsonValue value in SettingsOf(item).ToArray())
         {
             string text = (string)value!;
             string next = item.Type == "Secret" ? RewriteEncoded(text) : Rewrite(text);
@@ -31,6 +30,16 @@ internal sealed partial class ServiceNames(HashSet<string> services, string from
         }
         return hasChanged;
     }
+
+    /// <summary>Finds what no rule can tell from another word, such as <c>-hdb.shop</c> or <c>$(HOST).shop</c>.</summary>
+    public bool MayNameOriginal(SavedObject item) => SettingsOf(item)
+        .Select(value => item.Type == "Secret" ? Encoding.UTF8.GetString(Convert.FromBase64String((string)value!)) : (string)value!)
+        .SelectMany(text => HostName().Matches(text))
+        .Any(host => host.Value.EndsWith($".{from}", StringComparison.Ordinal));
+
+    private static IEnumerable<JsonValue> SettingsOf(SavedObject item) => item.Type is "Secret" or "ConfigMap"
+        ? TextsOf(item.Json["data"], counts: true)
+        : TextsOf(item.Json["spec"], counts: item.IsCustom);
 
     private static IEnumerable<JsonValue> TextsOf(JsonNode? node, bool counts) => node switch
     {
@@ -52,7 +61,7 @@ internal sealed partial class ServiceNames(HashSet<string> services, string from
         for (int at = 0; at < labels.Length; at++)
         {
             bool isFull = labels.ElementAtOrDefault(at + 1) == "svc";
-            bool isShort = at > 0 && at == labels.Length - 1 && services.Contains(labels[at - 1]);
+            bool isShort = at > 0 && at == labels.Length - 1 && services.Contains(labels[at - 1].TrimStart('-'));
             if (labels[at] == from && (isFull || isShort)) labels[at] = to;
         }
         return string.Join('.', labels);

@@ -1,5 +1,6 @@
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Timeline;
 using Hive.Transfer;
 using Hive.Transfer.Volumes;
@@ -22,6 +23,7 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
         Pod[] all = await _objects.ListAsync<Pod>(claims[0].Namespace);
         foreach (Pod pod in all.Where(pod => pod.Spec.NodeName == node && !HasEnded(pod) && ClaimName.AllOf(pod).Any(claims.Contains)))
         {
+            if (IsBare(pod)) await CheckSuccessorAsync(pod);
             reporter.Say($"{pod.Namespace}/{pod.Name}: replacing this pod");
             await _objects.DeleteAsync(pod, atOnce: !nodeAnswers);
             if (!IsBare(pod)) continue;
@@ -37,12 +39,7 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
     public async Task CreateAgainAsync(Pod former)
     {
         if (await _objects.FindAsync<Pod>(former.Namespace, former.Name) is not null) return;
-        Pod next = VolumeObjects.Read<Pod>(ObjectContent.ToCreate(HiveJson.ToNode(former)));
-        await _objects.CreateAsync(next with
-        {
-            Metadata = next.Metadata with { OwnerReferences = former.Metadata.OwnerReferences },
-            Spec = next.Spec with { NodeName = "", EphemeralContainers = [] },
-        });
+        await _objects.CreateAsync(SuccessorOf(former));
     }
 
     /// <summary>Waits until each claim has a pod, and all its pods are ready.</summary>
@@ -68,6 +65,26 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
     private static bool HasEnded(Pod pod) => pod.Status.Phase is PodPhase.Succeeded or PodPhase.Failed;
 
     private static bool IsReady(Pod pod) => pod.Status.Conditions.Find(PodConditionType.Ready)?.Status == ConditionStatus.True;
+
+    private static Pod SuccessorOf(Pod former)
+    {
+        Pod next = VolumeObjects.Read<Pod>(ObjectContent.ToCreate(HiveJson.ToNode(former)));
+        return next with
+        {
+            Metadata = next.Metadata with { OwnerReferences = former.Metadata.OwnerReferences },
+            Spec = next.Spec with { NodeName = "", EphemeralContainers = [] },
+        };
+    }
+
+    /// <summary>No other object has the spec of a pod without a controller. So it stays if its successor would be refused.</summary>
+    private async Task CheckSuccessorAsync(Pod pod)
+    {
+        string trial = VolumeObjects.PathOf<Pod>(pod.Namespace) + "?dryRun=All";
+        ApiAnswer answer = await client.CreateAsync(trial, HiveJson.ToNode(SuccessorOf(pod)), cancellation);
+        bool endsWithDeletion = answer.Code == 409 || answer.Message.Contains(MessageParts.ExceededQuota, StringComparison.Ordinal);
+        if (answer.Ok || endsWithDeletion) return;
+        throw new BackupException($"its volume is loaded, but the pod {pod.Name} could not be created again: {answer.Message}");
+    }
 
     private async Task<List<ClaimName>> FindUnreadyAsync(IReadOnlyList<ClaimName> claims)
     {

@@ -46,10 +46,15 @@ public sealed class LostNodeTests : IAsyncLifetime
         (await _cluster.HiveAsync(Restore)).MustFail("nothing was restored");
         await InterruptAfterWrongCopyAsync("conf");
 
+        // The cache has no copy, and the pod without a controller would be refused.
+        await EnforceAsync("baseline");
         ToolResult first = await _cluster.HiveAsync([.. Restore, "--yes"]);
-        first.MustFail("claims that were not restored: 1");
+        first.MustFail("claims that were not restored: 2");
+        Assert.NotNull(await Api.FindAsync<Pod>("default", "solo"));
+        await EnforceAsync("privileged");
         Assert.Matches($@"default +data +\S+ +\d\w+ +{Other}", first.Output);
         await HiveAsync([.. Restore, "--yes", "--empty"]);
+        Assert.Contains("Nothing was loaded", await HiveAsync([.. Restore, "--yes"]), StringComparison.Ordinal);
 
         await AssertRunsWithSavedDataAsync();
         await ReturnAsync(newer);
@@ -154,6 +159,13 @@ public sealed class LostNodeTests : IAsyncLifetime
         await AssertRunsWithSavedDataAsync();
         Assert.Matches(
             $"`hive backup restore node {Other}` brings its volumes back as they were", await HiveAsync("node", "remove", Other));
+    }
+
+    private async Task EnforceAsync(string level)
+    {
+        Namespace space = await Api.GetAsync<Namespace>("", "default");
+        StringMap labels = space.Metadata.Labels.With("pod-security.kubernetes.io/enforce", level);
+        await Api.ReplaceAsync(space with { Metadata = space.Metadata with { Labels = labels } });
     }
 
     private string In(string name) => Path.Combine(_cluster.Folder, name);

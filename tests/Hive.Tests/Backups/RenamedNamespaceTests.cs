@@ -33,11 +33,23 @@ public sealed class RenamedNamespaceTests
         "subjects: [{namespace: trial}, {namespace: ci}, {name: 'system:serviceaccounts:trial'}]")]
     [InlineData("v1 ConfigMap", "data: {a: 'pg://u@db-0.db.shop.svc.cluster.local:1/shop www.shop db.shop.example'}",
         "data: {a: 'pg://u@db-0.db.trial.svc.cluster.local:1/shop www.shop db.shop.example'}")]
+    [InlineData("v1 ConfigMap", "data: {a: '${HOST:-db.shop}'}", "data: {a: '${HOST:-db.trial}'}")]
     [InlineData("v1 Secret", "data: {a: ZGIuc2hvcA==, b: /w==}", "data: {a: ZGIudHJpYWw=, b: /w==}")]
     public void Copy_names_only_what_is_its_own(string type, string before, string after)
     {
         SavedObject copy = _renamed.Rename(Saved.Read($"{type} shop/a | | {before}\nv1 Service shop/db"))[0];
 
         Assert.Equal(Saved.Read($"{type} trial/a | | {after}")[0].Json.ToJsonString(), copy.Json.ToJsonString());
+    }
+
+    [Theory]
+    [InlineData("mysql -hdb.shop")]
+    [InlineData("$(HOST).shop")]
+    [InlineData("%2Fdb.shop%3A5432")]
+    public void Text_that_may_name_the_original_gets_a_warning(string text)
+    {
+        _renamed.Rename(Saved.Read($"v1 ConfigMap shop/a | | data: {{a: '{text}'}}\nv1 Service shop/db"));
+
+        Assert.Contains("ends in .shop", Assert.Single(_renamed.Notes), StringComparison.Ordinal);
     }
 }

@@ -25,7 +25,7 @@ public sealed class RestoreRuleTests
         // As in a backup of an earlier release, there is no account.
         var manifest = new BackupManifest(1, new(Created, 0), [], null, new Dictionary<string, string>(), [copy], []);
 
-        LostVolume lost = new LostVolume(claim, LeftFolders.VolumeFor("v", "n1")).Decide(manifest, "id", isNamed, allowsEmpty: false);
+        LostVolume lost = new LostVolume(claim, LeftFolders.VolumeFor("v", "n1")).Decide(manifest, "id", isNamed, allowsEmpty: true);
 
         if (obstacle is null) Assert.Equal((copy, null), (lost.Copy, lost.Obstacle));
         else Assert.Contains(obstacle, lost.Obstacle, StringComparison.Ordinal);

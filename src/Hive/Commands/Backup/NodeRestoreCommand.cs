@@ -67,7 +67,9 @@ internal static class NodeRestoreCommand
 
         await new NodeRestore(context.Client, backup, node, cancellation).RunAsync(plan, patience);
         if (plan.Groups.Count + plan.Restored.Count == 0) return 0;
-        Console.WriteLine($"The volumes of {node.Name} are restored, and their pods are ready.");
+        Console.WriteLine(plan.Groups.Count > 0
+            ? $"The volumes of {node.Name} are restored, and their pods are ready."
+            : $"Nothing was loaded. The volumes of {node.Name} were restored earlier, and their pods are ready.");
         if (plan.NodeAnswers) return 0;
         Console.WriteLine("If the machine returns, its files stay there, and `hive why` names them.");
         bool isListed = await new VolumeObjects(context.Client, cancellation).FindAsync<Node>("", node.Name) is not null;
@@ -101,6 +103,10 @@ internal static class NodeRestoreCommand
         {
             reporter.Say($"{node} still has the volumes of {string.Join(", ", plan.Intact.Select(lost => lost.Name))}. "
                 + "They stay; `hive backup restore claim --replace` takes one back to a backup.");
+        }
+        foreach (LostVolume earlier in plan.Restored.Except(plan.Intact))
+        {
+            reporter.Warn($"{earlier.Name} keeps what an earlier command gave it. `hive backup restore claim --replace` loads a copy now");
         }
         if (plan.Groups.Count + plan.Refused.Count == 0) reporter.Say($"No claim lacks a volume of {node}.");
     }
