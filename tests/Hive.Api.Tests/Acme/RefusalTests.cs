@@ -35,7 +35,12 @@ public sealed class RefusalTests
         await site.AskAsync("web");
         await Poll.UntilAsync(() => site.Authority.Paths.Contains("/challenge/0"), "the validation has begun");
         site.Hours = 0.2;
-        await site.UntilSaysAsync("web", "\"endsOrder\":true", "record");
+        await Poll.UntilAsync(() =>
+        {
+            // If the jump fell into a call, the next one is due two minutes later.
+            site.Hours += TimeSpan.FromSeconds(2).TotalHours;
+            return site.RecordOf("web", "record").Contains("\"endsOrder\":true", StringComparison.Ordinal);
+        }, "the order has failed");
         Assert.Matches($"(?s)for web.shop.test, .*{words}.*To try now: hive patch", await site.WhyAsync());
 
         site.Authority.FailsChallenges = false;

@@ -16,7 +16,7 @@ public sealed class ConfinedPodTests(BuiltInEngine engine)
         Pod brought = TestPods.Shell("brought", "", container => container with
         {
             Image = "hive.io/pause:1",
-            Command = ["/tools/busybox", "sh", "-c", "echo $$; /tools/busybox grep CapEff /proc/self/status"],
+            Command = ["/tools/busybox", "sh", "-c", "echo $$$$; /tools/busybox grep CapEff /proc/self/status"],
             Args = [],
             VolumeMounts = [new() { Name = "tools", MountPath = "/tools", ReadOnly = true }],
         }, "Never");
