@@ -83,14 +83,26 @@ public sealed class ConfinementTests(ApiFixture api) : IClassFixture<ApiFixture>
     }
 
     [Fact]
-    public async Task Load_balancer_cannot_wait_behind_the_host_port_of_a_neighbour()
+    public async Task Guest_below_a_wildcard_does_not_become_the_holder_of_its_host()
     {
-        const string Pod = "containers: [{name: c, image: 'web:1', ports: [{containerPort: 80, hostPort: 8054}]}]";
+        await api.PatchAsync(Objects.ClusterSettings.Route, $$"""{"acmeHosts": "*.lab.{{_space}}.test={{Neighbour}}"}""");
+        const string Rule = "{host: x.lab.DOMAIN}";
+        Assert.StartsWith("only an", await WriteAsync(_space, "ingresses", $"rules: [{Rule}]", user: null), StringComparison.Ordinal);
+
+        Assert.StartsWith("Forbidden", await WriteAsync(_space, "ingresses", $"rules: [{Rule}, {Rule}]"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("type: LoadBalancer, ports: [{port: 30054}]")]
+    [InlineData("type: NodePort, ports: [{port: 80, nodePort: 30054}]")]
+    public async Task Service_cannot_have_the_host_port_of_a_neighbour(string spec)
+    {
+        const string Pod = "containers: [{name: c, image: 'web:1', ports: [{containerPort: 80, hostPort: 30054}]}]";
         Assert.Equal("", await WriteAsync(Neighbour, "pods", Pod, user: null));
 
-        string answer = await WriteAsync(_space, "services", "type: LoadBalancer, ports: [{port: 8054}]");
+        string answer = await WriteAsync(_space, "services", spec);
 
-        Assert.Matches("^Forbidden.*8054/TCP, which is a host port", answer);
+        Assert.Matches("^Forbidden.*30054/TCP, which is a host port", answer);
     }
 
     [Fact]

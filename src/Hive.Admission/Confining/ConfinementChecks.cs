@@ -8,7 +8,7 @@ public static class ConfinementChecks
     public static IEnumerable<string> Of(HiveObject? item, IClusterReader cluster) => item switch
     {
         null => [],
-        Service service => Of(service).Concat(OfBalancer(service, cluster)),
+        Service service => Of(service).Concat(OfNodePorts(service, cluster)),
         Endpoints or EndpointSlice => OfEndpoints(item, cluster),
         Ingress ingress => OfAnnotations(ingress).Concat(OfHosts(ingress)),
         CustomObject { Kind: "Gateway" } when RouteHosts.IsOfGatewayApi(item) => ["have a Gateway"],
@@ -47,10 +47,14 @@ public static class ConfinementChecks
         }
     }
 
-    /// <summary>A load balancer on the nodes would get the calls of such a port whenever its pod is replaced.</summary>
-    private static IEnumerable<string> OfBalancer(Service service, IClusterReader cluster)
+    /// <summary>A node port would take the calls of a host port, and so would a load balancer while that pod is replaced.</summary>
+    private static IEnumerable<string> OfNodePorts(Service service, IClusterReader cluster)
     {
-        if (service.Spec.Type != ServiceType.LoadBalancer) return [];
+        ServiceSpec spec = service.Spec;
+        List<string> wanted = [.. spec.Ports.Where(port => port.NodePort > 0).Select(port => $"{port.NodePort}/{port.Protocol}")];
+        if (spec.Type == ServiceType.LoadBalancer) wanted.AddRange(spec.Ports.Select(NodeBalancing.KeyOf));
+        if (wanted.Count == 0) return [];
+
         HiveObject[] users =
             [.. cluster.All<Pod>(), .. cluster.All<Deployment>(), .. cluster.All<StatefulSet>(), .. cluster.All<DaemonSet>()];
         IEnumerable<string> hostPorts =
@@ -60,14 +64,14 @@ public static class ConfinementChecks
             from container in pod.Containers.Concat(pod.InitContainers)
             from port in container.Ports
             select $"{(pod.HostNetwork ? port.Port : port.HostPort)}/{port.Protocol}";
-        return service.Spec.Ports.Select(NodeBalancing.KeyOf).Intersect(hostPorts)
-            .Select(port => $"have a load balancer on {port}, which is a host port of another namespace");
+        return wanted.Intersect(hostPorts).Select(port => $"use the nodes' port {port}, which is a host port of another namespace");
     }
 
     private static IEnumerable<string> OfEndpoints(HiveObject item, IClusterReader cluster)
     {
-        IEnumerable<string> own =
-            cluster.All<Pod>(item.Metadata.Namespace).SelectMany(pod => pod.Status.PodIPs, (_, address) => address.Ip);
+        IEnumerable<string> own = cluster.All<Pod>(item.Metadata.Namespace)
+            .Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed))
+            .SelectMany(pod => pod.Status.PodIPs, (_, address) => address.Ip);
         return EndpointTargets.AddressesOf(item).Select(address => address.Text).Except(own)
             .Select(address => $"lead a Service to {address}, which is none of its pods");
     }
@@ -76,13 +80,14 @@ public static class ConfinementChecks
     private static IEnumerable<string> OfAnnotations(Ingress ingress) =>
         from note in ingress.Metadata.Annotations
         where note.Key.EndsWith("/auth-url", StringComparison.Ordinal) && !IsOwnService(note.Value, ingress.Namespace)
-        select $"let the nodes call {Shown([note.Value])}, which is none of its Services";
+        select $"let the nodes call {Shown([note.Value])}, but only an own Service as NAME.{ingress.Namespace}.svc";
 
     private static bool IsOwnService(string url, string space) => Uri.TryCreate(url, UriKind.Absolute, out Uri? target)
         && target.Host.Split('.', 3) is [_, var named, "svc" or "svc.cluster.local"] && named == space;
 
-    private static IEnumerable<string> OfHosts(HiveObject route) =>
-        RouteHosts.Of(route).Contains(RouteHosts.All) ? ["serve all hosts by a default backend, or by an entry without a host"] : [];
+    private static IEnumerable<string> OfHosts(HiveObject route) => RouteHosts.Of(route).Contains(RouteHosts.All)
+        ? ["serve all hosts by a default backend, by a rule without a host, or by a tls entry without hosts"]
+        : [];
 
     /// <summary>A long list ends with its hash, so that a change anywhere in it gives another text.</summary>
     private static string Shown(IEnumerable<string> values)

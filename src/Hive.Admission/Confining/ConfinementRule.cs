@@ -100,6 +100,10 @@ public sealed class ConfinementRule : IAdmissionRule
         string[] found = [.. ViolationsIn(space, call.Cluster).DistinctBy(one => one.Name).Select(one => $"{one.Name} may not {one.Text}")];
         call.Warnings.AddRange(found.Take(MostNamed));
         if (found.Length > MostNamed) call.Warnings.Add($"{found.Length - MostNamed} further objects break the confinement");
+        if (call.Cluster.All<Node>().FirstOrDefault(DroneReleases.IsBeforeVersion03) is { } earlier)
+        {
+            call.Warnings.Add($"node/{earlier.Name} runs an earlier release, which does not isolate every image");
+        }
     }
 
     private static IEnumerable<(string Name, string Text)> ViolationsIn(string space, IClusterReader cluster)
@@ -120,12 +124,12 @@ public sealed class ConfinementRule : IAdmissionRule
     }
 
     /// <summary>The hosts that another namespace names too, without the holder's consent.</summary>
-    private static IEnumerable<string> ContestedHosts(Ingress own, IClusterReader cluster) => cluster.All<Ingress>()
-        .Where(other => other.Namespace != own.Namespace)
-        .Where(other => !Confinement.SharesHostsWith(other.Metadata, own.Namespace))
-        .Where(other => !Confinement.SharesHostsWith(own.Metadata, other.Namespace) || IsOlder(other, own))
-        .SelectMany(RouteHosts.Of)
-        .Intersect(RouteHosts.Of(own));
+    private static IEnumerable<string> ContestedHosts(Ingress own, IClusterReader cluster)
+    {
+        bool IsInvited(Ingress other) => Confinement.SharesHostsWith(own.Metadata, other.Namespace) && !IsOlder(other, own);
+        IEnumerable<Ingress> rivals = cluster.All<Ingress>().Where(other => other.Namespace != own.Namespace && !IsInvited(other));
+        return RouteHosts.Of(own).Where(new HostOwners(own.Namespace, cluster, rivals, gateways: []).IsForeign);
+    }
 
     private static bool IsOlder(Ingress one, Ingress other) => one.Metadata.CreationTimestamp < other.Metadata.CreationTimestamp;
 }

@@ -22,15 +22,12 @@ internal sealed class HostOwners
         (HostHold Hold, bool IsShared)[] named = [.. routes.SelectMany(route => NamedBy(route, space))];
         Secret? secret = cluster.Find<Secret>(AcmeSecrets.Namespace, AcmeSecrets.Hosts);
         HashSet<string> ofGateways = [.. gateways];
-        IEnumerable<HostHold>[] sources =
-        [
-            cluster.Settings.Get(AcmeSettings.Hosts).Select(grant => new HostHold(grant.Name, grant.Namespace)),
-            secret is null ? [] : HostHolds.Read(secret).All.Where(hold => !ofGateways.Contains(hold.Namespace)),
-            named.Select(one => one.Hold),
-        ];
-        HostHold[] holds = [.. sources.SelectMany(source => source.GroupBy(hold => hold.Host))
-            .DistinctBy(same => same.Key)
-            .SelectMany(same => same)];
+        IEnumerable<HostHold> granted = cluster.Settings.Get(AcmeSettings.Hosts).Select(grant => new HostHold(grant.Name, grant.Namespace));
+        IEnumerable<HostHold> stored = secret is null ? [] : HostHolds.Read(secret).All.Where(hold => !ofGateways.Contains(hold.Namespace));
+        HostHold[] decided = WithFurtherHosts([.. granted], stored);
+        ILookup<string, string> deciders = decided.ToLookup(hold => hold.Host, hold => hold.Namespace);
+        IEnumerable<HostHold> unopposed = named.Select(one => one.Hold).Where(hold => !IsGuest(hold.Host, hold.Namespace, deciders));
+        HostHold[] holds = WithFurtherHosts(decided, unopposed);
 
         HashSet<HostHold> shared = [.. named.Where(one => one.IsShared).Select(one => one.Hold)];
         _holders = holds.ToLookup(hold => hold.Host, hold => shared.Contains(hold with { UnusedSince = 0 }) ? space : hold.Namespace);
@@ -42,7 +39,17 @@ internal sealed class HostOwners
         if (host == RouteHosts.All) return false;
         if (_holders.Contains(host)) return !_holders[host].Contains(_space);
         if (_foreignDomains.Contains(host)) return true;
-        return WildcardsOver(host).FirstOrDefault(_holders.Contains) is { } wildcard && !_holders[wildcard].Contains(_space);
+        return IsGuest(host, _space, _holders);
+    }
+
+    /// <summary>True if the nearest wildcard over the host belongs only to other namespaces.</summary>
+    private static bool IsGuest(string host, string space, ILookup<string, string> holders) =>
+        WildcardsOver(host).FirstOrDefault(holders.Contains) is { } wildcard && !holders[wildcard].Contains(space);
+
+    private static HostHold[] WithFurtherHosts(HostHold[] first, IEnumerable<HostHold> second)
+    {
+        HashSet<string> taken = [.. first.Select(hold => hold.Host)];
+        return [.. first, .. second.Where(hold => !taken.Contains(hold.Host))];
     }
 
     private static IEnumerable<(HostHold, bool)> NamedBy(HiveObject route, string asker)

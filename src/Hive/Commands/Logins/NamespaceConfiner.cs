@@ -74,7 +74,7 @@ internal sealed class NamespaceConfiner(KubernetesClient client, Person person, 
         {
             return Refuse("a queen of an earlier release cannot confine a namespace. Upgrade the cluster first");
         }
-        string[] violations = [.. trial.Warnings, .. await FindOtherWaysAsync(), .. await FindEarlierDronesAsync()];
+        string[] violations = [.. trial.Warnings, .. await FindOtherWaysAsync()];
         if (violations.Length > 0)
         {
             Say($"These break the confinement of {Space}. They keep their access until you remove them, and such pods cannot start again:");
@@ -100,11 +100,6 @@ internal sealed class NamespaceConfiner(KubernetesClient client, Person person, 
         List<RootAccount> accounts = await RootAccounts.FindAsync(client, Space, cancellation);
         return accounts.Where(one => IsWithinReach(one.Subject)).Select(one => $"the {one} {one.Reason}");
     }
-
-    private async Task<IEnumerable<string>> FindEarlierDronesAsync() =>
-        from node in await _objects.ListAsync<Node>()
-        where DroneReleases.IsBeforeVersion03(node)
-        select $"node/{node.Name} runs an earlier release, which does not isolate every image";
 
     private Task<ApiAnswer> LabelAsync(string query)
     {

@@ -22,15 +22,16 @@ internal static class RootAccounts
     private const string BuiltIn = "kubernetes.io/bootstrapping";
 
     /// <param name="assumedConfined">A namespace that counts as confined, because it is about to be.</param>
-    /// <exception cref="VolumeFailure">The caller may not read roles, bindings, namespaces or pods.</exception>
+    /// <exception cref="VolumeFailure">The caller may not read roles, bindings, nodes, namespaces or pods.</exception>
     public static async Task<List<RootAccount>> FindAsync(KubernetesClient client, string? assumedConfined, CancellationToken cancellation)
     {
         var objects = new VolumeObjects(client, cancellation);
         List<Grant> grants = await ReadGrantsAsync(objects);
+        Node? earlier = (await objects.ListAsync<Node>()).FirstOrDefault(DroneReleases.IsBeforeVersion03);
         Dictionary<string, string?> openings = [];
         foreach (Namespace space in await objects.ListAsync<Namespace>())
         {
-            openings[space.Name] = space.Name == assumedConfined ? null : await FindOpeningAsync(space, objects);
+            openings[space.Name] = space.Name == assumedConfined ? null : await FindOpeningAsync(space, earlier, objects);
         }
         bool IsClosed(string space) => openings.TryGetValue(space, out string? opening) && opening is null;
         while (true)
@@ -67,9 +68,10 @@ internal static class RootAccounts
     }
 
     /// <summary>Returns why the pods of a namespace reach the nodes, or null.</summary>
-    private static async Task<string?> FindOpeningAsync(Namespace space, VolumeObjects objects)
+    private static async Task<string?> FindOpeningAsync(Namespace space, Node? earlier, VolumeObjects objects)
     {
         if (!Confinement.IsConfined(space)) return "which is not confined";
+        if (earlier is not null) return $"which the earlier release on {earlier.Name} does not confine";
         Pod? older = (await objects.ListAsync<Pod>(space.Name)).FirstOrDefault(pod => ConfinementChecks.OfRunning(pod).Any());
         return older is null ? null : $"whose pod {older.Name} is older than its confinement";
     }
