@@ -49,13 +49,13 @@ public sealed class LostDataTests
 
     /// <param name="queens">Each sees the backups (+), does not (-), has not looked (?), or has looked before the last one (o).</param>
     [Theory]
-    [InlineData("+++", "")]
-    [InlineData("+--", "backup-exposed Warning")]
-    [InlineData("--", "backup-missing Warning")]
-    [InlineData("---", "backup-missing Failure")]
-    [InlineData("--?", "")]
-    [InlineData("--o", "")]
-    public void Folder_of_backups_is_judged_by_what_three_queens_see(string queens, string expected)
+    [InlineData("+++", "", "")]
+    [InlineData("+--", "backup-exposed", "Warning")]
+    [InlineData("--", "backup-missing", "Warning")]
+    [InlineData("---", "backup-missing", "Failure")]
+    [InlineData("--?", "", "")]
+    [InlineData("--o", "", "")]
+    public void Folder_of_backups_is_judged_by_what_three_queens_see(string queens, string rule, string severity)
     {
         static RepositorySight? SightOf(char queen) =>
             queen == '?' ? null : new(queen == 'o' ? "old" : "last", queen == '+' ? null : "gone");
@@ -65,7 +65,7 @@ public sealed class LostDataTests
             SilentQueens = 3 - queens.Length,
         };
 
-        Assert.Equal(expected, string.Join(", ", facts.Judge().Select(vital => $"{vital.Rule} {vital.Severity}")));
+        Assert.Equal($"{rule} {severity}".Trim(), string.Join(", ", facts.Judge().Select(vital => $"{vital.Rule} {vital.Severity}")));
     }
 
     private IReadOnlyList<Diagnosis> Why(VolumeFacts volumes) =>

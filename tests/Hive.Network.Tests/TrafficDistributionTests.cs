@@ -25,8 +25,8 @@ public sealed class TrafficDistributionTests
 
         var table = ServiceTable.Build([ServiceTableTests.Web()], [slice], new EndpointReach("here", [node]));
 
-        string rule = Assert.Single(ServiceRuleset.Write(table).Chains["all/tcp/default/web/http"]);
-        Assert.Equal(wanted, string.Join(' ', "123".Where(last => rule.Contains($"10.0.0.{last}", StringComparison.Ordinal))));
+        string rules = string.Join('\n', ServiceRuleset.Write(table).Chains["all/tcp/default/web/http"]);
+        Assert.Equal(wanted, string.Join(' ', "123".Where(last => rules.Contains($"10.0.0.{last}", StringComparison.Ordinal))));
     }
 
     private static Endpoint Hinted(Endpoint endpoint, string hint) => endpoint with

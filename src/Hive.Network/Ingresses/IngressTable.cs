@@ -109,9 +109,11 @@ public sealed class IngressTable
     /// </summary>
     /// <param name="path">One of the readings of a <see cref="RequestTarget"/>.</param>
     /// <param name="request">For the conditions of HTTPRoutes, which also match after others of a more specific host have not.</param>
-    public IngressRoute? Find(string host, string path, PatternBudget? budget = null, HttpRequest? request = null)
+    /// <param name="isHttps">Also true if a trusted proxy has ended TLS. A host that has only HTTP listeners then uses those.</param>
+    public IngressRoute? Find(string host, string path, PatternBudget? budget = null, HttpRequest? request = null, bool isHttps = false)
     {
-        bool hasRules = false, hasIngressRules = false;
+        bool hasIngressRules = false;
+        bool usesTlsListeners = HasListeners && (request?.IsHttps == true || (isHttps && HasTlsListener(host)));
         bool isChallenge = path.StartsWith(AcmeSecrets.ChallengePath, StringComparison.Ordinal);
         foreach (string name in HasListeners ? GatewayHosts.Over(host) : IngressHosts.Of(host))
         {
@@ -124,11 +126,10 @@ public sealed class IngressTable
             }
             foreach (IngressRoute route in routes)
             {
-                if (hasRules && !route.IsDefault && (hasIngressRules || route.Gateway is null)) continue;
+                if (hasIngressRules && !route.IsDefault) continue;
                 if (!(budget?.Matches(route, path) ?? route.Matches(path))) continue;
-                if (route.Gateway is not { } entry || (request is not null && entry.Admits(host, request))) return route;
+                if (route.Gateway is not { } entry || (request is not null && entry.Admits(host, request, usesTlsListeners))) return route;
             }
-            hasRules |= routes.Any(route => !route.IsDefault);
             hasIngressRules |= routes.Any(route => !route.IsDefault && route.Gateway is null);
         }
         return null;
@@ -136,6 +137,10 @@ public sealed class IngressTable
 
     /// <summary>True if <see cref="Find"/> may run a user's pattern for this host.</summary>
     internal bool HasPatterns(string host) => PatternHosts.Count > 0 && PatternHosts.Overlaps(IngressHosts.Of(host));
+
+    private bool HasTlsListener(string host) => GatewayHosts.Over(host)
+        .SelectMany(name => _hosts.TryGetValue(name, out ImmutableArray<IngressRoute> routes) ? routes : [])
+        .Any(route => route.Gateway?.Host.Listeners.Any(listener => listener.IsTls) == true);
 
     private ImmutableArray<IngressRoute> OfHolders(ImmutableArray<IngressRoute> routes, string host) =>
         routes.RemoveAll(route => !Holds.Allows(host, route.Namespace));

@@ -11,6 +11,8 @@ internal static class RouteOrder
         .. (oldestFirst.Any(route => route.Gateway is not null) ? ByConditions(oldestFirst) : oldestFirst)
             .OrderBy(route => route.IsDefault)
             .ThenByDescending(route => route.IsExact)
+            // A refused expression of an HTTPRoute may have protected a path below any longer prefix.
+            .ThenByDescending(route => route is { Gateway: not null, ClosedStart: not null })
             .ThenByDescending(route => Math.Max(route.Path.Length, "/".Length)),
     ];
 

@@ -30,7 +30,7 @@ internal static class RouteRules
     {
         try
         {
-            IngressRoute? route = table.Find(request.Host, request.Target.Path, budget, request.Http);
+            IngressRoute? route = table.Find(request.Host, request.Target.Path, budget, request.Http, request.IsHttps);
             if (route is null) return Answer(new(404, $"no Ingress has a rule for {request.Host}{request.Target.RawPath}"));
             if (IsAmbiguous(table, request, route, budget))
             {
@@ -54,7 +54,7 @@ internal static class RouteRules
     {
         foreach (string reading in request.Target.OtherReadings)
         {
-            IngressRoute? other = table.Find(request.Host, reading, budget, request.Http);
+            IngressRoute? other = table.Find(request.Host, reading, budget, request.Http, request.IsHttps);
             if (ReferenceEquals(other?.Options, route.Options)) continue;
             if (other is { Options.IsGuarded: true } || request.Target.HidesDots) return true;
         }

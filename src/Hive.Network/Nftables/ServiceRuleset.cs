@@ -57,7 +57,8 @@ public static class ServiceRuleset
               chain postrouting {
                 type nat hook postrouting priority srcnat; policy accept;
                 ct mark and {{ServiceMark.Outside}} != 0 oifname != "{{pods}}" masquerade
-                {{ip}} saddr . {{ip}} daddr @{{ToItself}} masquerade
+                # A node can be an endpoint too. Its direct calls to its own address keep their source.
+                ct status dnat {{ip}} saddr . {{ip}} daddr @{{ToItself}} masquerade
               }
               chain filter-input {
                 type filter hook input priority filter; policy accept;

@@ -42,6 +42,7 @@ public sealed class OneAddressTests : IAsyncLifetime
         Assert.Contains("refused", Inside.Get(_site.Place(Site.Client), Address, 10_250), StringComparison.Ordinal);
         string service = Inside.Resolve(pod.Place, SiteCluster.Dns, "hive-ingress.kube-system.svc.cluster.local");
         await _cluster.UntilAsync(() => pod.Connects(service, 443), "a pod reaches the Ingress by its Service");
+        await CallOwnAddressAsync();
 
         await MoveToAsync(2);
         await using (NetworkStream open = Connect())
@@ -127,6 +128,17 @@ public sealed class OneAddressTests : IAsyncLifetime
         var tls = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = (_, shown, _, _) => trusted.Equals(shown) };
         using var caller = new Caller(_site, tls, Shared);
         return await caller.AskAsync($"https://{Host}/") == (true, "web") && await caller.AskAsync($"http://{Private}/") == (true, "web");
+    }
+
+    /// <summary>A node is an endpoint of the Ingress's Service, and must still be seen with its own address.</summary>
+    private async Task CallOwnAddressAsync()
+    {
+        string own = Site.Address(2);
+        await _cluster.KubectlAsync("create", "ingress", "own", "--class=nginx", "--rule=/own=web:80",
+            $"--annotation=nginx.ingress.kubernetes.io/allowlist-source-range={own}",
+            "--annotation=nginx.ingress.kubernetes.io/rewrite-target=/");
+        await _cluster.UntilAsync(() => Inside.Get(_site.Place(2), own, 80, "/own") == "web", "a node calls its own address");
+        await _cluster.KubectlAsync("delete", "ingress", "own");
     }
 
     private async Task MoveToAsync(int machine)

@@ -1,5 +1,6 @@
 using Hive.Network.Ingresses;
 using Hive.Objects;
+using Microsoft.AspNetCore.Http;
 using Xunit;
 
 namespace Hive.Network.Tests.Ingresses;
@@ -223,6 +224,35 @@ public sealed class GatewayTests : IAsyncLifetime, IAsyncDisposable
         _site.Objects.AddRange([Site.Route("one", "/admin", "allowlist-source-range=10.0.0.0/8"), Site.Route("two", "/").On("*.a.test")]);
         Route("{name: main}", $"hostnames: [{Site.Host}],", One, "matches: [{path: {value: /admin}, method: GET}], " + One);
         await _site.ExpectAsync("/ => one\n/admin => 403\n/admin;x => 400\nx.a.test/ => two\ny.x.a.test/ => 404");
+    }
+
+    [Fact]
+    public async Task Route_that_does_not_match_hides_no_wider_Ingress()
+    {
+        _site.Objects.Add(Site.Route("two", "/admin", "allowlist-source-range=10.0.0.0/8").On("*.a.test"));
+        Route("{name: main}", "hostnames: ['*.a.test'],", One);
+        Route("{name: main}", "hostnames: [x.a.test],", "matches: [{path: {value: /other}}], " + One);
+        await _site.ExpectAsync("x.a.test/ => one\nx.a.test/admin => 403");
+    }
+
+    [Fact]
+    public async Task Refused_expression_wins_against_a_longer_prefix()
+    {
+        Rules("matches: [{path: {type: RegularExpression, value: '/.*/a'}}], " + One, $"{Admin}, {One}");
+        await _site.ExpectAsync("/admin/a => 500");
+    }
+
+    [Theory]
+    [InlineData("a.test", "two")]
+    [InlineData("plain.test", "one")]
+    public async Task Request_whose_TLS_a_trusted_proxy_has_ended_prefers_the_TLS_listener(string host, string service)
+    {
+        Gateway("tls", $"name: tls, hostname: a.test, {Https}, tls: {{certificateRefs: [{{name: site}}]}}");
+        Rules(One);
+        Route("{name: tls}", "", Two);
+        await _site.ApplyAsync();
+
+        Assert.Equal(service, _site.Table.Find(host, "/", request: new DefaultHttpContext().Request, isHttps: true)?.Service);
     }
 
     [Fact]

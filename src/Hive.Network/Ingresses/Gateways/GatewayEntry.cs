@@ -35,7 +35,7 @@ internal sealed class GatewayEntry(HttpRule rule, HttpMatch match, RouteHost hos
     }
 
     /// <param name="hostName">The request's host, in lower case.</param>
-    public bool Admits(string hostName, HttpRequest request)
+    public bool Admits(string hostName, HttpRequest request, bool isTls)
     {
         if (match.Method is not null && match.Method != request.Method) return false;
         foreach ((string name, string? value) in match.Headers)
@@ -48,7 +48,7 @@ internal sealed class GatewayEntry(HttpRule rule, HttpMatch match, RouteHost hos
         }
         foreach (GatewayListener listener in host.Listeners)
         {
-            if (listener.IsTls == request.IsHttps && !IsTaken(listener, hostName)) return true;
+            if (listener.IsTls == isTls && !IsTaken(listener, hostName)) return true;
         }
         return false;
     }
