@@ -85,10 +85,19 @@ public sealed class ConfinementRule : IAdmissionRule
     {
         string[] hosts = [.. RouteHosts.Of(call.New)];
         if (hosts.Length == 0 || call.Old?.Metadata.DeletionTimestamp is not null) return null;
-        IEnumerable<HiveObject> routes = call.Cluster.All<Ingress>();
-        if (call.New is CustomObject) routes = routes.Concat(call.Cluster.All(call.Kind, ""));
+        IEnumerable<HiveObject> ofGateways = call.New is CustomObject ? call.Cluster.All(call.Kind, "") : GatewaysOf(call.Cluster);
+        IEnumerable<HiveObject> routes = ofGateways.Concat(call.Cluster.All<Ingress>());
         var owners = new HostOwners(call.New.Metadata.Namespace, call.Cluster, routes, RouteHosts.ParentsOf(call.New));
         return hosts.FirstOrDefault(owners.IsForeign);
+    }
+
+    /// <summary>Hive's Gateways as Ingresses, with the hosts of their listeners and routes. Their holds are stored only later.</summary>
+    private static IEnumerable<Ingress> GatewaysOf(IClusterReader cluster)
+    {
+        var state = IngressState.Of(cluster.Find<Service>(IngressState.Namespace, IngressState.ServiceName));
+        if (state.GatewayClasses.Count == 0) return [];
+        var source = GatewaySource.Of(state, RequestMatching.Kinds(cluster), cluster.All, name => cluster.Find<Namespace>("", name));
+        return DerivedIngress.ForCertificates(source);
     }
 
     /// <summary>

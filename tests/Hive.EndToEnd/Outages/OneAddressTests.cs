@@ -43,6 +43,10 @@ public sealed class OneAddressTests : IAsyncLifetime
         string service = Inside.Resolve(pod.Place, SiteCluster.Dns, "hive-ingress.kube-system.svc.cluster.local");
         await _cluster.UntilAsync(() => pod.Connects(service, 443), "a pod reaches the Ingress by its Service");
         await CallOwnAddressAsync();
+        string rival = $"{{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {{name: a}}, spec: {{rules: [{{host: {Host}}}]}}}}";
+        ToolResult warned = await HiveAsync("apply", "-n", "kube-public", "-f", Write("rival.yaml", $"--- {rival}"));
+        Assert.Contains("belongs to another namespace", warned.Must().All, StringComparison.Ordinal);
+        await _cluster.KubectlAsync("delete", "ingress", "a", "-n", "kube-public");
 
         await MoveToAsync(2);
         await using (NetworkStream open = Connect())
