@@ -107,7 +107,7 @@ internal sealed class RenamedNamespace(string from, string to)
                 break;
         }
         if (item.PodSpec is { } pod) DropHostPorts(item, pod);
-        if (item.IsCustom) Note(item, "is of a kind that Hive does not know; check that its operator does not act on what the original has");
+        if (item.IsCustom) Note(item, "is a custom resource; check that its operator does not act on what the original has");
         if (names.Rewrite(item)) Note(item, $"calls the Services in {to} in place of those in {from}");
         if (names.MayNameOriginal(item)) Note(item, $"still has a name that ends in .{from}; check that it does not call the original");
         return new SavedObject(item.Json);
