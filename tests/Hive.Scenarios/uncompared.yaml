@@ -9,6 +9,8 @@ DnsServiceController: DNS is an add-on in Kubernetes.
 LoadBalancerController: Load balancers are an add-on in Kubernetes.
 IngressClassController: An Ingress controller is an add-on in Kubernetes.
 IngressStatusController: An Ingress controller is an add-on in Kubernetes.
+IngressServiceController: An Ingress controller is an add-on in Kubernetes.
+GatewayStatusController: A controller for Gateway API is an add-on in Kubernetes.
 StorageClassController: Kubernetes has no default class.
 PodGroupController: Groups of pods need another scheduler in Kubernetes.
 EventExpiryController: In Kubernetes, a lease of etcd removes an event.
