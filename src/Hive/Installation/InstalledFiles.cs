@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Hive.Configuration;
-using Hive.Installation.Upgrading;
 using Hive.Platform;
 
 namespace Hive.Installation;
@@ -118,8 +117,14 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
     public void RemoveTrialPods()
     {
         string state = Real(InstalledPaths.StateFolder);
-        foreach (string member in Directory.Exists(state) ? Directory.GetDirectories(state) : []) PodStartCheck.RemoveFrom(member);
+        foreach (string member in Directory.Exists(state) ? Directory.GetDirectories(state) : [])
+        {
+            FileTree.Delete(TrialPodIn(member));
+        }
     }
+
+    /// <summary>The manifest of the static pod with which an upgrade tries a drone.</summary>
+    public static string TrialPodIn(string droneFolder) => Path.Combine(droneFolder, "manifests", "hive-upgrade-trial.yaml");
 
     /// <summary>Deletes what an upgrade has left. The state goes last, so that the rest is deleted after a crash.</summary>
     public void ForgetUpgrade()

@@ -24,9 +24,6 @@ internal sealed class PodStartCheck(string folder, Func<CancellationToken, Task<
 
     public static bool IsTrial(Pod pod) => pod.Namespace == "kube-system" && pod.Name.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>Also removes the manifest that a power cut has left.</summary>
-    public static void RemoveFrom(string folder) => FileTree.Delete(ManifestIn(folder));
-
     public async Task<CheckResult> RunAsync(CancellationToken cancellation)
     {
         try
@@ -35,7 +32,7 @@ internal sealed class PodStartCheck(string folder, Func<CancellationToken, Task<
             CheckResult result = await AwaitAsync(name, cancellation);
             if (result.Problem is not null) return result;
             _name = null;
-            RemoveFrom(folder);
+            FileTree.Delete(InstalledFiles.TrialPodIn(folder));
             return result;
         }
         catch (Exception failure) when (failure is UpgradeException or IOException or UnauthorizedAccessException)
@@ -43,8 +40,6 @@ internal sealed class PodStartCheck(string folder, Func<CancellationToken, Task<
             return new(failure.Message);
         }
     }
-
-    private static string ManifestIn(string folder) => Path.Combine(folder, "manifests", $"{Prefix}.yaml");
 
     private async Task<CheckResult> AwaitAsync(string name, CancellationToken cancellation)
     {
@@ -64,7 +59,7 @@ internal sealed class PodStartCheck(string folder, Func<CancellationToken, Task<
     private string WriteManifest()
     {
         string name = $"{Prefix}-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
-        WholeFiles.Write(ManifestIn(folder), $$"""
+        WholeFiles.Write(InstalledFiles.TrialPodIn(folder), $$"""
             apiVersion: v1
             kind: Pod
             metadata: {name: {{name}}, namespace: kube-system}
