@@ -1,5 +1,6 @@
 // The headers that names.txt draws on, and the layouts that the code writes with plain offsets.
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -28,8 +29,10 @@
 #include <time.h>
 
 #include <linux/bpf.h>
+#include <linux/fs.h>
 #include <linux/if_ether.h>
 #include <linux/ip.h>
+#include <linux/magic.h>
 #include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_conntrack_tcp.h>
 #include <linux/netfilter/nf_tables.h>

@@ -48,7 +48,8 @@ public sealed partial class VolumeCommandTests(TwoDrones two) : IClassFixture<Tw
 
         await UntilLogAsync("loaded", "drone-2", "first\ndrone-2\n");
         (await VolumeAsync("load", "loaded", archive)).MustFail("has data already");
-        Assert.Contains("the pod default/loaded uses", (await VolumeAsync("save", "loaded", saved)).Must().Error);
+        // The copy is that of one moment, although a pod uses the claim.
+        Assert.DoesNotContain("Warning", (await VolumeAsync("save", "loaded", saved)).Must().Error);
         Assert.Equal("first\ndrone-2\n", (await Tool.RunAsync("tar", ["-xOf", saved, "./log"])).Must().Output);
     }
 
