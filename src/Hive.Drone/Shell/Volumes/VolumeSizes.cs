@@ -9,7 +9,7 @@ internal sealed class VolumeSizes(ClaimFolders folders, TimeProvider clock) : IM
     /// <summary>Bounds the size of the report.</summary>
     private const int MostFolders = 300;
 
-    /// <summary>The next count of a folder comes after this multiple of the last one's duration, so many files cause little load.</summary>
+    /// <summary>A folder rests this many times as long as its last measurement took. That bounds the load of large folders.</summary>
     private const int RestFactor = 1000;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30), LongestRest = TimeSpan.FromHours(6);
