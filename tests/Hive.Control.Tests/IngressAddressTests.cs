@@ -64,6 +64,21 @@ public sealed class IngressAddressTests
         Assert.Equal(["n3"], ReadyEndpoints());
     }
 
+    [Fact]
+    public void Address_keeps_port_80_if_port_443_is_taken_on_all_nodes()
+    {
+        StringMap annotations = Serving(1).Metadata.Annotations
+            .With(HiveIngress.PortsAnnotation, "80")
+            .With(HiveIngress.FaultAnnotation, HiveIngress.FaultText("80", "taken"));
+        foreach (string name in (string[])["n1", "n2", "n3"])
+        {
+            _cluster.Change<Node>("", name, node => node with { Metadata = node.Metadata with { Annotations = annotations } });
+        }
+        Assert.Equal(("n1 n2 n3", ""), Holders());
+        var ports = _cluster.All<EndpointSlice>(IngressState.Namespace).SelectMany(slice => slice.Ports);
+        Assert.Equal(["http"], ports.Select(port => port.Name));
+    }
+
     internal static Node Serving(int number)
     {
         Node node = Samples.Node($"n{number}");

@@ -10,11 +10,11 @@ public sealed record NodeProxy(int HttpPort, int HttpsPort, string Address)
 {
     public const string Annotation = "hive.io/ingress-proxy";
 
-    /// <summary>Returns null if the node does not serve, or has a drone of an earlier release.</summary>
+    /// <summary>Returns null if the node has no open port, or has a drone of an earlier release.</summary>
     public static NodeProxy? Of(Node node)
     {
         // A drone that went back to an earlier release leaves the annotation behind.
-        if (!HiveIngress.IsServing(node) || DroneReleases.IsBeforeVersion03(node)) return null;
+        if (!HiveIngress.HasOpenPort(node) || DroneReleases.IsBeforeVersion03(node)) return null;
         if (node.Metadata.Annotations.Get(Annotation)?.Split(',') is not [var http, var https, var address, ..]) return null;
 
         string[] open = node.Metadata.Annotations.Get(HiveIngress.PortsAnnotation)!.Split(',');

@@ -9,7 +9,16 @@ namespace Hive.Control.Controllers;
 internal sealed record ServingNode(
     string Name, NodeProxy Proxy, string? IPv4, string? IPv6, bool IsReady, bool IsLeaving, bool IsExcluded, bool MayRun)
 {
-    public static ServingNode[] AllOf(IView view) => [.. view.All<Node>().Select(node => Of(node.Value)).OfType<ServingNode>()];
+    /// <summary>True if a port that the routes need does not serve.</summary>
+    private bool HasFault { get; init; }
+
+    /// <summary>Nodes with a fault count only if all ready nodes have one. Their other port still serves.</summary>
+    public static ServingNode[] AllOf(IView view)
+    {
+        ServingNode[] all = [.. view.All<Node>().Select(node => Of(node.Value)).OfType<ServingNode>()];
+        ServingNode[] sound = [.. all.Where(node => !node.HasFault)];
+        return sound.Any(node => node.IsReady) ? sound : all;
+    }
 
     public static bool HasChanged(in Change change) => Of(change.Was<Node>()) != Of(change.Is<Node>());
 
@@ -24,6 +33,9 @@ internal sealed record ServingNode(
         return new(node.Name, proxy, AddressIn(IPFamily.IPv4), AddressIn(IPFamily.IPv6), isReady,
             IsLeaving: node.Spec.Unschedulable,
             IsExcluded: node.Metadata.Labels.ContainsKey(NodeOutline.NoBalancingLabel),
-            MayRun: isReady || (!isLost && NodeAbsence.Until(node) is not null));
+            MayRun: isReady || (!isLost && NodeAbsence.Until(node) is not null))
+        {
+            HasFault = !HiveIngress.IsServing(node),
+        };
     }
 }

@@ -53,7 +53,7 @@ internal sealed class AddressKeeper(NetworkView view, NodeNames names, NodeNetwo
     {
         IngressState state = view.IngressState;
         IPAddress? address = AddressText.Address(_holdable);
-        bool serves = ingress.IsListening && view.OwnNode is { } own && HiveIngress.IsServing(own);
+        bool serves = ingress.IsListening && view.OwnNode is { } own && HiveIngress.HasOpenPort(own);
         bool isFit = serves && address is not null && session.Standing != NameStanding.Refused;
         int place = isFit ? state.Holders.ToList().IndexOf(options.Node) : -1;
         IPAddress[] asked = HolderRule.NeedsProbe(place, session.IsEstablished) ? [address!] : [];
