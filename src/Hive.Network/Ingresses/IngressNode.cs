@@ -74,7 +74,7 @@ internal sealed class IngressNode : IAsyncDisposable
         if (!_ingresses.IsComplete) return true;
         // The leader creates a deleted Service again. No route may vanish meanwhile.
         if (services.FirstOrDefault(IngressState.IsItsService) is { } own) _state = IngressState.Of(own);
-        if (await _gateways.ApplyAsync(_state) is not { } gateways) return false;
+        if (await _gateways.ApplyAsync(_state, _ingresses.IsHeard) is not { } gateways) return false;
         _proxy.Routes.External.ClusterRanges = ExternalServers.RangesOf(_options, nodes, services, _state);
         HostHolds holds = await _acme.ApplyAsync(_options.Settings());
         var reach = new EndpointReach(_options.Node, nodes) { DeadNodes = deadNodes };

@@ -9,7 +9,8 @@ internal static class RouteOrder
     public static ImmutableArray<IngressRoute> Of(IEnumerable<IngressRoute> oldestFirst) =>
     [
         .. (oldestFirst.Any(route => route.Gateway is not null) ? ByConditions(oldestFirst) : oldestFirst)
-            .OrderBy(route => route.IsDefault)
+            .OrderBy(route => route.Gateway?.Match.IsFallback == true)
+            .ThenBy(route => route.IsDefault)
             .ThenByDescending(route => route.IsExact)
             // A refused expression of an HTTPRoute may have protected a path below any longer prefix.
             .ThenByDescending(route => route is { Gateway: not null, ClosedStart: not null })

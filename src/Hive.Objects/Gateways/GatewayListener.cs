@@ -48,6 +48,11 @@ public sealed class GatewayListener
 
     public bool IsServed => Gateway.Problem is null && Problem is null && (!IsTls || Certificate is not null);
 
+    /// <summary>True if its requests arrive at a port of the proxy, although it is not served.</summary>
+    public bool IsClosed => !IsServed && HasUsualPort;
+
+    private bool HasUsualPort => Port == (IsTls ? 443 : 80);
+
     /// <summary>The hosts that more specific listeners take from this one. A listener that is not served keeps its hosts too.</summary>
     public IReadOnlyList<string> TakenHosts => field ??=
     [
@@ -75,7 +80,7 @@ public sealed class GatewayListener
     private GatewayProblem? ProblemOf(SpecReader spec)
     {
         SpecReader tls = spec["tls"];
-        if (Port != (IsTls ? 443 : 80)) return new("PortUnavailable", "use port 80 for HTTP, and port 443 for HTTPS");
+        if (!HasUsualPort) return new("PortUnavailable", "use port 80 for HTTP, and port 443 for HTTPS");
         if (tls.Text("mode") is not (null or "Terminate")) return GatewayProblem.Unsupported("a tls.mode other than Terminate");
         if (tls.Items("certificateRefs").Count() > 1) return GatewayProblem.Unsupported("several certificates for one listener");
         string? unknown = spec.FindUnknown("name", "hostname", "port", "protocol", "tls", "allowedRoutes")

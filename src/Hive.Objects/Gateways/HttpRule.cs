@@ -28,6 +28,9 @@ public sealed record HttpMatch(string Path, bool IsExact)
     /// <summary>If set, the path was not understood, and all paths with this start match.</summary>
     public string? ClosedStart { get; init; }
 
+    /// <summary>True if all other routes of the host come first.</summary>
+    public bool IsFallback { get; init; }
+
     public string? Method { get; init; }
 
     /// <summary>A null value was not understood, and matches any value.</summary>

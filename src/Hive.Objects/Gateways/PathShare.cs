@@ -8,16 +8,12 @@ internal sealed class PathShare
 
     private long _paths, _length;
 
-    /// <summary>Returns one rule that refuses all requests which the given rules could match.</summary>
-    public static HttpRule Close(HttpRule[] rules)
-    {
-        HttpMatch[] matches = [.. rules.SelectMany(rule => rule.Matches)];
-        string start = matches.Select(match => match.ClosedStart ?? match.Path)
-            .Aggregate((common, path) => common[..common.AsSpan().CommonPrefixLength(path)]);
-        var all = new HttpMatch(matches.MaxBy(match => match.Path.Length)!.Path, IsExact: true) { ClosedStart = start };
-        string limit = $"more than {IngressLimits.NamespacePaths} paths, or {IngressLimits.NamespacePathLength >> 20} MiB of them";
-        return new HttpRule([all]) { Problem = GatewayProblem.Unsupported($"{limit}, in the HTTPRoutes of one namespace") };
-    }
+    /// <summary>
+    /// Returns at most two rules, which refuse the requests that the given ones could match. Only a rule
+    /// that may protect its path takes requests from the other routes of its host.
+    /// </summary>
+    public static HttpRule[] Close(HttpRule[] rules) =>
+        [.. rules.GroupBy(MayProtect).Select(alike => Merge(alike, isFallback: !alike.Key))];
 
     public bool TryTake(int hosts, HttpRule[] rules)
     {
@@ -28,5 +24,18 @@ internal sealed class PathShare
             _length += copies * rule.Matches.Sum(match => match.Path.Length);
         }
         return _paths <= IngressLimits.NamespacePaths && _length <= IngressLimits.NamespacePathLength;
+    }
+
+    private static bool MayProtect(HttpRule rule) => rule.Problem is not null || rule.Backends.Count == 0;
+
+    private static HttpRule Merge(IEnumerable<HttpRule> rules, bool isFallback)
+    {
+        HttpMatch[] matches = [.. rules.SelectMany(rule => rule.Matches)];
+        string start = matches.Select(match => match.ClosedStart ?? match.Path)
+            .Aggregate((common, path) => common[..common.AsSpan().CommonPrefixLength(path)]);
+        string longest = matches.MaxBy(match => match.Path.Length)!.Path;
+        var all = new HttpMatch(longest, IsExact: true) { ClosedStart = start, IsFallback = isFallback };
+        string limit = $"more than {IngressLimits.NamespacePaths} paths, or {IngressLimits.NamespacePathLength >> 20} MiB of them";
+        return new HttpRule([all]) { Problem = GatewayProblem.Unsupported($"{limit}, in the HTTPRoutes of one namespace") };
     }
 }

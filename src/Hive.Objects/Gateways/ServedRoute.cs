@@ -7,6 +7,12 @@ public sealed record RouteHost(string Name, IReadOnlyList<GatewayListener> Liste
 public sealed record ServedRoute(
     CustomObject Source, IReadOnlyList<RouteParent> Parents, IReadOnlyList<RouteHost> Hosts, IReadOnlyList<HttpRule> Rules)
 {
+    /// <summary>
+    /// Its hosts at refused listeners. Its refused rules keep their requests there too, because all
+    /// Gateways share the ports.
+    /// </summary>
+    public IReadOnlyList<RouteHost> ClosedHosts { get; init; } = [];
+
     internal static ServedRoute? TryRead(CustomObject route, GatewaySource source, PathShare share)
     {
         var spec = SpecReader.Of(route);
@@ -15,21 +21,27 @@ public sealed record ServedRoute(
             [.. spec.Items("parentRefs").Select(one => RouteParent.TryRead(one, route.Namespace, names, source)).OfType<RouteParent>()];
         if (parents.Length == 0) return null;
 
-        RouteHost[] hosts = HostsOf(names, parents);
+        RouteHost[] hosts = HostsOf(names, parents, listener => listener.IsServed);
         HttpRule[] rules = [.. spec.Items("rules").DefaultIfEmpty().Select(rule => HttpRuleReader.Read(rule, route.Namespace, source))];
         if (spec.FindUnknown("parentRefs", "hostnames", "rules") is { } unknown)
         {
             rules = [.. rules.Select(rule => rule with { Problem = GatewayProblem.Unsupported($"spec.{unknown}") })];
         }
-        return share.TryTake(hosts.Length, rules)
-            ? new(route, parents, hosts, rules)
-            : new(route, parents, [.. hosts.Take(PathShare.ClosedHosts)], [PathShare.Close(rules)]);
+        bool hasRefusedRule = rules.Any(rule => rule.Problem is not null);
+        RouteHost[] closed = hasRefusedRule ? HostsOf(names, parents, listener => listener.IsClosed) : [];
+        if (!share.TryTake(hosts.Length + closed.Length, rules))
+        {
+            hosts = [.. hosts.Take(PathShare.ClosedHosts)];
+            closed = [.. closed.Take(PathShare.ClosedHosts)];
+            rules = PathShare.Close(rules);
+        }
+        return new(route, parents, hosts, rules) { ClosedHosts = closed };
     }
 
-    private static RouteHost[] HostsOf(string[] names, RouteParent[] parents) =>
+    private static RouteHost[] HostsOf(string[] names, RouteParent[] parents, Func<GatewayListener, bool> counts) =>
     [
         .. from listener in parents.SelectMany(parent => parent.Listeners).Distinct()
-           where listener.IsServed
+           where counts(listener)
            from asked in names
            let common = GatewayHosts.Intersect(asked, listener.Host)
            where common is not null

@@ -18,7 +18,7 @@ public sealed class GatewayFeedTests : IDisposable
     [Theory]
     [InlineData(false, 10)]
     [InlineData(true, 60)]
-    public async Task Slow_start_does_not_shorten_the_wait_for_Gateways(bool isStored, int seconds)
+    public async Task Wait_for_unknown_Gateways_ends_only_after_the_queens_have_answered(bool isStored, int seconds)
     {
         var clock = new FakeTimeProvider();
         using var client = new KubernetesClient(new QueenPool([new Uri("https://queen")], new AbsentQueen()));
@@ -37,13 +37,15 @@ public sealed class GatewayFeedTests : IDisposable
         if (isStored) await File.WriteAllTextAsync(options.StateFile(GatewayApi.Gateways), "\n");
         var state = new IngressState { GatewayClasses = ["hive"], GatewayResources = ["v1/gateways"] };
         await using var feed = new GatewayFeed(client, options);
+        Assert.Null(await feed.ApplyAsync(state, hasQueens: false));
         clock.Advance(TimeSpan.FromHours(1));
+        Assert.Null(await feed.ApplyAsync(state, hasQueens: false));
 
-        Assert.Null(await feed.ApplyAsync(state));
+        Assert.Null(await feed.ApplyAsync(state, hasQueens: true));
         clock.Advance(TimeSpan.FromSeconds(seconds - 1));
-        Assert.Null(await feed.ApplyAsync(state));
+        Assert.Null(await feed.ApplyAsync(state, hasQueens: true));
         clock.Advance(TimeSpan.FromSeconds(1));
-        Assert.Same(GatewayRoutes.None, await feed.ApplyAsync(state));
+        Assert.Same(GatewayRoutes.None, await feed.ApplyAsync(state, hasQueens: true));
     }
 
     private sealed class AbsentQueen : HttpMessageHandler

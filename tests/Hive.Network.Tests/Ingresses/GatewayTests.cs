@@ -258,12 +258,34 @@ public sealed class GatewayTests : IAsyncLifetime, IAsyncDisposable
     [Fact]
     public async Task Routes_beyond_the_share_of_their_namespace_are_closed_and_take_little_room()
     {
-        static string Many(int count, Func<int, string> item) => string.Join(", ", Enumerable.Range(0, count).Select(item));
         Rules(One);
         Route("{name: main}", $"hostnames: [{Many(16, i => $"h{i}.test")}],",
             $"matches: [{Many(128, i => $"{{path: {{value: /admin/{i}}}}}")}], backendRefs: [{Many(16, _ => "{name: two, port: 80}")}]");
         await _site.ExpectAsync("h1.test/ => one\nh1.test/admin/7 => 500");
         Assert.Equal(17, _site.Table.Routes.Count());
+    }
+
+    [Theory]
+    [InlineData("", "one")]
+    [InlineData("filters: [{type: ExternalAuth}],", "500")]
+    public async Task Route_beyond_the_share_closes_an_older_one_only_where_it_protects(string filter, string result)
+    {
+        string hosts = $"hostnames: [{Many(16, i => $"h{i}.test")}],";
+        Route("{name: main}", hosts, One);
+        Route("{name: main}", hosts, $"{Admin}, {filter} {Two}",
+            $"matches: [{Many(127, i => $"{{path: {{value: /{i}}}}}")}], backendRefs: [{Many(16, _ => "{name: two, port: 80}")}]");
+        await _site.ExpectAsync($"h1.test/ => one\nh1.test/admin => {result}");
+    }
+
+    [Theory]
+    [InlineData($"{Http}, laterField: a", "500")]
+    [InlineData("protocol: HTTP, port: 8080", "one")]
+    public async Task Refused_rule_of_a_refused_listener_stays_closed_on_the_port_of_that_listener(string listener, string result)
+    {
+        Gateway("refused", $"name: http, {listener}");
+        Rules(One);
+        Route("{name: refused}", "", $"{Admin}, filters: [{{type: ExternalAuth}}], {One}", "matches: [{path: {value: /b}}], " + Two);
+        await _site.ExpectAsync($"/b => one\n/admin => {result}");
     }
 
     [Fact]
@@ -280,6 +302,8 @@ public sealed class GatewayTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal(["a.test", "*.b.test", "x.b.test"], derived.Spec.Rules.Select(rule => rule.Host));
         Assert.Equal(("own", "a.test"), derived.Spec.Tls.Select(tls => (tls.SecretName, tls.Hosts.Single())).Single());
     }
+
+    private static string Many(int count, Func<int, string> item) => string.Join(", ", Enumerable.Range(0, count).Select(item));
 
     private static string ListOf(string[] items) => $"[{string.Join(", ", items.Select(item => $"{{{item}}}"))}]";
 

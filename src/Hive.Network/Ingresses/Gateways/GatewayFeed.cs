@@ -8,7 +8,7 @@ namespace Hive.Network.Ingresses;
 /// <summary>Follows the objects of Gateway API while the cluster has a class of Hive. Other clusters pay nothing for it.</summary>
 internal sealed class GatewayFeed(KubernetesClient client, NodeNetworkOptions options) : IAsyncDisposable
 {
-    /// <summary>A starting proxy waits this long, because it would answer 404. Ingresses must not wait without an end.</summary>
+    /// <summary>If the queens answer but cannot list these kinds, a starting proxy serves its Ingresses after this time.</summary>
     private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(10);
 
     /// <summary>Stored Gateways get longer, because a table without them deletes their stored certificates.</summary>
@@ -26,14 +26,15 @@ internal sealed class GatewayFeed(KubernetesClient client, NodeNetworkOptions op
     public Action Changed { get; set; } = () => { };
 
     /// <summary>Starts or stops following. Returns null while a starting proxy should wait for the objects.</summary>
-    public async Task<GatewayRoutes?> ApplyAsync(IngressState state)
+    /// <param name="hasQueens">If false, the wait has no end, because an unknown route may close a path of an Ingress.</param>
+    public async Task<GatewayRoutes?> ApplyAsync(IngressState state, bool hasQueens)
     {
         if (!state.GatewayResources.SequenceEqual(_state.GatewayResources)) await FollowAsync(state.GatewayResources);
         if (state.Address != _state.Address || !state.GatewayClasses.SequenceEqual(_state.GatewayClasses)) _isOutdated = true;
         _state = state;
         bool isComplete = _namespaces?.IsComplete != false && _collections.Values.All(one => one.IsComplete);
         if (isComplete && _isOutdated) _routes = Read();
-        if (_routes is not null) return _routes;
+        if (_routes is not null || !hasQueens) return _routes;
         _start ??= options.Clock.GetTimestamp();
         TimeSpan patience = File.Exists(options.StateFile(GatewayApi.Gateways)) ? LongestRecall : LongestStart;
         if (options.Clock.GetElapsedTime(_start.Value) >= patience) _routes = GatewayRoutes.None;

@@ -13,7 +13,7 @@ public sealed class GatewayRoutes
         _routes = [.. routes.Select(route => (route, DerivedIngress.Of(route))).OrderBy(one => one.Item2, IngressFlaws.OldestFirst)];
         Ingress[] listening =
             [.. gateways.Where(one => one.Listeners.Any(listener => listener.IsServed)).Select(one => DerivedIngress.Of(one, true))];
-        HasListeners = listening.Length > 0;
+        HasListeners = listening.Length > 0 || _routes.Any(one => one.Route.ClosedHosts.Count > 0);
         Derived = [.. listening, .. _routes.Select(one => one.Derived)];
     }
 
@@ -30,10 +30,13 @@ public sealed class GatewayRoutes
         from one in _routes
         from rule in one.Route.Rules.Index()
         let options = OptionsOf(rule.Item)
-        from host in one.Route.Hosts
+        from host in HostsOf(one.Route, rule.Item)
         from match in rule.Item.Matches.Index()
         let entry = new GatewayEntry(rule.Item, match.Item, host, (rule.Index, match.Index))
         select RouteOf(one.Derived, entry, options, targets);
+
+    private static IEnumerable<RouteHost> HostsOf(ServedRoute route, HttpRule rule) =>
+        rule.Problem is null ? route.Hosts : route.Hosts.Concat(route.ClosedHosts);
 
     /// <summary>Each rule gets its own options, because their identity tells whether two readings of a path have one route.</summary>
     private static IngressOptions OptionsOf(HttpRule rule) => new()
