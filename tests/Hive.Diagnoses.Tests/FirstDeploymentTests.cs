@@ -109,6 +109,20 @@ public sealed class FirstDeploymentTests
         Assert.Equal(warned > 0, Seeing(sight, seconds: 40).Any(one => one.Rule == "shared-host"));
     }
 
+    [Theory]
+    [InlineData("*.shop.test", "a.shop.test", 2)]
+    [InlineData("a.shop.test", "*.shop.test", 0)]
+    public void Host_below_an_older_wildcard_warns_both_namespaces(string older, string newer, int warned)
+    {
+        static Objects.Ingress Naming(string host, string space, int day) => new()
+        {
+            Metadata = new() { Namespace = space, CreationTimestamp = Objects.Time.From(DateTimeOffset.UnixEpoch.AddDays(day)) },
+            Spec = new() { Rules = [new() { Host = host }] },
+        };
+
+        Assert.Equal(warned, Objects.SharedHosts.Among([Naming(newer, "blog", 2), Naming(older, "shop", 1)], []).Count());
+    }
+
     [Fact]
     public void Pod_on_a_clone_that_changed_while_it_was_copied_is_a_warning()
     {

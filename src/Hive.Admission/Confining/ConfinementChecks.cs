@@ -10,7 +10,7 @@ public static class ConfinementChecks
         null => [],
         Service service => Of(service).Concat(OfNodePorts(service, cluster)),
         Endpoints or EndpointSlice => OfEndpoints(item, cluster),
-        Ingress ingress => OfAnnotations(ingress).Concat(OfHosts(ingress)),
+        Ingress ingress => OfAnnotations(ingress, cluster.Settings).Concat(OfHosts(ingress)),
         CustomObject { Kind: "Gateway" } when RouteHosts.IsOfGatewayApi(item) => ["have a Gateway"],
         CustomObject => OfHosts(item),
         _ => PodSpecs.Of(item) is { } spec ? Of(spec) : [],
@@ -77,13 +77,17 @@ public static class ConfinementChecks
     }
 
     /// <summary>The node makes this call, so no network policy of its target would stop it.</summary>
-    private static IEnumerable<string> OfAnnotations(Ingress ingress) =>
+    private static IEnumerable<string> OfAnnotations(Ingress ingress, ClusterSettings settings) =>
         from note in ingress.Metadata.Annotations
-        where note.Key.EndsWith("/auth-url", StringComparison.Ordinal) && !IsOwnService(note.Value, ingress.Namespace)
+        where note.Key.EndsWith("/auth-url", StringComparison.Ordinal) && !IsOwnService(note.Value, ingress.Namespace, settings)
         select $"let the nodes call {Shown([note.Value])}, but only an own Service as NAME.{ingress.Namespace}.svc";
 
-    private static bool IsOwnService(string url, string space) => Uri.TryCreate(url, UriKind.Absolute, out Uri? target)
-        && target.Host.Split('.', 3) is [_, var named, "svc" or "svc.cluster.local"] && named == space;
+    private static bool IsOwnService(string url, string space, ClusterSettings settings)
+    {
+        if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? target)) return false;
+        if (target.Host.Split('.', 4) is not [_, var named, "svc", .. var domain]) return false;
+        return named == space && domain.All(ClusterDomains.Of(settings).Contains);
+    }
 
     private static IEnumerable<string> OfHosts(HiveObject route) => RouteHosts.Of(route).Contains(RouteHosts.All)
         ? ["serve all hosts by a default backend, by a rule without a host, or by a tls entry without hosts"]

@@ -31,7 +31,7 @@ internal sealed class HostOwners
 
         HashSet<HostHold> shared = [.. named.Where(one => one.IsShared).Select(one => one.Hold)];
         _holders = holds.ToLookup(hold => hold.Host, hold => shared.Contains(hold with { UnusedSince = 0 }) ? space : hold.Namespace);
-        _foreignDomains = [.. _holders.Where(same => !same.Contains(space)).SelectMany(same => WildcardsOver(same.Key))];
+        _foreignDomains = [.. _holders.Where(same => !same.Contains(space)).SelectMany(same => HostHolds.WildcardsOver(same.Key))];
     }
 
     public bool IsForeign(string host)
@@ -44,7 +44,7 @@ internal sealed class HostOwners
 
     /// <summary>True if the nearest wildcard over the host belongs only to other namespaces.</summary>
     private static bool IsGuest(string host, string space, ILookup<string, string> holders) =>
-        WildcardsOver(host).FirstOrDefault(holders.Contains) is { } wildcard && !holders[wildcard].Contains(space);
+        HostHolds.WildcardsOver(host).FirstOrDefault(holders.Contains) is { } wildcard && !holders[wildcard].Contains(space);
 
     private static HostHold[] WithFurtherHosts(HostHold[] first, IEnumerable<HostHold> second)
     {
@@ -56,12 +56,5 @@ internal sealed class HostOwners
     {
         bool isShared = Confinement.SharesHostsWith(route.Metadata, asker);
         return RouteHosts.Of(route).Select(host => (new HostHold(host, route.Metadata.Namespace), isShared));
-    }
-
-    /// <summary>The nearest comes first. One over a top-level domain holds nothing.</summary>
-    private static IEnumerable<string> WildcardsOver(string host)
-    {
-        string[] labels = host.Split('.');
-        for (int skipped = 1; skipped <= labels.Length - 2; skipped++) yield return "*." + string.Join('.', labels[skipped..]);
     }
 }

@@ -25,6 +25,13 @@ public sealed class HostHolds(IReadOnlyList<HostHold> all)
 
     public static string WildcardOver(string host) => host.Split('.', 2) is [_, var parent] ? $"*.{parent}" : "";
 
+    /// <summary>The wildcards whose holder owns the host, the nearest first. One over a top-level domain holds nothing.</summary>
+    public static IEnumerable<string> WildcardsOver(string host)
+    {
+        string[] labels = host.Split('.');
+        for (int skipped = 1; skipped <= labels.Length - 2; skipped++) yield return "*." + string.Join('.', labels[skipped..]);
+    }
+
     /// <summary>
     /// How long an unused hold lasts. The next holder could inherit a validation, which an authority reuses for
     /// 30 days after an order of up to a day. That is harmless only if the self-check shows that it would pass one.

@@ -23,7 +23,8 @@ internal static class AccountCheck
         }
         catch (VolumeFailure failure)
         {
-            return [new Finding(Name, Verdict.Ok, TerminalText.Line($"were not checked: {failure.Message}"))];
+            string found = TerminalText.Line($"were not checked: {failure.Message}");
+            return [new Finding(Name, Verdict.Warning, found, "run this command as an administrator while the queens answer")];
         }
     }
 
