@@ -14,7 +14,7 @@ internal sealed record ChangedProgram(string Assembly, string Text, string Check
         ["ports"] = new("Hive.Platform", "LISTEN_PID", "http/"),
         ["certificates"] = new("Hive.Objects", "tls.key", "certificate/"),
         ["dns"] = new("Hive.Network", "kube-system/kube-dns", "dns/"),
-        ["services"] = new("Hive.Network", " to numgen random mod ", "drone-loops/"),
+        ["services"] = new("Hive.Network", " numgen random mod ", "drone-loops/"),
         ["runtime"] = new("Hive.Drone", "--bundle", "runtime/"),
         ["pod-start"] = new("Hive.Drone", "sample-web", "pod-start/"),
     };
