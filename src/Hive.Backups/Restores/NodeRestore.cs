@@ -68,7 +68,7 @@ internal sealed class NodeRestore(KubernetesClient client, ChosenBackup backup, 
     {
         ClaimName[] claims = [.. group.Volumes.Select(lost => lost.Name)];
         foreach (LostVolume lost in group.Volumes) await _handover.AwaitSwitchAsync(lost);
-        await _pods.ReplaceAsync(claims, await node.AnswersAsync());
+        await _pods.ReplaceAsync(group.Volumes, await node.AnswersAsync());
         foreach (Pod pod in plan.SavedPods.Where(pod => ClaimName.AllOf(pod).Any(claims.Contains))) await _pods.CreateAgainAsync(pod);
         foreach (LostVolume lost in group.Volumes)
         {

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -13,26 +14,31 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly VolumeObjects _objects = new(client, cancellation);
+    private readonly StoppedPodList _stopped = new(client, reporter, cancellation);
 
     public static bool IsBare(Pod pod) => ClaimUsers.ControllerOf(pod) is null && !HasEnded(pod);
 
-    /// <summary>Deletes the claim's pods on the node, and creates those without a controller again.</summary>
+    /// <summary>Deletes the volumes' pods on the node, and creates those without a controller again.</summary>
     /// <param name="nodeAnswers">False if no drone will report the end of a pod.</param>
-    public async Task ReplaceAsync(IReadOnlyList<ClaimName> claims, bool nodeAnswers)
+    public async Task ReplaceAsync(IReadOnlyList<LostVolume> volumes, bool nodeAnswers)
     {
+        ClaimName[] claims = [.. volumes.Select(lost => lost.Name)];
+        PersistentVolume volume = await _objects.GetAsync<PersistentVolume>("", volumes[0].Volume.Name);
         Pod[] all = await _objects.ListAsync<Pod>(claims[0].Namespace);
-        foreach (Pod pod in all.Where(pod => pod.Spec.NodeName == node && !HasEnded(pod) && ClaimName.AllOf(pod).Any(claims.Contains)))
+        Pod[] stranded = [.. all.Where(pod => pod.Spec.NodeName == node && ClaimName.AllOf(pod).Any(claims.Contains))];
+        Pod[] running = [.. stranded.Where(pod => !HasEnded(pod))];
+
+        // An interrupted command may have deleted a pod, and not created its successor.
+        foreach (JsonObject then in await _stopped.ReadAsync(volume, claims[0].Namespace))
         {
-            if (IsBare(pod)) await CheckSuccessorAsync(pod);
-            reporter.Say($"{pod.Namespace}/{pod.Name}: replacing this pod");
-            await _objects.DeleteAsync(pod, atOnce: !nodeAnswers);
-            if (!IsBare(pod)) continue;
-            TimeSpan grace = TimeSpan.FromSeconds(Math.Clamp(pod.Spec.TerminationGracePeriodSeconds ?? 0, 0, int.MaxValue));
-            await _objects.UntilAsync(
-                async () => (await _objects.FindAsync<Pod>(pod.Namespace, pod.Name))?.Metadata.Uid != pod.Metadata.Uid,
-                VolumeObjects.Patience + grace, $"the pod {pod.Name} does not end; check its finalizers");
-            await CreateAgainAsync(pod);
+            Pod former = VolumeObjects.Read<Pod>(then);
+            if (running.Any(pod => pod.Name == former.Name)) continue;
+            if (stranded.Any(pod => pod.Name == former.Name && pod.Metadata.DeletionTimestamp is not null)) await AwaitEndAsync(former);
+            await CreateAgainAsync(former);
         }
+        volume = await _stopped.NoteAsync(volume, running);
+        foreach (Pod pod in running) await ReplaceAsync(pod, nodeAnswers);
+        await _stopped.ForgetAsync(volume);
     }
 
     /// <summary>Does nothing if a pod has the name.</summary>
@@ -74,6 +80,24 @@ internal sealed class StrandedPods(KubernetesClient client, string node, IReport
             Metadata = next.Metadata with { OwnerReferences = former.Metadata.OwnerReferences },
             Spec = next.Spec with { NodeName = "", EphemeralContainers = [] },
         };
+    }
+
+    private async Task ReplaceAsync(Pod pod, bool nodeAnswers)
+    {
+        if (IsBare(pod)) await CheckSuccessorAsync(pod);
+        reporter.Say($"{pod.Namespace}/{pod.Name}: replacing this pod");
+        await _objects.DeleteAsync(pod, atOnce: !nodeAnswers);
+        if (!IsBare(pod)) return;
+        await AwaitEndAsync(pod);
+        await CreateAgainAsync(pod);
+    }
+
+    private Task AwaitEndAsync(Pod pod)
+    {
+        TimeSpan grace = TimeSpan.FromSeconds(Math.Clamp(pod.Spec.TerminationGracePeriodSeconds ?? 0, 0, int.MaxValue));
+        return _objects.UntilAsync(
+            async () => (await _objects.FindAsync<Pod>(pod.Namespace, pod.Name))?.Metadata.Uid != pod.Metadata.Uid,
+            VolumeObjects.Patience + grace, $"the pod {pod.Name} does not end; check its finalizers");
     }
 
     /// <summary>No other object has the spec of a pod without a controller. So it stays if its successor would be refused.</summary>

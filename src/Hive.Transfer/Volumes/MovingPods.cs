@@ -12,6 +12,7 @@ namespace Hive.Transfer.Volumes;
 internal sealed class MovingPods(KubernetesClient client, IReporter reporter, CancellationToken cancellation)
 {
     private readonly VolumeObjects _objects = new(client, cancellation);
+    private readonly StoppedPodList _stopped = new(client, reporter, cancellation);
 
     /// <exception cref="VolumeFailure">A claim with lasting data would be collected with one of this claim's pods.</exception>
     public async Task CheckOwnedClaimsAsync(PersistentVolumeClaim claim)
@@ -33,10 +34,7 @@ internal sealed class MovingPods(KubernetesClient client, IReporter reporter, Ca
     {
         volume = await CreateAgainAsync(claim, volume);
         Pod[] pods = [.. (await _objects.UsersAsync(claim)).Where(pod => pod.Spec.NodeName == node)];
-        string[] bare = [.. pods
-            .Where(pod => pod.Metadata.DeletionTimestamp is null && !pod.Metadata.OwnerReferences.Any(owner => owner.Controller == true))
-            .Select(pod => $"{pod.Name}@{pod.Metadata.ResourceVersion}")];
-        if (bare.Length > 0) volume = await _objects.AnnotateAsync(volume, (VolumeMove.StoppedPods, string.Join(',', bare)));
+        volume = await _stopped.NoteAsync(volume, pods.Where(pod => pod.Metadata.DeletionTimestamp is null));
         foreach (Pod pod in pods)
         {
             reporter.Say($"stopping the pod {pod.Name}");
@@ -49,16 +47,8 @@ internal sealed class MovingPods(KubernetesClient client, IReporter reporter, Ca
     /// <summary>Creates the pods that the volume lists as stopped. Returns the volume as it is afterwards.</summary>
     public async Task<PersistentVolume> CreateAgainAsync(PersistentVolumeClaim claim, PersistentVolume volume)
     {
-        if (volume.Metadata.Annotations.Get(VolumeMove.StoppedPods) is not { } stopped) return volume;
-        foreach (string entry in stopped.Split(','))
-        {
-            if (entry.Split('@') is not [var name, var revision]) continue;
-            ApiAnswer past =
-                await client.Below($"/history/{revision}").GetAsync(VolumeObjects.PathOf<Pod>(claim.Namespace, name), cancellation);
-            if (past.Code == 410) reporter.Warn($"the history no longer has the pod {name}; create it again yourself");
-            else await CreateAgainAsync(VolumeObjects.Demand(past));
-        }
-        return await _objects.AnnotateAsync(volume, (VolumeMove.StoppedPods, null));
+        foreach (JsonObject then in await _stopped.ReadAsync(volume, claim.Namespace)) await CreateAgainAsync(then);
+        return await _stopped.ForgetAsync(volume);
     }
 
     private async Task CreateAgainAsync(JsonObject then)

@@ -48,15 +48,19 @@ public sealed class LostNodeTests : IAsyncLifetime
 
         // The cache has no copy, and the pod without a controller would be refused.
         await EnforceAsync("baseline");
+        await Api.AnnotateAsync(await Api.GetAsync<Pod>("default", "solo"), ("note", "newer than the backup"));
         ToolResult first = await _cluster.HiveAsync([.. Restore, "--yes"]);
         first.MustFail("claims that were not restored: 2");
-        Assert.NotNull(await Api.FindAsync<Pod>("default", "solo"));
+
+        // A command that is interrupted a moment later has deleted that pod.
+        await Api.DeleteAsync(await Api.GetAsync<Pod>("default", "solo"), atOnce: true);
         await EnforceAsync("privileged");
         Assert.Matches($@"default +data +\S+ +\d\w+ +{Other}", first.Output);
         await HiveAsync([.. Restore, "--yes", "--empty"]);
         Assert.Contains("Nothing was loaded", await HiveAsync([.. Restore, "--yes"]), StringComparison.Ordinal);
 
         await AssertRunsWithSavedDataAsync();
+        Assert.Equal("newer than the backup", (await Api.GetAsync<Pod>("default", "solo")).Metadata.Annotations.Get("note"));
         await ReturnAsync(newer);
         await LoseFolderAsync();
     }
