@@ -111,6 +111,9 @@ public sealed class ClusterView : IDisposable
         for (int machine = 1; machine <= Rack.Size; machine++)
         {
             if (await AskStoreAsync(machine, "kv/range", """{"key": "YQ=="}""") is (false, var text)) return $"queen-{machine}: {text}";
+            // A new queen opens this port a moment after that of its store.
+            var api = new System.Net.IPEndPoint(System.Net.IPAddress.Parse(Site.Address(machine)), Rack.ApiPort);
+            if (!await _caller.ConnectsAsync(api)) return $"queen-{machine}: its Kubernetes API does not listen";
         }
         return null;
     }
