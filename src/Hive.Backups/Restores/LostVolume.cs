@@ -49,7 +49,7 @@ internal sealed record LostVolume(PersistentVolumeClaim Claim, PersistentVolume 
         bool isOlderThanClaim = copy.Time < Claim.Metadata.CreationTimestamp?.ToDateTimeOffset().UtcDateTime;
         if (!isOlderThanClaim || awaitsBackup) return this with { Copy = copy };
 
-        // A restored claim is younger than its copy too. So no option for all claims gives such a copy up.
+        // A restored claim is younger than its copy too. So --empty must not discard such a copy.
         return Refused($"its copy is that of an earlier claim with this name, as after a restore; --backup {backupId} loads it");
     }
 

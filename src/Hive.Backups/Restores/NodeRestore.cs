@@ -48,8 +48,17 @@ internal sealed class NodeRestore(KubernetesClient client, ChosenBackup backup, 
         }
         catch (Exception failure) when (failure is BackupException or VolumeFailure)
         {
-            return group.Volumes.Select(lost => ClaimEntry.Failed(lost.Claim, failure.Message));
+            string advice = await AdviceForAsync(group.Node);
+            return group.Volumes.Select(lost => ClaimEntry.Failed(lost.Claim, failure.Message + advice));
         }
+    }
+
+    /// <summary>Earlier drones refuse some copies, such as those with names that are not UTF-8.</summary>
+    private async Task<string> AdviceForAsync(string target)
+    {
+        ApiAnswer answer = await client.GetAsync(VolumeObjects.PathOf<Node>("", target), cancellation);
+        bool isEarlier = answer.Ok && DroneReleases.IsBeforeVersion03(VolumeObjects.Read<Node>(answer.Body!));
+        return isEarlier ? $". {target} runs an earlier release; upgrade it, or choose another node with --to" : "";
     }
 
     /// <summary>No volume changes its node before all copies of the workload are whole.</summary>

@@ -130,7 +130,8 @@ internal sealed class NodeRestorePlanner(KubernetesClient client, ChosenBackup b
             if (_handover.BegunOf(lost)?.To == other) loadedOn = other;
             else excluded[other] = $"{other} has an earlier folder of this volume, which {remove} deletes";
         }
-        bool needsRoom = loadedOn is null || (Target ?? loadedOn) != loadedOn;
+        bool goesElsewhere = Target is not null && Target != loadedOn;
+        bool needsRoom = loadedOn is null || goesElsewhere;
         PlacementRequest request = lost.Copy is { } copy ? backup.RequestFor(lost.Claim, copy) : new(lost.Name, 0);
         return request with
         {

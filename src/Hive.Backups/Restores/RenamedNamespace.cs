@@ -52,7 +52,19 @@ internal sealed class RenamedNamespace(string from, string to)
             if (WhyLeftOut(item) is { } reason) Note(item, $"is left out, because {reason}");
             else copies.Add(Rename(item.Clone(), names));
         }
+        NoteAddresses(saved, copies);
         return [.. copies];
+    }
+
+    private void NoteAddresses(IReadOnlyList<SavedObject> saved, List<SavedObject> copies)
+    {
+        HashSet<string> original = [.. saved.Where(item => item.Type == "Service").Select(item => $"{item.Spec["clusterIP"]}")];
+        original.Remove("None");
+        foreach (SavedObject copy in copies)
+        {
+            if (ServiceNames.HostsOf(copy).FirstOrDefault(original.Contains) is not { } address) continue;
+            Note(copy, $"has {address}, the address of a Service in {from}; replace it, or the copy calls the original");
+        }
     }
 
     private static string? WhyLeftOut(SavedObject item)

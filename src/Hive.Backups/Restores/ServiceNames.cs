@@ -32,10 +32,14 @@ internal sealed partial class ServiceNames(HashSet<string> services, string from
     }
 
     /// <summary>Finds what no rule can tell from another word, such as <c>-hdb.shop</c> or <c>$(HOST).shop</c>.</summary>
-    public bool MayNameOriginal(SavedObject item) => SettingsOf(item)
+    public bool MayNameOriginal(SavedObject item) =>
+        HostsOf(item).Any(host => host.EndsWith($".{from}", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The words of an object's configuration that may be names or IPv4 addresses.</summary>
+    public static IEnumerable<string> HostsOf(SavedObject item) => SettingsOf(item)
         .Select(value => item.Type == "Secret" ? Encoding.UTF8.GetString(Convert.FromBase64String((string)value!)) : (string)value!)
         .SelectMany(text => HostName().Matches(text))
-        .Any(host => host.Value.EndsWith($".{from}", StringComparison.Ordinal));
+        .Select(host => host.Value);
 
     private static IEnumerable<JsonValue> SettingsOf(SavedObject item) => item.Type is "Secret" or "ConfigMap"
         ? TextsOf(item.Json["data"], counts: true)
@@ -57,12 +61,12 @@ internal sealed partial class ServiceNames(HashSet<string> services, string from
 
     private string Rewrite(string text) => HostName().Replace(text, host =>
     {
-        string[] labels = host.Value.Split('.');
+        string[] labels = host.Value.Split('.'), lower = host.Value.ToLowerInvariant().Split('.');
         for (int at = 0; at < labels.Length; at++)
         {
-            bool isFull = labels.ElementAtOrDefault(at + 1) == "svc";
-            bool isShort = at > 0 && at == labels.Length - 1 && services.Contains(labels[at - 1].TrimStart('-'));
-            if (labels[at] == from && (isFull || isShort)) labels[at] = to;
+            bool isFull = lower.ElementAtOrDefault(at + 1) == "svc";
+            bool isShort = at > 0 && at == labels.Length - 1 && services.Contains(lower[at - 1].TrimStart('-'));
+            if (lower[at] == from && (isFull || isShort)) labels[at] = to;
         }
         return string.Join('.', labels);
     });

@@ -9,6 +9,7 @@ internal static class GrantedRights
     public static string? Of(SavedObject saved, SavedObject? present)
     {
         if (saved.IsJoinToken) return "lets machines join the cluster";
+        if (IsConfined(present) && !IsConfined(saved)) return "ends the confinement, so its editors amount to root on the nodes";
         if (saved.Group != CopyOrder.Rbac) return null;
         string[] added = [.. PartsOf(saved).Except(present is null ? [] : PartsOf(present))];
         if (added.Length == 0) return null;
@@ -16,6 +17,8 @@ internal static class GrantedRights
             ? $"gives the {role["kind"]} {role["name"]} to {string.Join(", ", added)}"
             : $"allows {string.Join("; ", added)}";
     }
+
+    private static bool IsConfined(SavedObject? item) => item is { Type: "Namespace" } && item.Label(Objects.Confinement.Key) == "true";
 
     private static IEnumerable<string> PartsOf(SavedObject item) =>
     [

@@ -34,12 +34,21 @@ public sealed class RenamedNamespaceTests
     [InlineData("v1 ConfigMap", "data: {a: 'pg://u@db-0.db.shop.svc.cluster.local:1/shop www.shop db.shop.example'}",
         "data: {a: 'pg://u@db-0.db.trial.svc.cluster.local:1/shop www.shop db.shop.example'}")]
     [InlineData("v1 ConfigMap", "data: {a: '${HOST:-db.shop}'}", "data: {a: '${HOST:-db.trial}'}")]
+    [InlineData("v1 ConfigMap", "data: {a: db.SHOP.svc}", "data: {a: db.trial.svc}")]
     [InlineData("v1 Secret", "data: {a: ZGIuc2hvcA==, b: /w==}", "data: {a: ZGIudHJpYWw=, b: /w==}")]
     public void Copy_names_only_what_is_its_own(string type, string before, string after)
     {
         SavedObject copy = _renamed.Rename(Saved.Read($"{type} shop/a | | {before}\nv1 Service shop/db"))[0];
 
         Assert.Equal(Saved.Read($"{type} trial/a | | {after}")[0].Json.ToJsonString(), copy.Json.ToJsonString());
+    }
+
+    [Fact]
+    public void Cluster_address_of_the_original_gets_a_warning()
+    {
+        _renamed.Rename(Saved.Read("v1 ConfigMap shop/a | | data: {a: 10.43.0.7}\nv1 Service shop/db | | spec: {clusterIP: 10.43.0.7}"));
+
+        Assert.Contains("has 10.43.0.7", Assert.Single(_renamed.Notes), StringComparison.Ordinal);
     }
 
     [Theory]

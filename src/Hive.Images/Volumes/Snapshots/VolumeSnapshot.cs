@@ -70,6 +70,7 @@ public sealed class VolumeSnapshot
         foreach (FolderSnapshot folder in _folders.Values) folder.StageNewest(quietBytes, cancellation);
     }
 
+    /// <summary>Brings the staged files to one moment. Returns why that has failed, or null.</summary>
     private string? ReachMoment(IVolumeWriters writers, CancellationToken cancellation)
     {
         // If a whole pass finds no change, all staged files were current at its start.
@@ -82,7 +83,9 @@ public sealed class VolumeSnapshot
 
         // The limit may have ended the last pass in the middle of a file.
         Refresh(isPaused: false, cancellation);
-        for (int pass = 0; pass < PassesWithoutPause && Pause == TimeSpan.Zero; pass++)
+        bool wasPaused = Pause > TimeSpan.Zero;
+        int passes = wasPaused ? 0 : PassesWithoutPause;
+        for (int pass = 0; pass < passes; pass++)
         {
             if (Refresh(isPaused: false, cancellation) is null) return null;
         }
@@ -95,6 +98,7 @@ public sealed class VolumeSnapshot
         return _folders.Values.Select(folder => folder.FindStale()).FirstOrDefault(name => name is not null);
     }
 
+    /// <summary>Stages the changed files again. Returns the name of one of them, or null.</summary>
     private string? Refresh(bool isPaused, CancellationToken cancellation)
     {
         string? first = null;

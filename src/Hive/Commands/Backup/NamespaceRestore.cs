@@ -48,6 +48,9 @@ internal static class NamespaceRestore
         SavedObject[] saved = [.. SavedNamespace.ObjectsOf(space, state, claims).Select(json => new SavedObject(json))];
         var renamed = new RenamedNamespace(space, target);
         if (target != space) (saved, claims) = (renamed.Rename(saved), renamed.Rename(claims));
+        LatestRights? rights = await LatestRights.FindAsync(context.Client, space, cancellation);
+        LatestRights? ofCopy = target == space ? null : await LatestRights.FindAsync(context.Client, target, cancellation);
+        KeepConfinement(saved, [rights, ofCopy]);
         var choices = new CopyChoices { Overwrites = parsed.GetValue(Overwrite) };
         CopyPlan plan = await PlanCheck.PlanAsync(context.Client, saved, null, choices, cancellation);
         Console.WriteLine($"Restoring the objects of {space}{(target == space ? "" : $" as {target}")}");
@@ -61,9 +64,9 @@ internal static class NamespaceRestore
             Console.WriteLine($"Objects: {plan.Changes.Count()} would be restored. Nothing was changed.");
             return plan.Steps.Any(step => step.Action == CopyAction.Refuse) ? CommandContext.Failed : 0;
         }
-        // The roles of a deleted namespace went with it, and apply only there. In one that exists, a missing role was taken away.
         bool wasDeleted = target == space && plan.Changes.Any(step => step is { Object.Type: "Namespace", Present: null });
-        if (!parsed.GetValue(Yes) && !wasDeleted) plan = PlanPreview.AskForRights(plan);
+        if (wasDeleted) await AgreeToLostRightsAsync(plan, rights, cancellation);
+        if (!parsed.GetValue(Yes)) plan = PlanPreview.AskForRights(plan);
         await images.RunAsync();
         IReadOnlyList<CopyResult> results =
             await ObjectCopier.RunAsync(context.Client, plan, new CopyOptions { Waiting = Console.WriteLine }, cancellation);
@@ -80,6 +83,31 @@ internal static class NamespaceRestore
         return Count(CopyOutcome.Failed, CopyOutcome.Waits) is > 0 and var missing
             ? throw new BackupException($"objects that were not restored: {missing}. Remove the cause, and run this command again")
             : 0;
+    }
+
+    private static void KeepConfinement(SavedObject[] saved, LatestRights?[] sources)
+    {
+        SavedObject space = saved.Single(item => item.Type == "Namespace");
+        foreach (LatestRights rights in sources.OfType<LatestRights>())
+        {
+            bool hasChanged = rights.KeepConfinement(space);
+            if (hasChanged) Console.WriteLine($"! {space.Title}: stays confined, although it was not at the time of the backup");
+        }
+    }
+
+    /// <summary>The roles that went with a deleted namespace need no consent. Those that were taken away before do.</summary>
+    private static async Task AgreeToLostRightsAsync(CopyPlan plan, LatestRights? rights, CancellationToken cancellation)
+    {
+        SavedObject[] grants = [.. plan.Grants.Select(step => step.Object)];
+        if (rights is null && grants.Length > 0)
+        {
+            Console.WriteLine("! the history lacks this namespace, so its rights are those of the backup; check that they still hold");
+        }
+        foreach (SavedObject grant in grants)
+        {
+            bool wasInForce = rights is null || await rights.IncludeAsync(grant, cancellation);
+            if (wasInForce) plan.Choices.Named.Add(grant.Key);
+        }
     }
 
     /// <summary>The users of another namespace must not get the Secrets and the data by a slip.</summary>

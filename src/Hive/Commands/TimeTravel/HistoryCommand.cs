@@ -65,6 +65,14 @@ internal static class HistoryCommand
 
     public static IEnumerable<JsonObject> VersionsOf(JsonObject answer) => (answer["versions"] as JsonArray ?? []).OfType<JsonObject>();
 
+    /// <summary>The revision just before a deletion began, when dependent objects still existed. Null if it is not kept.</summary>
+    public static long? RevisionBeforeDeletion(JsonObject[] versions)
+    {
+        int whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true && (bool?)version["ending"] != true);
+        if (whole < 0) whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true);
+        return whole > 0 ? (long)versions[whole - 1]["revision"]! - 1 : null;
+    }
+
     private static async Task<int> ShowAsync(
         CommandContext context, ParseResult parsed, string[] words, OutputForm form, CancellationToken cancellation)
     {

@@ -130,15 +130,12 @@ internal static class RollbackCommands
                 ? $"{key} exists again; {WayToDeleted(key, deletion)}"
                 : $"{key} exists; {ShellCommand.Cite($"hive rollback {key.Words} --to WHEN")} restores an earlier state");
         }
-        int whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true && (bool?)version["ending"] != true);
-        if (whole < 0) whole = Array.FindIndex(versions, version => (bool?)version["deleted"] != true);
-        if (whole < 0)
+        if (HistoryCommand.RevisionBeforeDeletion(versions) is not { } revision)
         {
             throw new UsageException(
                 $"the history contains no {key}; it begins at revision {answer.Body["oldestRevision"]}{(answer.Body["oldestTime"] is { } time ? $" of {time}" : "")}");
         }
-        // Use the revision just before the deletion, when dependent objects still existed.
-        return $"{(long)versions[whole - 1]["revision"]! - 1}";
+        return $"{revision}";
     }
 
     /// <summary>A rollback leaves a newer claim as it is, because it has other data.</summary>
