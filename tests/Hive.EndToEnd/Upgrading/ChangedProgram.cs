@@ -6,6 +6,7 @@ namespace Hive.EndToEnd.Upgrading;
 
 /// <summary>The program under test with one text changed. It starts and calls itself healthy, but one of its parts is broken.</summary>
 /// <param name="Assembly">Has the text in a managed build.</param>
+/// <param name="Text">Must not be a part of an interpolated string, because the native compiler copies those into the code.</param>
 /// <param name="Check">The start of the name of the check that must stop an upgrade.</param>
 internal sealed record ChangedProgram(string Assembly, string Text, string Check)
 {
@@ -14,7 +15,7 @@ internal sealed record ChangedProgram(string Assembly, string Text, string Check
         ["ports"] = new("Hive.Platform", "LISTEN_PID", "http/"),
         ["certificates"] = new("Hive.Objects", "tls.key", "certificate/"),
         ["dns"] = new("Hive.Network", "kube-system/kube-dns", "dns/"),
-        ["services"] = new("Hive.Network", " numgen random mod ", "drone-loops/"),
+        ["services"] = new("Hive.Network", "goto ", "service/"),
         ["runtime"] = new("Hive.Drone", "--bundle", "runtime/"),
         ["pod-start"] = new("Hive.Drone", "sample-web", "pod-start/"),
     };
