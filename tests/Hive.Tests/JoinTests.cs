@@ -136,6 +136,15 @@ public sealed class JoinTests
             await second.UntilAsync(
                 lines => lines.Any(said => said.Contains("queen-2 was removed from the cluster", StringComparison.Ordinal)));
         }
+
+        ToolResult refused = await Tool.RunAsync(Tool.Hive, Join(line[1..], "queen-2", own));
+        refused.MustFail("its data is outdated");
+        Directory.Move(Path.Combine(folder, "queen-2", "queen-2"), Path.Combine(folder, "outdated"));
+        (await HiveAsync(cluster, refused.Error.Split('`')[1].Split(' ')[1..])).Must();
+        await using (var third = new Running(Tool.Start(Tool.Hive, Join(line[1..], "queen-2", own))))
+        {
+            await UntilVotingAsync(cluster, third);
+        }
         Directory.Delete(folder, recursive: true);
     }
 

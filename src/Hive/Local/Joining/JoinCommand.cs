@@ -94,6 +94,10 @@ internal static class JoinCommand
                         : null;
                     await QueenJoin.RunAsync(target, place, queen, drone, cancellation);
                 }
+                else if (parsed.GetValue(Token) is not null)
+                {
+                    await JoinWatch.CheckIsMemberAsync(file, place.Name, cancellation);
+                }
                 if (installs) return await InstallAsync(parsed, file, place.Name, cancellation);
                 TellHowToGoOn();
                 ClusterFile joined = ClusterOption.Load(place.ClusterFile);

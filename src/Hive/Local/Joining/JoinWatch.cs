@@ -18,6 +18,8 @@ internal static class JoinWatch
     /// <summary>A shorter wait is not worth a line.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan OneQuestion = TimeSpan.FromSeconds(5);
+
     /// <summary>Returns the exit code.</summary>
     /// <param name="queen">Null if the machine has only a drone.</param>
     public static async Task<int> AwaitAsync(ClusterFile cluster, string? queen, CancellationToken cancellation)
@@ -33,14 +35,53 @@ internal static class JoinWatch
         return 0;
     }
 
-    private static async Task<bool> AwaitAsync(
-        ClusterFile cluster, string member, string goal, Func<KubernetesClient, string, CancellationToken, Task<string?>> find,
-        CancellationToken cancellation)
+    /// <summary>Checks a queen that has joined before. It passes if no queen answers, because the others may need its vote.</summary>
+    /// <exception cref="UsageException">The queen has been removed since.</exception>
+    public static async Task CheckIsMemberAsync(string file, string queen, CancellationToken cancellation)
+    {
+        ClusterFile cluster = ClusterOption.Load(file);
+        CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
+        if ((folder.AuthorityProblem() ?? folder.Problem(queen)) is not null) return;
+        // A member gets its name at its first start.
+        string data = Path.Combine(cluster.DataFolder, queen);
+        if (!Directory.Exists(data)) return;
+        JsonArray? members = await TryListQueensAsync(cluster, queen, cancellation);
+        if (members is null || members.Any(one => $"{one?["name"]}" == queen)) return;
+
+        QueenEntry own = cluster.Queens.First(one => one.Name == queen);
+        string add = ShellCommand.Cite($"hive member add {queen} --peer {own.Peer} --etcd {own.Etcd} --api {own.Api} --cluster {file}");
+        throw new UsageException($"{queen} was removed from the cluster, and its data is outdated. "
+            + $"Move {data} away, run {add} on this machine, and then repeat this command");
+    }
+
+    private static async Task<JsonArray?> TryListQueensAsync(ClusterFile cluster, string queen, CancellationToken cancellation)
+    {
+        using KubernetesClient client = ClientOf(cluster, queen);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(OneQuestion);
+        try
+        {
+            return (await client.GetAsync("/hive/v1/queens", limit.Token)).Body?["queens"] as JsonArray;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private static KubernetesClient ClientOf(ClusterFile cluster, string member)
     {
         CertificateFolder folder = ClusterCertificates.FolderOf(cluster);
         var queens = new KnownQueens(cluster, Path.Combine(cluster.DataFolder, member), NullLogger.Instance);
         var credentials = new ClientCredentials(folder.LoadAuthority(), folder.Load(member));
-        using var client = new KubernetesClient(new QueenPool(queens.Addresses, credentials));
+        return new KubernetesClient(new QueenPool(queens.Addresses, credentials));
+    }
+
+    private static async Task<bool> AwaitAsync(
+        ClusterFile cluster, string member, string goal, Func<KubernetesClient, string, CancellationToken, Task<string?>> find,
+        CancellationToken cancellation)
+    {
+        using KubernetesClient client = ClientOf(cluster, member);
         var waited = Stopwatch.StartNew();
         string? told = null;
         while (await find(client, member, cancellation) is { } missing)
