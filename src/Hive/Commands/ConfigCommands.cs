@@ -63,13 +63,18 @@ internal static class ConfigCommands
     {
         if (text is not null && setting.Check(text) is { } problem) throw new UsageException(problem);
         if (setting == OidcSettings.Issuer && text is not null) await WarnOfClientSecretAsync(context, text, cancellation);
+        bool encrypts = setting == SettingTable.EncryptPodNetwork && text == "true";
+        if (encrypts)
+        {
+            ApiAnswer before = await context.Client.GetAsync(SettingsEndpoint.Path, cancellation);
+            if (before.Ok && ValueOf(before, setting) != text) await EncryptionWatch.AwaitEndOfProofsAsync(context.Client, cancellation);
+        }
         ApiAnswer answer = await context.Client.PatchAsync(
             SettingsEndpoint.Path, new JsonObject { [setting.Name] = text }, KubernetesClient.MergePatch, cancellation);
         if (!answer.Ok) return Complain(answer);
         Output.Lines($"{setting.Name} is {Shown(ValueOf(answer, setting))}. {setting.Description}");
         if (setting.IsForDrones && text is not null) await WarnOfOldDronesAsync(context, cancellation);
         if (OidcSettings.All.Contains(setting) && text is not null) await WarnOfLoginAsync(context, cancellation);
-        bool encrypts = setting == SettingTable.EncryptPodNetwork && text == "true";
         return encrypts ? await EncryptionWatch.AwaitAsync(context.Client, cancellation) : 0;
     }
 

@@ -17,6 +17,18 @@ internal static class EncryptionWatch
     /// <summary>A drone of an earlier release reports only broken paths. It does so within this time.</summary>
     private static readonly TimeSpan EarlierDelay = TimeSpan.FromSeconds(45);
 
+    /// <summary>Call this while the setting is off. Nodes may still show their proof from the last time that it was on.</summary>
+    public static async Task AwaitEndOfProofsAsync(KubernetesClient client, CancellationToken cancellation)
+    {
+        var waited = Stopwatch.StartNew();
+        while (waited.Elapsed < Patience)
+        {
+            Node[] nodes = NodesIn(await client.GetAsync("/api/v1/nodes", cancellation));
+            if (!nodes.Where(IsRunning).Any(HasProof)) return;
+            await Task.Delay(Round, cancellation);
+        }
+    }
+
     /// <summary>Returns the exit code. The setting stays on in any case, so that nothing falls back to the clear unasked.</summary>
     public static async Task<int> AwaitAsync(KubernetesClient client, CancellationToken cancellation)
     {
@@ -30,8 +42,7 @@ internal static class EncryptionWatch
                 ConsoleReporter.Instance.Warn("whether it works is unknown, because you may not list nodes");
                 return 0;
             }
-            Node[] nodes = [.. (answer.Body?["items"] as JsonArray ?? []).OfType<JsonNode>()
-                .Select(item => HiveJson.Read<Node>(HiveJson.WriteNode(item)).Value).OfType<Node>()];
+            Node[] nodes = NodesIn(answer);
             string[] missing = answer.Ok ? FindMissing(nodes, waited.Elapsed) : [answer.Message];
             if (missing.Length == 0) return Succeed(nodes);
             if (waited.Elapsed > Patience) return Fail(missing);
@@ -48,12 +59,18 @@ internal static class EncryptionWatch
             if (paths?.Status == ConditionStatus.True) return paths.Message;
             if (TunnelIdentity.Of(node) is not { } identity) return "it has not applied the setting; run `hive doctor` on its machine";
             bool isEarlier = HiveRelease.FromKubernetes(identity.Release).Version == "0.2.0";
-            bool works = isEarlier ? waited > EarlierDelay : paths?.Reason == DroneConditions.EncryptedPathsWork;
+            bool works = isEarlier ? waited > EarlierDelay : HasProof(node);
             return works ? null : "it has not reached all other nodes";
         }
 
         return [.. from node in nodes.Where(IsRunning) let cause = Explain(node) where cause is not null select $"{node.Name}: {cause}"];
     }
+
+    private static Node[] NodesIn(ApiAnswer answer) => [.. (answer.Body?["items"] as JsonArray ?? []).OfType<JsonNode>()
+        .Select(item => HiveJson.Read<Node>(HiveJson.WriteNode(item)).Value).OfType<Node>()];
+
+    private static bool HasProof(Node node) =>
+        node.Status.Conditions.Find(DroneConditions.PodNetworkDegraded)?.Reason == DroneConditions.EncryptedPathsWork;
 
     /// <summary>The setting itself can make a node unready.</summary>
     private static bool IsRunning(Node node)
