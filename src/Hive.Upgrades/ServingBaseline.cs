@@ -2,7 +2,7 @@ namespace Hive.Upgrades;
 
 /// <summary>Names one thing that a machine serves, such as a host or a port of a Service.</summary>
 /// <param name="Namespace">Empty for a part of Hive.</param>
-/// <param name="Version">Changes when a user changes or replaces the object.</param>
+/// <param name="Version">Changes when a user changes what decides the result.</param>
 public sealed record CheckId(string Kind, string Namespace, string Name, string Version = "")
 {
     /// <param name="ignored">Names of checks, and entries <c>namespace/NAME</c>.</param>

@@ -12,18 +12,25 @@ internal sealed class HostChecks(IPAddress local, IngressPorts ports, ServiceChe
     public IEnumerable<ServingCheck> Of(Ingress ingress)
     {
         ObjectMeta meta = ingress.Metadata;
-        string version = AcmeSecrets.Digest([meta.Uid, $"{meta.Generation}", .. meta.Annotations.Select(pair => $"{pair}")]);
+        // A check ends with its version. So that has only what decides the answer, and not what other tools write.
+        string[] options = [.. meta.Annotations.Where(pair => IsOption(pair.Key)).Select(pair => $"{pair}")];
+        string[] secrets = [.. ingress.Spec.Tls.Select(tls => tls.SecretName)];
         foreach ((string host, string? path, IngressBackend? backend) in TargetsOf(ingress))
         {
-            CheckId Id(string kind) => new(kind, meta.Namespace, host.Length > 0 ? host : "*", version);
+            string name = host.Length > 0 ? host : "*";
+            CheckId Id(string kind, string[] version) => new(kind, meta.Namespace, name, AcmeSecrets.Digest(version));
+            IngressServiceBackend? service = backend?.Service;
+            string[] route = [$"{path} {service?.Name} {service?.Port.Name} {service?.Port.Number}", .. options];
             var plain = new DoorCall(new IPEndPoint(local, ports.Http), IsTls: false, host, path);
             var secure = new DoorCall(new IPEndPoint(local, ports.Https), IsTls: true, host, path);
-            if (ports.Http > 0) yield return new(Id("http"), stop => VisitAsync(plain, meta.Namespace, backend, stop));
+            if (ports.Http > 0) yield return new(Id("http", route), stop => VisitAsync(plain, meta.Namespace, backend, stop));
             if (ports.Https == 0) continue;
-            yield return new(Id("https"), stop => VisitAsync(secure, meta.Namespace, backend, stop));
-            if (ingress.Spec.Tls.Count > 0) yield return new(Id("certificate"), stop => ShakeHandsAsync(secure, stop));
+            yield return new(Id("https", route), stop => VisitAsync(secure, meta.Namespace, backend, stop));
+            if (ingress.Spec.Tls.Count > 0) yield return new(Id("certificate", secrets), stop => ShakeHandsAsync(secure, stop));
         }
     }
+
+    private static bool IsOption(string key) => key.Contains("ingress.kubernetes.io/", StringComparison.Ordinal);
 
     /// <summary>Each host with its shortest prefix. An exact path is never called, because it may start an action.</summary>
     private static IEnumerable<(string Host, string? Path, IngressBackend? Backend)> TargetsOf(Ingress ingress)
