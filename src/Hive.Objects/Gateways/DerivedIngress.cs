@@ -65,11 +65,24 @@ public static class DerivedIngress
     /// <summary>The Gateways for ACME. The namespace of a Gateway also holds the hosts of the routes that it admits.</summary>
     public static IEnumerable<Ingress> ForCertificates(GatewaySource source)
     {
-        ILookup<(string, string), string> hosts = source.RoutesIn("").SelectMany(route => route.Hosts)
-            .SelectMany(host => host.Listeners, (host, listener) => (Host: host.Name, Gateway: listener.Gateway.Source))
-            .ToLookup(one => (one.Gateway.Namespace, one.Gateway.Name), one => one.Host);
-        return source.GatewaysIn("").Select(one => Of(one, withGranted: false, hosts[(one.Source.Namespace, one.Source.Name)]));
+        ILookup<(string, string), string> hosts = HostsByGateway(source.RoutesIn(""), _ => true);
+        return source.GatewaysIn("").Select(one => Of(one, withGranted: false, hosts[KeyOf(one)]));
     }
+
+    /// <summary>The Gateways that listen. Their certificates must also fit the hosts of the routes on their HTTPS listeners.</summary>
+    public static IEnumerable<Ingress> ForProxy(IEnumerable<ServedGateway> gateways, IEnumerable<ServedRoute> routes)
+    {
+        ILookup<(string, string), string> hosts = HostsByGateway(routes, listener => listener.IsTls);
+        return gateways.Where(one => one.Listeners.Any(listener => listener.IsServed))
+            .Select(one => Of(one, withGranted: true, hosts[KeyOf(one)]));
+    }
+
+    private static ILookup<(string, string), string> HostsByGateway(IEnumerable<ServedRoute> routes, Func<GatewayListener, bool> counts) =>
+        routes.SelectMany(route => route.Hosts)
+            .SelectMany(host => host.Listeners.Where(counts), (host, listener) => (Host: host.Name, listener.Gateway))
+            .ToLookup(one => KeyOf(one.Gateway), one => one.Host);
+
+    private static (string, string) KeyOf(ServedGateway gateway) => (gateway.Source.Namespace, gateway.Source.Name);
 
     private static Ingress Compose(CustomObject source, IngressSpec spec) => new()
     {

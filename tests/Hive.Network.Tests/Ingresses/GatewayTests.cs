@@ -289,6 +289,18 @@ public sealed class GatewayTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task Certificate_of_a_listener_for_all_hosts_is_checked_for_the_hosts_of_its_routes()
+    {
+        Gateway("tls", $"name: tls, {Https}, tls: {{certificateRefs: [{{name: site}}]}}", $"name: plain, {Http}");
+        Route("{name: tls}", "hostnames: [a.test],", One);
+        Route("{name: tls, sectionName: plain}", "hostnames: [b.test],", One);
+        await _site.ApplyAsync();
+
+        var watched = _site.Table.Ingresses.SelectMany(one => FrontDoor.CertificateWatch.HostsOf(one.Ingress));
+        Assert.Equal(["", "a.test"], watched.Select(one => one.Host));
+    }
+
+    [Fact]
     public void Gateway_holds_the_hosts_of_its_routes_and_orders_only_into_its_own_Secrets()
     {
         Gateway("tls", $"name: a, hostname: a.test, {Https}, tls: {{certificateRefs: [{{name: own}}]}}",

@@ -11,8 +11,7 @@ public sealed class GatewayRoutes
     private GatewayRoutes(IEnumerable<ServedGateway> gateways, IEnumerable<ServedRoute> routes)
     {
         _routes = [.. routes.Select(route => (route, DerivedIngress.Of(route))).OrderBy(one => one.Item2, IngressFlaws.OldestFirst)];
-        Ingress[] listening =
-            [.. gateways.Where(one => one.Listeners.Any(listener => listener.IsServed)).Select(one => DerivedIngress.Of(one, true))];
+        Ingress[] listening = [.. DerivedIngress.ForProxy(gateways, _routes.Select(one => one.Route))];
         HasListeners = listening.Length > 0 || _routes.Any(one => one.Route.ClosedHosts.Count > 0);
         Derived = [.. listening, .. _routes.Select(one => one.Derived)];
     }

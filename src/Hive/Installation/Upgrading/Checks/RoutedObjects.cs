@@ -13,8 +13,8 @@ internal static class RoutedObjects
         if (state.GatewayResources.Count == 0) return served;
 
         GatewaySource source = await ReadGatewaysAsync(link, state, cancellation);
-        IEnumerable<Ingress> gateways = source.GatewaysIn("").Select(gateway => DerivedIngress.Of(gateway, withGranted: true));
-        return [.. served, .. gateways, .. source.RoutesIn("").Select(DerivedIngress.Of)];
+        ServedRoute[] routes = [.. source.RoutesIn("")];
+        return [.. served, .. DerivedIngress.ForProxy(source.GatewaysIn(""), routes), .. routes.Select(DerivedIngress.Of)];
     }
 
     private static async Task<GatewaySource> ReadGatewaysAsync(UpgradeLink link, IngressState state, CancellationToken cancellation)
