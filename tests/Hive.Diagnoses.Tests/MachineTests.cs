@@ -113,6 +113,18 @@ public sealed class MachineTests
     }
 
     [Fact]
+    public void Planned_restarts_of_a_drone_are_no_failure()
+    {
+        HiveObject node = Node($"{{type: Ready, status: 'True', lastTransitionTime: {_world.Stamp}}}");
+        for (int restart = 0; restart < 3; restart++)
+        {
+            _world.Record(EntryType.NodeLost, node);
+            _world.SummarizeLast(NodeAbsences.Announced);
+        }
+        Expect("node-was-lost", Warning);
+    }
+
+    [Fact]
     public void Node_that_keeps_getting_lost_is_named_while_it_is_ready()
     {
         HiveObject node = Node($"{{type: Ready, status: 'True', lastTransitionTime: {_world.Stamp}}}");

@@ -69,6 +69,16 @@ public sealed class NetworkTests
     }
 
     [Fact]
+    public void Missing_host_does_not_hide_the_expiry_for_the_others()
+    {
+        Certificate(5, "shop.test");
+        _world.Put($"{{kind: Ingress, metadata: {{name: web}}, spec: {{{Served} tls: [{{secretName: tls}}], "
+            + "rules: [{host: shop.test}, {host: new.test}]}}");
+
+        Assert.Equal(["ingress-certificate", "ingress-expiry"], Later().Select(one => one.Rule));
+    }
+
+    [Fact]
     public void Certificate_that_grows_old_warns_first_and_blames_nobody()
     {
         Certificate(5, "shop.test");

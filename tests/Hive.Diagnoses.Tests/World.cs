@@ -77,6 +77,8 @@ internal sealed class World : IObjectSource, ITimeline
         _entries.Add(new TimelineEntry(Revision + 1, Now, type, name) { User = "ada", Changes = changes ?? [], Lines = lines });
     }
 
+    public void SummarizeLast(string summary) => _entries[^1] = _entries[^1] with { Summary = summary };
+
     /// <summary>Sets a Deployment's template, and makes the ReplicaSet NAME-VERSION.</summary>
     public HiveObject Deploy(string name, string version, string spec = Web, int replicas = 1, string status = "")
     {

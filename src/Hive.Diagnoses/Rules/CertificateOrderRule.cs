@@ -34,7 +34,10 @@ internal static class CertificateOrderRule
         bool isOfCertificate = flaw.Kind is FlawKind.CertificateUnusable or FlawKind.CertificateExpiring or FlawKind.CertificateNotShown;
         if (!isOfCertificate || !IsAsking(space, ingress)) return false;
         if (space.Cluster.IsPlan) return space.Find<Secret>(flaw.Source) is { } secret && AcmeMark.Fits(secret);
-        return StatusOf(space, flaw.Source) is { } status && status.IsServed == (flaw.Kind == FlawKind.CertificateExpiring);
+        if (StatusOf(space, flaw.Source) is not { } status) return false;
+
+        // The order's own trouble is either a warning with a deadline or a failure. A flaw of the other kind needs its own alert.
+        return flaw.Kind == FlawKind.CertificateExpiring ? status.IsServed : !status.IsServed;
     }
 
     private static Trouble Explain(NamespaceView space, Ingress ingress, string secret, OrderStatus status)

@@ -18,7 +18,8 @@ internal static class FlappingNodeRule
             int count = losses[node.Name].Count();
             if (count == 0) continue;
             string cause = $"node {node.Name} was lost {Words.Count(count, "time")} in the last {Words.Span(Window)}";
-            Finding finding = count >= ManyLosses
+            int unplanned = losses[node.Name].Count(loss => loss.Summary != NodeAbsences.Announced);
+            Finding finding = unplanned >= ManyLosses
                 ? new Finding("node-flapping", cause, "Check its cable, its power and its load, and that no other machine has its address.")
                 : new Finding("node-was-lost", cause, "If that was no restart, check its network.") { Severity = Severity.Warning };
             yield return new Trouble(cluster.NameOf(node), $"back for {Words.Span(back)}", finding);

@@ -72,6 +72,14 @@ public sealed class IngressCertificate
 
     internal string? FindUncovered(IEnumerable<string> hosts) => hosts.FirstOrDefault(host => !Covers(host));
 
+    /// <summary>A host that the certificate lacks must not hide that it expires for the others.</summary>
+    internal IEnumerable<(FlawKind Kind, string Text)> FlawsFor(IEnumerable<string> hosts, DateTimeOffset now)
+    {
+        if (Judge(hosts, now) is not { } worst) yield break;
+        yield return worst;
+        if (hosts.Any(Covers) && Judge([], now) is { } further && further != worst) yield return further;
+    }
+
     internal (FlawKind Kind, string Text)? Judge(IEnumerable<string> hosts, DateTimeOffset now)
     {
         if (Problem is not null) return (FlawKind.CertificateUnusable, Problem);

@@ -118,13 +118,16 @@ public static class IngressFlaws
             foreach (TlsEntry entry in own.Where(one => one.Names.Any(name => owners[name] == one)))
             {
                 IngressCertificate? certificate = CertificateOf(entry);
-                if (certificate?.Judge(hostsOf[entry], now) is not var (kind, text)) continue;
-                yield return entry.Flaw(kind, $"the certificate in Secret {entry.Secret} {text}") with
+                if (certificate is null) continue;
+                foreach ((FlawKind kind, string text) in certificate.FlawsFor(hostsOf[entry], now))
                 {
-                    ExpiredAt = certificate.EndBefore(now),
-                    Content = certificate.Content,
-                    Generation = own.Key.Metadata.Generation,
-                };
+                    yield return entry.Flaw(kind, $"the certificate in Secret {entry.Secret} {text}") with
+                    {
+                        ExpiredAt = certificate.EndBefore(now),
+                        Content = certificate.Content,
+                        Generation = own.Key.Metadata.Generation,
+                    };
+                }
             }
             foreach (var hosts in hostsOf.Where(same => !ReferenceEquals(same.Key.Ingress, own.Key)))
             {

@@ -3,14 +3,20 @@ using Hive.Objects;
 namespace Hive.Timeline;
 
 /// <summary>Finds out whether a node fell silent or returned between two of its versions.</summary>
-internal static class NodeAbsences
+public static class NodeAbsences
 {
-    public static Incident[] Between(ReadOnlyMemory<byte> before, ReadOnlyMemory<byte> after) => (IsSilent(before), IsSilent(after)) switch
+    /// <summary>The summary of a loss that was a planned restart of the drone.</summary>
+    public const string Announced = "the node stopped answering, as its drone had announced";
+
+    internal static Incident[] Between(ReadOnlyMemory<byte> before, ReadOnlyMemory<byte> after) => (IsSilent(before), IsSilent(after)) switch
     {
-        (false, true) => [new Incident(RecordType.NodeLost, "the node stopped answering")],
+        (false, true) => [new Incident(RecordType.NodeLost, IsAnnounced(after) ? Announced : "the node stopped answering")],
         (true, false) => [new Incident(RecordType.NodeBack, "the node answers again")],
         _ => [],
     };
+
+    private static bool IsAnnounced(ReadOnlyMemory<byte> node) =>
+        KindOf<Node>.Definition.ReadStored(node) is { Ok: true, Value: Node read } && NodeAbsence.Until(read) is not null;
 
     private static bool IsSilent(ReadOnlyMemory<byte> node) => node.Span.IndexOf("\"Unknown\""u8) >= 0
         && KindOf<Node>.Definition.ReadStored(node) is { Ok: true, Value: Node read }
