@@ -41,6 +41,7 @@ public sealed class AdmissionChain(
         new PodSecurity(),
         new ConfinementRule(),
         new PodOverhead(),
+        new DroneVersions(),
         new DeviceAdminAccess(),
         new AdmissionPolicies(),
         new CustomFinalizers(),

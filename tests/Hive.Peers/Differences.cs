@@ -22,6 +22,8 @@ internal sealed partial class Differences
         {
             return false;
         }
+        // Hive drops a misused field that its earlier releases dropped unchecked.
+        if (!kube.Ok && hive.Warnings.Any(text => text.Contains("because Kubernetes would refuse", StringComparison.Ordinal))) return false;
         if (kube.Code != hive.Code)
         {
             return Add(request, [$"kube {kube.Code} {(kube.Ok ? "" : kube.Message)}", $"hive {hive.Code} {(hive.Ok ? "" : hive.Message)}"]);

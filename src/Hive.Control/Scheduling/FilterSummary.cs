@@ -81,7 +81,7 @@ public sealed class FilterSummary
         (Verdict.NoVolume, "node(s) didn't find available persistent volumes to bind"),
         (Verdict.NoStorage, "node(s) did not have enough free storage"),
         (Verdict.VolumeLimit, "node(s) exceed max volume count"),
-        (Verdict.OldDrone, "node(s) need an upgrade for pod-level resources"),
+        (Verdict.OldDrone, "node(s) need an upgrade for a field of this pod"),
         (Verdict.Cpu, SchedulerReasons.Insufficient("cpu")),
         (Verdict.Memory, SchedulerReasons.Insufficient("memory")),
         (Verdict.Ephemeral, SchedulerReasons.Insufficient("ephemeral-storage")),

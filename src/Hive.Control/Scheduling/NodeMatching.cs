@@ -1,4 +1,3 @@
-using System.Globalization;
 using Hive.Objects;
 
 namespace Hive.Control.Scheduling;
@@ -8,10 +7,6 @@ public static class NodeMatching
 {
     public static bool Matches(Node node, PodShape shape) => NodeSelection.HasLabels(node, shape.NodeSelector)
         && NodeSelection.Matches(node, shape.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution);
-
-    /// <summary>False if the node reports a version of Kubernetes from before the feature.</summary>
-    public static bool Knows(Node node, ApiFeature feature) => node.Status.NodeInfo.KubeletVersion.Split('.') is not ["v1", var text, ..]
-        || !int.TryParse(text, CultureInfo.InvariantCulture, out int minor) || minor >= feature.Since;
 
     /// <summary>The weight of the preferred terms that the node matches, as a percentage of all.</summary>
     public static int Preference(Node node, PodShape shape)

@@ -32,7 +32,8 @@ public sealed class PodShape
         EphemeralBytes = requests.TryGetValue(Ephemeral, out var ephemeral) ? ephemeral.Value : 0;
         Extended = [.. requests.Where(request => request.Key is not (Cpu or Memory or Ephemeral))
             .Select(request => (request.Key, request.Value.Value))];
-        HasOwnResources = pod.Spec.Resources?.Requests.Count > 0;
+        bool hasOwnResources = pod.Spec.Resources?.Requests.Count > 0;
+        NewestFeature = KubeletFeatures.NeededBy(pod.Spec) ?? (hasOwnResources ? ApiFeatures.PodLevelResources : null);
         NodeSelector = pod.Spec.NodeSelector;
         Affinity = pod.Spec.Affinity;
         Tolerations = pod.Spec.Tolerations;
@@ -69,8 +70,8 @@ public sealed class PodShape
 
     public int Priority { get; }
 
-    /// <summary>True if the pod has amounts for all its containers together. Older drones ignore them.</summary>
-    public bool HasOwnResources { get; }
+    /// <summary>A feature of the pod that older drones ignore. Null if every drone can run the pod.</summary>
+    public ApiFeature? NewestFeature { get; }
 
     /// <summary>Required affinity: pods that must be in the same domain.</summary>
     public IReadOnlyList<PodTerm> AffinityTerms { get; }

@@ -61,8 +61,7 @@ public abstract class KindDefinition<T> : KindDefinition where T : HiveObject, n
     protected virtual T DropDisabled(T item, T? current) => FeatureFields.DropDisabled(item, current);
 
     /// <summary>A warning for each field that <see cref="DropDisabled"/> drops.</summary>
-    protected virtual IEnumerable<string> DropWarnings(T item, T? current) =>
-        FeatureFields.NewIn(item, current).Where(use => !use.Feature.IsOn).Select(use => FeatureFields.Warning(use.Feature, use.Path));
+    protected virtual IEnumerable<string> DropWarnings(T item, T? current) => FeatureFields.DropWarnings(item, current);
 
     /// <summary>Sets the defaults of a submitted status, and keeps the parts that this write cannot change.</summary>
     protected virtual T CompleteStatus(T updated, T current) => updated;

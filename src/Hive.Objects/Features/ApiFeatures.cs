@@ -13,17 +13,11 @@ public static class ApiFeatures
 
     public static ApiFeature SpreadSelectorMerge { get; } = new("MatchLabelKeysInPodTopologySpreadSelectorMerge", 34);
 
-    public static ApiFeature ImageVolume { get; } = new("ImageVolume", 35, "Volume.image");
-
-    /// <summary>It also has each <c>restartPolicy</c> of a container that does not make a sidecar.</summary>
-    public static ApiFeature RestartRules { get; } =
-        new("ContainerRestartRules", 35, "Container.restartPolicyRules", "EphemeralContainer.restartPolicyRules");
-
     public static ApiFeature CrossNamespaceSource { get; } = new("CrossNamespaceVolumeDataSource", null);
 
     public static IReadOnlyList<ApiFeature> All { get; } =
     [
-        PodLevelResources, PreferSameTraffic, SpreadSelectorMerge, ImageVolume, RestartRules, CrossNamespaceSource,
+        PodLevelResources, PreferSameTraffic, SpreadSelectorMerge, CrossNamespaceSource,
         new("VolumeAttributesClass", 34,
             "PersistentVolumeClaimSpec.volumeAttributesClassName", "PersistentVolumeSpec.volumeAttributesClassName")
         {
@@ -35,8 +29,7 @@ public static class ApiFeatures
             Kinds = [typeof(DeviceClass), typeof(DeviceResourceClaim), typeof(ResourceClaimTemplate), typeof(ResourceSlice)],
             Level = FormatLevel.Kubernetes34,
         },
-        new("EnvFiles", 35, "EnvVarSource.fileKeyRef"),
-        new("HostnameOverride", 35, "PodSpec.hostnameOverride"),
+        .. KubeletFeatures.All,
         new("ClusterTrustBundleProjection", 37, "VolumeProjection.clusterTrustBundle"),
         new("PodCertificateRequest", 37, "VolumeProjection.podCertificate"),
         new("CoordinatedLeaderElection", null, "LeaseSpec.strategy", "LeaseSpec.preferredHolder"),

@@ -13,12 +13,30 @@ public static class FeatureFields
         return before is null ? uses : uses.FindAll(use => !before.Contains(use.Feature));
     }
 
-    /// <summary>Drops the fields of features that are off, unless the stored object uses the feature.</summary>
+    /// <summary>Drops the fields of features that are off or misused, unless the stored object uses the feature.</summary>
     internal static T DropDisabled<T>(T item, T? current) where T : class
     {
         var uses = NewIn(item, current);
-        if (uses.All(use => use.Feature.IsOn)) return item;
-        return (T)Without(TypeSchema.Of(typeof(T)), item, [.. uses.Select(use => use.Feature).Where(feature => !feature.IsOn)]);
+        if (uses.Count == 0) return item;
+        HashSet<ApiFeature> dropped = [.. uses.Select(use => use.Feature)];
+        dropped.RemoveWhere(feature => feature.IsOn && KubeletFieldValidation.FindFault(item, feature) is null);
+        return dropped.Count == 0 ? item : (T)Without(TypeSchema.Of(typeof(T)), item, dropped);
+    }
+
+    /// <summary>Says what <see cref="DropDisabled"/> drops, and why.</summary>
+    internal static IEnumerable<string> DropWarnings(object item, object? current)
+    {
+        foreach (var paths in NewIn(item, current).GroupBy(use => use.Feature, use => use.Path))
+        {
+            if (!paths.Key.IsOn)
+            {
+                foreach (var path in paths) yield return Warning(paths.Key, path);
+            }
+            else if (KubeletFieldValidation.FindFault(item, paths.Key) is { } fault)
+            {
+                yield return $"{string.Join(", ", paths)}: dropped, because Kubernetes would refuse {fault}";
+            }
+        }
     }
 
     internal static string Warning(ApiFeature feature, string path) =>
@@ -75,8 +93,8 @@ public static class FeatureFields
 
     private static object Without(TypeSchema schema, object owner, HashSet<ApiFeature> features)
     {
-        if (owner is PodSpec spec && features.Contains(ApiFeatures.RestartRules)) owner = WithoutRestartPolicies(spec);
-        var copy = schema.Clone(owner is PodSpec pod && features.Contains(ApiFeatures.ImageVolume) ? WithoutImages(pod) : owner);
+        if (owner is PodSpec spec && features.Contains(KubeletFeatures.RestartRules)) owner = WithoutRestartPolicies(spec);
+        var copy = schema.Clone(owner is PodSpec pod && features.Contains(KubeletFeatures.ImageVolume) ? WithoutImages(pod) : owner);
         foreach (var (field, feature) in schema.FeatureCarriers.Where(carrier => !carrier.Field.IsEmpty(copy)))
         {
             if (feature is null) field.ChangeObjects(copy, (type, value) => Without(type, value, features));
@@ -90,7 +108,7 @@ public static class FeatureFields
         if (!spec.Containers.Any(HasPolicy) && !spec.InitContainers.Any(HasInitPolicy)) return null;
         var places = spec.Containers.At("containers").Where(one => HasPolicy(one.Item))
             .Concat(spec.InitContainers.At("initContainers").Where(one => HasInitPolicy(one.Item)));
-        return [.. places.Select(one => (ApiFeatures.RestartRules, $"{one.Path}.restartPolicy"))];
+        return [.. places.Select(one => (KubeletFeatures.RestartRules, $"{one.Path}.restartPolicy"))];
     }
 
     private static PodSpec WithoutRestartPolicies(PodSpec spec) => spec with

@@ -1,0 +1,59 @@
+using System.Globalization;
+
+namespace Hive.Objects;
+
+/// <summary>The rows of <see cref="ApiFeatures"/> that a node carries out.</summary>
+public static class KubeletFeatures
+{
+    public static ApiFeature ImageVolume { get; } = new("ImageVolume", 35, "Volume.image") { Level = FormatLevel.Sessions };
+
+    /// <summary>It also has each <c>restartPolicy</c> of a container that does not make a sidecar.</summary>
+    public static ApiFeature RestartRules { get; } =
+        new("ContainerRestartRules", 35, "Container.restartPolicyRules", "EphemeralContainer.restartPolicyRules")
+        {
+            Level = FormatLevel.Sessions,
+        };
+
+    public static ApiFeature EnvFiles { get; } = new("EnvFiles", 35, "EnvVarSource.fileKeyRef") { Level = FormatLevel.Sessions };
+
+    public static ApiFeature HostnameOverride { get; } =
+        new("HostnameOverride", 35, "PodSpec.hostnameOverride") { Level = FormatLevel.Sessions };
+
+    /// <summary><c>docs/reference/node-features.md</c> says what a drone does about each. A test keeps that page complete.</summary>
+    public static IReadOnlyList<ApiFeature> All { get; } =
+    [
+        ImageVolume, RestartRules, EnvFiles, HostnameOverride,
+        new("UserNamespacesSupport", 33),
+        new("RelaxedEnvironmentVariableValidation", 32),
+        new("KubeletCrashLoopBackOffMax", 35),
+        new("KubeletEnsureSecretPulledImages", 35),
+        new("RestartAllContainersOnContainerExits", 36),
+        new("InPlacePodLevelResourcesVerticalScaling", 36),
+        new("InPlacePodVerticalScalingInitContainers", 36),
+        new("ExtendWebSocketsToKubelet", 36),
+        new("NodeLogQuery", 36),
+        new("ResourceHealthStatus", 36),
+    ];
+
+    /// <summary>Finds a feature of the pod that the drones of Kubernetes 1.34 would ignore or fail at. Returns null if there is none.</summary>
+    public static ApiFeature? NeededBy(PodSpec pod)
+    {
+        if (pod.HostnameOverride is not null) return HostnameOverride;
+        if (pod.Volumes.Any(volume => volume.Image is not null)) return ImageVolume;
+        if (pod.Containers.Any(container => container.RestartPolicy is not null)) return RestartRules;
+        if (pod.InitContainers.Any(HasOwnInitRules)) return RestartRules;
+        return pod.Containers.Any(ReadsFile) || pod.InitContainers.Any(ReadsFile) ? EnvFiles : null;
+    }
+
+    /// <summary>False if the node reports a version of Kubernetes from before the feature.</summary>
+    public static bool IsKnownTo(Node node, ApiFeature feature)
+    {
+        if (node.Status.NodeInfo.KubeletVersion.Split('.') is not ["v1", var text, ..]) return true;
+        return !int.TryParse(text, CultureInfo.InvariantCulture, out int minor) || minor >= feature.Since;
+    }
+
+    private static bool HasOwnInitRules(Container init) =>
+        init.RestartPolicy is not (null or RestartPolicy.Always) || init.RestartPolicyRules.Count > 0;
+
+    private static bool ReadsFile(Container container) => container.Env.Any(variable => variable.ValueFrom?.FileKeyRef is not null);
+}
