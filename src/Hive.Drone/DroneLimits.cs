@@ -62,6 +62,9 @@ public static class DroneLimits
     /// </summary>
     public const int RequestBytes = 1 << 20;
 
+    /// <summary>The query of an exec holds its command. A queen accepts 64 KiB, and escaping can triple that.</summary>
+    public const int RequestLineBytes = 256 * 1024;
+
     /// <summary>Maximum size of a termination message, as in Kubernetes.</summary>
     public const int TerminationMessageBytes = 4096;
 

@@ -55,6 +55,13 @@ public static partial class HostCalls
         return true;
     }
 
+    /// <summary>Gives a path to the user and the group with this id.</summary>
+    /// <exception cref="IOException">This process lacks the permission.</exception>
+    public static void GiveTo(string path, uint id)
+    {
+        if (chown(path, id, id) != 0) throw new IOException($"chown {path}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
     /// <summary>
     /// Changes the owner or group of an open file. Null keeps the current one. Does nothing if this
     /// process lacks the permission.

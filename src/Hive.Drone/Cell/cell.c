@@ -6,6 +6,7 @@
 //   shim SPEC        starts one container of the process runtime, itself or by crun or runc, and stays with it: log lines, exit code, dead-man switch
 //   enter SPEC PID … runs a command inside such a container
 //   terminal TTY SPEC PID …  the same, on a terminal
+//   users            creates the namespaces of a pod with users of its own, prints a line, and holds them until its input ends
 //   true             exits with 0 (used to try what this machine allows)
 //   trial            the program of the trial pod: reads a mounted file, and replaces a folder of its image
 //   fill FROM TO …   copies each folder FROM of its image into the volume TO, if that is empty. "fill --install PATH" copies the cell itself
@@ -56,6 +57,7 @@ __asm__(".globl _start\n_start:\n mov x29,#0\n mov x0,sp\n bl entry\n");
 enum { O_RDONLY = 0, O_WRONLY = 1, O_RDWR = 2, O_CREAT = 0100, O_TRUNC = 01000, O_APPEND = 02000, O_NONBLOCK = 04000, O_CLOEXEC = 02000000 };
 enum { SIGHUP = 1, SIGINT = 2, SIGKILL = 9, SIGPIPE = 13, SIGTERM = 15, SIGCHLD = 17 };
 enum { MS_RDONLY = 1, MS_REMOUNT = 32, MS_BIND = 4096, MS_REC = 16384, MS_SLAVE = 1 << 19 };
+enum { CLONE_NEWUTS = 0x04000000, CLONE_NEWIPC = 0x08000000, CLONE_NEWUSER = 0x10000000 };
 enum { CLONE_NEWNS = 0x20000, CLONE_NEWNET = 0x40000000, POLLIN = 1, POLLHUP = 16, ENOENT = 2, EINVAL = 22, ESTALE = 116, EINTR = 4, EAGAIN = 11, WNOHANG = 1, POLLOUT = 4, O_NOCTTY = 0400,
        TIOCSCTTY = 0x540E, TIOCSWINSZ = 0x5414, TIOCSPTLCK = 0x40045431, TIOCGPTN = 0x80045430, MSG_CMSG_CLOEXEC = 0x40000000 };
 
@@ -826,6 +828,14 @@ static void fill(const char *self, char **pairs) {
     leave(0);
 }
 
+static void hold_users(void) {
+    char byte;
+    if (S(SYS_unshare, CLONE_NEWUSER | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS) < 0) leave(1);
+    say(1, "ready\n");
+    S(SYS_read, 0, &byte, 1);
+    leave(0);
+}
+
 __attribute__((used, noreturn)) void entry(i64 *stack) {
     i64 argc = stack[0]; char **argv = (char **)(stack + 1), **env = argv + argc + 1;
     const char *applet = argc > 1 ? argv[1] : "pause", *connect = variable(env, "CNI_COMMAND");
@@ -833,11 +843,12 @@ __attribute__((used, noreturn)) void entry(i64 *stack) {
     if (same(applet, "pause")) pause_forever();
     if (same(applet, "sample-web")) sample_web(env);
     if (same(applet, "true")) leave(0);
+    if (same(applet, "users")) hold_users();
     if (same(applet, "trial")) trial();
     if (same(applet, "fill") && argc % 2 == 0) fill(argv[0], argv + 2);
     if (same(applet, "shim") && argc == 3) shim(argv[2]);
     if (same(applet, "enter") && argc > 4) enter(0, argv[2], argv[3], argv + 4);
     if (same(applet, "terminal") && argc > 5) enter(argv[2], argv[3], argv[4], argv + 5);
-    say(2, "hive-cell: pause | sample-web | shim SPEC | enter SPEC PID COMMAND... | terminal TTY SPEC PID COMMAND... | true | trial | fill FROM TO...\n");
+    say(2, "hive-cell: pause | sample-web | shim SPEC | enter SPEC PID COMMAND... | terminal TTY SPEC PID COMMAND... | users | true | trial | fill FROM TO...\n");
     leave(2); for (;;) { }
 }

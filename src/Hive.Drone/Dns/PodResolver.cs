@@ -50,6 +50,7 @@ public static class PodResolver
     private static ImmutableArray<string> Merge(ImmutableArray<string> options, IReadOnlyList<PodDNSConfigOption> own)
     {
         IEnumerable<string> kept = options.Where(o => !own.Any(x => x.Name == o.Split(':')[0]));
-        return [.. kept, .. own.Select(o => o.Value is { } value ? $"{o.Name}:{value}" : o.Name)];
+        IEnumerable<PodDNSConfigOption> last = own.GroupBy(o => o.Name).Select(same => same.Last());
+        return [.. kept, .. last.Select(o => o.Value is { Length: > 0 } value ? $"{o.Name}:{value}" : o.Name)];
     }
 }

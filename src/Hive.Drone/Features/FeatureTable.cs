@@ -99,9 +99,10 @@ public static class FeatureTable
             OfContainer = (pod, c) => pod.ShareProcessNamespace == true
                 || pod.EphemeralContainers.Any(guest => guest.Name == c.Name && guest.TargetContainerName.Length > 0),
         },
-        new(PodFeatures.Hostname, "a host name of its own", "hostname, setHostnameAsFQDN")
+        new(PodFeatures.Hostname, "a host name of its own", "hostname, hostnameOverride, setHostnameAsFQDN")
         {
-            OfPod = pod => !pod.Spec.HostNetwork && (pod.Spec.Hostname.Length > 0 || pod.Spec.SetHostnameAsFQDN == true),
+            OfPod = pod => !pod.Spec.HostNetwork
+                && pod.Spec is { Hostname.Length: > 0 } or { HostnameOverride: not null } or { SetHostnameAsFQDN: true },
         },
         new(PodFeatures.HostPorts, "a port of the machine", "hostPort")
         {

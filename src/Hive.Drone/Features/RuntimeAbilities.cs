@@ -28,8 +28,8 @@ public sealed record RuntimeAbilities(string Title, string Remedy)
     public static readonly RuntimeAbilities BuiltInIsolated = new(
         "the process runtime with crun or runc", "Run the pod on a node with containerd 2.0 or later")
     {
-        Missing = SeLinux | HugePageLimits | UserNamespace,
-        Conditional = Limits | SharedLimits | HostPorts | Seccomp | AppArmor | RecursiveReadOnly | RuntimeClass,
+        Missing = SeLinux | HugePageLimits,
+        Conditional = Limits | SharedLimits | HostPorts | Seccomp | AppArmor | RecursiveReadOnly | RuntimeClass | UserNamespace,
         Warned = SeLinux | HugePageLimits | Limits | SharedLimits | HostPorts,
     };
 

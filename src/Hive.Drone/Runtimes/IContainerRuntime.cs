@@ -73,6 +73,11 @@ public interface IContainerRuntime : IImageSource, IFeatureSource, IAsyncDisposa
     /// <summary>Imports an image whose blobs the drone keeps. The runtime need not be able to export it.</summary>
     Task<string?> ImportCopyAsync(Stream images, CancellationToken cancellation) => ImportImageAsync(images, cancellation);
 
+    /// <summary>Returns the unpacked layers of an image, the lowest first. They stay as long as the folder exists.</summary>
+    /// <exception cref="IOException">The image is gone, or cannot be unpacked.</exception>
+    Task<IReadOnlyList<string>> KeepLayersAsync(string reference, string id, string folder, CancellationToken cancellation) =>
+        ExportedLayers.UnpackAsync(this, reference, id, folder, cancellation);
+
     /// <summary>Removes an image. False if a container uses it or there is none.</summary>
     Task<bool> RemoveImageAsync(string id, CancellationToken cancellation);
 
@@ -325,6 +330,9 @@ public sealed record MountSpec(
 
     /// <summary>True if the drone made the source for pods. An engine with SELinux must label it, or the container is denied.</summary>
     public bool NeedsLabel { get; init; }
+
+    /// <summary>True for an image volume. That is an overlay, whose ids the kernel cannot map into a user namespace.</summary>
+    public bool IsImage { get; init; }
 }
 
 /// <summary>A device of the machine in a container.</summary>

@@ -44,6 +44,16 @@ internal static class KernelFeatures
     /// <summary>A negative out-of-memory score needs CAP_SYS_RESOURCE in the machine's first user namespace.</summary>
     public static int LowestScore { get; } = MayLowerScores() ? -1000 : 0;
 
+    /// <summary>A pod's shared memory needs an idmapped mount, which tmpfs has since Linux 6.3.</summary>
+    public static string? FindUserNamespaceLack()
+    {
+        const string Elsewhere = "Run the pod on another node";
+        if (Environment.OSVersion.Version < new Version(6, 3)) return $"this machine's kernel is older than Linux 6.3. {Elsewhere}";
+        if (UserNamespace.IsNested) return $"the drone runs in a user namespace itself. {Elsewhere}";
+        bool isOff = Read("/proc/sys/user/max_user_namespaces") is "" or "0";
+        return isOff ? "this machine allows no user namespaces. Raise the sysctl user.max_user_namespaces" : null;
+    }
+
     private static bool MayLowerScores() =>
         !UserNamespace.IsNested
         && Read("/proc/self/status").Split("CapEff:") is [_, var rest]

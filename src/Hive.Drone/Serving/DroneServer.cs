@@ -63,6 +63,7 @@ internal sealed class DroneServer : IAsyncDisposable
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxRequestBodySize = DroneLimits.RequestBytes;
+            kestrel.Limits.MaxRequestLineSize = DroneLimits.RequestLineBytes;
             kestrel.Limits.MaxConcurrentConnections = kestrel.Limits.MaxConcurrentUpgradedConnections =
                 Math.Min(DroneLimits.Connections, Platform.DescriptorBudget.Claim().Api / 2);
             kestrel.Listen(options.Listen, listen =>
@@ -170,6 +171,7 @@ internal sealed class DroneServer : IAsyncDisposable
             case ["portforward", var ns, var pod]:
                 await WithPodAsync(context, ns, pod,
                 found => _ports.ForwardAsync(context, found)); break;
+            case ["portforward", "dns"]: await AnswerAsync(context, PortEndpoints.ForwardToDnsAsync(context, _options.ClusterDns)); break;
             case ["images"]: await AnswerAsync(context, _images.ServeAsync(context)); break;
             case ["images", "content"]: await AnswerAsync(context, _images.GiveAsync(context)); break;
             case ["volumes", .. var rest]: await AnswerAsync(context, _volumes.ServeAsync(context, rest)); break;

@@ -135,22 +135,23 @@ public sealed class DroneDaemon : IAsyncDisposable
             new DroneNow(HostClock.Now(), new WallTime(DateTime.UtcNow.Ticks)));
         PodFacts Facts() => new("", description.HostAddress, options.NodeName, room.MilliCpu, room.Memory, room.Storage);
         var sources = new ObjectSources(link, Facts, options.KnownServices);
+        var pulled = new PulledImages(Path.Combine(options.DataDirectory, "images"), runtime);
+        var events = new EventSender(link, options.NodeName, options.Clock);
+        var images = new ImageFetcher(
+            runtime, sources, pulled, recorded, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
+        var imageVolumes = new ImageVolumes(runtime, images, events.Send);
         ThawGuard.Recover(ClaimSnapshots.FreezeRecordsIn(options.DataDirectory));
         var csi = new CsiVolumes(link, options);
-        var volumes = new VolumeKeeper(options.DataDirectory, sources, link, csi, options.Clock, room.Memory);
+        var volumes = new VolumeKeeper(options.DataDirectory, sources, link, csi, options.Clock, room.Memory, imageVolumes);
         var mounts = new ContainerMounts(volumes, new SubPathMounts(volumes, runtime.SharesFiles), options.ClusterDns, options.Settings);
         var specs = new ContainerSpecs(
             runtime, mounts, sources, new RuntimeHandlers(link), deadline.Path, Path.Combine(options.DataDirectory, "seccomp"),
             description.MemoryBytes, options.Settings);
         var probes = new ProbeRunner(runtime, volumes.Folders.Snapshots.Pauses);
-        var pulled = new PulledImages(Path.Combine(options.DataDirectory, "images"), runtime);
         var sandboxes = new PodSandboxes(runtime, options.Network);
         var figures = new RuntimeFigures();
         var plugins = new DevicePlugins(options);
         var devices = new DeviceKeeper(plugins, volumes.PodDirectory);
-        var events = new EventSender(link, options.NodeName, options.Clock);
-        var images = new ImageFetcher(
-            runtime, sources, pulled, recorded, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
         var former = new FormerLogs(runtime, options);
         var carrier = new OrderCarrier(
             runtime, sandboxes, volumes, specs, images, probes, devices, figures, description.HostAddress, former);

@@ -44,7 +44,7 @@ internal static class ContainerStatuses
             State = state,
             LastState = last,
             Ready = (done && staysEnded) || ReadinessRules.IsReady(context, container),
-            Started = ReadinessRules.HasStarted(context, container),
+            Started = isInit && !RestartRule.IsSidecar(container) ? running : ReadinessRules.HasStarted(context, container),
             RestartCount = Math.Max(ShownRestarts(context, container.Name), hasBegun ? record.Attempt : record.Attempt - 1),
             VolumeMounts = runtimeId.Length == 0 ? [] : MountsOf(context, container),
             Image = container.Image,
@@ -127,6 +127,10 @@ internal static class ContainerStatuses
         if (ended && memory.ImageId is null && !context.IsOutstanding(Resources.Container(container.Name)))
         {
             return Terminated(context, record.LastExit!);
+        }
+        foreach ((string name, VolumeMemory volume) in context.Memory.Volumes)
+        {
+            if (volume.ImageReason.Length > 0) return Waiting(volume.ImageReason, $"the image of volume {name}: {volume.Problem}");
         }
         return Waiting(pod.Spec.InitContainers.Count > 0 ? "PodInitializing" : "ContainerCreating", "");
     }

@@ -15,7 +15,7 @@ internal static class StatusRules
     private static readonly string[] OwnConditions =
         [PodConditionType.PodReadyToStartContainers, PodConditionType.Initialized, PodConditionType.Ready,
             PodConditionType.ContainersReady, PodConditionType.PodScheduled,
-        PodConditionType.PodResizePending, PodConditionType.PodResizeInProgress];
+        PodConditionType.PodResizePending, PodConditionType.PodResizeInProgress, PodConditionType.AllContainersRestarting];
 
     public static PodStatus Compute(PlanningContext context)
     {
@@ -51,7 +51,7 @@ internal static class StatusRules
             InitContainerStatuses = inits,
             ContainerStatuses = proper,
             EphemeralContainerStatuses = [.. EphemeralRules.Of(pod)
-                .Select(container => ContainerStatuses.Of(context, container, isInit: false))],
+                .Select(container => ContainerStatuses.Of(context, container, isInit: false) with { Ready = false, Started = null })],
             QosClass = before.QosClass.Length > 0 ? before.QosClass : PodQos.Of(pod.Spec),
             Conditions = DisruptionRules.WithCondition(context, conditions, Wall.ToTime(context.Now.Wall)),
         };
@@ -62,7 +62,8 @@ internal static class StatusRules
 
     private static bool IsInitialized(PlanningContext context) =>
         context.Desired!.Pod.Spec.InitContainers.Count == 0 || context.Record.InitializedIn >= 0
-            || context.Record.Terminal is { Phase: PodPhase.Succeeded };
+            || context.Record.Terminal is { Phase: PodPhase.Succeeded }
+            || context.Desired.Pod.Spec.Containers.Any(container => context.RecordOf(container.Name).RunsAgain);
 
     private static AddressPair AddressesOf(PlanningContext context, PodStatus before)
     {
@@ -113,7 +114,8 @@ internal static class StatusRules
         string unready = string.Join(" ", serving.Where(c => !c.Ready).Select(c => c.Name));
         string incomplete = string.Join(" ", pod.Spec.InitContainers.Where(c => !InitDone(context, c)).Select(c => c.Name));
         bool containersReady = !ended && unready.Length == 0;
-        bool gates = pod.Spec.ReadinessGates.All(g => before.Conditions.Any(c => c.Type == g.ConditionType && c.Status == "True"));
+        string closedGates = string.Join(", ", pod.Spec.ReadinessGates.Select(gate => GateProblem(before, gate)).OfType<string>());
+        bool gates = closedGates.Length == 0;
         bool stopping = ReadinessRules.StopsByItself(context);
         Add(PodConditionType.PodReadyToStartContainers, context.Observed.Sandbox is { Running: true } && !ended, "", "");
         Add(PodConditionType.Initialized, initialized,
@@ -123,10 +125,18 @@ internal static class StatusRules
         string what = ended ? "" : $"containers with unready status: [{unready}]";
         bool ready = containersReady && gates && !stopping;
         Add(PodConditionType.Ready, ready, ready ? "" : containersReady && !gates ? "ReadinessGatesNotReady" : why,
-            ready || containersReady ? "" : what);
+            containersReady ? closedGates : what);
         Add(PodConditionType.ContainersReady, containersReady, containersReady ? "" : why, containersReady ? "" : what);
         Add(PodConditionType.PodScheduled, true, "", "");
         if (ResizeRules.Condition(context) is { } resize) Add(resize.Type, true, resize.Reason, resize.Message);
+        if (context.Record is { RestartsAll: true, Stage: < PodStage.Stopping })
+        {
+            Add(PodConditionType.AllContainersRestarting, true, "RestartAllContainersStarted", "container exited with restart policy rule");
+        }
+        else if (PodRestart.IsPossible(pod))
+        {
+            Add(PodConditionType.AllContainersRestarting, false, ended ? why : "", "");
+        }
         foreach (PodCondition foreign in before.Conditions)
         {
             if (!IsOwn(foreign.Type)) conditions.Add(foreign);
@@ -151,6 +161,14 @@ internal static class StatusRules
             });
         }
     }
+
+    /// <summary>Says in a kubelet's words why a readiness gate is closed. Returns null if it is open.</summary>
+    private static string? GateProblem(PodStatus status, PodReadinessGate gate) => status.Conditions.Find(gate.ConditionType)?.Status switch
+    {
+        ConditionStatus.True => null,
+        null => $"corresponding condition of pod readiness gate \"{gate.ConditionType}\" does not exist.",
+        var other => $"the status of pod readiness gate \"{gate.ConditionType}\" is not \"True\", but {other}",
+    };
 
     private static bool InitDone(PlanningContext context, Container container) =>
         RestartRule.IsSidecar(container)

@@ -12,6 +12,9 @@ public sealed record VariableSources(
     SortedDictionary<string, ConfigMap?> ConfigMaps, SortedDictionary<string, Secret?> Secrets,
     ImmutableArray<Service> Services, PodFacts Facts)
 {
+    /// <summary>Answers a <c>fileKeyRef</c>.</summary>
+    public Func<FileKeySelector, FileValue> Files { get; init; } = _ => new FileValue(null);
+
     public static VariableSources Empty(PodFacts facts) => new(new(StringComparer.Ordinal), new(StringComparer.Ordinal), [], facts);
 }
 
@@ -130,6 +133,13 @@ public static class EnvironmentRules
             return secret is null
                 ? $"secret \"{secretKey.Name}\" not found"
                 : $"couldn't find key {secretKey.Key} in Secret {pod.Namespace}/{secretKey.Name}";
+        }
+        if (source.FileKeyRef is { } file)
+        {
+            (value, string? problem) = sources.Files(file);
+            string place = $"file \"{file.Path}\" of volume {file.VolumeName}";
+            if (problem is not null) return $"couldn't parse env {place}: {problem}";
+            return value is not null || file.Optional == true ? null : $"environment variable key \"{file.Key}\" not found in {place}";
         }
         if (source.FieldRef is { } field)
         {

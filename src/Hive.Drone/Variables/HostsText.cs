@@ -28,7 +28,8 @@ public static class HostsText
         else
         {
             text.Append(Managed).Append(Standard);
-            string domain = pod.Spec.Subdomain.Length > 0 ? $"{hostname}.{pod.Spec.Subdomain}.{pod.Namespace}.svc.{zone}\t" : "";
+            bool hasDomain = pod.Spec is { Subdomain.Length: > 0, HostnameOverride: null };
+            string domain = hasDomain ? $"{hostname}.{pod.Spec.Subdomain}.{pod.Namespace}.svc.{zone}\t" : "";
             foreach (string address in addresses.All) text.Append(address).Append('\t').Append(domain).Append(hostname).Append('\n');
         }
         if (pod.Spec.HostAliases.Count == 0) return text.ToString();

@@ -153,7 +153,29 @@
   pod: {hostUsers: false}
   script: grep -c ' 65536$' /proc/self/uid_map
   sees: "1"
+- name: own-users-files
+  feature: UserNamespace
+  peer: false
+  pod:
+    hostUsers: false
+    shareProcessNamespace: true
+    securityContext: {fsGroup: 9}
+    volumes: [{name: disk, emptyDir: {}}, {name: memory, emptyDir: {medium: Memory}}, {name: image, image: {reference: IMAGE}}]
+  container:
+    volumeMounts: [{name: disk, mountPath: /disk, subPath: part}, {name: memory, mountPath: /memory}, {name: image, mountPath: /image}]
+    lifecycle: {postStart: {exec: {command: [busybox, touch, /disk/hook]}}}
+  script: >-
+    until test -e /disk/hook; do sleep 0.1; done; touch /new /memory/new /dev/shm/new;
+    stat -c %u:%g / /bin/busybox /new /disk/hook /memory/new /dev/shm/new /etc/hosts; /image/bin/busybox hostname
+  sees: "0:0 0:0 0:0 0:9 0:9 0:0 0:0 own-users-files"
 
+- name: image-volume
+  isolated: true
+  peer: false
+  pod: {volumes: [{name: image, image: {reference: IMAGE}}]}
+  container: {volumeMounts: [{name: image, mountPath: /image}, {name: image, mountPath: /part, subPath: etc}]}
+  script: /image/bin/busybox ls /part; touch /image/new || echo read-only
+  sees: group passwd read-only
 - name: paths
   pod:
     volumes:

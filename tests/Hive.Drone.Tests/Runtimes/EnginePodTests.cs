@@ -266,7 +266,7 @@ public abstract class EnginePodTests(IContainerEngine engine)
         });
         if (isRefused)
         {
-            Assert.True(drone.Queens.HasEventThatSays("containerd 2.0 or later"));
+            Assert.True(drone.Queens.HasEventThatSays(engine is BuiltInEngine ? "on another node" : "containerd 2.0 or later"));
             Assert.Equal(PodPhase.Pending, drone.Queens.StatusOf("apart").Phase);
             return;
         }

@@ -106,8 +106,10 @@ internal sealed class ContainerdImages(ContainerdConnection containerd) : IImage
     public async Task<Stream?> ExportImageAsync(string reference, CancellationToken cancellation)
     {
         if (!ImageReference.TryParse(reference, out ImageReference parsed)) return null;
+        // containerd has the id of each image as a further name.
+        bool isId = reference.StartsWith("sha256:", StringComparison.Ordinal);
         ContainerdAnswer<Names.ImageMessage> named = await containerd.AskAsync(containerd.ImageNames.GetAsync,
-            new Names.GetImageRequest { Name = parsed.FullName }, cancellation);
+            new Names.GetImageRequest { Name = isId ? reference : parsed.FullName }, cancellation);
         if (named.Value is not { } found) return null;
         var store = new BlobStore(containerd, null);
         ArchivedImage image = await store.ReadManifestAsync(found.Image.Target.Digest, parsed.Name, cancellation);

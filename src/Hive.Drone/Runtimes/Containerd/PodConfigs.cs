@@ -48,7 +48,7 @@ internal sealed class PodConfigs(RuntimeNode node, string logFolder, string grou
         config.Envs.Add(spec.Environment.Select(e => new Cri.KeyValue { Key = e.Key, Value = e.Value }));
         Cri.UserNamespace? users = UserRanges.Of(spec.HasOwnUsers, spec.Sandbox.Address);
         config.Linux.SecurityContext.NamespaceOptions.UsernsOptions = users;
-        config.Mounts.Add(spec.Mounts.Select(mount => MountOf(mount, users)));
+        config.Mounts.Add(spec.Mounts.Select(mount => MountOf(mount, mount.IsImage ? null : users)));
         config.Devices.Add(spec.Devices.Select(
             d => new Cri.Device { HostPath = d.Source, ContainerPath = d.Target, Permissions = d.ReadOnly ? "mr" : "mrw" }));
         config.Labels.Add(ContainerLabels.For(node, spec.Pod, spec.Container, spec.Attempt, spec.SpecHash));

@@ -16,7 +16,9 @@ internal sealed class ProcessFeatures(RuntimeAbilities abilities, ProcessMachine
         PodFeatures.Limits or PodFeatures.SharedLimits when machine.Groups is null =>
             "the drone cannot write control groups. Run it as root",
         PodFeatures.Limits or PodFeatures.SharedLimits when !machine.Groups.LimitsMemory => KernelFeatures.MemoryLack,
-        PodFeatures.HostPorts when !machine.HasPodNetwork => "the drone has no pod network. Run it as root, and install nftables",
+        PodFeatures.HostPorts or PodFeatures.UserNamespace when !machine.HasPodNetwork =>
+            "the drone has no pod network. Run it as root, and install nftables",
+        PodFeatures.UserNamespace => KernelFeatures.FindUserNamespaceLack(),
         PodFeatures.Seccomp => KernelFeatures.SeccompLack,
         PodFeatures.AppArmor => (await isolated.AppArmor.LoadAsync(cancellation)).Lack,
         PodFeatures.RecursiveReadOnly => KernelFeatures.RecursiveReadOnlyLack,

@@ -147,8 +147,19 @@ public sealed class ProcessRuntime : IContainerRuntime
 
     public string? PullProgressOf(string reference) => _registryImages.ProgressOf(reference);
 
-    public Task<OrderOutcome> StartSandboxAsync(SandboxSpec spec, CancellationToken cancellation) =>
-        Task.FromResult(OrderOutcome.Done with { Value = _sandboxes.Start(spec) ?? "" });
+    public Task<IReadOnlyList<string>> KeepLayersAsync(string reference, string id, string folder, CancellationToken cancellation)
+    {
+        ProcessImage? plain = _plainImages.Find(reference);
+        if (plain is { IsHost: true }) throw new IOException($"{reference} is the machine's file system; use a hostPath volume");
+        IReadOnlyList<string>? layers = plain?.Layers ?? _registryImages.ClaimForVolume(id, folder)?.Layers;
+        return Task.FromResult(layers ?? throw new IOException($"the image {reference} was removed from this node"));
+    }
+
+    public async Task<OrderOutcome> StartSandboxAsync(SandboxSpec spec, CancellationToken cancellation)
+    {
+        if (spec.HasOwnUsers) await PodUsers.CreateAsync(_machine, spec, cancellation);
+        return OrderOutcome.Done with { Value = _sandboxes.Start(spec) ?? "" };
+    }
 
     public Task<OrderOutcome> StopSandboxAsync(string runtimeId, CancellationToken cancellation)
     {
@@ -166,8 +177,9 @@ public sealed class ProcessRuntime : IContainerRuntime
         if (_plainImages.Find(spec.Image) is { } plain)
         {
             if (RefuseWithoutCommand(id, spec, plain) is { } refusal) return refusal;
-            if (!spec.IsConfined) return await _plain.StartAsync(id, spec, plain, cancellation);
-            if (plain.IsHost) return OrderOutcome.Retry("CreateContainerError", $"a confined pod cannot use the image {spec.Image}");
+            if (!spec.IsConfined && !spec.HasOwnUsers) return await _plain.StartAsync(id, spec, plain, cancellation);
+            string sort = spec.IsConfined ? "a confined pod" : "a pod with hostUsers: false";
+            if (plain.IsHost) return OrderOutcome.Retry("CreateContainerError", $"{sort} cannot use the image {spec.Image}");
             return await _isolated.StartAsync(id, spec, plain, cancellation);
         }
         if (_registryImages.Claim(spec) is not StoredImage stored)
@@ -295,17 +307,7 @@ public sealed class ProcessRuntime : IContainerRuntime
     public async Task<Opened<Socket>> DialAsync(ObservedSandbox sandbox, int port, CancellationToken cancellation)
     {
         var target = new IPEndPoint(sandbox.Address is { } address ? IPAddress.Parse(address) : IPAddress.Loopback, port);
-        var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(target, cancellation);
-            return socket;
-        }
-        catch (SocketException failure)
-        {
-            socket.Dispose();
-            return Opened<Socket>.Failed($"failed to connect to {target}: {failure.Message}");
-        }
+        return await TcpDialer.DialAsync(target, cancellation);
     }
 
     private ContainerCommand Inside(ContainerId id, int process, IReadOnlyList<string> command, bool terminal)

@@ -14,6 +14,7 @@ internal sealed class RegistryImages(ProcessPaths paths, ProcessOptions options,
 
     /// <summary>The images of containers that are starting, and so may have no record yet.</summary>
     private readonly List<string> _claimed = [];
+    private readonly VolumeImageClaims _volumes = new(paths);
     private (ImageStore Store, ImagePuller Puller)? _opened;
 
     private (ImageStore Store, ImagePuller Puller) Opened
@@ -57,6 +58,17 @@ internal sealed class RegistryImages(ProcessPaths paths, ProcessOptions options,
         }
     }
 
+    /// <summary>Finds a volume's image, and keeps it as long as the volume's folder exists.</summary>
+    public StoredImage? ClaimForVolume(string id, string folder)
+    {
+        lock (_lock)
+        {
+            StoredImage? image = Find(id);
+            if (image is not null) _volumes.Add(image.Id, folder);
+            return image;
+        }
+    }
+
     public void Release(StoredImage image)
     {
         lock (_lock) _claimed.Remove(image.Id);
@@ -93,7 +105,7 @@ internal sealed class RegistryImages(ProcessPaths paths, ProcessOptions options,
     {
         lock (_lock)
         {
-            if (_claimed.Contains(id) || used().Contains(id) || Present?.Remove(id) != true) return false;
+            if (_claimed.Contains(id) || used().Contains(id) || _volumes.Contains(id) || Present?.Remove(id) != true) return false;
         }
         Opened.Store.Collect();
         return true;

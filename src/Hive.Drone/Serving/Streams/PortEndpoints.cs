@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Hive.Client.Streams;
@@ -19,6 +20,7 @@ namespace Hive.Drone.Serving.Streams;
 /// </summary>
 internal sealed class PortEndpoints(IContainerRuntime runtime)
 {
+    private const int DnsPort = 53;
     private const string SpdyTunnel = "SPDY/3.1+portforward.k8s.io";
     private static readonly string[] SocketProtocols = [SpdyTunnel, "v4.channel.k8s.io", "v4.base64.channel.k8s.io"];
 
@@ -29,8 +31,23 @@ internal sealed class PortEndpoints(IContainerRuntime runtime)
         {
             return (500, $"pod not found (\"{pod.Desired!.Name}_{pod.Desired.Namespace}\")");
         }
-        var forwarder = new PortForwarder((port, end) => runtime.DialAsync(sandbox, port, end), $"{sandbox.RuntimeId}, uid {pod.Uid}");
-        if (StreamUpgrade.IsWebSocket(context.Request)) return await ForwardOverWebSocketAsync(context, sandbox, forwarder);
+        var target = new Target($"{sandbox.RuntimeId}, uid {pod.Uid}", (port, end) => runtime.DialAsync(sandbox, port, end));
+        return await ForwardAsync(context, target);
+    }
+
+    /// <summary>Forwards port 53 to the cluster's DNS, as a pod of this node reaches it.</summary>
+    public static async Task<(int Code, string Reason)> ForwardToDnsAsync(HttpContext context, IPAddress? server) => server is null
+        ? (503, "this node has no cluster DNS, because it has no pod network. Run its drone as root, and install nftables")
+        : await ForwardAsync(context, new Target("kube-dns", (port, end) => DialDnsAsync(server, port, end)));
+
+    private static async Task<Opened<Socket>> DialDnsAsync(IPAddress server, int port, CancellationToken cancellation) => port == DnsPort
+        ? await TcpDialer.DialAsync(new IPEndPoint(server, port), cancellation)
+        : Opened<Socket>.Failed($"the cluster's DNS has only port {DnsPort}");
+
+    private static async Task<(int Code, string Reason)> ForwardAsync(HttpContext context, Target pod)
+    {
+        var forwarder = new PortForwarder(pod.DialAsync, pod.Name);
+        if (StreamUpgrade.IsWebSocket(context.Request)) return await ForwardOverWebSocketAsync(context, pod, forwarder);
         if (!StreamUpgrade.IsSpdy(context.Request)) return (400, "Upgrade request required");
         if (await StreamUpgrade.AcceptSpdyAsync(context, ["portforward.k8s.io"]) is not var (client, _)) return default;
         await using (client) await forwarder.RunAsync(client, context.RequestAborted);
@@ -62,8 +79,8 @@ internal sealed class PortEndpoints(IContainerRuntime runtime)
     /// kubectl since 1.30 sends SPDY inside a WebSocket. Other clients name the ports in the query
     /// and get one connection to each.
     /// </summary>
-    private async Task<(int Code, string Reason)> ForwardOverWebSocketAsync(
-        HttpContext context, ObservedSandbox sandbox, PortForwarder forwarder)
+    private static async Task<(int Code, string Reason)> ForwardOverWebSocketAsync(
+        HttpContext context, Target pod, PortForwarder forwarder)
     {
         bool isTunnel = context.Request.Headers.SecWebSocketProtocol.ToString().Contains(SpdyTunnel, StringComparison.Ordinal);
         string[] asked = [.. context.Request.Query["ports"].SelectMany(value => (value ?? "").Split(','))];
@@ -82,27 +99,27 @@ internal sealed class PortEndpoints(IContainerRuntime runtime)
             return default;
         }
         await using var channels = new WebSocketChannels(socket, ports.Count * 2, protocol.Contains("base64", StringComparison.Ordinal));
-        await Task.WhenAll(ports.Select((port, at) => ForwardAsync(sandbox, port, channels[at * 2], channels[at * 2 + 1], channels.Gone)));
+        await Task.WhenAll(ports.Select((port, at) => ForwardAsync(pod, port, channels[at * 2], channels[at * 2 + 1], channels.Gone)));
         return default;
     }
 
     /// <summary>Both channels of a port start with the port's number.</summary>
-    private async Task ForwardAsync(
-        ObservedSandbox sandbox, int port, WebSocketChannel data, WebSocketChannel errors, CancellationToken cancellation)
+    private static async Task ForwardAsync(
+        Target pod, int port, WebSocketChannel data, WebSocketChannel errors, CancellationToken cancellation)
     {
         byte[] number = new byte[2];
         BinaryPrimitives.WriteUInt16LittleEndian(number, (ushort)port);
         try
         {
             // The connection comes first, so that a client cannot take a slow attempt for a success.
-            Opened<Socket> opened = await runtime.DialAsync(sandbox, port, cancellation);
+            Opened<Socket> opened = await pod.DialAsync(port, cancellation);
             using Socket? socket = opened.Value;
             await data.WriteAsync(number, cancellation);
             await errors.WriteAsync(number, cancellation);
             if (socket is null)
             {
                 await errors.WriteAsync(Encoding.UTF8.GetBytes(
-                    $"error forwarding port {port} to pod {sandbox.RuntimeId}: {opened.Problem}"), cancellation);
+                    $"error forwarding port {port} to pod {pod.Name}: {opened.Problem}"), cancellation);
                 return;
             }
             await using var target = new NetworkStream(socket, ownsSocket: true);
@@ -121,4 +138,6 @@ internal sealed class PortEndpoints(IContainerRuntime runtime)
         port = number;
         return isPort;
     }
+
+    private sealed record Target(string Name, Func<int, CancellationToken, Task<Opened<Socket>>> DialAsync);
 }

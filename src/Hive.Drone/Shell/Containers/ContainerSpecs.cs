@@ -20,6 +20,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
 
     public static string HostnameOf(Pod pod)
     {
+        if (pod.Spec.HostnameOverride is { } chosen) return chosen;
         string name = pod.Spec.Hostname.Length > 0 ? pod.Spec.Hostname : pod.Metadata.Name;
         // A host name has at most 63 characters and ends with a letter or digit.
         return name.Length <= 63 ? name : name[..63].TrimEnd('-', '.');
@@ -98,6 +99,7 @@ internal sealed class ContainerSpecs(IContainerRuntime runtime, ContainerMounts 
         EnvironmentResult environment = EnvironmentRules.Build(pod, container, found with
         {
             Services = await sources.ServicesAsync(pod, cancellation),
+            Files = selector => mounting.ReadVariable(order.Pod, selector),
         });
         if (environment.Problem.Length > 0) return Unready(environment.Problem);
         VariableSet variables = environment.Variables;

@@ -15,7 +15,7 @@ internal sealed class ImageFetcher(
     public async Task<OrderOutcome> EnsureAsync(Order.EnsureImage order, CancellationToken cancellation)
     {
         string name = order.Reference;
-        if (!ImageReference.TryParse(name, out ImageReference reference))
+        if (!ImageReference.TryParse(name, out ImageReference reference) || HasColonInTag(reference))
         {
             return OrderOutcome.Retry(ImageReasons.InvalidName,
                 $"Failed to apply default image tag \"{name}\": couldn't parse image name \"{name}\": invalid reference format");
@@ -68,6 +68,9 @@ internal sealed class ImageFetcher(
         return new OrderOutcome(OrderResult.Done, Value: image.Id,
             Message: $"Successfully pulled image \"{order.Reference}\" in {took} ({took} including waiting). Image size: {image.Bytes} bytes.");
     }
+
+    private static bool HasColonInTag(ImageReference reference) =>
+        reference.TagOrDigest.Split(':') is [not ("sha256" or "sha384" or "sha512"), _, ..];
 
     private static bool IsDiskFull(string? problem) =>
         problem?.Contains("no space left on device", StringComparison.OrdinalIgnoreCase) == true;

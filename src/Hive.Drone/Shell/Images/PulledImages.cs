@@ -47,7 +47,9 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
         HashSet<string> used = [.. Pods().SelectMany(IdsOf)];
         IEnumerable<string> awaited = Pods().Where(pod => pod is { Desired: not null, Memory.Record.Stage: < PodStage.Running })
             .SelectMany(pod => PodPlanner.AllContainers(pod.Desired!.Pod)).Select(container => container.Image);
-        foreach (string name in awaited.Distinct().Where(name => ImageReference.TryParse(name, out _)))
+        IEnumerable<string> mounted = Pods().SelectMany(pod => pod.Desired?.Pod.Spec.Volumes ?? [])
+            .Select(volume => volume.Image?.Reference).OfType<string>();
+        foreach (string name in awaited.Union(mounted).Where(name => ImageReference.TryParse(name, out _)))
         {
             if (await runtime.FindImageAsync(name, cancellation) is { } image) used.Add(image.Id);
         }

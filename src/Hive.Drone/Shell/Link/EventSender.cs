@@ -57,6 +57,7 @@ internal sealed class EventSender(IQueenLink link, string node, TimeProvider clo
         _lastName = Math.Max(_lastName + 1, (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick);
         string path = news.Container.Length == 0 ? ""
             : news.Pod.Pod.Spec.InitContainers.Any(c => c.Name == news.Container) ? $"spec.initContainers{{{news.Container}}}"
+            : news.Pod.Pod.Spec.EphemeralContainers.Any(c => c.Name == news.Container) ? $"spec.ephemeralContainers{{{news.Container}}}"
             : $"spec.containers{{{news.Container}}}";
         return _sent[key] = new Event
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
+using System.Text;
 using Hive.Drone.Pods;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -10,7 +11,7 @@ namespace Hive.Drone.Shell;
 /// <summary>Sends the HTTP request of a probe or hook, with the kubelet's headers and its rules for redirects.</summary>
 internal sealed class HttpProbe : IDisposable
 {
-    private const int MaxRequests = 10, LongestMessage = 10 << 10;
+    private const int MaxRequests = 10, LongestMessage = 10 << 10, LongestBody = 512;
 
     [SuppressMessage("Security", "CA5359", Justification = "As in Kubernetes, a probe checks that the program answers, not who it is.")]
     private readonly HttpClient _http = new(new SocketsHttpHandler
@@ -59,7 +60,7 @@ internal sealed class HttpProbe : IDisposable
             if (status is not (301 or 302 or 303 or 307 or 308) || response.Headers.Location is not { } location
                 || !Uri.TryCreate(address, location, out Uri? next) || next.Host != first.Host || next.Scheme is not ("http" or "https"))
             {
-                return isHook ? OrderOutcome.Done : Verdict(status);
+                return isHook ? OrderOutcome.Done : await VerdictAsync(response, cancellation);
             }
             if (location.IsAbsoluteUri) headers = [.. headers.Where(header => !Is(header, "Host"))];
             address = next;
@@ -67,15 +68,30 @@ internal sealed class HttpProbe : IDisposable
         return OrderOutcome.Refused("", $"Get \"{first.OriginalString}\": stopped after {MaxRequests} redirects");
     }
 
-    private static OrderOutcome Verdict(int status) => status switch
+    private static async Task<OrderOutcome> VerdictAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
-        >= 200 and < 300 => OrderOutcome.Done,
-        >= 300 and < 400 => OrderOutcome.Done with
+        int status = (int)response.StatusCode;
+        if (status is < 200 or >= 400) return OrderOutcome.Refused("", $"{MessageParts.ProbeStatus}{status}");
+        if (status < 300) return OrderOutcome.Done;
+        string words = $"Probe terminated redirects, Response body: {await StartOfBodyAsync(response, cancellation)}";
+        return OrderOutcome.Done with { Warnings = [new OrderWarning("ProbeWarning", words)] };
+    }
+
+    /// <summary>The status has decided the probe, so a body that breaks off changes nothing.</summary>
+    private static async Task<string> StartOfBodyAsync(HttpResponseMessage response, CancellationToken cancellation)
+    {
+        byte[] start = new byte[LongestBody];
+        try
         {
-            Warnings = [new OrderWarning("ProbeWarning", $"Probe terminated redirects with status {status}, which counts as success")],
-        },
-        _ => OrderOutcome.Refused("", $"{MessageParts.ProbeStatus}{status}"),
-    };
+            await using Stream body = await response.Content.ReadAsStreamAsync(cancellation);
+            int length = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation);
+            return Encoding.UTF8.GetString(start, 0, length);
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        {
+            return "(incomplete)";
+        }
+    }
 
     /// <summary>A header of the pod replaces the default of that name. An empty one removes it.</summary>
     private static HttpRequestMessage RequestOf(Uri address, IReadOnlyList<HTTPHeader> headers, bool isHook)

@@ -44,7 +44,7 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
             {
                 try
                 {
-                    source = subPaths.Mount(order, mounts.Count, source, inside);
+                    source = subPaths.Mount(order, mounts.Count, source, inside, creates: volume.Image is null);
                 }
                 catch (IOException)
                 {
@@ -55,7 +55,7 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
             mounts.Add(new MountSpec(
                 source, Absolute(mount.MountPath), mount.ReadOnly || volumes.IsReadOnly(volume), Directory.Exists(source), mount.Name,
                 PropagationOf(mount))
-            { RecursiveReadOnly = isRecursive && WantsRecursion(mount), NeedsLabel = isOwn });
+            { RecursiveReadOnly = isRecursive && WantsRecursion(mount), NeedsLabel = isOwn, IsImage = volume.Image is not null });
         }
         mounts.Add(OwnFile(LastWords(order),
             order.Container.TerminationMessagePath is { Length: > 0 } path ? Absolute(path) : "/dev/termination-log"));
@@ -93,6 +93,9 @@ internal sealed class ContainerMounts(VolumeKeeper volumes, SubPathMounts subPat
         }
         return (devices.ToImmutable(), "");
     }
+
+    public FileValue ReadVariable(PodUid pod, FileKeySelector selector) =>
+        EnvFileReader.Read(volumes.VolumePath(pod, selector.VolumeName), selector);
 
     public KeptObjects KeptObjectsOf(PodUid pod) => new(Path.Combine(volumes.PodDirectory(pod), "objects"));
 

@@ -68,7 +68,8 @@ internal sealed class EmptyDirs(long nodeMemoryBytes) : IVolumeDriver
                     outcome = outcome with { Warnings = [new OrderWarning(FeatureCheck.Reason, words)] };
                 }
             }
-            File.SetUnixFileMode(path, (UnixFileMode)0b111_111_111);
+            UnixFileMode sticky = source.Medium == StorageMedium.Memory ? UnixFileMode.StickyBit : UnixFileMode.None;
+            File.SetUnixFileMode(path, (UnixFileMode)0b111_111_111 | sticky);
             if (pod.Pod.Spec.SecurityContext?.FsGroup is { } group) HostCalls.GiveToGroup(path, (uint)group);
         }
         return outcome;

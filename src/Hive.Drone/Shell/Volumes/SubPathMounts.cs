@@ -19,10 +19,11 @@ internal sealed class SubPathMounts(VolumeKeeper volumes, bool filesAreShared)
     /// runtime.
     /// </summary>
     /// <param name="index">Position of the mount in the container.</param>
+    /// <param name="creates">False if a missing path is an error.</param>
     /// <exception cref="PathEscapeException">The path leads outside the volume.</exception>
-    public string Mount(Order.StartContainer order, int index, string volume, string path)
+    public string Mount(Order.StartContainer order, int index, string volume, string path, bool creates)
     {
-        using SafeFileHandle found = Find(volume, path);
+        using SafeFileHandle found = Find(volume, path, creates);
         string source = DirectoryHandle.PathOf(found);
         if (filesAreShared) return new FileInfo(source).LinkTarget ?? source;
         string place = Path.Combine(Folder(order), string.Create(CultureInfo.InvariantCulture, $"{order.Attempt}-{index}"));
@@ -47,14 +48,14 @@ internal sealed class SubPathMounts(VolumeKeeper volumes, bool filesAreShared)
 
     private string Folder(Order.StartContainer order) => Path.Combine(volumes.PodDirectory(order.Pod), "subpaths", order.Container.Name);
 
-    private static SafeFileHandle Find(string volume, string path)
+    private static SafeFileHandle Find(string volume, string path, bool creates)
     {
         using DirectoryHandle root = DirectoryHandle.Open(volume);
         try
         {
             return root.Resolve(path);
         }
-        catch (FileNotFoundException)
+        catch (FileNotFoundException) when (creates)
         {
             // Uses the volume's permissions.
             using DirectoryHandle made = root.MakeDirectory(path, File.GetUnixFileMode(root.Path));

@@ -14,7 +14,8 @@ internal sealed class VolumeKeeper
     private readonly IVolumeDriver[] _drivers;
 
     public VolumeKeeper(
-        string dataDirectory, ObjectSources sources, IQueenLink link, CsiVolumes csi, TimeProvider clock, long nodeMemoryBytes)
+        string dataDirectory, ObjectSources sources, IQueenLink link, CsiVolumes csi, TimeProvider clock, long nodeMemoryBytes,
+        ImageVolumes images)
     {
         (_dataDirectory, _csi) = (dataDirectory, csi);
         Folders = new ClaimFolders(dataDirectory);
@@ -24,6 +25,7 @@ internal sealed class VolumeKeeper
         [
             new EmptyDirs(nodeMemoryBytes),
             new HostPaths(),
+            images,
             new ObjectVolumes(sources, new TokenKeeper(link, clock)),
             new ClaimedVolumes(link, Folders, Holders, Programs, csi),
             new NfsVolumes(Programs),

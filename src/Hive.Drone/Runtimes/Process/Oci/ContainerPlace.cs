@@ -17,6 +17,9 @@ internal sealed record ContainerPlace(string Root, string ControlGroup, Containe
     /// <inheritdoc cref="Network"/>
     public string? Uts { get; init; }
 
+    /// <summary>Null if the container has the machine's users.</summary>
+    public PodUsers? Users { get; init; }
+
     /// <summary>The file of a namespace of process ids that the container joins. Null: it joins none.</summary>
     public string? Processes { get; init; }
 

@@ -23,13 +23,15 @@ internal static class OciBundle
         NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
     /// <param name="join">Adds what the container shares with its pod.</param>
+    /// <param name="views">Null if the container has the machine's users.</param>
     /// <exception cref="ContainerRefusedException">The container cannot be created as it is described.</exception>
     public static void Write(
-        string bundle, ContainerSpec spec, ProcessImage image, string controlGroup, Func<ContainerPlace, ContainerPlace> join)
+        string bundle, ContainerSpec spec, ProcessImage image, string controlGroup, Func<ContainerPlace, ContainerPlace> join,
+        MappedViews? views = null)
     {
         foreach (MountSpec mount in spec.Mounts.Where(mount => mount.Propagation is not null)) CheckPropagation(mount);
         if (spec.HostNetwork) spec = spec with { Hostname = System.Net.Dns.GetHostName() };
-        Overlay.Mount(bundle, image.Layers);
+        Overlay.Mount(bundle, views?.OfLayers(image.Layers) ?? image.Layers);
         // runc refuses a root whose path has a link, and the data folder may be one.
         string root = RootedPath.Resolve("", Overlay.Merged(bundle));
         var user = ContainerUser.Of(spec, image.Defaults.User, ReadIn(root, "/etc/passwd"), ReadIn(root, "/etc/group"));
@@ -44,6 +46,7 @@ internal static class OciBundle
             IsArm = RuntimeInformation.ProcessArchitecture == Architecture.Arm64,
             IsInUserNamespace = UserNamespace.IsNested,
         });
+        if (views is not null) (spec, place) = (views.Of(spec), views.Of(place, spec));
         // The configuration contains the variables, which may include secrets.
         WholeFiles.Write(Path.Combine(bundle, OciProgram.Configuration),
             Encoding.UTF8.GetBytes(OciConfiguration.Of(spec, image.Defaults, place).ToJsonString()),

@@ -85,6 +85,7 @@ internal static class OciConfiguration
             ["maskedPaths"] = Texts(isMasked ? KernelPaths.Hidden : []),
             ["readonlyPaths"] = Texts(isMasked ? KernelPaths.ReadOnly : []),
         };
+        if (place.Users is { } users) (linux["uidMappings"], linux["gidMappings"]) = (MappingOf(users), MappingOf(users));
         if (OciMounts.RootPropagation(spec) is { } propagation) linux["rootfsPropagation"] = propagation;
         if (!spec.Privileged && place.HasSeccomp && spec.SeccompProfile != "")
         {
@@ -93,9 +94,13 @@ internal static class OciConfiguration
         return linux;
     }
 
+    private static JsonArray MappingOf(PodUsers users) =>
+        Items([new JsonObject { ["containerID"] = 0, ["hostID"] = users.Root, ["size"] = PodUserIds.Count }]);
+
     private static IEnumerable<JsonObject> NamespacesOf(ContainerSpec spec, ContainerPlace place)
     {
         yield return new JsonObject { ["type"] = "mount" };
+        if (place.Users is { } users) yield return new JsonObject { ["type"] = "user", ["path"] = users.Namespace };
         if (place.Processes is null && !spec.HostPid) yield return new JsonObject { ["type"] = "pid" };
         if (place.HasUnifiedControlGroups && !spec.Privileged) yield return new JsonObject { ["type"] = "cgroup" };
         (string, string?)[] joined = [("pid", place.Processes), ("network", place.Network), ("ipc", place.Ipc), ("uts", place.Uts)];

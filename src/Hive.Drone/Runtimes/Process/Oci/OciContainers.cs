@@ -85,6 +85,7 @@ internal sealed class OciContainers
     {
         if (record.Runtime is { } runtime)
         {
+            MappedViews.Remove(id);
             await DismantleAsync(new OciProgram(runtime, _paths), _paths.Container(id), id.ToString(), record.Cgroups, cancellation);
         }
     }
@@ -112,6 +113,7 @@ internal sealed class OciContainers
         };
         _containers.Write(id, record);
         SandboxRecord? sandbox = _sandboxes.Find(id.Pod);
+        MappedViews? views = PodUsers.Of(_paths, spec) is { } users ? new MappedViews(id, users) : null;
         try
         {
             OciBundle.Write(bundle, spec, image, _machine.Groups.PathOf(id, spec), place => _shares.Join(place, spec) with
@@ -120,7 +122,7 @@ internal sealed class OciContainers
                 DefaultProfile = profile,
                 Processes = joinedProcess is { } process ? FormattableString.Invariant($"/proc/{process}/ns/pid") : null,
                 Sysctls = (sandbox?.Sysctls ?? []).ToImmutableSortedDictionary(StringComparer.Ordinal),
-            });
+            }, views);
         }
         catch (Exception failure) when (failure is ContainerRefusedException or IOException)
         {
@@ -130,6 +132,7 @@ internal sealed class OciContainers
         }
         Supervise(id, spec, program, groups).WriteTo(_paths.CellSpec(id));
         ShimStart start = await ShimStart.RunAsync(_machine.Cell, _paths.CellSpec(id), Patience, cancellation);
+        MappedViews.Remove(id);
         if (start.Outcome is { } outcome) return outcome;
         string problem = OciProgram.ErrorIn(bundle) ?? start.Problem;
         return _containers.Refuse(id, record, problem, StartFailures.ExitCode(problem.ToLowerInvariant()));
@@ -165,6 +168,7 @@ internal sealed class OciContainers
                     Hostname = member.Hostname,
                     HostNetwork = member.HostNetwork,
                     HostIpc = member.HostIpc,
+                    HasOwnUsers = member.HasOwnUsers,
                     OutOfMemoryScore = Math.Min(member.OutOfMemoryScore, 0),
                 };
                 return await RunAsync(holder, pause, _images.OfCell(), program, null, CancellationToken.None);
