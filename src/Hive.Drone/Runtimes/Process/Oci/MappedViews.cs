@@ -23,6 +23,9 @@ internal sealed class MappedViews(ContainerId container, PodUsers users)
         FileTree.Delete(folder);
     }
 
+    /// <summary>The mount points stay, because runc enters that of the root for each exec.</summary>
+    public void Unmount() => Mounts.Clear(FolderOf(container));
+
     public string[] OfLayers(IEnumerable<string> layers) => [.. layers.Select(layer => Mapped(layer, "the image"))];
 
     public ContainerSpec Of(ContainerSpec spec) => spec with { Mounts = [.. spec.Mounts.Select(Of)] };

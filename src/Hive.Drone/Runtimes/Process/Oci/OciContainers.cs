@@ -132,7 +132,7 @@ internal sealed class OciContainers
         }
         Supervise(id, spec, program, groups).WriteTo(_paths.CellSpec(id));
         ShimStart start = await ShimStart.RunAsync(_machine.Cell, _paths.CellSpec(id), Patience, cancellation);
-        MappedViews.Remove(id);
+        views?.Unmount();
         if (start.Outcome is { } outcome) return outcome;
         string problem = OciProgram.ErrorIn(bundle) ?? start.Problem;
         return _containers.Refuse(id, record, problem, StartFailures.ExitCode(problem.ToLowerInvariant()));
