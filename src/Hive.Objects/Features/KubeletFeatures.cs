@@ -35,7 +35,7 @@ public static class KubeletFeatures
         new("ResourceHealthStatus", 36),
     ];
 
-    /// <summary>Finds a feature of the pod that the drones of Kubernetes 1.34 would ignore or fail at. Returns null if there is none.</summary>
+    /// <summary>Finds a feature of the pod that the drones of Kubernetes 1.34 lack. Returns null if there is none.</summary>
     public static ApiFeature? NeededBy(PodSpec pod)
     {
         if (pod.HostnameOverride is not null) return HostnameOverride;
