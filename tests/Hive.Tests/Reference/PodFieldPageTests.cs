@@ -38,6 +38,15 @@ public sealed partial class PodFieldPageTests
         Assert.Empty(TypeSchema.Of(part).Fields.Select(field => field.Name).Except(named));
     }
 
+    [Fact]
+    public void Each_feature_of_the_node_has_a_row()
+    {
+        IEnumerable<string> named = new ReferencePage("node-features").Rows
+            .SelectMany(row => Word().Matches(row[0]).Select(word => word.Value));
+
+        Assert.Empty(KubeletFeatures.All.Select(feature => feature.Name).Except(named));
+    }
+
     private static string Cell(RuntimeAbilities column, PodFeatures feature)
     {
         string otherwise = column.Warned.HasFlag(feature) ? "warns" : "waits";
