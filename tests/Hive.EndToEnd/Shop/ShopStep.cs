@@ -32,6 +32,7 @@ internal sealed record ShopStep(string Name, int OutageSeconds, Func<Owner, Mach
         new("renewal-fails", 0, (owner, _) => FrontDoorFaults.FailRenewalAsync(owner)),
         new("upgrade", 180, ProgramUpgrades.GoodAsync),
         new("upgrade-to-broken", 120, ProgramUpgrades.BrokenAsync) { EndsServing = false },
+        new("upgrade-to-broken-runtime", 120, ProgramUpgrades.BrokenRuntimeAsync) { EndsServing = false },
         new("drain", 60, Upkeep.DrainAsync) { EndsServing = false },
         new("reboot", 90, (_, machine) => Upkeep.RebootAsync(machine)) { EndsServing = false },
         new("power-cut", 90, Upkeep.CutPowerAsync) { EndsServing = false },

@@ -16,9 +16,11 @@ internal sealed record ChangedProgram(string Assembly, string Text, string Check
         ["certificates"] = new("Hive.Objects", "tls.key", "certificate/"),
         ["dns"] = new("Hive.Network", "kube-system/kube-dns", "dns/"),
         ["services"] = new("Hive.Network", "goto ", "service/"),
-        ["runtime"] = new("Hive.Drone", "--bundle", "runtime/"),
         ["pod-start"] = new("Hive.Drone", "sample-web", "pod-start/"),
     };
+
+    /// <summary>Only the shop's machines run crun or runc. Those with systemd may lack the cgroup controllers for that.</summary>
+    public static ChangedProgram Runtime { get; } = new("Hive.Drone", "--bundle", "runtime/");
 
     private static string Folder => Path.GetDirectoryName(Tool.Hive)!;
 

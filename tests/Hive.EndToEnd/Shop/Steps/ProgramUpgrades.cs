@@ -21,15 +21,22 @@ internal static class ProgramUpgrades
     }
 
     /// <summary>The program cannot read the shop's key, and shows its placeholder.</summary>
-    public static async Task BrokenAsync(Owner owner, Machine machine)
+    public static Task BrokenAsync(Owner owner, Machine machine) =>
+        StopAsync(owner, machine, ChangedProgram.All["certificates"] with { Check = $"certificate/{Owner.Namespace}/{Visitor.Host}" });
+
+    /// <summary>The program keeps the running containers, and cannot start a new one.</summary>
+    public static Task BrokenRuntimeAsync(Owner owner, Machine machine) =>
+        StopAsync(owner, machine, owner.Rack.Options.Runtime == Runtime.Process ? ChangedProgram.Runtime : ChangedProgram.All["pod-start"]);
+
+    private static async Task StopAsync(Owner owner, Machine machine, ChangedProgram program)
     {
-        ChangedProgram program = ChangedProgram.All["certificates"];
         program.WriteAssemblies(PathOf(machine, "broken"));
         program.Write(PathOf(machine, "new"), PathOf(machine, "broken"));
 
         ToolResult upgrade = await UpgradeAsync(owner.Rack, PathOf(machine, "new"), "--timeout", "60s");
 
-        upgrade.MustFail($"certificate/{Owner.Namespace}/{Visitor.Host}");
+        upgrade.MustFail("went back");
+        upgrade.MustFail(program.Check);
         Assert.DoesNotContain("is healthy with", upgrade.All, StringComparison.Ordinal);
         (await owner.TypeAsync("upgrade", "--abandon")).Must();
     }
