@@ -14,6 +14,9 @@ namespace Hive.Api.Drones;
 internal sealed class NodeProxyEndpoint(
     ObjectStorage storage, StoreClient store, RequestReviews reviews, DroneDialer dialer, ApiLimits limits) : IEndpoint
 {
+    /// <summary>Many scrape configurations spell this port out. It stands for the drone's.</summary>
+    private const string KubeletPort = "10250";
+
     private static readonly string[] Passed =
         ["metrics", "metrics/cadvisor", "metrics/resource", "metrics/probes", "stats/summary", "healthz", "pods"];
 
@@ -25,18 +28,28 @@ internal sealed class NodeProxyEndpoint(
         return true;
     }
 
-    private async ValueTask<StatusError?> RunAsync(ApiRequest request, string name, string path)
+    private async ValueTask<StatusError?> RunAsync(ApiRequest request, string target, string path)
     {
+        (string name, string port) = target.Split(':') switch
+        {
+            [var host, var number] => (host, number),
+            ["https", var host, var number] => (host, number),
+            _ => (target, ""),
+        };
         if (!request.IsMethod("GET")) return StatusErrors.MethodNotAllowed;
         if (!Passed.Contains(path))
         {
             return StatusErrors.BadRequest($"the proxy of a node leads to {string.Join(", ", Passed)}, and not to \"{path}\"");
         }
-        var call = new ResourceCall(request, KindOf<Node>.Definition, "", name, "proxy");
+        var call = new ResourceCall(request, KindOf<Node>.Definition, "", target, "proxy");
         if (await reviews.ConnectAsync(call) is { } denied) return denied;
         if (!(await store.FreshAsync(request.Cancellation)).TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
         if (storage.Find<Node>(at, "", name) is not { } node) return StatusErrors.NotFound("nodes", "", name);
         if (DroneAddress.Of(node.Value) is not { } drone) return StatusErrors.Unavailable($"node {name} has told no address yet");
+        if (port is not ("" or KubeletPort) && port != $"{drone.Port}")
+        {
+            return StatusErrors.BadRequest($"the proxy of node {name} leads only to its drone, on port {drone.Port}");
+        }
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);
         timeout.CancelAfter(limits.DroneTimeout);
         try
