@@ -80,6 +80,7 @@ internal sealed class ObjectServer : IDisposable
             new SessionGuard(Storage, Store),
             new AggregationEndpoint(_extensions, _extensionClient),
             new NodeProxyEndpoint(Storage, Store, reviews, Dialer, limits),
+            new DnsForwardEndpoint(Storage, Store, reviews, new DroneTunnel(Dialer, limits)),
             Resources(objects, reviews, negotiation),
             new DiscoveryEndpoint(Served, _extensions, options.Listen.ToString, limits),
             new OpenApiEndpoint(Served, _extensions, limits),
