@@ -2,8 +2,6 @@ using System.Net;
 using Hive.Drone.Runtimes;
 using Hive.Images;
 using Hive.Images.Pushed;
-using Hive.Platform;
-using Hive.Platform.Certificates;
 
 namespace Hive.Drone.Shell;
 
@@ -13,14 +11,10 @@ public sealed record ImageSource(string Node, string Host, int Port);
 /// <summary>Fetches images from other drones. Needs only a small buffer in memory.</summary>
 internal sealed class ImagePeers : IDisposable
 {
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
-    private static readonly HttpRequestOptionsKey<ImageSource> SourceKey = new("source");
-
     private readonly IContainerRuntime _runtime;
     private readonly SharedImages _shared;
     private readonly IQueenLink _link;
     private readonly DroneOptions _options;
-    private readonly HttpClient _client;
 
     public ImagePeers(IContainerRuntime runtime, SharedImages shared, IQueenLink link, DroneOptions options)
     {
@@ -28,25 +22,10 @@ internal sealed class ImagePeers : IDisposable
         _options = options;
         _runtime = runtime;
         _shared = shared;
-        var trust = new CertificateTrust(options.Authority, options.Clock);
-        _client = new HttpClient(new SocketsHttpHandler
-        {
-            UseProxy = false,
-            AllowAutoRedirect = false,
-            ConnectTimeout = ConnectPatience,
-            // Transfers are long and rare, so connections are not kept.
-            PooledConnectionLifetime = TimeSpan.Zero,
-            ConnectCallback = async (context, cancellation) =>
-            {
-                bool known = context.InitialRequestMessage.Options.TryGetValue(SourceKey, out ImageSource? source);
-                Invariant.Check(known && source is not null);
-                Stream connection = await Dialing.ConnectAsync(new DnsEndPoint(source.Host, source.Port), cancellation);
-                return await SecureStreams.CallAsync(connection, source.Host, options.Certificate, trust,
-                    CertificatePurpose.DroneAsServer(source.Node), cancellation);
-            },
-        })
-        { Timeout = Timeout.InfiniteTimeSpan };
+        Channel = new DroneChannel(options);
     }
+
+    public DroneChannel Channel { get; }
 
     /// <summary>
     /// Fetches an image from any node to which it was pushed without a record. False if none
@@ -84,12 +63,10 @@ internal sealed class ImagePeers : IDisposable
     private async Task<string?> GetAsync(
         ImageSource source, string parameter, string name, Func<Stream, Task<string?>> take, CancellationToken cancellation)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get,
-            $"http://drone.hive:{source.Port}/images/content?{parameter}={Uri.EscapeDataString(name)}");
-        request.Options.Set(SourceKey, source);
+        string path = $"/images/content?{parameter}={Uri.EscapeDataString(name)}";
         try
         {
-            using HttpResponseMessage answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            using HttpResponseMessage answer = await Channel.CallAsync(source, path, body: null, cancellation);
             if (answer.StatusCode != HttpStatusCode.OK)
             {
                 return $"{source.Node} does not send {name}: {(await answer.Content.ReadAsStringAsync(cancellation)).Trim()}";
@@ -116,5 +93,5 @@ internal sealed class ImagePeers : IDisposable
         return null;
     }
 
-    public void Dispose() => _client.Dispose();
+    public void Dispose() => Channel.Dispose();
 }
