@@ -40,6 +40,7 @@ public sealed record DeletedVolume(ConfigMap Record)
         if (LocalStorage.NodeOf(volume) is not { } node || LocalStorage.FolderOf(volume) is not { } folder) return null;
         StringMap notes = StringMap.Of((VolumeAnnotations.ProvisionedBy, LocalStorage.Provisioner));
         if (volume.Metadata.Annotations.Get(LocalStorage.UsedAnnotation) is { } mark) notes = notes.With(LocalStorage.UsedAnnotation, mark);
+        if (volume.Metadata.Annotations.Get(StandbyStorage.Annotation) is { } record) notes = notes.With(StandbyStorage.Annotation, record);
         var kept = new PersistentVolume
         {
             Metadata = new ObjectMeta { Name = volume.Name, Labels = volume.Metadata.Labels, Annotations = notes },

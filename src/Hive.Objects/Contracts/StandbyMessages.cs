@@ -1,0 +1,83 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Hive.Objects.Contracts;
+
+/// <summary>What the leader tells a drone about one volume of the class <c>standby</c>.</summary>
+/// <param name="Peer">The standby's drone. Null if there is none, or if it has no session.</param>
+public sealed record ReplicaOrder(string Folder, StandbyRecord Record, long Bytes, ReplicaPeer? Peer = null);
+
+public sealed record ReplicaPeer(string Node, string Host, int Port);
+
+/// <summary>A drone's answer to its orders.</summary>
+/// <param name="Replicas">By folder. A volume is missing until the drone has looked at it.</param>
+/// <param name="Problem">Why the node cannot hold such volumes.</param>
+public sealed record ReplicaAnswer(IReadOnlyDictionary<string, ReplicaReport> Replicas, long FreeBytes, string? Problem = null);
+
+/// <summary>What one node has of one volume.</summary>
+public sealed record ReplicaReport
+{
+    /// <summary>The newest record that the drone knew before it looked at its disk.</summary>
+    public StandbyRecord? Record { get; init; }
+
+    /// <summary>The whole and durable snapshots. The oldest comes first.</summary>
+    public required IReadOnlyList<SnapshotId> Snapshots { get; init; }
+
+    public bool HasImage { get; init; }
+
+    /// <summary>True if a plain folder has the volume's name.</summary>
+    public bool HasFolder { get; init; }
+
+    /// <summary>True if pods can use the writable copy of the record's epoch.</summary>
+    public bool IsServing { get; init; }
+
+    /// <summary>True if a pod holds the volume.</summary>
+    public bool IsHeld { get; init; }
+
+    /// <summary>The snapshot that equals the writable copy. Null if there were writes since the last one.</summary>
+    public SnapshotId? Current { get; init; }
+
+    /// <summary>True if the primary lacks the data that the record expects.</summary>
+    public bool IsLost { get; init; }
+
+    /// <summary>True if the image cannot be written. Only <see cref="IsHeld"/> is known then.</summary>
+    public bool IsBroken { get; init; }
+
+    /// <summary>True if a broken image would be mounted again once its pods have stopped.</summary>
+    public bool NeedsRemount { get; init; }
+
+    /// <summary>The standby has all writes that are older than this. Null if that is unknown.</summary>
+    public long? LagSeconds { get; init; }
+
+    /// <summary>Why the last transfer has failed.</summary>
+    public string? TransferProblem { get; init; }
+
+    public string? Problem { get; init; }
+}
+
+/// <summary>The stored and transmitted forms of the class <c>standby</c>.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true, UseStringEnumConverter = true,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(ReplicaOrder[]))]
+[JsonSerializable(typeof(ReplicaAnswer))]
+public sealed partial class StandbyJson : JsonSerializerContext
+{
+    public static string Write<T>(T value) => JsonSerializer.Serialize(value, TypeOf<T>());
+
+    /// <summary>Returns null if the JSON has another form.</summary>
+    public static T? Read<T>(string json) where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, TypeOf<T>());
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private static JsonTypeInfo<T> TypeOf<T>() => (JsonTypeInfo<T>)Default.GetTypeInfo(typeof(T))!;
+}

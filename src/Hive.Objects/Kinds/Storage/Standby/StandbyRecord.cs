@@ -1,0 +1,129 @@
+using System.Text.Json.Serialization;
+
+namespace Hive.Objects;
+
+/// <summary>
+/// Says which node has the current data of a volume of the class <c>standby</c>. It is an annotation
+/// of the PersistentVolume. Each drone stores it before it acts on it.
+/// </summary>
+public sealed record StandbyRecord
+{
+    /// <summary>Rises with each change that concerns the drones. They ignore a lower one.</summary>
+    public required long Serial { get; init; }
+
+    /// <summary>The serial at which the primary got its writable copy.</summary>
+    public required long Epoch { get; init; }
+
+    /// <summary>The epoch in which the data came from a folder. Earlier snapshots are not its ancestors.</summary>
+    public required long Origin { get; init; }
+
+    public required string Primary { get; init; }
+
+    public string? Standby { get; init; }
+
+    /// <summary>Former primaries and standbys that may still have a copy.</summary>
+    public required IReadOnlyList<string> Retired { get; init; }
+
+    /// <summary>The snapshot with which the epoch begins. Null if it begins with a folder.</summary>
+    public SnapshotId? Base { get; init; }
+
+    /// <summary>The snapshot with all writes of the previous epoch. Null if that epoch has not ended in order.</summary>
+    public SnapshotId? Final { get; init; }
+
+    /// <summary>True once the primary has the writable copy of this epoch. No pod starts earlier.</summary>
+    public bool IsStarted { get; init; }
+
+    /// <summary>True once the standby has a whole snapshot of the current data.</summary>
+    public bool HasCopy { get; init; }
+
+    /// <summary>The log time, in seconds, from which the standby may lack writes. Null while it keeps up.</summary>
+    public long? LateSince { get; init; }
+
+    /// <summary>A failover that may lose more waits for a command. With zero, each failover waits.</summary>
+    public required int MaxLossSeconds { get; init; }
+
+    /// <summary>True after a restore, until primary and standby have said that they know no newer record.</summary>
+    public bool IsUnconfirmed { get; init; }
+
+    /// <summary>True if the data is a plain folder again. The drones then remove their images.</summary>
+    public bool IsEnded { get; init; }
+
+    /// <summary>No container starts on the volume during a change.</summary>
+    public StandbyChange? Change { get; init; }
+
+    /// <summary>The node to which a user wants to move the volume.</summary>
+    public string? Target { get; init; }
+
+    /// <summary>The node whose copy a user has accepted, whatever it lacks.</summary>
+    public string? Accepted { get; init; }
+
+    public StandbyFailover? LastFailover { get; init; }
+
+    /// <summary>The oldest comes first.</summary>
+    public required IReadOnlyList<UndoPoint> UndoPoints { get; init; }
+
+    /// <summary>Why the volume is not protected, or cannot be used.</summary>
+    public StandbyProblem? Problem { get; init; }
+
+    [JsonIgnore]
+    public IEnumerable<string> Nodes => Retired.Prepend(Standby).Prepend(Primary).OfType<string>();
+
+    /// <summary>The serial begins at the time, so that it exceeds what drones remember of an earlier volume of this name.</summary>
+    public static StandbyRecord New(string node, int maxLossSeconds, Time now)
+    {
+        long serial = now.UnixSeconds;
+        return new StandbyRecord
+        {
+            Serial = serial,
+            Epoch = serial,
+            Origin = serial,
+            Primary = node,
+            MaxLossSeconds = maxLossSeconds,
+            Retired = [],
+            UndoPoints = [],
+        };
+    }
+
+    public StandbyRecord Next()
+    {
+        Invariant.Check(!IsUnconfirmed);
+        return this with { Serial = Serial + 1 };
+    }
+
+    /// <summary>Says why no container may start on the volume on this node. Returns null if one may.</summary>
+    public string? ObstacleOn(string node)
+    {
+        if (IsUnconfirmed) return "waits until its nodes have confirmed which copy is the newest";
+        if (Change is not null) return Change.Describe();
+        if (Primary != node) return $"is on the node {Primary}";
+        return IsStarted ? null : $"is being prepared on {Primary}";
+    }
+}
+
+public enum StandbyChangeKind { Move, Rollback, FromLocal, ToLocal }
+
+/// <summary>Work for which the pods of a volume must stop.</summary>
+/// <param name="Group">Volumes with the same value move together, also while they have no pod.</param>
+/// <param name="Snapshot">The goal of a rollback.</param>
+public sealed record StandbyChange(StandbyChangeKind Kind, string? Group = null, SnapshotId? Snapshot = null)
+{
+    public string Describe() => Kind switch
+    {
+        StandbyChangeKind.Move => "is being moved",
+        StandbyChangeKind.Rollback => "is being rolled back",
+        _ => "is changing its class",
+    };
+}
+
+/// <param name="From">The former primary. It keeps its files of <paramref name="Epoch"/>.</param>
+/// <param name="BackTo">The snapshot to which the data went back.</param>
+public sealed record StandbyFailover(string From, long Epoch, SnapshotId BackTo, long UnixSeconds);
+
+/// <summary>A snapshot from before a rollout. For one from before a rollback of the data, both revisions are zero.</summary>
+/// <param name="From">The namespace had no other rollout since this revision.</param>
+/// <param name="Until">The first revision at which the rollout was seen.</param>
+public sealed record UndoPoint(SnapshotId Snapshot, long From, long Until);
+
+/// <param name="StopsPods">True if the volume cannot be used.</param>
+/// <param name="Offer">The node whose copy a user could accept.</param>
+public sealed record StandbyProblem(string Text, bool StopsPods = false, string? Offer = null);

@@ -1,0 +1,54 @@
+namespace Hive.Standby;
+
+/// <summary>Stops the pods of a group, and gives it to the standby once that has all writes.</summary>
+internal static class MoveRules
+{
+    /// <summary>Returns null if the records stay as they are.</summary>
+    public static StandbyRecord[]? Advance(VolumeGroup group)
+    {
+        if (group.Target == group.Primary.Name) return Cancel(group);
+        if (group.Volumes.All(IsMoving)) return Finish(group);
+        if (group.Volumes.Any(IsMoving)) return Cancel(group);
+        if (group.Volumes.Any(volume => volume.Record.Change is not null) || !ShouldBegin(group)) return null;
+
+        var change = new StandbyChange(StandbyChangeKind.Move, group.Volumes[0].Name);
+        return group.Each(volume => volume.Record.Next() with { Change = change });
+    }
+
+    private static bool IsMoving(VolumeStanding volume) => volume.Record.Change?.Kind == StandbyChangeKind.Move;
+
+    private static bool ShouldBegin(VolumeGroup group)
+    {
+        if (group.Volumes.Any(volume => volume.Primary is null)) return false;
+        if (group.Volumes.Any(volume => volume.IsAiling))
+        {
+            bool needsRemount = group.Obstacle is null && group.Volumes.Any(volume => volume.Primary!.NeedsRemount);
+            return needsRemount || FailoverRules.FindObstacle(group) is null;
+        }
+        if (!CanDeliver(group)) return false;
+        if (group.Target is not null) return group.Target == group.Standby;
+        if (group.Obstacle is not null) return false;
+        if (group.Primary.IsShuttingDown) return true;
+        if (group.HasPodOnPrimary) return false;
+        return group.HasWaitingPod && group.Primary.MayWrite && !group.Takes(group.Primary.Name);
+    }
+
+    private static bool CanDeliver(VolumeGroup group) => group.Takes(group.Standby) && group.Volumes.All(volume =>
+        volume.Record.HasCopy && volume.IsCopySeen && volume.ReportOf(volume.Record.Primary) is { TransferProblem: null, Problem: null });
+
+    private static StandbyRecord[]? Finish(VolumeGroup group)
+    {
+        if (group.Volumes.Any(volume => volume.Primary is null || volume.IsAiling)) return null;
+
+        // The application must not wait for a standby.
+        if (!CanDeliver(group)) return Cancel(group);
+        if (!group.Volumes.All(IsDelivered)) return null;
+        return group.Each(volume => Epochs.AfterMove(volume.Record, volume.Primary!.Current!));
+    }
+
+    private static bool IsDelivered(VolumeStanding volume) =>
+        volume.IsReleased && volume.Primary!.Current is { } final && volume.NewestOn(volume.Record.Standby) == final;
+
+    private static StandbyRecord[] Cancel(VolumeGroup group) =>
+        group.Each(volume => volume.Record.Next() with { Change = IsMoving(volume) ? null : volume.Record.Change, Target = null });
+}

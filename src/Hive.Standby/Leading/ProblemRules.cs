@@ -1,0 +1,81 @@
+namespace Hive.Standby;
+
+/// <summary>Says in a record why its volume is not protected, or cannot be used.</summary>
+internal static class ProblemRules
+{
+    /// <summary>Returns null if the record says it already.</summary>
+    public static StandbyRecord? Update(VolumeStanding volume, VolumeGroup group)
+    {
+        StandbyProblem? problem = FindOutage(volume, group);
+        if (problem is null && FindRisk(volume, group) is { } risk) problem = new StandbyProblem(risk);
+        return Essence(problem) == Essence(volume.Record.Problem) ? null : volume.Record with { Problem = problem };
+    }
+
+    /// <summary>Each failed attempt names another snapshot, which is not worth a write.</summary>
+    private static StandbyProblem? Essence(StandbyProblem? problem) =>
+        problem is { Offer: null } ? problem with { Text = string.Join(' ', problem.Text.Split(' ').Where(IsLasting)) } : problem;
+
+    private static bool IsLasting(string word) => word.Count(char.IsAsciiDigit) < 4;
+
+    private static StandbyProblem? FindOutage(VolumeStanding volume, VolumeGroup group)
+    {
+        StandbyRecord record = volume.Record;
+        ReplicaReport? primary = volume.ReportOf(record.Primary);
+        if (record.IsUnconfirmed)
+        {
+            string doubt = $"the cluster was restored, and {RestoreRules.FindMissingWitness(volume)} has not said which copy is the newest";
+            bool isUsable = primary is { IsBroken: false } && (primary.HasImage || !record.IsStarted);
+            return Outage(volume, doubt, isUsable ? record.Primary : FailoverRules.FindOffer(volume, group));
+        }
+        if (!group.Primary.IsFenced && !volume.IsAiling)
+        {
+            bool podsWait = !record.IsStarted || record.Change is not null;
+            return podsWait && primary?.Problem is { } failure ? Outage(volume, $"on {record.Primary}, {failure}", null) : null;
+        }
+        if (FailoverRules.FindObstacle(group) is not { } obstacle) return null;
+
+        string cause = primary switch
+        {
+            { IsBroken: true } => $"{record.Primary} cannot write it ({primary.Problem})",
+            { IsLost: true } => $"{record.Primary} has lost its data",
+            _ => $"{record.Primary} is silent",
+        };
+        string? offer = group.Obstacle is null ? FailoverRules.FindOffer(volume, group) : null;
+        return Outage(volume, $"{cause}, and the failover waits, because {obstacle}", offer);
+    }
+
+    private static StandbyProblem Outage(VolumeStanding volume, string text, string? offer)
+    {
+        if (volume.NewestOn(offer) is { } copy) text += $". The copy on {offer} lacks what was written after {copy.Taken}";
+        return new StandbyProblem(text, StopsPods: true, offer);
+    }
+
+    private static string? FindRisk(VolumeStanding volume, VolumeGroup group)
+    {
+        StandbyRecord record = volume.Record;
+        if (!record.IsStarted || record.IsEnded) return null;
+
+        bool isUnwell = group.Now - volume.Watch.WellAt > StandbyLimits.LateAfterSeconds;
+        bool isLate = record.HasCopy
+            ? record.LateSince is not null
+            : group.Now - volume.Watch.ProtectedAt > StandbyLimits.LateAfterSeconds;
+        bool wasKnown = record.Problem is { StopsPods: false } && (!record.HasCopy || volume.ReportOf(record.Standby) is null);
+        if (isUnwell || isLate || wasKnown) return ExplainLag(volume, group);
+        if (group.Obstacle is { } obstacle && record.Change is null) return $"it cannot fail over, because {obstacle}";
+        string? troubled = record.Nodes.FirstOrDefault(node => volume.ReportOf(node)?.Problem is not null);
+        return troubled is null ? null : $"on {troubled}, {volume.ReportOf(troubled)!.Problem}";
+    }
+
+    private static string ExplainLag(VolumeStanding volume, VolumeGroup group)
+    {
+        StandbyRecord record = volume.Record;
+        if (record.Standby is not { } node) return "no other node can hold its standby and run its pods";
+        if (volume.ReportOf(record.Primary) is not { } primary) return $"the drone of {record.Primary} does not answer";
+        if (volume.ReportOf(node) is not { } standby) return $"its standby {node} does not answer";
+        if (standby.HasFolder) return $"its standby {node} has another folder of this name";
+        if (primary.Problem is { } own) return $"on {record.Primary}, {own}";
+        if ((standby.Problem ?? primary.TransferProblem) is { } failure) return $"the transfer to {node} fails: {failure}";
+        if (!group.Takes(node)) return $"its standby {node} does not take its pods";
+        return record.HasCopy ? $"the transfers to {node} do not keep up with the writes" : $"{node} is still getting its first copy";
+    }
+}

@@ -1,0 +1,73 @@
+namespace Hive.Standby;
+
+/// <summary>Notes in a record what the drones have done. Each rule returns null if the record stays as it is.</summary>
+internal static class ProgressRules
+{
+    public static StandbyRecord? Advance(VolumeStanding volume, VolumeGroup group)
+    {
+        if (volume.Record.IsEnded) return null;
+        if (volume.Record.Change?.Kind == StandbyChangeKind.ToLocal) return End(volume);
+        return Start(volume) ?? RollBack(volume) ?? NoteCopy(volume) ?? NoteLag(volume, group) ?? ForgetRetired(volume);
+    }
+
+    private static StandbyRecord? End(VolumeStanding volume)
+    {
+        if (volume.Primary is not { IsBroken: false } primary) return null;
+        bool hasNoData = volume.Record is { IsStarted: false, Base: null } && !primary.HasImage;
+        return primary.HasFolder || hasNoData ? volume.Record.Next() with { IsEnded = true } : null;
+    }
+
+    private static StandbyRecord? Start(VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        if (volume.Primary is not { IsBroken: false } primary) return null;
+
+        // The volume was lost, and a user has loaded other data.
+        if (primary.HasFolder && (record.IsStarted || record.Base is not null)) return Epochs.FromFolder(record, record.Primary);
+        if (record.IsStarted || !primary.IsServing) return null;
+        bool wasLocal = record.Change?.Kind == StandbyChangeKind.FromLocal;
+        return record.Next() with { IsStarted = true, Change = wasLocal ? null : record.Change };
+    }
+
+    private static StandbyRecord? RollBack(VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        if (record.Change is not { Kind: StandbyChangeKind.Rollback, Snapshot: { } goal }) return null;
+        if (volume.Primary is not { } primary) return null;
+        if (volume.IsAiling || !primary.Snapshots.Contains(goal)) return record.Next() with { Change = null };
+        return volume.IsReleased && primary.Current is { } final ? Epochs.AfterRollback(record, goal, final) : null;
+    }
+
+    private static StandbyRecord? NoteCopy(VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        if (volume.CurrentReportOf(record.Standby) is not { IsBroken: false }) return null;
+        if (record.HasCopy) return volume.IsCopySeen ? null : record.Next() with { HasCopy = false };
+        if (!volume.IsCopySeen || volume.Primary?.LagSeconds is not { } lag) return null;
+        long? lateSince = lag > StandbyLimits.LateAfterSeconds ? volume.Watch.ProtectedAt : null;
+        return record.Next() with { HasCopy = true, LateSince = lateSince };
+    }
+
+    private static StandbyRecord? NoteLag(VolumeStanding volume, VolumeGroup group)
+    {
+        StandbyRecord record = volume.Record;
+        long protectedAt = volume.Watch.ProtectedAt;
+        if (!record.HasCopy || !group.Primary.MayWrite) return null;
+        if (record.LateSince is not { } since)
+        {
+            bool isLate = group.Now - protectedAt > StandbyLimits.LateAfterSeconds;
+            return isLate ? record.Next() with { LateSince = protectedAt } : null;
+        }
+        if (volume.Primary?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2) return record.Next() with { LateSince = null };
+
+        // A slow standby still advances.
+        return protectedAt - since > StandbyLimits.LateAfterSeconds ? record.Next() with { LateSince = protectedAt } : null;
+    }
+
+    private static StandbyRecord? ForgetRetired(VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        string[] left = [.. record.Retired.Where(node => volume.CurrentReportOf(node) is not { HasImage: false, IsBroken: false })];
+        return left.Length < record.Retired.Count ? record.Next() with { Retired = left } : null;
+    }
+}

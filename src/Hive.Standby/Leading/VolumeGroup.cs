@@ -1,0 +1,83 @@
+namespace Hive.Standby;
+
+/// <summary>What the leader knows of a node, for one group of volumes.</summary>
+public sealed record NodeStanding(string Name)
+{
+    /// <summary>True while the node has a session, or its pods run on during an announced absence.</summary>
+    public bool MayWrite { get; init; }
+
+    /// <summary>True if its fenced pods are certainly dead, and may be replaced.</summary>
+    public bool IsFenced { get; init; }
+
+    public bool IsShuttingDown { get; init; }
+
+    /// <summary>True if it can hold such volumes, and the selectors of the group's pods allow it.</summary>
+    public bool Suits { get; init; }
+
+    /// <summary>True if it is ready, and no cordon or taint keeps the group's pods away.</summary>
+    public bool IsOpen { get; init; }
+
+    public long FreeBytes { get; init; }
+}
+
+/// <summary>What the leader knows of a volume.</summary>
+/// <param name="Reports">By node. A node that has not answered is missing.</param>
+public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnlyDictionary<string, ReplicaReport> Reports, LagWatch Watch)
+{
+    /// <summary>The primary's report, if it was made under the present record.</summary>
+    public ReplicaReport? Primary => CurrentReportOf(Record.Primary);
+
+    /// <summary>True if no container runs on the volume, and none can start.</summary>
+    public bool IsReleased => Record.Change is not null && Primary is { IsHeld: false };
+
+    public bool IsAiling => ReportOf(Record.Primary) is { IsBroken: true } || Primary is { IsLost: true };
+
+    public ReplicaReport? ReportOf(string? node) => node is null ? null : Reports.GetValueOrDefault(node);
+
+    public ReplicaReport? CurrentReportOf(string? node) =>
+        ReportOf(node) is { } report && report.Record?.Serial == Record.Serial ? report : null;
+
+    /// <summary>The snapshot with which a node could take over. Returns null if it has none, or does not answer.</summary>
+    public SnapshotId? NewestOn(string? node) => ReportOf(node) is { IsBroken: false, HasFolder: false } report
+        ? report.Snapshots.LastOrDefault(snapshot => snapshot.Epoch >= Record.Origin)
+        : null;
+
+    /// <summary>True if the standby answers, and its newest snapshot belongs to the current data.</summary>
+    public bool IsCopySeen => NewestOn(Record.Standby) is { } newest && (newest.Epoch == Record.Epoch || newest == Record.Base);
+}
+
+/// <summary>Volumes that share pods and their primary. They have one standby, and move together.</summary>
+/// <param name="Now">Log time in seconds.</param>
+/// <param name="UnixSeconds">The leader's clock.</param>
+public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnlyList<NodeStanding> Nodes, long Now, long UnixSeconds)
+{
+    /// <summary>Why Hive cannot replace the pods on the primary. Null if it can.</summary>
+    public string? Obstacle { get; init; }
+
+    public bool HasPodOnPrimary { get; init; }
+
+    /// <summary>True if a pod waits for a node.</summary>
+    public bool HasWaitingPod { get; init; }
+
+    public NodeStanding Primary => NodeOf(Volumes[0].Record.Primary);
+
+    /// <summary>Null unless all volumes have the same standby.</summary>
+    public string? Standby => Volumes.Select(volume => volume.Record.Standby).Distinct().ToArray() is [var only] ? only : null;
+
+    public string? Target => Volumes.Select(volume => volume.Record.Target).FirstOrDefault(node => node is not null);
+
+    public string? Accepted => Volumes.Select(volume => volume.Record.Accepted).FirstOrDefault(node => node is not null);
+
+    public NodeStanding NodeOf(string name) => Nodes.FirstOrDefault(node => node.Name == name) ?? new NodeStanding(name);
+
+    public bool Takes(string? node) => node is not null && NodeOf(node) is { Suits: true, IsOpen: true };
+
+    internal StandbyRecord[] Each(Func<VolumeStanding, StandbyRecord> change) => [.. Volumes.Select(change)];
+
+    /// <summary>Applies a rule that returns null for no change. Returns null if it changes no volume.</summary>
+    internal StandbyRecord[]? TryEach(Func<VolumeStanding, StandbyRecord?> rule)
+    {
+        StandbyRecord?[] changed = [.. Volumes.Select(rule)];
+        return changed.All(record => record is null) ? null : [.. changed.Zip(Volumes, (record, volume) => record ?? volume.Record)];
+    }
+}

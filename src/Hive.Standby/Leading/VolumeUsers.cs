@@ -1,0 +1,59 @@
+namespace Hive.Standby;
+
+/// <summary>A volume of the class <c>standby</c> with its pods that have not ended.</summary>
+public sealed record UsedVolume(PersistentVolume Volume, StandbyRecord Record, IReadOnlyList<Pod> Pods)
+{
+    public string Folder => LocalStorage.FolderOf(Volume)!;
+}
+
+/// <summary>What the pods of volumes mean for their placement.</summary>
+public static class VolumeUsers
+{
+    /// <summary>Divides volumes into the groups that move together.</summary>
+    public static List<UsedVolume[]> Group(IEnumerable<UsedVolume> volumes)
+    {
+        List<UsedVolume[]> groups = [];
+        foreach (UsedVolume volume in volumes)
+        {
+            UsedVolume[][] related = [.. groups.Where(group => group.Any(other => BelongTogether(volume, other)))];
+            groups.RemoveAll(related.Contains);
+            groups.Add([.. related.SelectMany(group => group), volume]);
+        }
+        return groups;
+    }
+
+    /// <summary>Says why Hive cannot replace a pod by one on another node. Returns null if it can.</summary>
+    public static string? FindObstacle(Pod pod)
+    {
+        if (!pod.Metadata.OwnerReferences.Any(owner => owner.Controller == true)) return $"the pod {pod.Name} has no controller";
+        return Fencing.IsFenced(pod) ? null : $"the pod {pod.Name} is not fenced";
+    }
+
+    /// <summary>True if the pod must be deleted, so that its successor starts on the right data.</summary>
+    public static bool MustStop(Pod pod, VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        if (pod.Spec.NodeName.Length == 0 || record.IsUnconfirmed || FindObstacle(pod) is not null) return false;
+        bool holdsFormerData = !record.IsStarted && volume.Primary is { IsHeld: true, IsServing: false };
+        return pod.Spec.NodeName != record.Primary || record.Change is not null || holdsFormerData;
+    }
+
+    public static bool Suits(Node node, Pod pod) => NodeSelection.HasLabels(node, pod.Spec.NodeSelector)
+        && NodeSelection.Matches(node, pod.Spec.Affinity?.NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution);
+
+    public static bool IsOpen(Node node, IReadOnlyList<Pod> pods)
+    {
+        bool IsTolerated(Taint taint) => taint.Effect == TaintEffect.PreferNoSchedule
+            || pods.All(pod => pod.Spec.Tolerations.Any(toleration => TaintMatch.Tolerates(toleration, taint)));
+
+        bool isReady = node.Status.Conditions.Find(NodeConditionType.Ready)?.Status == ConditionStatus.True;
+        return isReady && !node.Spec.Unschedulable && node.Spec.Taints.All(IsTolerated);
+    }
+
+    private static bool BelongTogether(UsedVolume one, UsedVolume other)
+    {
+        if (one.Record.Primary != other.Record.Primary) return false;
+        if (one.Record.Change?.Group is { } move && move == other.Record.Change?.Group) return true;
+        return one.Pods.Any(pod => other.Pods.Any(user => user.Metadata.Uid == pod.Metadata.Uid));
+    }
+}

@@ -1,0 +1,33 @@
+namespace Hive.Standby;
+
+/// <summary>A writable copy of a volume.</summary>
+/// <param name="SameAs">The snapshot that has all its writes, if there is one.</param>
+public sealed record WritableCopy(long Epoch, SnapshotId? SameAs);
+
+/// <summary>What a drone sees of one volume on its node.</summary>
+public sealed record ReplicaFacts
+{
+    /// <summary>True if a pod holds the volume. This is read first, so without a pod the other facts are final.</summary>
+    public bool IsHeld { get; init; }
+
+    public bool HasImage { get; init; }
+
+    /// <summary>True if a plain folder has the volume's name.</summary>
+    public bool HasFolder { get; init; }
+
+    /// <summary>The epoch of the writable copy to which the volume's name leads.</summary>
+    public long? LinkedEpoch { get; init; }
+
+    public IReadOnlyList<WritableCopy> Copies { get; init; } = [];
+
+    /// <summary>The whole and durable snapshots. The oldest comes first.</summary>
+    public IReadOnlyList<SnapshotId> Snapshots { get; init; } = [];
+
+    /// <summary>The last snapshot that the standby has confirmed to this process.</summary>
+    public SnapshotId? Delivered { get; init; }
+
+    /// <summary>True if old snapshots must give way to the application.</summary>
+    public bool IsShortOfRoom { get; init; }
+
+    public WritableCopy? CopyOf(long epoch) => Copies.FirstOrDefault(copy => copy.Epoch == epoch);
+}

@@ -1,0 +1,102 @@
+namespace Hive.Standby;
+
+/// <summary>The decisions of one drone about one volume, under a record that the drone has stored.</summary>
+public sealed class ReplicaPlanner(string node, StandbyRecord record)
+{
+    private bool IsPrimary => record.Primary == node;
+
+    /// <summary>True if a drone replaces its record. An order may be late, or come from a restored state.</summary>
+    public static bool Supersedes(StandbyRecord offered, StandbyRecord? known) =>
+        !offered.IsUnconfirmed && (known is null || offered.Serial > known.Serial);
+
+    /// <summary>The newest snapshot that both nodes have. Returns null if the transfer must be whole.</summary>
+    public static SnapshotId? CommonParent(IEnumerable<SnapshotId> own, IEnumerable<SnapshotId> theirs) =>
+        own.Intersect(theirs).MaxBy(snapshot => snapshot.Order);
+
+    public bool MayReceive(SnapshotId snapshot) => record.Standby == node && snapshot.Epoch == record.Epoch;
+
+    public bool IsServing(ReplicaFacts state) =>
+        IsPrimary && state.LinkedEpoch == record.Epoch && state.CopyOf(record.Epoch) is not null;
+
+    public SnapshotId NextSnapshot(ReplicaFacts state, long unixSeconds)
+    {
+        Invariant.Check(IsServing(state));
+        long last = state.Snapshots.LastOrDefault(snapshot => snapshot.Epoch == record.Epoch)?.Number ?? 0;
+        return new SnapshotId(record.Epoch, last + 1, unixSeconds);
+    }
+
+    /// <summary>The next step towards the node's role. Returns null if there is none, or if it must wait for a pod.</summary>
+    public ReplicaStep? NextForRole(ReplicaFacts state)
+    {
+        if (state.IsHeld) return null;
+        if (state.LinkedEpoch is { } linked && !IsCurrent(linked)) return new ReplicaStep.Unlink();
+        if (!IsPrimary || record.IsEnded) return null;
+
+        bool becomesLocal = record.Change?.Kind == StandbyChangeKind.ToLocal;
+        if (state.HasFolder)
+        {
+            bool isAwaited = record is { IsStarted: false, Base: null } && !becomesLocal;
+            return isAwaited ? new ReplicaStep.Import(record.Epoch) : null;
+        }
+        if (state.CopyOf(record.Epoch) is null)
+        {
+            return FindBase(state) is { } snapshot ? new ReplicaStep.Promote(snapshot, record.Epoch) : null;
+        }
+        if (state.LinkedEpoch is null) return new ReplicaStep.Link(record.Epoch);
+        return becomesLocal ? new ReplicaStep.Export(record.Epoch) : null;
+    }
+
+    /// <summary>The next step that frees room. Returns null if there is none.</summary>
+    public ReplicaStep? NextCleanup(ReplicaFacts state)
+    {
+        if (!state.HasImage) return null;
+        WritableCopy? former = state.Copies.FirstOrDefault(copy => !IsCurrent(copy.Epoch));
+        bool isSaved = former?.SameAs is not null && former.SameAs == record.Final;
+        bool isFree = former is not null && former.Epoch != state.LinkedEpoch;
+        if (isFree && isSaved) return new ReplicaStep.DropCopy(former!.Epoch);
+
+        // This comes before a step that needs room, and may fail for a long time.
+        if (SnapshotRetention.FindSurplus(record, state) is { } surplus) return new ReplicaStep.DropSnapshot(surplus);
+        if (former is not null) return isFree ? new ReplicaStep.KeepCopy(former.Epoch) : null;
+
+        // A backup has replaced the data, and this snapshot may be newer than that backup.
+        SnapshotId? replaced = state.Snapshots.LastOrDefault(snapshot => snapshot.Epoch < record.Origin);
+        if (replaced is not null) return new ReplicaStep.KeepSnapshot(replaced);
+        return IsImageSurplus(state) ? new ReplicaStep.RemoveImage() : null;
+    }
+
+    public ReplicaReport Report(ReplicaFacts state)
+    {
+        bool expectsData = IsPrimary && (record.IsStarted || record.Base is not null);
+        bool hasData = state.CopyOf(record.Epoch) is not null || FindBase(state) is not null;
+        return new ReplicaReport
+        {
+            Record = record,
+            Snapshots = state.Snapshots,
+            HasImage = state.HasImage,
+            HasFolder = state.HasFolder,
+            IsHeld = state.IsHeld,
+            IsServing = IsServing(state),
+            IsLost = expectsData && !hasData && !state.HasFolder,
+            Current = IsServing(state) ? state.CopyOf(record.Epoch)!.SameAs : null,
+        };
+    }
+
+    private bool IsCurrent(long epoch) => IsPrimary && epoch == record.Epoch;
+
+    private bool IsImageSurplus(ReplicaFacts state)
+    {
+        if (IsPrimary) return record.IsEnded && (state.HasFolder || state.Copies.Count == 0);
+        return record.IsEnded || (record.Standby != node && record is { HasCopy: true, LateSince: null });
+    }
+
+    /// <summary>Returns null once pods may have written, because a second copy of the base would lose their writes in silence.</summary>
+    private SnapshotId? FindBase(ReplicaFacts state)
+    {
+        if (record.IsStarted || record.Base is not { } wanted) return null;
+        if (record.Final is not null) return state.Snapshots.Contains(wanted) ? wanted : null;
+
+        // The former primary may have delivered another snapshot since the leader has looked.
+        return state.Snapshots.LastOrDefault(snapshot => snapshot.Epoch == wanted.Epoch && snapshot.Number >= wanted.Number);
+    }
+}

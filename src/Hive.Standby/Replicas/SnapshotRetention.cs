@@ -1,0 +1,42 @@
+namespace Hive.Standby;
+
+/// <summary>Decides which snapshots a node keeps. Ages count from the newest snapshot, so an idle volume never changes.</summary>
+public static class SnapshotRetention
+{
+    private const int Hour = 3600;
+
+    /// <summary>Finds a snapshot to delete. Returns null if all stay.</summary>
+    public static SnapshotId? FindSurplus(StandbyRecord record, ReplicaFacts state)
+    {
+        if (state.Snapshots.Where(snapshot => snapshot.Epoch < record.Origin).ToArray() is [var replaced, _, ..]) return replaced;
+
+        SnapshotId[] all = [.. state.Snapshots.Where(snapshot => snapshot.Epoch >= record.Origin)];
+        SnapshotId[] optional = [.. all.SkipLast(1).Where(snapshot => !IsNeeded(snapshot, record, state))];
+        HashSet<SnapshotId> wanted =
+        [
+            .. all.TakeLast(StandbyLimits.RecentSnapshots),
+            .. Hourly(all),
+            .. record.UndoPoints.Select(point => point.Snapshot),
+        ];
+        SnapshotId? unwanted = optional.FirstOrDefault(snapshot => !wanted.Contains(snapshot));
+        return unwanted ?? (state.IsShortOfRoom ? optional.FirstOrDefault() : null);
+    }
+
+    private static bool IsNeeded(SnapshotId snapshot, StandbyRecord record, ReplicaFacts state)
+    {
+        if (snapshot == state.Delivered || snapshot == record.Change?.Snapshot) return true;
+        if (state.Copies.Any(copy => copy.SameAs == snapshot)) return true;
+
+        // Until both nodes have a snapshot of this epoch, its base is what they have in common.
+        bool isShared = record.HasCopy && state.Snapshots[^1].Epoch == record.Epoch;
+        return snapshot == record.Base && !isShared;
+    }
+
+    /// <summary>The last snapshot of each hour. It stays for a day after the next one, because it was the state until then.</summary>
+    private static IEnumerable<SnapshotId> Hourly(SnapshotId[] all) => all
+        .Zip(all.Skip(1))
+        .Where(pair => pair.First.UnixSeconds / Hour != pair.Second.UnixSeconds / Hour)
+        .Where(pair => all[^1].UnixSeconds - pair.Second.UnixSeconds < StandbyLimits.HourlySnapshots * Hour)
+        .Select(pair => pair.First)
+        .TakeLast(StandbyLimits.HourlySnapshots);
+}

@@ -1,0 +1,27 @@
+namespace Hive.Standby;
+
+/// <summary>The times and amounts of the class <c>standby</c>.</summary>
+public static class StandbyLimits
+{
+    /// <summary>With a transfer of at most the same time, the standby's copy is at most 10 s old.</summary>
+    public const int SnapshotEverySeconds = 5;
+
+    /// <summary>It is below <see cref="StandbyStorage.LeastMaxLossSeconds"/>, so a standby that is not late may take over.</summary>
+    public const int LateAfterSeconds = 20;
+
+    /// <summary>A reboot of the standby should be shorter, because a new standby needs a whole transfer.</summary>
+    public const int ReplaceAfterSeconds = 60;
+
+    /// <summary>The leader learns of a rollout afterwards. The snapshot from before it must still be among these.</summary>
+    public const int RecentSnapshots = 4;
+
+    public const int UndoPoints = 10;
+
+    public const int HourlySnapshots = 24;
+
+    /// <summary>After a restore, the serial rises beyond the records that only former standbys have seen.</summary>
+    public const long SerialGap = 1_000_000;
+
+    /// <summary>Room for the application's files, for old snapshots, for the snapshot in transfer, and for btrfs itself.</summary>
+    public static long ImageBytes(long volumeBytes) => (3 * Math.Min(volumeBytes, 1L << 50)) + (512L << 20);
+}
