@@ -28,6 +28,7 @@ public sealed class AdmissionChain(
         new RuntimeClasses(),
         new DefaultIngressClass(),
         new ClaimClasses(),
+        new StandbyClaims(),
         new PodPriority(),
         new PodFencing(),
         new ConfinementMarks(),

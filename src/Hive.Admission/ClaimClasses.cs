@@ -33,6 +33,7 @@ public sealed class ClaimClasses : IAdmissionRule
     {
         string name = StorageClasses.Of(bound) ?? "";
         if (call.Cluster.Find<StorageClass>("", name) is { } named) return named;
+        if (StandbyClaims.FindClass(name, call.Cluster) is { } standby) return standby;
         bool isLocal = name == StorageClasses.LocalPath && !StorageClasses.LimitOnlyLocal(call.Cluster.All<ResourceQuota>(bound.Namespace))
             && call.Cluster.Find<PersistentVolume>("", bound.Spec.VolumeName) is { } volume && LocalStorage.Owns(volume);
         return isLocal ? call.Cluster.Find<StorageClass>("", LocalStorage.ClassName) : null;

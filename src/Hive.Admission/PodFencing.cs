@@ -21,6 +21,7 @@ public sealed class PodFencing : IAdmissionRule
     {
         // The pod may be a copy of another one.
         bound = Fencing.With(bound, null);
+        if (StandbyClaims.AreUsedBy(bound, cluster)) return Fencing.With(bound, !namesNode && Fencing.ChoiceOf(bound) != false);
         // A leader of an earlier release would take every pod with an identity as fenced.
         if (!Fencing.HasIdentity(bound) || cluster.Settings.IsInherited) return bound;
         bool wanted = Fencing.ChoiceOf(bound) ?? cluster.Settings.Get(SettingTable.FenceStatefulSets);

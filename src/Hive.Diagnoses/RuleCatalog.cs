@@ -15,6 +15,7 @@ internal static class RuleCatalog
     /// <summary>The first rule that explains a pod wins.</summary>
     public static readonly PodRule[] OfPods =
     [
+        StandbyVolumeRule.Examine,
         LostNodeRule.Examine,
         EndingPodRule.Examine,
         MissingReferenceRule.Examine,
@@ -65,6 +66,7 @@ internal static class RuleCatalog
         BudgetRule.Examine,
         RolloutOverlapRule.Examine,
         VolumeFolderRule.Examine,
+        StandbyVolumeRule.Examine,
         FinalizerRule.Examine,
         ConditionRule.Examine,
     ];

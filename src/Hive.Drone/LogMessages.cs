@@ -80,6 +80,12 @@ internal static partial class LogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "The transfer of {Path} broke off: {Problem}")]
     public static partial void VolumeTransferBroken(this ILogger log, string path, string problem);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "Volume {Volume}: {Step}")]
+    public static partial void ReplicaChanges(this ILogger log, string volume, Standby.ReplicaStep step);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Volume {Volume} has a problem: {Problem}")]
+    public static partial void ReplicaFails(this ILogger log, string volume, string problem);
+
     [LoggerMessage(Level = LogLevel.Error, Message = "{Part} failed")]
     public static partial void PartFailed(this ILogger log, Exception failure, string part);
 }

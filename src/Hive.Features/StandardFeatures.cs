@@ -5,6 +5,7 @@ using Hive.Features.Acme;
 using Hive.Features.Alerts;
 using Hive.Features.Diagnoses;
 using Hive.Features.Queens;
+using Hive.Features.Standby;
 using Hive.Features.Upgrades;
 using Hive.Features.Usage;
 using Hive.Features.Volumes;
@@ -97,6 +98,7 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
         var reaper = new VolumeReaper(server.Queen, server.Storage, server.Store, server.Remover, remove, server.Options.Time, server.Log);
         registry.Endpoints.Add(new VolumeEndpoint(server.Storage, server.Store, server.Dialer));
         registry.Loops.Add(server.Queen.WhileLeading("expired-volumes", reaper.LeadAsync) with { Deadline = RoundOfNodes });
+        registry.Loops.Add(server.Queen.WhileLeading("standby-records", (term, run) => new StandbyKeeper(server, term, run).LeadAsync()));
     }
 
     private static void AddUsage(ObjectServer server, FeatureRegistry registry)

@@ -1,4 +1,5 @@
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Backups.Restores;
 
@@ -23,9 +24,14 @@ internal static class RestoredObjects
             StringMap notes = volume.Metadata.Annotations.Without(VolumeMove.Verified).Without(VolumeMove.From)
                 .Without(VolumeRecovery.Annotation);
             if (LocalStorage.IsNew(volume)) notes = notes.Without(LocalStorage.UsedAnnotation);
+            if (StandbyStorage.RecordOf(volume) is { } standby)
+            {
+                // Another node may have become its primary since.
+                notes = notes.With(StandbyStorage.Annotation, StandbyJson.Write(standby with { IsUnconfirmed = true, Accepted = null }));
+            }
             bool losesClaim = volume.Spec.ClaimRef is { Uid.Length: > 0 } held && !lasting.Contains(held.Uid);
             string policy = losesClaim ? PersistentVolumeReclaimPolicy.Retain : volume.Spec.PersistentVolumeReclaimPolicy;
-            if (notes.Count == volume.Metadata.Annotations.Count && policy == volume.Spec.PersistentVolumeReclaimPolicy) continue;
+            if (notes.Equals(volume.Metadata.Annotations) && policy == volume.Spec.PersistentVolumeReclaimPolicy) continue;
             yield return new(volume, volume with
             {
                 Metadata = volume.Metadata with { Annotations = notes },

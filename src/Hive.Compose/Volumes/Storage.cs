@@ -13,7 +13,7 @@ internal sealed record Mount(Element Written, bool IsReadOnly, BindForm? Form, s
 /// <summary>Finds the claims of a project, and the services that share them.</summary>
 internal sealed class Storage
 {
-    /// <summary>Hive's own classes do not enforce a size.</summary>
+    /// <summary>Of Hive's own classes, only standby enforces a size.</summary>
     private const long UsualBytes = 1L << 30;
 
     private readonly ProjectScope _project;
@@ -169,6 +169,10 @@ internal sealed class Storage
     {
         Element? options = volume?["x-hive"];
         var size = Quantity.FromBytes(options?["size"]?.AsBytes() ?? UsualBytes);
+        if (options?["class"] is { Text: StandbyStorage.ClassName } kind && !_claims.ContainsKey(name))
+        {
+            _project.Remarks.Warn(kind, $"{StandbyStorage.Caveat}. It holds at most {size}");
+        }
         return new PersistentVolumeClaim
         {
             Metadata = _project.Metadata(name) with { Annotations = _project.Annotations(volume?.EntriesOf("labels") ?? []) },

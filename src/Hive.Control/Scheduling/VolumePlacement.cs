@@ -30,7 +30,7 @@ internal sealed class VolumePlacement(
                 {
                     return (null, $"persistentvolume \"{claim.Value.Spec.VolumeName}\" not found");
                 }
-                if (VolumeMove.Obstacle(held.Value) is { } move) return (null, move);
+                if ((VolumeMove.Obstacle(held.Value) ?? StandbyStorage.Obstacle(held.Value)) is { } move) return (null, move);
                 if (held.Value.Spec.NodeAffinity?.Required is not null) (bound ??= []).Add(held.Value);
             }
             else if (Open(pod, claim) is not { } waiting) return (null, Unbound);
@@ -89,7 +89,8 @@ internal sealed class VolumePlacement(
             ? LocalVolumes.Obstacle(view, claim.Value, kind, out source) is null
             : StorageClasses.Provisions(kind);
         return new OpenClaim(claim, kind, free,
-            node => provisions && IsAllowed(kind, node) && (source is null || VolumeMatching.IsReachable(source, node)),
+            node => provisions && IsAllowed(kind, node) && StandbyNodes.Allows(kind, node)
+                && (source is null || VolumeMatching.IsReachable(source, node)),
             RoomFor(claim.Value, kind));
     }
 

@@ -25,7 +25,7 @@ internal static class VolumeFolderRule
         foreach (FolderSize folder in known[name])
         {
             bool isInUse = LocalStorage.Needs(volume, name, folder.Node);
-            if (isInUse && folder.Bytes > Math.Max(requested.Value, LeastBytes))
+            if (isInUse && !StandbyStorage.Owns(volume) && folder.Bytes > Math.Max(requested.Value, LeastBytes))
             {
                 yield return new Trouble(cluster.NameOf(claim), "has outgrown its size", Outgrown(claim, requested, folder));
             }

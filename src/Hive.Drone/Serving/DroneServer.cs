@@ -140,6 +140,12 @@ internal sealed class DroneServer : IAsyncDisposable
             await RefuseAsync(context, 400, "in drone mode, not taking submissions");
             return;
         }
+        if (path.StartsWith("/replicas/", StringComparison.Ordinal))
+        {
+            // The record of the volume says who may call.
+            await _volumes.Replicas.ServePrimaryAsync(context, path.Split('/')[2..]);
+            return;
+        }
         (int code, string reason) = await _callers.JudgeAsync(context, path, context.RequestAborted);
         if (code != 0)
         {
@@ -175,6 +181,7 @@ internal sealed class DroneServer : IAsyncDisposable
             case ["images"]: await AnswerAsync(context, _images.ServeAsync(context)); break;
             case ["images", "content"]: await AnswerAsync(context, _images.GiveAsync(context)); break;
             case ["volumes", .. var rest]: await AnswerAsync(context, _volumes.ServeAsync(context, rest)); break;
+            case ["standby"]: await AnswerAsync(context, _volumes.Replicas.FollowAsync(context)); break;
             case ["runtime-trial"]: await TryRuntimeAsync(context); break;
             case ["pods"]: await PodsAsync(context); break;
             case ["metrics"] when context.Request.Headers.Accept == MemberReport.MediaType: await ReportAsync(context); break;

@@ -3,11 +3,12 @@ using System.Text.Json.Nodes;
 using Hive.Drone.Shell;
 using Hive.Images.Volumes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
+using Hive.Platform.Certificates;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
-using Microsoft.Extensions.Logging;
 
 namespace Hive.Drone.Serving;
 
@@ -16,12 +17,14 @@ namespace Hive.Drone.Serving;
 /// <c>/volumes/NAME</c>, PUT fills it from a tar archive, and DELETE removes it. A POST to
 /// <c>/volumes/NAME/archive</c> returns its archive, and one to <c>/volumes/NAME/digest</c> the hash of that.
 /// </summary>
-internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders, ILogger log)
+internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders, StandbyVolumes standby, DroneOptions options)
 {
     /// <summary>A new request to fill a folder ends the former one, whose sender may have lost its power or its network.</summary>
     private readonly Dictionary<string, PipeReader> _fills = new(StringComparer.Ordinal);
 
     private readonly SnapshotEndpoints _snapshots = new(folders);
+
+    public ReplicaEndpoints Replicas { get; } = new(standby, new CertificateTrust(options.Authority, options.Clock));
 
     /// <summary>Returns 0 if the request was answered, otherwise the HTTP status of the error with its reason.</summary>
     /// <param name="path">The segments after <c>/volumes</c>.</param>
@@ -39,6 +42,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
             {
                 ("GET", []) => await AnswerAsync(context, () => new JsonObject { ["volumes"] = new JsonArray([.. Describe()]) }),
                 ("GET", [var name]) => await AnswerAsync(context, () => Describe(name)),
+                ("GET", [var name, "replica"]) => await DescribeReplicaAsync(context, name),
                 ("PUT", [var name]) => await FillAsync(context, name),
                 ("DELETE", [var name]) => await RemoveAsync(context, name),
                 ("POST", [var name, "archive"]) => await PackAsync(context, name),
@@ -50,7 +54,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             if (!context.Response.HasStarted && await TryDrainAsync(context)) return (422, failure.Message);
-            log.VolumeTransferBroken(context.Request.Path, failure.Message);
+            options.Log.VolumeTransferBroken(context.Request.Path, failure.Message);
             context.Abort();
             return (0, "");
         }
@@ -70,7 +74,23 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
         }
     }
 
-    private IEnumerable<JsonNode> Describe() => folders.Names().Select(Describe);
+    private IEnumerable<JsonNode> Describe() => folders.Names().Union(standby.Names).Select(Describe);
+
+    /// <summary>Unlike the description of a folder, this reads no files.</summary>
+    private async Task<(int, string)> DescribeReplicaAsync(HttpContext context, string name)
+    {
+        string? lack = await BtrfsPrograms.FindLackAsync(context.RequestAborted);
+        return await AnswerAsync(context, () => WithReplica(new JsonObject { ["lack"] = lack }, name));
+    }
+
+    private JsonObject WithReplica(JsonObject description, string name)
+    {
+        if (standby.Find(name)?.Replica is not { Report: { } report } replica) return description;
+        description["replica"] = JsonNode.Parse(StandbyJson.Write(report));
+        description["sizeBytes"] = replica.Stored?.Bytes;
+        if (report.HasImage && !report.IsServing && !report.HasFolder) description["bytes"] = replica.Image.UsedBytes;
+        return description;
+    }
 
     private JsonObject Describe(string name)
     {
@@ -78,7 +98,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
         bool exists = Directory.Exists(folder);
         // With the dot, a folder that the user has made a link is measured too.
         (long bytes, long files) = exists ? DiskCalls.UseOf(folder + "/.") : default;
-        return new JsonObject
+        var description = new JsonObject
         {
             ["name"] = name,
             ["exists"] = exists,
@@ -87,6 +107,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
             ["freeBytes"] = folders.FreeBytes,
             ["pod"] = holders.OfFolder(folder),
         };
+        return WithReplica(description, name);
     }
 
     private JsonObject Hash(string name, CancellationToken cancellation) =>
@@ -129,6 +150,11 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
     private async Task<(int, string)> RemoveAsync(HttpContext context, string name)
     {
         DemandUnused(name);
+        // A plain folder is other data than an image beside it, and each needs its own request.
+        if (standby.Find(name) is { } worker && !(worker.Replica.Disk.HasPlainFolder && worker.Replica.Image.Exists))
+        {
+            await worker.RemoveAsync();
+        }
         await folders.RemoveAsync(name);
         return await AnswerAsync(context, () => Describe(name));
     }

@@ -41,6 +41,7 @@ public sealed class DroneDaemon : IAsyncDisposable
     private readonly DroneOptions _options;
     private readonly NodeKeeper _keeper;
     private readonly LoopGroup _loops;
+    private readonly StandbyVolumes _standby;
 
     private DroneDaemon(
         DroneOptions options, IContainerRuntime runtime, IQueenLink link, ProbeRunner probes, DroneJournal journal,
@@ -54,6 +55,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         server.Pods = () => loop.View;
         server.Figures = () => meter.Figures;
         _keeper = keeper;
+        _standby = claims.Standby!;
         server.IsReady = () => loop.Session.Current.IsEstablished && loop.RuntimeWell
             && string.IsNullOrEmpty(options.Network?.Problem) && trial.Problem.Length == 0;
         _loops = options.Loops.Start(
@@ -72,6 +74,7 @@ public sealed class DroneDaemon : IAsyncDisposable
             new("volume-sweep", run => claims.SweepAsync(options.Log).WaitAsync(run.Cancellation)) { Deadline = TimeSpan.FromHours(1) },
             images.Sweep,
             sizes.Loop,
+            _standby.Loop,
             new("pod-events", events.RunAsync),
         ]);
     }
@@ -163,6 +166,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         versions.Pods = () => loop.View;
         pulled.Pods = () => loop.View;
         volumes.Holders.Pods = () => loop.View;
+        var standby = StandbyVolumes.Attach(volumes, loop, peers.Channel, link, options);
         var paths = new KnownPaths(runtime);
         var meter = new UsageMeter(loop, options.Clock);
         var pressure = new PressureWatch(loop, meter, volumes, pulled, paths, runtime, options);
@@ -177,7 +181,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         try
         {
             server = await DroneServer.StartAsync(options, runtime, link, new ImageEndpoints(runtime, shared, versions, peers),
-                new VolumeEndpoints(volumes.Folders, volumes.Holders, options.Log), cancellation);
+                new VolumeEndpoints(volumes.Folders, volumes.Holders, standby, options), cancellation);
         }
         catch (IOException failure)
         {
@@ -217,6 +221,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         bool isShutdown = !_options.RemovePodsAtExit && await _options.MachineStops();
         var departure = new NodeDeparture(_loop, _keeper, _link, _options);
         if (isShutdown) await departure.ShutDownAsync();
+        if (isShutdown) await _standby.HandOverAsync();
         await _loops.DisposeAsync();
         if (_options.RemovePodsAtExit)
         {

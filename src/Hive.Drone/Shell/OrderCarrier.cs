@@ -91,6 +91,8 @@ internal sealed class OrderCarrier(
 
     private async Task<OrderOutcome> StartAsync(Order.StartContainer order, CancellationToken cancellation)
     {
+        string? obstacle = volumes.Folders.Gate is { } gate ? await gate.FindObstacleAsync(order.Of, cancellation) : null;
+        if (obstacle is not null) return OrderOutcome.Retry("CreateContainerConfigError", obstacle);
         (ContainerSpec? spec, OrderOutcome made) =
             await devices.AddAsync(order, await specs.ContainerAsync(order, hostAddress, cancellation), cancellation);
         try

@@ -32,7 +32,7 @@ internal sealed class VolumeEndpoint(ObjectStorage storage, StoreClient store, D
         if (storage.Find<Node>(at, "", node) is not { } known) return StatusErrors.NotFound("nodes", "", node);
         if (DroneAddress.Of(known.Value) is not { } drone) return Unreachable($"node {node} has told no address yet");
         if (request.IsMethod("DELETE") && rest is [var name]
-            && storage.Scan<PersistentVolume>(at, "").FirstOrDefault(volume => LocalStorage.Needs(volume, name, node)) is { } owner)
+            && storage.Scan<PersistentVolume>(at, "").FirstOrDefault(volume => Uses(volume, name, node)) is { } owner)
         {
             return new StatusError(409, "Conflict", $"the folder belongs to persistentvolume \"{owner.Name}\"; delete its claim first");
         }
@@ -49,6 +49,10 @@ internal sealed class VolumeEndpoint(ObjectStorage storage, StoreClient store, D
             return null;
         }
     }
+
+    /// <summary>True if the node's folder of this name has the volume's data, or its standby.</summary>
+    public static bool Uses(PersistentVolume volume, string folder, string node) => LocalStorage.Needs(volume, folder, node)
+        || (LocalStorage.FolderOf(volume) == folder && StandbyStorage.RecordOf(volume)?.Standby == node);
 
     private async ValueTask<StatusError?> RelayAsync(ApiRequest request, DroneAddress drone, string path)
     {

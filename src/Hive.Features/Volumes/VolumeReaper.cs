@@ -67,10 +67,11 @@ internal sealed partial class VolumeReaper(
         CancellationToken cancellation = run.Cancellation;
         if (!(await store.FreshAsync(cancellation)).TryGet(out StoreSnapshot? at, out _)) return false;
         if (storage.Find<ConfigMap>(at, DeletedVolume.Namespace, deleted.Record.Name)?.Value.Metadata.Uid != deleted.Record.Metadata.Uid
-            || storage.Scan<PersistentVolume>(at, "").Any(volume => LocalStorage.Needs(volume, deleted.Folder, deleted.Node)))
+            || storage.Scan<PersistentVolume>(at, "").Any(volume => VolumeEndpoint.Uses(volume, deleted.Folder, deleted.Node)))
         {
             return true;
         }
+        await RemoveReplicasAsync(deleted, at, cancellation);
         // If a deleted node comes back, its folder is listed as left behind.
         if (storage.Find<Node>(at, "", deleted.Node)?.Value is { } node)
         {
@@ -94,6 +95,19 @@ internal sealed partial class VolumeReaper(
             KindOf<ConfigMap>.Definition, DeletedVolume.Namespace, deleted.Record.Name, options, intent, cancellation);
         run.FailIfRefused(removed.Error);
         return true;
+    }
+
+    /// <summary>Removes the other images of a volume of the class <c>standby</c>. One on a silent node is left behind.</summary>
+    private async Task RemoveReplicasAsync(DeletedVolume deleted, StoreSnapshot at, CancellationToken cancellation)
+    {
+        if (StandbyStorage.RecordOf(deleted.ReadVolume()) is not { } record) return;
+        if (storage.Scan<PersistentVolume>(at, "").Any(volume => LocalStorage.FolderOf(volume) == deleted.Folder)) return;
+        foreach (string name in record.Nodes.Where(name => name != deleted.Node && Sessions.Find(at, name) is not null))
+        {
+            if (storage.Find<Node>(at, "", name)?.Value is not { } node || DroneAddress.Of(node) is not { } drone) continue;
+            (_, string? problem) = await remove(drone, deleted.Folder, cancellation);
+            if (problem is not null) Report(name, problem);
+        }
     }
 
     public static FolderRemoval Through(DroneDialer dialer) =>

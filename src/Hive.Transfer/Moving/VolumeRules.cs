@@ -24,7 +24,8 @@ internal static class VolumeRules
     public static void Apply(ImportPlan plan, TargetFacts target, ImportChoices choices)
     {
         var volumes = plan.Objects.Where(item => item.Type == "PersistentVolume").ToDictionary(item => item.Name, StringComparer.Ordinal);
-        HashSet<string> localClasses = [StorageClasses.LocalPath, .. plan.Objects.Where(IsLocalClass).Select(item => item.Name)];
+        HashSet<string> localClasses =
+            [StorageClasses.LocalPath, StandbyStorage.ClassName, .. plan.Objects.Where(IsLocalClass).Select(item => item.Name)];
         HashSet<(string, string, string)> filled =
             [.. target.Objects.Where(item => item.Annotation(LocalStorage.AwaitingData) is null).Select(item => item.Key)];
         Dictionary<SavedObject, SavedObject> bound = [];

@@ -68,7 +68,7 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
             string className = StorageClasses.Of(claim) ?? LocalStorage.ClassName;
             ApiAnswer kind =
                 await client.GetAsync($"/apis/storage.k8s.io/v1/storageclasses/{Uri.EscapeDataString(className)}", cancellation);
-            bool isLocal = (kind.Code == 404 && className == StorageClasses.LocalPath)
+            bool isLocal = (kind.Code == 404 && className is StorageClasses.LocalPath or StandbyStorage.ClassName)
                 || (string?)VolumeObjects.Demand(kind)["provisioner"] == LocalStorage.Provisioner;
             if (!isLocal) throw VolumeObjects.Foreign(claim);
             node = node is null ? await ChooseNodeAsync(claim) : (await _objects.GetAsync<Node>("", node)).Name;
@@ -94,6 +94,8 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
             volumes.Count(volume => LocalStorage.NodeOf(volume) == node.Name && counts(volume.Spec.ClaimRef));
         return (await _objects.ListAsync<Node>()).Where(node => NodeFit.Obstacle(node, pods) is null)
             .Where(node => pods.All(pod => pod.Spec.NodeName.Length == 0 || pod.Spec.NodeName == node.Name))
+            .Where(node => StorageClasses.Of(claim) != StandbyStorage.ClassName
+                || !node.Metadata.Annotations.ContainsKey(StandbyStorage.NodeProblem))
             .OrderByDescending(node => node.Name == preferred)
             // All volumes of one pod must be on one node.
             .ThenByDescending(node => Count(node, held => held?.Namespace == space && companions.Contains(held.Name)))

@@ -78,12 +78,23 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
                 if (VolumeObjects.IsSilent(node)) throw new VolumeFailure($"{node.Name} is silent");
                 await new NodeFolder(client, deleted.Node, deleted.Folder).RemoveAsync(cancellation);
             }
+            await RemoveReplicasAsync(deleted);
         }
         catch (VolumeFailure failure)
         {
             throw new VolumeFailure($"{failure.Message}. The volume has expired now, and the queens go on trying to remove it");
         }
         await _objects.DeleteAsync(deleted.Record);
+    }
+
+    /// <summary>Removes the other images of a volume of the class <c>standby</c>. One on a silent node is left behind.</summary>
+    private async Task RemoveReplicasAsync(DeletedVolume deleted)
+    {
+        foreach (string name in StandbyStorage.RecordOf(deleted.ReadVolume())?.Nodes.Except([deleted.Node]) ?? [])
+        {
+            if (await _objects.FindAsync<Node>("", name) is not { } node || VolumeObjects.IsSilent(node)) continue;
+            await new NodeFolder(client, name, deleted.Folder).RemoveAsync(cancellation);
+        }
     }
 
     private async Task<string?> TryReserveAsync(PersistentVolumeClaim former, bool dryRun)

@@ -16,6 +16,7 @@ internal static class LeftFolders
         rows.Where(row => row.State == VolumeRow.LeftBehind && row.Folder == folder && (node ?? row.Node) == row.Node).ToArray() switch
         {
             [] => null,
+            [{ Standby: { } record } image] => VolumeFor(image, record, rows),
             [var only] => VolumeFor(folder, only.Node),
             var several => throw new VolumeFailure(
                 $"{string.Join(" and ", several.Select(row => row.Node))} have a folder {folder}; choose one with --node"),
@@ -39,4 +40,20 @@ internal static class LeftFolders
             NodeAffinity = LocalStorage.AffinityTo(node),
         },
     };
+
+    /// <summary>For an image of the class <c>standby</c>. Its nodes then confirm which of them has the newest copy.</summary>
+    private static PersistentVolume VolumeFor(VolumeRow image, StandbyRecord record, IEnumerable<VolumeRow> rows)
+    {
+        if (rows.FirstOrDefault(row => row.Folder == image.Folder && row.State != VolumeRow.LeftBehind) is { } owner)
+        {
+            throw new VolumeFailure($"{image.Node} has only a former standby of the volume on {owner.Node}, which cannot get a claim");
+        }
+        PersistentVolume volume = VolumeFor(image.Folder, record.Primary);
+        PersistentVolumeSpec spec = volume.Spec with
+        {
+            StorageClassName = StandbyStorage.ClassName,
+            Capacity = volume.Spec.Capacity.With(ResourceName.Storage, image.Requested!.Value),
+        };
+        return StandbyStorage.With(volume with { Spec = spec }, record with { IsUnconfirmed = true, Accepted = null });
+    }
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Hive.Client.Connections;
 using Hive.Client.Kubernetes;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 
 namespace Hive.Transfer.Volumes;
 
@@ -14,10 +15,23 @@ internal sealed record FolderFacts(string Name, bool Exists, bool IsEmpty, long 
     /// <summary>Of the disk that has the node's volumes.</summary>
     public long FreeBytes { get; init; }
 
+    /// <summary>Null unless the node knows the volume as one of the class <c>standby</c>.</summary>
+    public ReplicaReport? Replica { get; init; }
+
+    /// <summary>The size of that volume.</summary>
+    public long? SizeBytes { get; init; }
+
+    public bool IsImage => Replica is { HasImage: true, HasFolder: false };
+
+    public static ReplicaReport? ReplicaOf(JsonNode told) =>
+        told["replica"] is { } report ? StandbyJson.Read<ReplicaReport>(report.ToJsonString()) : null;
+
     public static FolderFacts Of(JsonNode told) =>
         new((string)told["name"]!, (bool)told["exists"]!, (bool)told["isEmpty"]!, (long)told["bytes"]!, (string?)told["pod"])
         {
             FreeBytes = (long)told["freeBytes"]!,
+            Replica = ReplicaOf(told),
+            SizeBytes = (long?)told["sizeBytes"],
         };
 }
 

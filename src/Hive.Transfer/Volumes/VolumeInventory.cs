@@ -31,12 +31,16 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
             (string space, string claim) = (volume.Spec.ClaimRef?.Namespace ?? "", volume.Spec.ClaimRef?.Name ?? "");
             FolderFacts? facts = Find(node, name);
             Quantity size = volume.Spec.Capacity.GetValueOrDefault(ResourceName.Storage);
+            StandbyRecord? standby = StandbyStorage.RecordOf(volume);
+            string? problem = standby?.Problem is { } known ? TerminalText.Line($"{space}/{claim}: {known.Text}") : null;
             rows.Add(new(space, claim, name, node, facts?.Bytes, StateOf(volume, claims.GetValueOrDefault((space, claim)), facts))
             {
                 Requested = size,
                 Warning = facts?.Bytes > size.Value
                     ? $"{space}/{claim} holds {VolumeRow.Size(facts.Bytes)}, and has requested {size}"
-                    : null,
+                    : problem,
+                Standby = standby,
+                StandbyAgeSeconds = standby is { HasCopy: true } ? facts?.Replica?.LagSeconds : null,
             });
         }
         foreach (DeletedVolume one in deleted.Where(one => !volumes.Any(volume => LocalStorage.Needs(volume, one.Folder, one.Node))))
@@ -46,9 +50,14 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
                 one.IsExpired ? "Expired" : "Deleted")
             { Deleted = one, Expires = one.IsExpired ? null : one.Expiry(keep) });
         }
+        ILookup<string?, string> replicas = (
+            from volume in volumes.Concat(deleted.Select(one => one.ReadVolume()).OfType<PersistentVolume>())
+            from node in StandbyStorage.RecordOf(volume)?.Nodes ?? []
+            select (Folder: LocalStorage.FolderOf(volume), Node: node)).ToLookup(one => one.Folder, one => one.Node);
         rows.AddRange([.. folders.SelectMany(node => node.Value
             .Where(folder => !volumes.Any(volume => LocalStorage.Needs(volume, folder.Name, node.Key))
                 && !deleted.Any(one => one.Folder == folder.Name && one.Node == node.Key))
+            .Where(folder => !folder.IsImage || !replicas[folder.Name].Contains(node.Key))
             .Select(folder => LeftBehind(folder, node.Key, volumes)))]);
         return [.. rows.OrderBy(row => row.State == VolumeRow.LeftBehind).ThenBy(row => row.Deleted is not null)
             .ThenBy(row => $"{row.Namespace} {row.Claim} {row.Folder} {row.Node}", StringComparer.Ordinal)];
@@ -60,6 +69,7 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
             LocalStorage.FolderOf(volume) == folder.Name && VolumeRecovery.FormerNodesOf(volume).Contains(node);
 
         var row = new VolumeRow("", "", folder.Name, node, folder.Bytes, VolumeRow.LeftBehind);
+        if (folder.IsImage) return row with { Standby = folder.Replica!.Record, Requested = Quantity.FromBytes(folder.SizeBytes ?? 0) };
         if (Array.Find(volumes, WasHere)?.Spec.ClaimRef is not { } claim) return row;
         string keep = ShellCommand.Cite($"hive volume restore {folder.Name} --node {node} -n {claim.Namespace} --as NAME");
         string warning = $"{node} has the files that {claim.Namespace}/{claim.Name} had before its restore; {keep} gives them a claim";
@@ -68,7 +78,7 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
 
     private static string StateOf(PersistentVolume volume, PersistentVolumeClaim? claim, FolderFacts? facts)
     {
-        if (VolumeMove.TargetOf(volume) is not null) return "Moving";
+        if (VolumeMove.TargetOf(volume) is not null || StandbyStorage.RecordOf(volume)?.Change is not null) return "Moving";
         if (claim is not null && LocalStorage.LackOfData(claim) is not null) return "AwaitingData";
         if (facts is { Exists: false } && !LocalStorage.IsNew(volume)) return "Missing";
         return facts?.Pod is not null ? "InUse" : volume.Status.Phase;

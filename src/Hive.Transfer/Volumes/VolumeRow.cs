@@ -22,6 +22,12 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
     /// <summary>What deserves a look. Null if nothing does.</summary>
     public string? Warning { get; init; }
 
+    /// <summary>Null unless the volume has the class <c>standby</c>.</summary>
+    public StandbyRecord? Standby { get; init; }
+
+    /// <summary>The standby has all writes that are older than this. Null if it has no copy, or if that is unknown.</summary>
+    public long? StandbyAgeSeconds { get; init; }
+
     /// <summary>The one row that the user means, if no volume needs its folder.</summary>
     /// <exception cref="VolumeFailure">There is no such row, or there are several.</exception>
     public static VolumeRow ToRemove(IEnumerable<VolumeRow> rows, string name, string space, string? node)
@@ -44,7 +50,23 @@ internal sealed record VolumeRow(string Namespace, string Claim, string Folder, 
         [.. new[] { Namespace, Claim, Folder, Node, Size(Bytes), State, $"{Expires}", $"{Requested}" }
             .Select(cell => cell.Length > 0 ? cell : "-")];
 
-    public JsonNode ToJson() => new JsonObject
+    /// <summary>A table has this column only if a volume has the class <c>standby</c>.</summary>
+    public string StandbyCell() => Standby switch
+    {
+        null => "-",
+        { Standby: null } => "none",
+        { HasCopy: false } => $"{Standby.Standby} (no copy yet)",
+        _ => $"{Standby.Standby} ({(StandbyAgeSeconds is { } age ? $"{age}s old" : "age unknown")})",
+    };
+
+    public JsonNode ToJson()
+    {
+        JsonObject json = CommonJson();
+        if (Standby is not null) json["standby"] = new JsonObject { ["node"] = Standby.Standby, ["ageSeconds"] = StandbyAgeSeconds };
+        return json;
+    }
+
+    private JsonObject CommonJson() => new()
     {
         ["namespace"] = Namespace,
         ["claim"] = Claim,

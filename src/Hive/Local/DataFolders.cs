@@ -7,8 +7,8 @@ namespace Hive.Local;
 /// <summary>Deletes a cluster's folder on this machine, for the commands that start over or uninstall.</summary>
 internal static class DataFolders
 {
-    /// <summary>The places in a drone's folder where the drone mounts memory volumes, subPaths and network namespaces.</summary>
-    private static readonly string[] PodFolders = ["pods", "process/pods"];
+    /// <summary>The places in a drone's folder where the drone mounts memory volumes, images, subPaths and network namespaces.</summary>
+    private static readonly string[] PodFolders = ["pods", "process/pods", "standby"];
 
     /// <summary>Removes the mounts that drones left behind, then the files. Says what remains.</summary>
     /// <exception cref="MountsKeptException">The user has mounted something below the folder.</exception>
@@ -32,7 +32,9 @@ internal static class DataFolders
         static IEnumerable<DirectoryInfo> Below(DirectoryInfo parent) =>
             parent.Exists ? parent.GetDirectories().Where(child => child.LinkTarget is null) : [];
 
-        var volumes = Below(new DirectoryInfo(folder)).SelectMany(Below).Where(part => part.Name == "claims").SelectMany(Below)
+        var volumes = Below(new DirectoryInfo(folder)).SelectMany(Below)
+            .Where(part => part.Name is "claims" or "standby").SelectMany(Below)
+            .Where(volume => volume.Parent!.Name == "claims" || volume.GetFiles("image").Length > 0)
             .Where(volume => LocalStorage.IsFolderName(volume.Name))
             .Select(volume => (Path: volume.FullName, Use: DiskCalls.UseOf(volume.FullName)))
             .Where(volume => volume.Use.Inodes > 1).OrderBy(volume => volume.Path, StringComparer.Ordinal).ToArray();

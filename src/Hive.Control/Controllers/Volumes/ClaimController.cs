@@ -155,6 +155,11 @@ public sealed class ClaimController : IController
         {
             plan.TellOnce(claim, EventWriting.Warning, ProvisioningFailed, obstacle);
         }
+        else if (StandbyNodes.Obstacle(view, kind, node) is { } lack)
+        {
+            if (lack.IsKnown) plan.TellOnce(claim, EventWriting.Warning, ProvisioningFailed, lack.Text);
+            else plan.TellOnce(claim, EventWriting.Normal, "Provisioning", lack.Text);
+        }
         else if (waits && node is null) TellOfConsumers(view, plan, claim);
         else if (source is not null && view.Find<Node>("", node!) is { } there && !VolumeMatching.IsReachable(source, there.Value))
         {

@@ -13,6 +13,10 @@ internal static class ClassOfClaim
     {
         string name = StorageClasses.Of(claim) ?? "";
         if (view.Find<StorageClass>("", name) is { } named) return named.Value;
+        if (name == StandbyStorage.ClassName)
+        {
+            return StandbyStorage.FindClass(name, stored: null, () => view.All<PersistentVolume>().Select(volume => volume.Value));
+        }
         if (name != StorageClasses.LocalPath || HasForeignVolumes(view) || WouldEscapeQuota(view, claim)) return null;
         return view.Find<StorageClass>("", LocalStorage.ClassName)?.Value is { Provisioner: LocalStorage.Provisioner } local
             ? local with { Metadata = new ObjectMeta { Name = name } }

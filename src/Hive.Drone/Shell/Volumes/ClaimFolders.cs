@@ -27,6 +27,14 @@ internal sealed class ClaimFolders(string dataDirectory) : IClaimFolders
 
     public ClaimSnapshots Snapshots => field ??= new ClaimSnapshots(this, dataDirectory);
 
+    /// <summary>Set before the drone's loops start.</summary>
+    public StandbyVolumes? Standby { get; set; }
+
+    public StandbyGate? Gate { get; set; }
+
+    /// <summary>Runs work on a folder while that is not made, filled or removed.</summary>
+    public Task ExclusivelyAsync(string name, Func<Task> work) => _gates.RunAsync(name, work);
+
     public string FolderOf(string handle) => Path.Combine(_root, Path.GetFileName(handle));
 
     public bool HasFolder(string path) => Directory.Exists(path);
@@ -121,7 +129,10 @@ internal sealed class ClaimFolders(string dataDirectory) : IClaimFolders
 
     private async Task BuildAsync(string handle, Func<string, Task> fill)
     {
-        string unfinished = UnfinishedOf(handle);
+        // A volume of the class standby is filled inside its image.
+        string? inside = Standby?.Find(handle)?.Replica.Disk.LinkedEpoch is null ? null : new FileInfo(FolderOf(handle)).LinkTarget;
+        if (inside is not null && !Directory.Exists(inside)) throw new VolumeException($"the image of {handle} is not mounted");
+        string unfinished = inside is null ? UnfinishedOf(handle) : inside + Unfinished;
         FileTree.Delete(unfinished);
         Directory.CreateDirectory(unfinished);
         try
@@ -129,7 +140,7 @@ internal sealed class ClaimFolders(string dataDirectory) : IClaimFolders
             File.SetUnixFileMode(unfinished, Everybody);
             await fill(unfinished);
             // The kernel replaces only an empty folder.
-            WholeFiles.Rename(unfinished, FolderOf(handle));
+            WholeFiles.Rename(unfinished, inside ?? FolderOf(handle));
         }
         catch
         {

@@ -33,6 +33,17 @@ internal sealed class ClaimHolders(IClaimFolders folders, Func<PodUid, string, s
     public string? ClaimOf(string folder) =>
         Holding(folder).Select(held => $"{held.Pod.Namespace}/{PodClaims.NameOf(held.Pod.Name, held.Volume)}").FirstOrDefault();
 
+    /// <summary>The claims by which a pod has the folder, also while that is missing.</summary>
+    public IEnumerable<string> ClaimsOf(DesiredPod pod, string folder)
+    {
+        foreach (Volume volume in pod.Pod.Spec.Volumes)
+        {
+            string path = volumePath(pod.Uid, volume.Name);
+            if (PodClaims.NameOf(pod.Name, volume) is not { } claim || folders.ReadLink(path) is not { } target) continue;
+            if (target == folder || (target == VolumePrograms.PlaceFor(path) && Mounts.Shows(target, folder))) yield return claim;
+        }
+    }
+
     /// <summary>The ids of the running containers of all pods that can write to the folder.</summary>
     public IEnumerable<string> WritersOf(string folder)
     {

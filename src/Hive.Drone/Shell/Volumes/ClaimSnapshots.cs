@@ -10,7 +10,7 @@ namespace Hive.Drone.Shell;
 internal sealed class ClaimSnapshots(ClaimFolders folders, string dataDirectory)
 {
     /// <summary>In percent of the free space at which the node evicts pods.</summary>
-    private const int KeptFreePercent = 200, GiveUpPercent = 140;
+    private const int KeptFreePercent = 200, GiveUpPercent = 140, LastPercent = 110;
 
     private const int SmallestFile = 4096;
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
@@ -21,6 +21,12 @@ internal sealed class ClaimSnapshots(ClaimFolders folders, string dataDirectory)
     public Func<string, IEnumerable<string>> WritersOf { get; set; } = _ => [];
 
     public static string FreezeRecordsIn(string dataDirectory) => Path.Combine(dataDirectory, "frozen");
+
+    /// <summary>True if data that is only nice to have must leave the disk.</summary>
+    public static bool IsNearEviction(string disk) => RoomAbove(disk, GiveUpPercent) < 0;
+
+    /// <summary>True if a little more data would make the node evict its pods.</summary>
+    public static bool IsAtEviction(string disk) => RoomAbove(disk, LastPercent) < 0;
 
     /// <summary>Takes a snapshot, and deletes it when <paramref name="use"/> has ended.</summary>
     public Task RunAsync(SnapshotRequest request, Func<VolumeSnapshot, Task> use, CancellationToken cancellation) =>
@@ -71,6 +77,12 @@ internal sealed class ClaimSnapshots(ClaimFolders folders, string dataDirectory)
         SnapshotRequest request, StagingArea area, Func<VolumeSnapshot, Task> use, CancellationToken cancellation)
     {
         string[] paths = [.. request.Folders.Select(folders.FolderOf).Where(Directory.Exists)];
+        // Several volumes need a freeze to share their moment, even if each has snapshots of its own.
+        if (paths is [var only] && folders.Standby?.Find(Path.GetFileName(only))?.Replica.Disk is { } disk)
+        {
+            bool isRead = await disk.TryLendSnapshotAsync(files => use(VolumeSnapshot.OfReadOnlyCopy(only, files, area)), cancellation);
+            if (isRead) return;
+        }
         string[] Writers() => [.. paths.SelectMany(WritersOf).Distinct()];
 
         StagingScope scope = StagingScope.Likely;

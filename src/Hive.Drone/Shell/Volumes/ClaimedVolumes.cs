@@ -56,6 +56,10 @@ internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, Cla
         OrderOutcome done = LocalStorage.Owns(persistent) && isFirst && !isBlock
             ? await ProvideFolderAsync(pod, claim, persistent, cancellation)
             : OrderOutcome.Done;
+        if (isFirst && StandbyStorage.Owns(persistent) && folders.Gate is { } gate)
+        {
+            await gate.AwaitStartAsync(persistent, pod.Pod.Spec.NodeName, cancellation);
+        }
         string target = isBlock
             ? Device(persistent)
             : await MountAsync(pod, volume, persistent, VolumePrograms.PlaceFor(path), isFirst, cancellation);
@@ -77,7 +81,8 @@ internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, Cla
         {
             throw new VolumeException($"persistentvolume \"{persistent.Name}\" is on the node {node}; let the pod run there");
         }
-        if (!LocalStorage.MayCreateFolder(persistent, pod.Pod)) return OrderOutcome.Done;
+        bool hasImage = StandbyStorage.RecordOf(persistent) is { IsStarted: true } or { Base: not null } or { IsUnconfirmed: true };
+        if (hasImage || !LocalStorage.MayCreateFolder(persistent, pod.Pod)) return OrderOutcome.Done;
 
         // A drone may read the original's claim only if one of its pods uses it. Otherwise nothing is paused anyway.
         string? original = claim.Spec.DataSourceRef?.Name ?? claim.Spec.DataSource?.Name;

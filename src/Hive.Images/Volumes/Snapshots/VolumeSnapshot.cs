@@ -19,6 +19,7 @@ public sealed class VolumeSnapshot
     private readonly long _start = Stopwatch.GetTimestamp();
     private readonly TimeSpan _startTime = FileStamp.Now;
     private string? _problem;
+    private string? _readOnlyCopy;
 
     private VolumeSnapshot(IEnumerable<string> folders, StagingArea area, StagingScope scope)
     {
@@ -43,6 +44,10 @@ public sealed class VolumeSnapshot
         snapshot._problem = snapshot.ReachMoment(writers, cancellation);
         return snapshot;
     }
+
+    /// <summary>Reads the file system's own snapshot of a folder, which needs no staging and no pause.</summary>
+    public static VolumeSnapshot OfReadOnlyCopy(string folder, string copy, StagingArea area) =>
+        new([folder], area, StagingScope.Nothing) { _readOnlyCopy = copy };
 
     public bool Has(string folder) => _folders.ContainsKey(folder);
 
@@ -112,6 +117,11 @@ public sealed class VolumeSnapshot
 
     private string? Read(string folder, EntryWriter write, CancellationToken cancellation)
     {
+        if (_readOnlyCopy is not null)
+        {
+            new VolumeReader(write, cancellation).Read(_readOnlyCopy, new StagedFile());
+            return null;
+        }
         string? changed = _folders[folder].Read(write, cancellation);
         TimeSpan expected = _startTime + Stopwatch.GetElapsedTime(_start);
         if (_problem is not null) return _problem;

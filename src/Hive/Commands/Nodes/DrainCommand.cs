@@ -92,7 +92,7 @@ internal sealed class DrainCommand(KubernetesClient client, string node, bool lo
         string name = DrainPlan.NameOf(pod), path = $"/api/v1/namespaces/{pod.Namespace}/pods/{pod.Name}/eviction";
         ApiAnswer answer = await client.CreateAsync(path, eviction, cancellation);
         bool hasClaim = pod.Spec.Volumes.Any(volume => volume.PersistentVolumeClaim is not null);
-        if (answer.Ok) Say($"{name} is evicted{(hasClaim ? ". If its volume lies on this node, its successor waits for the node" : "")}");
+        if (answer.Ok) Say($"{name} is evicted{(hasClaim ? ". If its volume is a local one, its successor waits for the node" : "")}");
         else if (answer.Code is 0 or 429 or 503 or 504) Say($"{name} waits: {CauseOf(answer)}");
         else if (answer.Code is not (404 or 409)) return $"{name}: {answer.Message}";
         return null;

@@ -21,6 +21,11 @@ internal static class RollbackCommands
     {
         Description = "Go on if the former volume of a deleted claim is gone. The claim then gets an empty one",
     };
+    private static readonly Option<bool> WithData = new("--with-data")
+    {
+        Description = "Also take the files of the namespace's claims of the class standby back",
+    };
+    private static readonly Option<string[]> Claims = new("--claim") { Description = "With --with-data: only this claim. Can be repeated" };
     private static readonly Argument<string[]> What = new("what")
     {
         Description = "TYPE NAME... or TYPE/NAME...; namespace/NAME means everything in the namespace",
@@ -44,14 +49,16 @@ internal static class RollbackCommands
         var alone = new Option<bool>("--without-content") { Description = "Of a namespace, restore only its own labels and annotations" };
         var command = new Command("rollback",
             "Restore objects, or a whole namespace, to an earlier state. Shows the changes, and asks before it makes them.\n"
-            + "The files in volumes do not go back")
+            + "The files in volumes go back only with --with-data")
         {
-            What, to, CommandContext.Namespace, prune, pruneClaims, alone, NewVolumes, DryRun, Yes,
+            What, to, CommandContext.Namespace, prune, pruneClaims, alone, WithData, Claims, NewVolumes, DryRun, Yes,
         };
         WaitOptions.AddTo(command);
         command.SetAction((parsed, cancellation) => CommandContext.RunAsync(parsed, async context =>
         {
             var wait = WaitOptions.Of(parsed, parsed.GetValue(DryRun));
+            string[] claims = parsed.GetValue(Claims) ?? [];
+            if (claims.Length > 0 && !parsed.GetValue(WithData)) throw new UsageException("--claim needs --with-data");
             CommandContext? past = parsed.GetValue(to) is { } when ? PastCluster.Open(context, when) : null;
             ApiAnswer? kept = past is null ? null : await PastCluster.CheckAsync(past, cancellation);
             if (kept is { Ok: false }) return CommandContext.Complain(kept, "the past");
@@ -77,7 +84,9 @@ internal static class RollbackCommands
             CopyPlan plan = await source.PlanAsync();
             var notes = new InputNotes(context, plan, cancellation);
             foreach (RollbackTarget target in targets) await notes.PrintAsync(target);
-            int code = await dialog.RunAsync(context, plan, cancellation);
+            int code = parsed.GetValue(WithData)
+                ? await new DataUndo(context, claims, cancellation).RunAsync(dialog, plan, targets)
+                : await dialog.RunAsync(context, plan, cancellation);
             return await RolloutWait.FinishAsync(context, code, TargetsOf(plan), wait, cancellation);
         }));
         return command;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Context;
+using Hive.Objects;
 using Hive.Terminal;
 using Hive.Transfer.Volumes;
 
@@ -14,9 +15,10 @@ internal static class VolumeCommands
 
     private static readonly Argument<string> Unused = new("name") { Description = "A claim or a volume, as `hive volume list` shows it" };
 
-    public static Command Create() => new("volume", "Work with the data of the storage class local")
+    public static Command Create() => new("volume", "Work with the data of the storage classes local and standby")
     {
         List(), Move(), Restore(), Remove(), ArchiveCommands.Load(), ArchiveCommands.Save(),
+        StandbyCommands.Class(), StandbyCommands.Failover(), StandbyCommands.Snapshots(), StandbyCommands.Rollback(),
     };
 
     private static Command List()
@@ -35,6 +37,11 @@ internal static class VolumeCommands
             if (Output.TryWrite(parsed.GetValue(form), new JsonArray([.. rows.Select(row => row.ToJson())]))) return;
             if (parsed.GetValue(form) == OutputForm.Name) Array.ForEach(rows, row => Console.WriteLine(row.Folder));
             else if (rows.Length == 0) await Console.Error.WriteLineAsync("No volumes of the class local were found.");
+            else if (rows.Any(row => row.Standby is not null))
+            {
+                string[][] cells = [.. rows.Select(row => row.Cells().Append(row.StandbyCell()).ToArray())];
+                Output.Columns(Console.Out, [.. VolumeRow.Header, "STANDBY"], [.. cells]);
+            }
             else Output.Columns(Console.Out, VolumeRow.Header, [.. rows.Select(row => row.Cells())]);
         }));
         return command;
@@ -48,13 +55,21 @@ internal static class VolumeCommands
         {
             Claim, CommandContext.Namespace, to, cancel,
         };
-        command.SetAction((parsed, cancellation) => RunAsync(parsed, context =>
+        command.SetAction((parsed, cancellation) => RunAsync(parsed, async context =>
         {
             string? node = parsed.GetValue(to);
             if (parsed.GetValue(cancel) == node is not null) throw new UsageException("give either --to NODE or --cancel");
+            StandbyClaim claim = StandbyCommands.ClaimOf(context, parsed, cancellation);
+            (_, PersistentVolume volume) = await claim.ReadAsync();
+            if (StandbyStorage.Owns(volume) && VolumeMove.TargetOf(volume) is null)
+            {
+                var standby = new StandbyMove(claim);
+                await (node is null ? standby.CancelAsync() : standby.MoveAsync(node));
+                return;
+            }
             var move = new ClaimMove(
                 context.Client, context.NamespaceOf(parsed), parsed.GetValue(Claim)!, ConsoleReporter.Instance, cancellation);
-            return node is null ? move.CancelAsync() : move.RunAsync(node);
+            await (node is null ? move.CancelAsync() : move.RunAsync(node));
         }));
         return command;
     }

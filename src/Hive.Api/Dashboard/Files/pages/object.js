@@ -15,6 +15,7 @@ import { actions } from './actions.js';
 import { logs } from './logs.js';
 import { manifest } from './manifest.js';
 import { showMaps } from './map.js';
+import { showStandby } from './standby.js';
 import { summaryOf } from './summary.js';
 import { showEntries } from './timeline.js';
 
@@ -126,6 +127,7 @@ async function summary(place, about, signal) {
   place.append(troubles, charts, facts);
   const query = podQuery(resource.kind, about.value), isNode = resource.kind === 'Node';
   const work = time.at ? [] : [showDiagnoses(troubles, about.subject, signal)];
+  if (!time.at) work.push(showStandby(place.appendChild(make('div')), resource.kind, about.value, signal));
   if (query && (isNode || resource.kind === 'Pod' || about.value.spec.template)) {
     const measured = isNode ? { resource: 'nodes', query: { fieldSelector: `metadata.name=${object}` } } : { resource: 'pods', query };
     const subject = { ...measured, namespace: space, kind: resource.kind, name: object, limits: () => limitsOf(about) };

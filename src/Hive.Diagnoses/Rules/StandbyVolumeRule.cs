@@ -1,0 +1,80 @@
+namespace Hive.Diagnoses;
+
+/// <summary>A volume of the class <c>standby</c> cannot be used, is not protected, or has gone back in a failover.</summary>
+internal static class StandbyVolumeRule
+{
+    private const int LongestProblem = 600;
+
+    /// <summary>Explains a pod that waits for such a volume.</summary>
+    public static Finding? Examine(PodCase pod)
+    {
+        if (PodStates.IsFinished(pod.Pod)) return null;
+        foreach (string name in PodClaims.Of(pod.Pod))
+        {
+            if (pod.Space.Find<PersistentVolumeClaim>(name) is not { } claim) continue;
+            StandbyProblem? problem = StandbyStorage.RecordOf(VolumeOf(pod.Cluster, claim))?.Problem;
+            if (problem is { StopsPods: true }) return Unusable(pod.Cluster, claim, problem);
+        }
+        return null;
+    }
+
+    public static IEnumerable<Trouble> Examine(NamespaceView space)
+    {
+        ClusterView cluster = space.Cluster;
+        foreach (PersistentVolumeClaim claim in space.Each<PersistentVolumeClaim>())
+        {
+            if (VolumeOf(cluster, claim) is not { } volume || StandbyStorage.RecordOf(volume) is not { } record) continue;
+            ObjectName name = cluster.NameOf(claim);
+            if (record.Problem is { StopsPods: true } outage && !space.Found.HasRoot(name))
+            {
+                yield return new Trouble(name, "cannot be used", Unusable(cluster, claim, outage));
+            }
+            if (record.Problem is { StopsPods: false } risk) yield return new Trouble(name, "is not protected", Unprotected(claim, risk));
+            if (record.LastFailover is { } last && cluster.Now.ToUnixTimeSeconds() - last.UnixSeconds < DiagnosisLimits.Habit.TotalSeconds)
+            {
+                yield return new Trouble(name, "went back in a failover", WentBack(claim, volume, last));
+            }
+        }
+    }
+
+    /// <summary>A claim that is not bound may name the volume of another user.</summary>
+    private static PersistentVolume? VolumeOf(ClusterView cluster, PersistentVolumeClaim claim) =>
+        claim.Status.Phase == PersistentVolumeClaimPhase.Bound ? cluster.VolumeOfBound(claim) : null;
+
+    private static Finding Unusable(ClusterView cluster, PersistentVolumeClaim claim, StandbyProblem problem)
+    {
+        string remedy = problem.Offer is { } node
+            ? "Bring the node back. Or accept that loss: "
+                + ShellCommand.Of($"hive volume failover {claim.Name} -n {claim.Namespace} --to {node}")
+            : "Repair the node, or bring it back. If all copies are lost, `hive backup restore node` loads the backup.";
+        return new Finding("standby-waits", $"claim {claim.Name} waits: {Words.Quote(problem.Text, LongestProblem)}", remedy)
+        {
+            Key = claim.Name,
+            Root = cluster.NameOf(claim),
+            Would = $"wait for claim {claim.Name}",
+        };
+    }
+
+    private static Finding Unprotected(PersistentVolumeClaim claim, StandbyProblem problem)
+    {
+        const string Remedy = "Remove the cause, or add a node that has btrfs-progs. Hive replaces a failed standby after a minute.";
+        string cause = $"claim {claim.Name} may not survive its node: {Words.Quote(problem.Text, LongestProblem)}";
+
+        // The deadline is the end of the loss that its class allows.
+        return new Finding("standby-late", cause, Remedy) { Severity = Severity.Warning, HasDeadline = true };
+    }
+
+    private static Finding WentBack(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFailover failover)
+    {
+        string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch);
+        string cause = $"claim {claim.Name} has left {failover.From}, and its data went back to {failover.BackTo.Taken}";
+        string restore = ShellCommand.Cite($"hive volume restore {folder} --as NAME");
+        string remedy = $"Once {failover.From} is back with its disk, {restore} gives its later writes a claim. They expire.";
+        return new Finding("standby-failover", cause, remedy)
+        {
+            Key = $"{failover.Epoch}",
+            Severity = Severity.Warning,
+            HasDeadline = true,
+        };
+    }
+}

@@ -1,0 +1,149 @@
+using Hive.Platform;
+using Hive.Platform.Programs;
+
+namespace Hive.Drone.Shell;
+
+/// <summary>A btrfs file system in a sparse file. It stays mounted while the drone restarts.</summary>
+internal sealed class BtrfsImage(string home)
+{
+    /// <summary>Kernels before 6.11 leave the quota group of each deleted subvolume behind.</summary>
+    private const int DeletionsBetweenTidyings = 100;
+
+    private readonly string _file = Path.Combine(home, "image");
+    private long _grownTo;
+    private int _deletions;
+
+    public string Root { get; } = Path.Combine(home, "mount");
+
+    public bool Exists => File.Exists(_file);
+
+    public bool IsMounted => DiskCalls.FactsOf(Root) is { } root && root.Device != DiskCalls.FactsOf(home)?.Device;
+
+    /// <summary>The space that the image takes on the node's disk.</summary>
+    public long UsedBytes => DiskCalls.FactsOf(_file)?.Bytes ?? 0;
+
+    public string PathOf(string name) => Path.Combine(Root, name);
+
+    public string[] Names() => IsMounted ? [.. Directory.GetFileSystemEntries(Root).Select(entry => Path.GetFileName(entry))] : [];
+
+    public async Task CreateAsync(long bytes, CancellationToken cancellation)
+    {
+        Invariant.Check(!Exists);
+        string unfinished = _file + WholeFiles.Unfinished;
+        File.Delete(unfinished);
+        SetLength(unfinished, FileMode.CreateNew, bytes);
+        await BtrfsPrograms.RunAsync("mkfs.btrfs", ["-q", "-m", "single", unfinished], cancellation);
+        WholeFiles.Place(unfinished, _file, overwrite: false);
+        _grownTo = 0;
+    }
+
+    /// <summary>The program <c>mount</c> reuses a loop device that has the file already, so the image never has two.</summary>
+    public async Task MountAsync(CancellationToken cancellation)
+    {
+        Directory.CreateDirectory(Root);
+        await BtrfsPrograms.RunAsync("mount", ["-t", "btrfs", "-o", "loop,noatime,discard=async", _file, Root], cancellation);
+
+        // Where the disk has no direct I/O, the image is only cached twice.
+        await BtrfsPrograms.TryRunAsync("losetup", ["--direct-io=on", await DeviceAsync(cancellation)], cancellation);
+    }
+
+    public void Unmount() => Mounts.Clear(Root);
+
+    public void Remove()
+    {
+        Unmount();
+        File.Delete(_file);
+    }
+
+    /// <summary>Also finishes a growth that a crash has interrupted.</summary>
+    public async Task GrowAsync(long bytes, CancellationToken cancellation)
+    {
+        if (bytes <= _grownTo) return;
+        if (new FileInfo(_file).Length < bytes) SetLength(_file, FileMode.Open, bytes);
+        await BtrfsPrograms.RunAsync("losetup", ["--set-capacity", await DeviceAsync(cancellation)], cancellation);
+        await BtrfsAsync(["filesystem", "resize", "max", Root], cancellation);
+        _grownTo = bytes;
+    }
+
+    /// <summary>Limits the files of a subvolume. Its snapshots do not count.</summary>
+    public async Task LimitAsync(string name, long bytes, CancellationToken cancellation)
+    {
+        await BtrfsAsync(["quota", "enable", Root], cancellation);
+        await BtrfsAsync(["qgroup", "limit", $"{bytes}", PathOf(name)], cancellation);
+    }
+
+    public Task SyncAsync(CancellationToken cancellation) =>
+        LongWork.RunAsync(() => BtrfsCalls.SyncFileSystem(Root)).WaitAsync(cancellation);
+
+    /// <summary>Throws if a write does not reach the disk.</summary>
+    public async Task ProbeAsync(CancellationToken cancellation)
+    {
+        Invariant.Check(IsMounted);
+        Directory.SetLastWriteTimeUtc(Root, DateTime.UtcNow);
+        await SyncAsync(cancellation);
+    }
+
+    public Task AddSubvolumeAsync(string name, CancellationToken cancellation) =>
+        BtrfsAsync(["subvolume", "create", PathOf(name)], cancellation);
+
+    /// <summary>The snapshot is durable when this returns.</summary>
+    public Task SnapshotAsync(string source, string name, bool isWritable, CancellationToken cancellation)
+    {
+        // The program would put the snapshot inside an existing folder.
+        Invariant.Check(!Path.Exists(PathOf(name)));
+        string[] mode = isWritable ? [] : ["-r"];
+        return BtrfsAsync(["subvolume", "snapshot", .. mode, PathOf(source), PathOf(name)], cancellation);
+    }
+
+    /// <summary>True if a pod has made a subvolume inside this one. A snapshot lacks the files in there.</summary>
+    public async Task<bool> HasNestedAsync(string name, CancellationToken cancellation) =>
+        (await BtrfsAsync(["subvolume", "list", "-o", PathOf(name)], cancellation)).Length > 0;
+
+    public async Task DeleteAsync(string name, CancellationToken cancellation)
+    {
+        string path = PathOf(name);
+        if (DiskCalls.FactsOf(path) is not { IsFolder: true })
+        {
+            File.Delete(path);
+            return;
+        }
+        ProgramResult result = await BtrfsPrograms.TryRunAsync("btrfs", ["subvolume", "delete", path], cancellation);
+
+        // That fails if there are subvolumes inside.
+        if (result.ExitCode != 0) await BtrfsPrograms.RunAsync("rm", ["-rf", path], BtrfsPrograms.LongDeadline, cancellation);
+        if (Interlocked.Increment(ref _deletions) % DeletionsBetweenTidyings == 0) await TidyQuotasAsync(cancellation);
+    }
+
+    /// <summary>Wakes the kernel's thread that frees the room of deleted subvolumes.</summary>
+    public Task ReclaimAsync(CancellationToken cancellation) => BtrfsAsync(["filesystem", "sync", Root], cancellation);
+
+    private static Task<string> BtrfsAsync(string[] arguments, CancellationToken cancellation) =>
+        BtrfsPrograms.RunAsync("btrfs", arguments, cancellation);
+
+    private static void SetLength(string path, FileMode mode, long bytes)
+    {
+        using var file = new FileStream(path, mode, FileAccess.Write, FileShare.ReadWrite);
+        try
+        {
+            file.SetLength(bytes);
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            throw new VolumeException($"the node's disk allows no file of {bytes >> 30} GiB, which the image needs; choose a smaller size");
+        }
+        file.Flush(flushToDisk: true);
+    }
+
+    /// <summary>These programs fail on a standby, which has no quotas, and for groups that are still in use.</summary>
+    private async Task TidyQuotasAsync(CancellationToken cancellation)
+    {
+        ProgramResult groups = await BtrfsPrograms.TryRunAsync("btrfs", ["qgroup", "show", Root], cancellation);
+        if (groups.ExitCode != 0) return;
+        await BtrfsPrograms.TryRunAsync("btrfs", ["qgroup", "clear-stale", Root], cancellation);
+        if (!groups.Error.Contains("inconsistent", StringComparison.Ordinal)) return;
+        await BtrfsPrograms.TryRunAsync("btrfs", ["quota", "rescan", Root], cancellation);
+    }
+
+    private async Task<string> DeviceAsync(CancellationToken cancellation) =>
+        (await BtrfsPrograms.RunAsync("findmnt", ["--noheadings", "--first-only", "-o", "SOURCE", "-M", Root], cancellation)).Trim();
+}

@@ -1,0 +1,233 @@
+using System.Globalization;
+using Hive.Objects;
+using Hive.Platform;
+using Hive.Standby;
+
+namespace Hive.Drone.Shell;
+
+/// <summary>
+/// The files of one volume on this node. The image has a subvolume <c>live-EPOCH</c> for each writable
+/// copy, and one for each snapshot. A snapshot counts only once it has its file <c>NAME.whole</c>.
+/// </summary>
+internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders folders)
+{
+    private const string Live = "live-", Whole = ".whole", Scratch = "scratch-";
+
+    /// <summary>The path that pods use. On the primary it is a link into the image.</summary>
+    public string Folder { get; } = folders.FolderOf(name);
+
+    public bool HasPlainFolder => LinkedEpoch is null && Directory.Exists(Folder);
+
+    public long? LinkedEpoch => new FileInfo(Folder).LinkTarget?.Split('/') is [.., var copy, var last] && last == name
+        ? EpochOf(copy)
+        : null;
+
+    public static string CopyName(long epoch) => $"{Live}{epoch}";
+
+    public SnapshotId[] Snapshots()
+    {
+        string[] names = image.Names();
+        IEnumerable<string> whole = names.Where(one => names.Contains(one + Whole));
+        return [.. whole.Select(SnapshotId.Parse).OfType<SnapshotId>().OrderBy(snapshot => snapshot.Order)];
+    }
+
+    public async Task<ReplicaFacts> ReadAsync(bool isHeld, CancellationToken cancellation)
+    {
+        SnapshotId[] snapshots = Snapshots();
+        WritableCopy[] Copies() => [.. image.Names().Select(EpochOf).OfType<long>().Select(epoch => Compare(epoch, snapshots))];
+
+        // A write that is only in the page cache may not have changed its subvolume yet.
+        if (Copies().Any(copy => copy.SameAs is not null)) await image.SyncAsync(cancellation);
+        return new ReplicaFacts
+        {
+            IsHeld = isHeld,
+            HasImage = image.Exists,
+            HasFolder = HasPlainFolder,
+            LinkedEpoch = LinkedEpoch,
+            Copies = Copies(),
+            Snapshots = snapshots,
+        };
+    }
+
+    public Task CarryAsync(ReplicaStep step, CancellationToken cancellation) => step switch
+    {
+        ReplicaStep.Import import => folders.ExclusivelyAsync(name, () => ImportAsync(import.Epoch, cancellation)),
+        ReplicaStep.Export export => folders.ExclusivelyAsync(name, () => ExportAsync(CopyName(export.Epoch), Folder, cancellation)),
+        ReplicaStep.Promote promote => image.SnapshotAsync($"{promote.Snapshot}", CopyName(promote.Epoch), isWritable: true, cancellation),
+        ReplicaStep.Link link => LongWork.RunAsync(() => CreateLink(Folder, link.Epoch)),
+        ReplicaStep.Unlink => LongWork.RunAsync(Unlink),
+        ReplicaStep.KeepCopy keep => KeepAsync(CopyName(keep.Epoch), keep.Epoch, cancellation),
+        ReplicaStep.KeepSnapshot keep => KeepAsync($"{keep.Snapshot}", keep.Snapshot.Epoch, cancellation),
+        ReplicaStep.DropCopy drop => DropAsync(CopyName(drop.Epoch), cancellation),
+        ReplicaStep.DropSnapshot drop => DropAsync($"{drop.Snapshot}", cancellation),
+        ReplicaStep.RemoveImage => LongWork.RunAsync(image.Remove),
+        _ => throw Invariant.Fail("unknown step"),
+    };
+
+    public void Unlink()
+    {
+        if (LinkedEpoch is null) return;
+        File.Delete(Folder);
+        HostCalls.SyncDirectory(Path.GetDirectoryName(Folder)!);
+    }
+
+    public async Task TakeSnapshotAsync(SnapshotId snapshot, CancellationToken cancellation)
+    {
+        await SweepAsync(withScratch: false, cancellation);
+        if (!await TrySnapshotAsync(snapshot.Epoch, $"{snapshot}", cancellation))
+        {
+            throw new VolumeException("a pod has made a btrfs subvolume in it, which snapshots leave out; make that a plain folder");
+        }
+        MarkWhole(snapshot);
+    }
+
+    /// <summary>Lends the path of a new snapshot's files. Returns false if no complete snapshot can be had.</summary>
+    public async Task<bool> TryLendSnapshotAsync(Func<string, Task> read, CancellationToken cancellation)
+    {
+        if (LinkedEpoch is not { } epoch || !image.IsMounted) return false;
+        string snapshot = $"{Scratch}{Guid.NewGuid():N}";
+        try
+        {
+            bool isTaken = await TrySnapshotAsync(epoch, snapshot, cancellation);
+            if (isTaken) await read(FilesOf(snapshot));
+            return isTaken;
+        }
+        finally
+        {
+            await image.DeleteAsync(snapshot, CancellationToken.None);
+        }
+    }
+
+    public Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation)
+    {
+        string[] since = parent is null ? [] : ["-p", image.PathOf($"{parent}")];
+        return BtrfsPrograms.SendAsync([.. since, image.PathOf($"{snapshot}")], target, cancellation);
+    }
+
+    /// <summary>The snapshot is whole and durable when this returns. After a failure, nothing of it counts.</summary>
+    public async Task ReceiveAsync(SnapshotId snapshot, Stream source, Action demandRoom, CancellationToken cancellation)
+    {
+        await SweepAsync(withScratch: false, cancellation);
+        string[] before = image.Names();
+        try
+        {
+            await BtrfsPrograms.ReceiveAsync(image.Root, source, demandRoom, cancellation);
+            bool isExpected = image.Names().Except(before).SequenceEqual([$"{snapshot}"])
+                && DiskCalls.FactsOf(image.PathOf($"{snapshot}")) is { IsFolder: true }
+                && DiskCalls.FactsOf(FilesOf($"{snapshot}")) is { IsFolder: true };
+            if (!isExpected) throw new VolumeException($"the stream is not the snapshot {snapshot} of this volume");
+            await image.SyncAsync(cancellation);
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        {
+            foreach (string part in image.Names().Except(before)) await image.DeleteAsync(part, CancellationToken.None);
+            throw;
+        }
+        MarkWhole(snapshot);
+    }
+
+    /// <summary>Deletes what interrupted work has left.</summary>
+    /// <param name="withScratch">False if a backup may be reading a snapshot.</param>
+    public async Task SweepAsync(bool withScratch, CancellationToken cancellation)
+    {
+        string[] names = image.Names();
+        foreach (string entry in names)
+        {
+            bool isPartial = SnapshotId.Parse(entry) is not null && !names.Contains(entry + Whole);
+            bool isLoneMark = entry.EndsWith(Whole, StringComparison.Ordinal) && !names.Contains(entry[..^Whole.Length]);
+            bool isScratch = withScratch && entry.StartsWith(Scratch, StringComparison.Ordinal);
+            if (isPartial || isLoneMark || isScratch) await image.DeleteAsync(entry, cancellation);
+        }
+    }
+
+    private static long? EpochOf(string entry) =>
+        entry.StartsWith(Live, StringComparison.Ordinal)
+        && long.TryParse(entry.AsSpan(Live.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long epoch)
+            ? epoch
+            : null;
+
+    private static async Task CopyAsync(string from, string to, CancellationToken cancellation)
+    {
+        string[] arguments = ["--archive", "--no-target-directory", from + "/.", to];
+        await BtrfsPrograms.RunAsync("cp", arguments, BtrfsPrograms.LongDeadline, cancellation);
+        await LongWork.RunAsync(() => BtrfsCalls.SyncFileSystem(to));
+    }
+
+    /// <summary>The files are in a folder with the volume's name, by which <see cref="ClaimHolders"/> knows their mounts.</summary>
+    private string FilesOf(string subvolume) => Path.Combine(image.PathOf(subvolume), name);
+
+    private WritableCopy Compare(long epoch, SnapshotId[] snapshots)
+    {
+        if (snapshots.LastOrDefault(snapshot => snapshot.Epoch == epoch) is not { } newest) return new(epoch, null);
+        bool isSame = BtrfsCalls.LastChangeOf(image.PathOf($"{newest}")) == BtrfsCalls.LastChangeOf(image.PathOf(CopyName(epoch)));
+        return new WritableCopy(epoch, isSame ? newest : null);
+    }
+
+    /// <summary>It looks for subvolumes afterwards, because a pod may make one at any time.</summary>
+    private async Task<bool> TrySnapshotAsync(long epoch, string snapshot, CancellationToken cancellation)
+    {
+        await image.SnapshotAsync(CopyName(epoch), snapshot, isWritable: false, cancellation);
+        return !await image.HasNestedAsync(CopyName(epoch), cancellation);
+    }
+
+    private void MarkWhole(SnapshotId snapshot)
+    {
+        using var mark = new FileStream(image.PathOf($"{snapshot}{Whole}"), FileMode.CreateNew);
+        mark.Flush(flushToDisk: true);
+    }
+
+    private void CreateLink(string path, long epoch)
+    {
+        string parent = Path.GetDirectoryName(path)!;
+        WholeFiles.CreateFolder(parent);
+        File.CreateSymbolicLink(path, FilesOf(CopyName(epoch)));
+        HostCalls.SyncDirectory(parent);
+    }
+
+    private async Task ImportAsync(long epoch, CancellationToken cancellation)
+    {
+        if (Mounts.Below(Folder) is [var mount, ..]) throw new VolumeException($"something is mounted at {mount}");
+        await SweepAsync(withScratch: true, cancellation);
+        await image.DeleteAsync(CopyName(epoch), cancellation);
+        DemandRoomFor(Folder);
+
+        string unfinished = $"{Scratch}{Guid.NewGuid():N}";
+        await image.AddSubvolumeAsync(unfinished, cancellation);
+        await CopyAsync(Folder, FilesOf(unfinished), cancellation);
+        WholeFiles.Rename(image.PathOf(unfinished), image.PathOf(CopyName(epoch)));
+        await image.SyncAsync(cancellation);
+        await folders.WithScratchAsync(link => LongWork.RunAsync(() =>
+        {
+            CreateLink(link, epoch);
+            WholeFiles.ReplaceFolder(link, Folder);
+        }));
+    }
+
+    private Task ExportAsync(string subvolume, string target, CancellationToken cancellation) => folders.WithScratchAsync(async scratch =>
+    {
+        DemandRoomFor(FilesOf(subvolume));
+        WholeFiles.CreateFolder(Path.GetDirectoryName(scratch)!);
+        await CopyAsync(FilesOf(subvolume), scratch, cancellation);
+        await LongWork.RunAsync(() => WholeFiles.ReplaceFolder(scratch, target));
+    });
+
+    private void DemandRoomFor(string files)
+    {
+        long bytes = DiskCalls.UseOf(files + "/.").Bytes;
+        if (bytes > folders.FreeBytes) throw new VolumeException($"the disk lacks {bytes >> 20} MiB for a copy of its files");
+    }
+
+    private async Task KeepAsync(string subvolume, long epoch, CancellationToken cancellation)
+    {
+        string kept = folders.FolderOf(StandbyStorage.KeptFolder(name, epoch));
+        if (!Directory.Exists(kept)) await ExportAsync(subvolume, kept, cancellation);
+        await DropAsync(subvolume, cancellation);
+    }
+
+    private Task DropAsync(string subvolume, CancellationToken cancellation)
+    {
+        Invariant.Check(LinkedEpoch is null || LinkedEpoch != EpochOf(subvolume));
+        File.Delete(image.PathOf(subvolume + Whole));
+        return image.DeleteAsync(subvolume, cancellation);
+    }
+}

@@ -1,0 +1,73 @@
+using Hive.Drone.Desired;
+using Hive.Objects;
+
+namespace Hive.Drone.Shell;
+
+/// <summary>
+/// Lets a container start on a volume of the class <c>standby</c> only if the queens say now that
+/// this node is its primary. The pod holds the volume before the question, so no move can overlook it.
+/// </summary>
+internal sealed class StandbyGate(StandbyVolumes volumes, ClaimFolders folders, ClaimHolders holders, IQueenLink link, TimeProvider clock)
+{
+    /// <summary>A new primary usually needs a second or two. Waiting for it spares the pod a warning and a back-off.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20), StartPoll = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>Returns when a pod may take hold of the volume.</summary>
+    /// <exception cref="VolumeException">It may not.</exception>
+    public async Task AwaitStartAsync(PersistentVolume volume, string node, CancellationToken cancellation)
+    {
+        long began = clock.GetTimestamp();
+        volumes.Find(LocalStorage.FolderOf(volume)!)?.Wake();
+        while (StandbyStorage.RecordOf(volume) is { IsStarted: false, Problem: null } && clock.GetElapsedTime(began) < StartTimeout)
+        {
+            await Task.Delay(StartPoll, clock, cancellation);
+            volume = await ReadAsync(volume.Name, cancellation);
+        }
+        Demand(volume, node);
+    }
+
+    /// <summary>Says why no container of the pod may start. Returns null if one may.</summary>
+    public async Task<string?> FindObstacleAsync(DesiredPod pod, CancellationToken cancellation)
+    {
+        if (volumes.IsEmpty) return null;
+        try
+        {
+            foreach (string name in volumes.Guarded.SelectMany(folder => holders.ClaimsOf(pod, folders.FolderOf(folder))))
+            {
+                LinkAnswer<PersistentVolumeClaim> answer = await link.GetClaimAsync(pod.Namespace, name, cancellation);
+                PersistentVolumeClaim claim = VolumeException.Demand(answer, $"persistentvolumeclaim \"{name}\"");
+                Demand(await ReadAsync(claim.Spec.VolumeName, cancellation), pod.Pod.Spec.NodeName);
+            }
+            return null;
+        }
+        catch (VolumeException refusal)
+        {
+            return refusal.Message;
+        }
+    }
+
+    private async Task<PersistentVolume> ReadAsync(string name, CancellationToken cancellation) =>
+        VolumeException.Demand(await link.GetPersistentVolumeAsync(name, cancellation), $"persistentvolume \"{name}\"");
+
+    private void Demand(PersistentVolume volume, string node)
+    {
+        if (Judge(volume, node) is not { } obstacle) return;
+        throw new VolumeException($"persistentvolumeclaim \"{volume.Spec.ClaimRef?.Name}\" {obstacle}");
+    }
+
+    private string? Judge(PersistentVolume volume, string node)
+    {
+        Replica? replica = volumes.Find(LocalStorage.FolderOf(volume) ?? "")?.Replica;
+        if (StandbyStorage.RecordOf(volume) is not { } record)
+        {
+            if (!StandbyStorage.Owns(volume) && replica?.Disk.HasPlainFolder == true) return null;
+            ObjectReference? claim = volume.Spec.ClaimRef;
+            return "has an image of the class standby, and no record of its newest copy; "
+                + $"run {ShellCommand.Cite($"hive volume class {claim?.Name} standby -n {claim?.Namespace}")}";
+        }
+        if (record.ObstacleOn(node) is { } obstacle) return record.Problem is { } problem ? $"{obstacle}: {problem.Text}" : obstacle;
+
+        bool isServed = replica?.Report is { IsServing: true } report && report.Record?.Epoch == record.Epoch;
+        return isServed && LocalStorage.NodeOf(volume) == node ? null : $"has no usable copy on {node} now";
+    }
+}

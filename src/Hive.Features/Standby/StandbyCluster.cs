@@ -1,0 +1,73 @@
+using Hive.Admission;
+using Hive.Api.Drones;
+using Hive.Api.Storage;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+using Hive.Standby;
+using Hive.Store;
+
+namespace Hive.Features.Standby;
+
+/// <summary>The volumes of the class <c>standby</c>, their pods and the nodes, at one revision.</summary>
+internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
+{
+    private readonly Dictionary<string, Pod[]> _pods = [];
+
+    public StoreSnapshot At => at;
+
+    public UsedVolume[] Volumes => field ??= [.. storage.Scan<PersistentVolume>(at, "").Select(Use).OfType<UsedVolume>()];
+
+    public Dictionary<string, Node> Nodes => field ??= storage.Scan<Node>(at, "").ToDictionary(node => node.Name);
+
+    /// <summary>True if a volume has the class, or a claim waits for one.</summary>
+    public bool UsesClass => Volumes.Length > 0 || storage.Scan<PersistentVolumeClaim>(at, "").Any(IsWaiting);
+
+    public bool HasSession(string node) => at.Get(Sessions.Key(node)) is not null;
+
+    /// <summary>Returns null if the node has no session or no address.</summary>
+    public DroneAddress? DroneOf(string? name) =>
+        name is not null && HasSession(name) && Nodes.TryGetValue(name, out Node? node) ? DroneAddress.Of(node) : null;
+
+    public ReplicaOrder[] OrdersFor(string node) => [.. Volumes.Where(volume => volume.Record.Nodes.Contains(node)).Select(OrderOf)];
+
+    public PersistentVolumeClaim? ClaimOf(PersistentVolume volume)
+    {
+        if (volume.Spec.ClaimRef is not { } held) return null;
+        PersistentVolumeClaim? claim = storage.Find<PersistentVolumeClaim>(at, held.Namespace, held.Name)?.Value;
+        return claim?.Metadata.Uid == held.Uid ? claim : null;
+    }
+
+    /// <summary>Where the pod's volumes of other classes can be used.</summary>
+    public IEnumerable<NodeSelector?> OtherVolumesOf(Pod pod) =>
+        from name in PodMobility.SharedClaims(pod)
+        let claim = storage.Find<PersistentVolumeClaim>(at, pod.Namespace, name)?.Value
+        let volume = storage.Find<PersistentVolume>(at, "", claim?.Spec.VolumeName ?? "")?.Value
+        where volume is not null && !StandbyStorage.Owns(volume)
+        select volume.Spec.NodeAffinity?.Required;
+
+    private bool IsWaiting(PersistentVolumeClaim claim)
+    {
+        if (claim.Spec.VolumeName.Length > 0 || StorageClasses.Of(claim) is not { Length: > 0 } name) return false;
+        StorageClass? stored = storage.Find<StorageClass>(at, "", name)?.Value;
+        return StandbyStorage.FindClass(name, stored, () => storage.Scan<PersistentVolume>(at, "")) is not null;
+    }
+
+    private UsedVolume? Use(PersistentVolume volume)
+    {
+        if (StandbyStorage.RecordOf(volume) is not { } record || !LocalStorage.IsFolderName(LocalStorage.FolderOf(volume)!)) return null;
+        if (ClaimOf(volume) is not { } claim) return new UsedVolume(volume, record, []);
+        if (!_pods.TryGetValue(claim.Namespace, out Pod[]? pods))
+        {
+            pods = [.. storage.Scan<Pod>(at, claim.Namespace)
+                .Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed))];
+            _pods[claim.Namespace] = pods;
+        }
+        return new UsedVolume(volume, record, [.. pods.Where(pod => PodClaims.Of(pod).Contains(claim.Name))]);
+    }
+
+    private ReplicaOrder OrderOf(UsedVolume volume)
+    {
+        ReplicaPeer? peer = DroneOf(volume.Record.Standby) is { } drone ? new(drone.Node, drone.HostForDrones, drone.Port) : null;
+        return new ReplicaOrder(volume.Folder, volume.Record, Math.Max(1, VolumeFit.SizeOf(volume.Volume.Spec.Capacity)), peer);
+    }
+}

@@ -1,0 +1,87 @@
+using Hive.Api.Drones;
+using Hive.Api.Storage;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+using Hive.Standby;
+
+namespace Hive.Features.Standby;
+
+/// <summary>What the leader remembers between rounds. It turns objects and reports into the input of the planner.</summary>
+internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey)
+{
+    private readonly FenceWatch _fences = new();
+    private Dictionary<string, (LagWatch Lag, RolloutWatch Rollouts)> _volumes = [];
+    private Dictionary<string, WorkloadTemplates> _templates = [];
+    private HashSet<string> _fenced = [];
+
+    public bool IsFenced(string node) => _fenced.Contains(node);
+
+    public RolloutWatch RolloutsOf(UsedVolume volume) => _volumes[volume.Volume.Metadata.Uid].Rollouts;
+
+    /// <summary>Call this after each read of the store, and before the drones are asked.</summary>
+    /// <param name="now">The leader's monotonic time.</param>
+    public void Observe(StandbyCluster cluster, TimeSpan now)
+    {
+        _fenced = [];
+        foreach (string node in cluster.Nodes.Keys.Union(cluster.Volumes.Select(volume => volume.Record.Primary)))
+        {
+            bool isFenced = _fences.Observe(node, cluster.Nodes.GetValueOrDefault(node), cluster.HasSession(node), now);
+            if (isFenced) _fenced.Add(node);
+        }
+        _volumes = cluster.Volumes.Select(volume => volume.Volume.Metadata.Uid)
+            .ToDictionary(uid => uid, uid => _volumes.GetValueOrDefault(uid, (new LagWatch(), new RolloutWatch())));
+
+        ILookup<string, UsedVolume> spaces = cluster.Volumes
+            .Where(volume => volume.Volume.Spec.ClaimRef is { Namespace.Length: > 0 })
+            .ToLookup(volume => volume.Volume.Spec.ClaimRef!.Namespace);
+        _templates = spaces.ToDictionary(
+            space => space.Key, space => _templates.GetValueOrDefault(space.Key) ?? new WorkloadTemplates(storage, space.Key));
+        foreach (IGrouping<string, UsedVolume> space in spaces)
+        {
+            HashSet<string> templates = _templates[space.Key].Read(cluster.At);
+            foreach (UsedVolume volume in space) RolloutsOf(volume).Read(cluster.At.Revision.Value, templates);
+        }
+    }
+
+    public VolumeGroup Describe(StandbyCluster cluster, UsedVolume[] volumes, IReadOnlyDictionary<string, ReplicaAnswer> answers)
+    {
+        string primary = volumes[0].Record.Primary;
+        Pod[] pods = [.. volumes.SelectMany(volume => volume.Pods).DistinctBy(pod => pod.Metadata.Uid)];
+        Pod[] placed = [.. pods.Where(pod => pod.Spec.NodeName == primary)];
+        NodeSelector?[] others = [.. pods.SelectMany(cluster.OtherVolumesOf)];
+        bool isRestored = volumes.Any(one => VolumeRecovery.Of(one.Volume) is not null || VolumeMove.TargetOf(one.Volume) is not null);
+
+        NodeStanding StandingOf(string name) => !cluster.Nodes.TryGetValue(name, out Node? node) ? new(name) : new(name)
+        {
+            MayWrite = cluster.HasSession(name) || NodeAbsence.HonouredUntil(node) is not null,
+            IsShuttingDown = NodeShutdown.IsShownBy(node),
+            Suits = StandbyStorage.CanHold(node)
+                && pods.All(pod => VolumeUsers.Suits(node, pod))
+                && others.All(selector => NodeSelection.Matches(node, selector)),
+            IsOpen = cluster.HasSession(name) && VolumeUsers.IsOpen(node, pods),
+            FreeBytes = survey.FreeBytesOf(name),
+        };
+
+        NodeStanding[] nodes = [.. cluster.Nodes.Keys.Union([primary]).Select(name => StandingOf(name) with { IsFenced = IsFenced(name) })];
+        long now = cluster.At.Stamp.Log.Ticks / TimeSpan.TicksPerSecond;
+        long unixSeconds = NodeObservations.TimeOf(cluster.At).UnixSeconds;
+        return new VolumeGroup([.. volumes.Select(volume => Describe(volume, answers))], nodes, now, unixSeconds)
+        {
+            Obstacle = isRestored
+                ? "a command is replacing its data"
+                : placed.Select(VolumeUsers.FindObstacle).FirstOrDefault(obstacle => obstacle is not null),
+            HasPodOnPrimary = placed.Length > 0,
+            HasWaitingPod = pods.Any(pod => pod.Spec.NodeName.Length == 0),
+        };
+    }
+
+    private VolumeStanding Describe(UsedVolume volume, IReadOnlyDictionary<string, ReplicaAnswer> answers)
+    {
+        Dictionary<string, ReplicaReport> reports = [];
+        foreach (string node in volume.Record.Nodes)
+        {
+            if (answers.GetValueOrDefault(node)?.Replicas.GetValueOrDefault(volume.Folder) is { } report) reports[node] = report;
+        }
+        return new VolumeStanding(volume.Volume.Name, volume.Record, reports, _volumes[volume.Volume.Metadata.Uid].Lag);
+    }
+}

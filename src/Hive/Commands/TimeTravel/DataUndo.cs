@@ -1,0 +1,72 @@
+using Hive.Commands.Volumes;
+using Hive.Configuration;
+using Hive.Context;
+using Hive.Objects;
+using Hive.Terminal;
+using Hive.Transfer.Copying;
+using Hive.Transfer.Volumes;
+
+namespace Hive.Commands.TimeTravel;
+
+/// <summary>
+/// <c>hive rollback --with-data</c>. It covers the claims of the whole namespace, because a migration
+/// usually runs in another workload than the database.
+/// </summary>
+/// <param name="only">The names of claims. Empty for all.</param>
+internal sealed class DataUndo(CommandContext context, string[] only, CancellationToken cancellation)
+{
+    /// <summary>Restores the objects first, so that the newer program does not start on the older files.</summary>
+    public async Task<int> RunAsync(UndoDialog dialog, CopyPlan plan, IReadOnlyList<RollbackTarget> targets)
+    {
+        List<DataRollback> rollbacks = await PlanAsync(targets);
+        rollbacks.ForEach(StandbyCommands.Show);
+        if (dialog.IsDryRun) return await dialog.RunAsync(context, plan, cancellation);
+        if (!dialog.Yes && !Confirmation.Ask("Take these files back, after the objects?", "nothing was restored"))
+        {
+            return CommandContext.Misused;
+        }
+        int code = await dialog.RunAsync(context, plan, cancellation);
+        Task[] runs = code == 0 ? [.. rollbacks.Select(rollback => rollback.RunAsync())] : [];
+        try
+        {
+            await Task.WhenAll(runs);
+            return code;
+        }
+        finally
+        {
+            foreach (DataRollback left in rollbacks.Where((_, at) => runs.ElementAtOrDefault(at)?.IsCompletedSuccessfully != true))
+            {
+                Console.WriteLine($"! claim {left.Claim.Name}: not restored. For its files alone: {left.Command}");
+            }
+        }
+    }
+
+    private async Task<List<DataRollback>> PlanAsync(IReadOnlyList<RollbackTarget> targets)
+    {
+        string[] spaces = [.. targets.Select(target => target.Key.IsNamespace ? target.Key.Name : target.Key.Namespace).Distinct()];
+        if (spaces is not [{ Length: > 0 } space]) throw new UsageException("--with-data needs objects of one namespace");
+        Moment moment = targets.Select(target => target.Moment).MinBy(one => one.Revision);
+
+        var objects = new VolumeObjects(context.Client, cancellation);
+        PersistentVolumeClaim[] claims = await objects.ListAsync<PersistentVolumeClaim>(space);
+        if (only.Except(claims.Select(claim => claim.Name)).FirstOrDefault() is { } unknown)
+        {
+            throw new UsageException($"there is no claim {unknown} in {space}");
+        }
+        List<DataRollback> rollbacks = [];
+        foreach (PersistentVolumeClaim claim in claims.Where(claim => claim.Status.Phase == PersistentVolumeClaimPhase.Bound))
+        {
+            bool hasSnapshots = StandbyStorage.Owns(await objects.GetAsync<PersistentVolume>("", claim.Spec.VolumeName));
+            if (only.Length > 0 ? !only.Contains(claim.Name) : !hasSnapshots)
+            {
+                Console.WriteLine($"! claim {claim.Name}: its files stay{(hasSnapshots ? "" : ", because it has no snapshots")}");
+                continue;
+            }
+            var standby = new StandbyClaim(context.Client, space, claim.Name, ConsoleReporter.Instance, cancellation);
+            rollbacks.Add(await DataRollback.PlanAsync(standby, moment));
+        }
+        return rollbacks.Count > 0
+            ? rollbacks
+            : throw new UsageException($"{space} has no claim of the class standby; `hive backup restore` brings other files back");
+    }
+}
