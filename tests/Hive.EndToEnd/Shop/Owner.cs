@@ -19,6 +19,9 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
     /// <summary>The tag in the Compose file, and the version that was pushed under it.</summary>
     public (string Tag, int Version) Release { get; set; }
 
+    /// <summary>What the Compose file says about each volume.</summary>
+    public string VolumeOptions { get; init; } = "";
+
     public string SessionKey { get; set; } = "first";
 
     /// <summary>From the start of a backup until the loss of the database. Only the orders of these times may be missing.</summary>
@@ -37,6 +40,8 @@ internal sealed class Owner(Rack rack, Action<string> say) : IDisposable
         string compose = await File.ReadAllTextAsync(Path.Combine(Example, "compose.yaml"));
         // Drones of earlier releases cannot fill a volume from its image.
         if (rack.Options.Program != Tool.Hive) compose = compose.Replace(":/data]", ":/data:nocopy]", StringComparison.Ordinal);
+        string volumes = $"orders: {VolumeOptions}\n  invoices: {VolumeOptions}";
+        compose = compose.Replace("orders:\n  invoices:", volumes, StringComparison.Ordinal);
         await File.WriteAllTextAsync(PathOf("compose.yaml"), compose);
         (await rack.KubectlAsync(null, "create", "namespace", Namespace)).Must();
         X509Certificate2 certificate = await AddCertificateAsync();

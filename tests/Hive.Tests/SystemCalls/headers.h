@@ -29,6 +29,7 @@
 #include <time.h>
 
 #include <linux/bpf.h>
+#include <linux/btrfs.h>
 #include <linux/fs.h>
 #include <linux/if_ether.h>
 #include <linux/ip.h>

@@ -5,10 +5,11 @@ namespace Hive.EndToEnd.Outages.Suite;
 /// <summary>An ext4 file system in a file. Its caller makes one change at a time.</summary>
 internal sealed class Disk(string folder, string image)
 {
-    private const int Mebibytes = 512;
     private bool _isStalled, _isReadOnly, _isFull;
 
     public string Folder => folder;
+
+    public int Mebibytes { get; set; } = 512;
 
     public Task CreateAsync() => RunAsync(
         $"mkdir -p $0; truncate -s {Mebibytes}M $1; mkfs.ext4 -q -m 0 -b 4096 $1; mount -o loop,noatime $1 $0");

@@ -51,8 +51,9 @@ public sealed class Machine : IAsyncDisposable
 
     private string Images => Path.Combine(_folder, "images");
 
-    public async Task MountDisksAsync()
+    public async Task MountDisksAsync(int? droneMebibytes = null)
     {
+        if (droneMebibytes is { } size) _disks[Parts.Drone].Mebibytes = size;
         (await Tool.RunAsync("mount", ["-t", "tmpfs", "tmpfs", Images])).Must();
         foreach (Disk disk in _disks.Values) await disk.CreateAsync();
     }

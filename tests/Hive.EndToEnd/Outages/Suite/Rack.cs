@@ -14,6 +14,9 @@ public sealed record RackOptions(Runtime Runtime, string Program, string Logs, p
 
     /// <summary>The program for commands, if it differs from that of the machines.</summary>
     public string? Client { get; init; }
+
+    /// <summary>The size of each drone's disk, if the usual one is too small.</summary>
+    public int? DiskMebibytes { get; init; }
 }
 
 /// <summary>A cluster of three machines on a <see cref="Site"/>, each with a queen and a drone. Needs root.</summary>
@@ -101,7 +104,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         string folder = Path.Combine(_folder, $"copy-{Guid.NewGuid():N}");
         await Site.ResetAsync(Spare);
         await using var copy = new Machine(Site, Spare, folder, options.Logs, (_, _, _) => { });
-        await copy.MountDisksAsync();
+        await copy.MountDisksAsync(options.DiskMebibytes);
         async Task CopyAsync(Parts part, string service, string from, string to)
         {
             if (!parts.HasFlag(part)) return;
@@ -174,7 +177,7 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         });
         if (options.CanSlowSyncs) machine.Syncs = new SlowSyncs(Path.Combine(_folder, $"machine-{number}"));
         _machines.Add(machine);
-        await machine.MountDisksAsync();
+        await machine.MountDisksAsync(options.DiskMebibytes);
         foreach ((string service, string disk) in new[] { (Machine.Queen, machine.QueenDisk), (Machine.Drone, machine.Disk) })
         {
             (await Tool.RunAsync("cp", ["-a", firstFiles + "/.", disk])).Must();

@@ -1,0 +1,37 @@
+using Hive.EndToEnd.Outages.Suite;
+
+namespace Hive.EndToEnd.Failovers;
+
+/// <summary>One fault or command, with what it may cost.</summary>
+/// <param name="OutageSeconds">The longest time without a successful order.</param>
+/// <param name="LossSeconds">The longest time from the first lost order to the last. Zero allows no loss.</param>
+internal sealed record FailoverStep(string Name, int OutageSeconds, int LossSeconds, Func<StandbyShop, Task> RunAsync)
+{
+    public static IReadOnlyList<FailoverStep> All { get; } =
+    [
+        new("primary-power", 30, 15, shop => MachineFaults.CutPowerAsync(shop, shop.Primary, inTransfer: false)),
+        new("primary-power-in-transfer", 30, 15, shop => MachineFaults.CutPowerAsync(shop, shop.Primary, inTransfer: true)),
+        new("primary-partition", 30, 15, shop => MachineFaults.SufferAsync(shop, shop.Primary, Trouble.Unplugged)),
+        new("primary-disk-full", 30, 15, shop => MachineFaults.SufferAsync(shop, shop.Primary, Trouble.DiskFull)),
+        new("standby-power", 30, 0, shop => MachineFaults.CutPowerAsync(shop, shop.Standby, inTransfer: false)),
+        new("standby-power-in-transfer", 30, 0, shop => MachineFaults.CutPowerAsync(shop, shop.Standby, inTransfer: true)),
+        new("standby-partition", 30, 0, shop => MachineFaults.SufferAsync(shop, shop.Standby, Trouble.Unplugged)),
+        new("standby-disk-full", 30, 0, shop => MachineFaults.SufferAsync(shop, shop.Standby, Trouble.DiskFull)),
+        new("late-standby", 60, 120, MachineFaults.FailWithLateStandbyAsync),
+        new("restart-drone", 30, 0, MachineFaults.RestartDroneAsync),
+        new("shutdown", 30, 0, MachineFaults.ShutDownAsync),
+        new("drain", 30, 0, VolumeWork.DrainAsync),
+        new("move-to-standby", 30, 0, shop => VolumeWork.MoveAsync(shop, shop.Standby)),
+        new("move-to-third", 30, 0, shop => VolumeWork.MoveAsync(shop, shop.Third)),
+        new("change-class", 30, 0, VolumeWork.ChangeClassAsync),
+        new("undo-migration", 60, 15, VolumeWork.UndoMigrationAsync),
+        new("use-like-local", 5, 0, VolumeWork.UseLikeLocalAsync),
+    ];
+
+    /// <summary>All steps in a random order, again and again.</summary>
+    public static IEnumerable<FailoverStep> Draw(int seed)
+    {
+        var random = new Random(seed);
+        return Enumerable.Repeat(All, int.MaxValue).SelectMany(steps => steps.OrderBy(_ => random.Next()));
+    }
+}

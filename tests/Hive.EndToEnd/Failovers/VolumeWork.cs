@@ -1,0 +1,93 @@
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.Shop.Steps;
+using Hive.EndToEnd.World;
+using Xunit;
+
+namespace Hive.EndToEnd.Failovers;
+
+/// <summary>The commands that an owner types.</summary>
+internal static class VolumeWork
+{
+    private const string Sql = "psql --host=127.0.0.1 --username=shop --dbname=postgres -Atc";
+
+    public static async Task DrainAsync(StandbyShop shop)
+    {
+        (await shop.Owner.TypeAsync("node", "drain", shop.Primary.Node)).Must();
+        await shop.UntilMovedAsync();
+        (await shop.Owner.TypeAsync("node", "uncordon", shop.Primary.Node)).Must();
+    }
+
+    public static async Task MoveAsync(StandbyShop shop, Machine target)
+    {
+        await shop.HiveAsync("volume", "move", StandbyShop.Orders, "--to", target.Node);
+        Assert.Equal(target.Node, (await shop.SettleAsync()).Primary);
+        Assert.Matches($@"orders .* {target.Node} .* {shop.Standby.Node} \(\d+s old\)", await shop.HiveAsync("volume", "list"));
+    }
+
+    public static async Task ChangeClassAsync(StandbyShop shop)
+    {
+        foreach (string kind in (string[])["local", "standby"])
+        {
+            await shop.HiveAsync("volume", "class", StandbyShop.Orders, kind);
+            Assert.Equal(kind, $"{(await shop.GetAsync("persistentvolumeclaims/orders"))?["spec"]?["storageClassName"]}");
+            await shop.UntilServingAsync();
+        }
+    }
+
+    /// <summary>A new version of the web tier drops the table. One command undoes that, and the printed one undoes the undo.</summary>
+    public static async Task UndoMigrationAsync(StandbyShop shop)
+    {
+        await shop.KubectlAsync(null, "set", "env", "deployment/web", "SCHEMA=2");
+        await shop.InDatabaseAsync($"{Sql} 'drop table orders'");
+
+        string undo = UndoIn(await shop.HiveAsync("rollback", "deployment/web", "--with-data", "--yes"));
+        await shop.UntilServingAsync();
+        Assert.DoesNotContain("SCHEMA", await shop.KubectlAsync(null, "get", "deployment/web", "-o", "yaml"), StringComparison.Ordinal);
+
+        string redo = UndoIn(await shop.HiveAsync("volume", "rollback", StandbyShop.Orders, "--to", undo, "--yes"));
+        await shop.UntilAsync(async () =>
+        {
+            string answer = (await shop.Visitor.NextAsync(1))[0].Text;
+            return answer.Contains("does not exist", StringComparison.Ordinal) ? null : answer;
+        });
+        Assert.Contains(redo, await shop.HiveAsync("volume", "snapshots", StandbyShop.Orders), StringComparison.Ordinal);
+        await shop.HiveAsync("volume", "rollback", StandbyShop.Orders, "--to", redo, "--yes");
+    }
+
+    /// <summary>Uses a further claim as one of the class <c>local</c> is used.</summary>
+    public static async Task UseLikeLocalAsync(StandbyShop shop)
+    {
+        await AddClaimAsync(shop, "notes");
+        string written = await shop.RunWithAsync("notes", "echo first >/sub/note; busybox stat -c %g /data/sub/note", "{fsGroup: 7}");
+        Assert.Equal("7", written);
+
+        string archive = Path.Combine(shop.Owner.Share, $"{Guid.NewGuid():N}.tar");
+        await shop.HiveAsync("volume", "save", "notes", archive);
+        await AddClaimAsync(shop, "loaded");
+        await shop.HiveAsync("volume", "load", "loaded", archive);
+        await AddClaimAsync(shop, "cloned", ", dataSource: {kind: PersistentVolumeClaim, name: loaded}");
+        Assert.Equal("first", await shop.RunWithAsync("cloned", "cat /sub/note"));
+        await shop.KubectlAsync(null, "delete", "pvc", "loaded", "cloned");
+
+        await Disasters.BackUpAndVerifyAsync(shop.Owner);
+        await shop.KubectlAsync(null, "delete", "pvc", "notes");
+        await shop.HiveAsync("undelete", "pvc", "notes");
+        Assert.Equal("first", await shop.RunWithAsync("notes", "cat /sub/note; echo second >/sub/note"));
+
+        await shop.HiveAsync("backup", "restore", "claim", "notes", "--replace");
+        await shop.UntilProtectedAsync("notes");
+        await shop.KubectlAsync(null, "patch", "pvc", "notes", "-p", """{"spec": {"resources": {"requests": {"storage": "32Mi"}}}}""");
+        Assert.Equal("first", await shop.RunWithAsync("notes", "sleep 5; head -c 20000000 /dev/zero >/data/large; cat /sub/note"));
+        await shop.KubectlAsync(null, "delete", "pvc", "notes");
+    }
+
+    private static string UndoIn(string output) =>
+        output.Split('\n').Single(line => line.Contains("hive volume rollback orders", StringComparison.Ordinal)).Split(' ')[^1];
+
+    private static Task<string> AddClaimAsync(StandbyShop shop, string name, string more = "") => shop.KubectlAsync($$"""
+        apiVersion: v1
+        kind: PersistentVolumeClaim
+        metadata: {name: {{name}} }
+        spec: {storageClassName: standby, accessModes: [ReadWriteOnce], resources: {requests: {storage: 16Mi} } {{more}} }
+        """, "create", "-f", "-");
+}

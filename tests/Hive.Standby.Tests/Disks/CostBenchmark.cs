@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace Hive.Standby.Tests.Disks;
+
+/// <summary><c>./test standby-costs</c>. Primary and standby share the disk of <c>/var/tmp</c>, and there is no network.</summary>
+internal static class CostBenchmark
+{
+    private const string Disk = "/var/tmp";
+    private const int IdleVolumes = 20, PgbenchSeconds = 20;
+
+    private static readonly Dictionary<string, Func<Task>> Parts = new()
+    {
+        ["pgbench"] = ComparePgbenchAsync,
+        ["1GB"] = () => MeasureTransferAsync(1),
+        ["10GB"] = () => MeasureTransferAsync(10),
+        ["idle"] = MeasureIdleAsync,
+    };
+
+    public static async Task<int> Main(string[] arguments)
+    {
+        if (!arguments.All(Parts.ContainsKey) || !Environment.IsPrivilegedProcess)
+        {
+            await Console.Error.WriteLineAsync($"usage, as root: ./test standby-costs [{string.Join('|', Parts.Keys)}]...");
+            return 2;
+        }
+        foreach (string part in arguments.Length > 0 ? arguments : [.. Parts.Keys]) await Parts[part]();
+        return 0;
+    }
+
+    private static async Task ComparePgbenchAsync()
+    {
+        using var pair = new ReplicaPair(Disk) { Bytes = 2L << 30 };
+        await pair.StartAsync();
+        double plain = await PgbenchAsync(Directory.CreateDirectory(Path.Combine(pair.Home, "plain")).FullName);
+
+        Task<double> copied = PgbenchAsync(pair.Primary.Disk.Folder);
+        double longest = 0;
+        using var period = new PeriodicTimer(TimeSpan.FromSeconds(StandbyLimits.SnapshotEverySeconds));
+        while (await period.WaitForNextTickAsync() && !copied.IsCompleted) longest = Math.Max(longest, await TimeRoundAsync(pair));
+        double rate = await copied;
+        Console.WriteLine($"pgbench, 8 clients: {plain:0}/s in a folder, {rate:0}/s with a standby ({rate / plain:0.00})");
+        Console.WriteLine($"the longest snapshot with its transfer took {longest:0.0} s");
+    }
+
+    private static async Task<double> PgbenchAsync(string folder)
+    {
+        string rate = await ReplicaPair.ShellAsync(folder, $$"""
+            PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
+            export PGHOST=@hive-standby-$$
+            run() { setpriv --reuid postgres --regid postgres --clear-groups "$@"; }
+            chown postgres .
+            run initdb --no-locale db >/dev/null
+            run pg_ctl -s -D db -l log -o "-h '' -k $PGHOST" start
+            trap 'run pg_ctl -s -D db stop -m immediate' EXIT
+            run pgbench -q -i -s 10 postgres 2>/dev/null
+            run pgbench -c 8 -T {{PgbenchSeconds}} postgres | sed -n 's/^tps = \([0-9.]*\).*/\1/p'
+            """);
+        return double.Parse(rate, CultureInfo.InvariantCulture);
+    }
+
+    private static async Task MeasureTransferAsync(int gigabytes)
+    {
+        using var pair = new ReplicaPair(Disk) { Bytes = (gigabytes + 1L) << 30 };
+        await pair.StartAsync();
+        for (int part = 0; part < gigabytes; part++)
+        {
+            await pair.RunAsync($"head -c 1000000000 /dev/zero | split -b 10000000 - {part}-");
+            await TimeRoundAsync(pair);
+        }
+        await pair.RunAsync("for file in 0-*; do dd if=/dev/urandom of=$file bs=8k count=1 seek=7 conv=notrunc status=none; done");
+        double seconds = await TimeRoundAsync(pair);
+        Console.WriteLine($"800 KiB changed in {gigabytes} GB: {pair.LastStreamBytes >> 10} KiB sent in {seconds:0.00} s");
+    }
+
+    private static async Task MeasureIdleAsync()
+    {
+        List<ReplicaPair> pairs = [];
+        try
+        {
+            long before = KernelBytes() + GC.GetTotalMemory(forceFullCollection: true);
+            while (pairs.Count < IdleVolumes)
+            {
+                pairs.Add(new ReplicaPair(Disk) { Bytes = 1L << 30 });
+                await pairs[^1].StartAsync();
+            }
+            double memory = (KernelBytes() + GC.GetTotalMemory(forceFullCollection: true) - before) / (2.0 * IdleVolumes);
+            double disk = pairs.Average(pair => pair.Primary.Image.UsedBytes);
+            Console.WriteLine($"each of {IdleVolumes} idle volumes, on one node: {memory / 1048576:0.0} MiB of memory without the page "
+                + $"cache, and {disk / 1048576:0.0} MiB of disk");
+        }
+        finally
+        {
+            pairs.ForEach(pair => pair.Dispose());
+        }
+    }
+
+    private static long KernelBytes() => File.ReadLines("/proc/meminfo")
+        .Select(line => line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries))
+        .Where(words => words[0] is "Slab" or "Percpu" or "VmallocUsed")
+        .Sum(words => long.Parse(words[1], CultureInfo.InvariantCulture) << 10);
+
+    private static async Task<double> TimeRoundAsync(ReplicaPair pair)
+    {
+        long began = Stopwatch.GetTimestamp();
+        await pair.RoundAsync();
+        Assert.Null(pair.Primary.Report!.Problem ?? pair.Primary.Report.TransferProblem);
+        return Stopwatch.GetElapsedTime(began).TotalSeconds;
+    }
+}

@@ -1,0 +1,141 @@
+namespace Hive.Standby.Tests.Disks;
+
+/// <summary>The drone's work on real btrfs.</summary>
+public sealed class ReplicaTests
+{
+    private const string Describe = "find . -printf '%p %y %m %U %G %l\\n' | sort; cksum file";
+
+    [Fact]
+    public async Task Failover_keeps_the_later_writes_and_sends_back_only_changes()
+    {
+        using var pair = new ReplicaPair();
+        string before = await pair.RunAsync($"head -c 2M /dev/urandom >file; ln -s /no link; chown 7:8 . file; chmod 2750 .; {Describe}");
+        await pair.StartAsync();
+        await pair.RunAsync("echo late >late");
+        string kept = StandbyStorage.KeptFolder(pair.Primary.Disk.Folder, pair.Record.Epoch);
+
+        await pair.FailOverAsync();
+
+        Assert.Equal(before, await pair.RunAsync(Describe));
+        Assert.Equal("late", await ReplicaPair.ShellAsync(kept, "cat late"));
+        Assert.False(Path.Exists(pair.Standby.Disk.Folder));
+        Assert.InRange(pair.LastStreamBytes, 1, 4096);
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(100_000)]
+    public async Task Stream_that_breaks_off_is_never_promoted(int missingBytes)
+    {
+        using var pair = new ReplicaPair();
+        await pair.StartAsync();
+        await pair.RunAsync("head -c 1M /dev/urandom >file");
+        pair.MissingBytes = missingBytes;
+        await pair.RoundAsync();
+        Assert.NotNull(pair.Primary.Report!.TransferProblem);
+
+        pair.MissingBytes = 0;
+        await pair.FailOverAsync();
+
+        Assert.Equal("", await pair.RunAsync("ls"));
+    }
+
+    [Fact]
+    public async Task Snapshot_that_was_not_synced_before_a_reboot_is_sent_again()
+    {
+        using var pair = new ReplicaPair();
+        await pair.StartAsync();
+        await ReplicaPair.ShellAsync(pair.Standby.Image.Root, "rm *.whole");
+        Assert.Empty(pair.Standby.Disk.Snapshots());
+
+        pair.Restart();
+        await pair.RoundAsync();
+
+        Assert.Equal(pair.Primary.Report!.Current, Assert.Single(pair.Standby.Disk.Snapshots()));
+    }
+
+    [Fact]
+    public async Task Idle_volume_makes_no_snapshot_and_no_call()
+    {
+        using var pair = new ReplicaPair();
+        await pair.RunAsync("echo text >file");
+        await pair.StartAsync();
+        int calls = pair.Calls;
+
+        await pair.RunAsync("cat file");
+        await pair.RoundAsync();
+
+        Assert.Single(pair.Primary.Report!.Snapshots);
+        Assert.Equal(calls, pair.Calls);
+    }
+
+    [Fact]
+    public async Task Size_is_enforced_without_the_snapshots_and_can_grow()
+    {
+        using var pair = new ReplicaPair();
+        await pair.StartAsync();
+        await pair.FailOverAsync();
+        for (int round = 0; round < 3; round++)
+        {
+            await pair.RunAsync("rm -f file; sync -f .; head -c 10M /dev/zero >file");
+            await pair.RoundAsync();
+        }
+        Assert.Contains("quota", await pair.RunAsync("head -c 10M /dev/zero 2>&1 >more || :"), StringComparison.Ordinal);
+
+        pair.Bytes *= 2;
+        await pair.RoundAsync();
+
+        Assert.Equal("", await pair.RunAsync("head -c 10M /dev/zero 2>&1 >more || :"));
+    }
+
+    [Fact]
+    public async Task Subvolume_of_a_pod_is_reported_and_its_files_are_kept()
+    {
+        using var pair = new ReplicaPair();
+        await pair.StartAsync();
+        await pair.RunAsync("btrfs subvolume create inner; echo text >inner/file");
+        string kept = StandbyStorage.KeptFolder(pair.Primary.Disk.Folder, pair.Record.Epoch);
+
+        await pair.RoundAsync();
+
+        Assert.Contains("subvolume", pair.Primary.Report!.Problem, StringComparison.Ordinal);
+        Assert.Null(pair.Primary.Report.Current);
+        Assert.False(await pair.Primary.Disk.TryLendSnapshotAsync(_ => Task.CompletedTask, default));
+        await pair.FailOverAsync();
+        Assert.Equal("text", await ReplicaPair.ShellAsync(kept, "cat inner/file"));
+    }
+
+    [Fact]
+    public async Task Volume_that_becomes_local_keeps_its_files_and_leaves_no_image()
+    {
+        using var pair = new ReplicaPair();
+        await pair.StartAsync();
+        string before = await pair.RunAsync($"echo text >file; chown 7:8 . file; {Describe}");
+
+        pair.Record = pair.Record.Next() with { Change = new(StandbyChangeKind.ToLocal) };
+        await pair.RoundAsync();
+        pair.Record = pair.Record.Next() with { IsEnded = true };
+        await pair.RoundAsync();
+
+        Assert.Equal(before, await pair.RunAsync(Describe));
+        Assert.False(pair.Primary.Image.Exists || pair.Standby.Image.Exists);
+    }
+
+    [Fact]
+    public async Task Lost_primary_is_not_made_again_and_a_loaded_backup_spares_the_standby()
+    {
+        using var pair = new ReplicaPair();
+        await pair.RunAsync("echo newer >file");
+        await pair.StartAsync();
+        string kept = StandbyStorage.KeptFolder(pair.Standby.Disk.Folder, pair.Record.Epoch);
+        pair.Primary.Image.Remove();
+        await pair.RoundAsync();
+        Assert.True(pair.Primary.Report!.IsLost);
+
+        Directory.CreateDirectory(pair.Primary.Disk.Folder);
+        pair.Record = Epochs.FromFolder(pair.Record, "a");
+        await pair.StartAsync();
+
+        Assert.Equal("newer", await ReplicaPair.ShellAsync(kept, "cat file"));
+    }
+}

@@ -1,0 +1,61 @@
+namespace Hive.Standby.Tests;
+
+public sealed class HistoryTests
+{
+    private const int Hour = 3600;
+    private static readonly StandbyRecord Fresh = StandbyRecord.New("a", 60, default(Time).AddSeconds(1));
+
+    [Fact]
+    public void Busy_volume_keeps_one_snapshot_for_each_hour_of_a_day()
+    {
+        SnapshotId[] kept = Prune(Fresh, new() { Snapshots = [.. Enumerable.Range(0, 6 * 30).Select(at => At(at * 600))] });
+
+        long[] hours = [.. kept.SkipLast(StandbyLimits.RecentSnapshots).Select(snapshot => snapshot.UnixSeconds / Hour)];
+        Assert.Equal(Enumerable.Range(5, 24).Select(hour => (long)hour), hours);
+    }
+
+    [Fact]
+    public void State_of_a_quiet_week_stays_after_the_first_writes()
+    {
+        SnapshotId[] all = [At(0), .. Enumerable.Range(0, 9).Select(at => At((168 * Hour) + at))];
+
+        Assert.Contains(At(0), Prune(Fresh, new() { Snapshots = all }));
+    }
+
+    [Fact]
+    public void Undo_point_gives_way_only_to_a_lack_of_room()
+    {
+        StandbyRecord record = Fresh with { UndoPoints = [new(At(1), 5, 9)] };
+        var state = new ReplicaFacts { Snapshots = [.. Enumerable.Range(0, 10).Select(At)], Delivered = At(3) };
+
+        Assert.Contains(At(1), Prune(record, state));
+        Assert.Equal([At(3), At(9)], Prune(record, state with { IsShortOfRoom = true }));
+    }
+
+    [Fact]
+    public void Snapshot_that_may_follow_a_rollout_is_not_its_undo_point()
+    {
+        var watch = new RolloutWatch();
+        watch.Read(10, new HashSet<string> { "old" });
+        watch.Reported(At(1));
+        watch.Read(11, new HashSet<string> { "old" });
+        watch.Reported(At(2));
+        watch.Read(15, new HashSet<string> { "new" });
+
+        StandbyRecord record = watch.Complete(Fresh)!;
+
+        Assert.Equal([new UndoPoint(At(1), 10, 15)], record.UndoPoints);
+        Assert.Null(watch.Complete(record));
+    }
+
+    private static SnapshotId At(int seconds) => new(Fresh.Epoch, seconds, seconds);
+
+    private static SnapshotId[] Prune(StandbyRecord record, ReplicaFacts state)
+    {
+        while (SnapshotRetention.FindSurplus(record, state) is { } surplus)
+        {
+            state = state with { Snapshots = [.. state.Snapshots.Where(snapshot => snapshot != surplus)] };
+        }
+        return [.. state.Snapshots];
+    }
+}
