@@ -171,7 +171,7 @@ internal sealed class Storage
         var size = Quantity.FromBytes(options?["size"]?.AsBytes() ?? UsualBytes);
         if (options?["class"] is { Text: StandbyStorage.ClassName } kind && !_claims.ContainsKey(name))
         {
-            _project.Remarks.Warn(kind, $"{StandbyStorage.Caveat}. It holds at most {size}");
+            _project.Remarks.Warn(kind, $"copies asynchronously, so a failover loses the last seconds. It holds at most {size}");
         }
         return new PersistentVolumeClaim
         {

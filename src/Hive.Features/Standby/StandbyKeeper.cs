@@ -66,7 +66,12 @@ internal sealed partial class StandbyKeeper
     private Watcher Watch<T>() where T : HiveObject
     {
         byte[] prefix = KeySpace.Bytes(ObjectStorage.PrefixOf(KindOf<T>.Definition, ""));
-        return _server.Queen.Store.Watches.Open(new WatchQuery(prefix, KeySpace.End(prefix)), _wake.Set);
+        Watcher watcher = _server.Queen.Store.Watches.Open(new WatchQuery(prefix, KeySpace.End(prefix)), _wake.Set);
+        while (watcher.TryTake(1 << 20, out _))
+        {
+            // A watcher signals only after it was found empty.
+        }
+        return watcher;
     }
 
     /// <summary>Returns false if the class is no longer in use.</summary>
