@@ -55,6 +55,24 @@ public sealed class ReplicaTests
     }
 
     [Fact]
+    public async Task Snapshot_after_a_lost_write_does_not_reach_the_standby()
+    {
+        using var pair = new ReplicaPair();
+        await pair.StartAsync();
+        string image = Path.Combine(pair.Home, "a", "standby", ReplicaPair.Name, "image");
+        await pair.RunAsync($"fallocate -l 13M {image}; mount -o remount,size=$(($(df --output=used {image} | sed 1d) + 64))k {pair.Home}");
+        Assert.Equal("failed", await pair.RunAsync("dd if=/dev/urandom of=file bs=1M count=7 conv=fsync || echo failed"));
+        await pair.RunAsync($"mount -o remount,size=1g {pair.Home}");
+
+        await pair.RoundAsync();
+
+        Assert.True(pair.Primary.Report!.IsBroken);
+        Assert.Single(pair.Standby.Disk.Snapshots());
+        await pair.RoundAsync();
+        Assert.True(pair.Primary.Report is { IsServing: true, Problem: null });
+    }
+
+    [Fact]
     public async Task Idle_volume_makes_no_snapshot_and_no_call()
     {
         using var pair = new ReplicaPair();

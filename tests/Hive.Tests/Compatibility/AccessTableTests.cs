@@ -129,6 +129,8 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("drone PUT /volumes/nothing", "queen"),
         ("drone DELETE /volumes/nothing", "queen"),
         ("drone POST /volumes/nothing/*", "queen"),
+        ("drone POST /standby", "queen"),
+        ("drone GET /replicas/nothing", ""),
         ("drone GET /pods", "queen"),
         ("drone GET /runtime-trial", "drone queen"),
         ("drone GET /stats/summary", "queen"),

@@ -12,6 +12,7 @@ internal sealed class BtrfsImage(string home)
     private readonly string _file = Path.Combine(home, "image");
     private long _grownTo;
     private int _deletions;
+    private volatile bool _hasLostWrites;
 
     public string Root { get; } = Path.Combine(home, "mount");
 
@@ -42,6 +43,7 @@ internal sealed class BtrfsImage(string home)
     {
         Directory.CreateDirectory(Root);
         await BtrfsPrograms.RunAsync("mount", ["-t", "btrfs", "-o", "loop,noatime,discard=async", _file, Root], cancellation);
+        _hasLostWrites = false;
 
         // Where the disk has no direct I/O, the image is only cached twice.
         await BtrfsPrograms.TryRunAsync("losetup", ["--direct-io=on", await DeviceAsync(cancellation)], cancellation);
@@ -72,8 +74,20 @@ internal sealed class BtrfsImage(string home)
         await BtrfsAsync(["qgroup", "limit", $"{bytes}", PathOf(name)], cancellation);
     }
 
-    public Task SyncAsync(CancellationToken cancellation) =>
-        LongWork.RunAsync(() => BtrfsCalls.SyncFileSystem(Root)).WaitAsync(cancellation);
+    /// <summary>The kernel reports a lost write only once, and goes on. So each later sync fails too, until the next mount.</summary>
+    public async Task SyncAsync(CancellationToken cancellation)
+    {
+        if (_hasLostWrites) throw new VolumeException("a write to its image has failed");
+        try
+        {
+            await LongWork.RunAsync(() => BtrfsCalls.SyncFileSystem(Root)).WaitAsync(cancellation);
+        }
+        catch (IOException)
+        {
+            _hasLostWrites = true;
+            throw;
+        }
+    }
 
     /// <summary>Throws if a write does not reach the disk.</summary>
     public async Task ProbeAsync(CancellationToken cancellation)

@@ -8,6 +8,8 @@ namespace Hive.Drone.Shell;
 /// <summary>Carries out the decisions of <see cref="ReplicaPlanner"/> for one volume. The caller runs one method at a time.</summary>
 internal sealed class Replica
 {
+    private const string DiskIsFull = "the node's disk is full";
+
     /// <summary>The kernel frees a deleted snapshot in the background. The next one is given up only after this time.</summary>
     private static readonly TimeSpan ReclaimTime = TimeSpan.FromSeconds(4);
 
@@ -47,6 +49,8 @@ internal sealed class Replica
             return report with { LagSeconds = sender.LagSeconds, TransferProblem = sender.Problem };
         }
     }
+
+    private bool IsDiskFull => _site.Folders.FreeBytes == 0;
 
     /// <summary>Takes the node's role, sends what is new, and frees room. A failure becomes part of the report.</summary>
     public async Task RunRoundAsync(ReplicaOrder order, CancellationToken cancellation)
@@ -174,6 +178,7 @@ internal sealed class Replica
         ReplicaFacts state = await ObserveAsync(order, cancellation);
         if (state.CopyOf(order.Record.Epoch)?.SameAs is not { } snapshot)
         {
+            if (IsDiskFull) throw new VolumeException(DiskIsFull);
             snapshot = PlannerOf(order).NextSnapshot(state, _site.Clock.GetUtcNow().ToUnixTimeSeconds());
             await Disk.TakeSnapshotAsync(snapshot, cancellation);
             _report = _report with { Snapshots = Disk.Snapshots() };
@@ -209,8 +214,7 @@ internal sealed class Replica
     {
         bool isHeld = _site.IsHeld(Disk.Folder);
         bool isWritable = await IsWritableAsync(cancellation);
-        bool staysBroken = _report is { IsBroken: true } && _site.Folders.FreeBytes == 0;
-        if (isWritable && !staysBroken && order.Record.Serial == Stored?.Record.Serial)
+        if (isWritable && !IsDiskFull && order.Record.Serial == Stored?.Record.Serial)
         {
             await ObserveAsync(order, cancellation);
             return;
@@ -222,7 +226,7 @@ internal sealed class Replica
             HasImage = Image.Exists,
             IsHeld = isHeld,
             IsBroken = true,
-            NeedsRemount = !isWritable && isHeld && _site.Folders.FreeBytes > 0,
+            NeedsRemount = !isWritable && isHeld && !IsDiskFull,
             Problem = _problem,
         };
     }
@@ -241,14 +245,15 @@ internal sealed class Replica
         }
     }
 
-    /// <summary>After a failed write, btrfs stays read-only until it is mounted again.</summary>
+    /// <summary>After a failed write, only a new mount shows what the disk really has.</summary>
     private async Task RepairAsync(CancellationToken cancellation)
     {
-        if (_site.Folders.FreeBytes == 0) throw new VolumeException("the node's disk is full");
+        if (IsDiskFull) throw new VolumeException(DiskIsFull);
         if (await IsWritableAsync(cancellation)) return;
-        if (Image.IsMounted && _site.IsHeld(Disk.Folder)) throw new VolumeException("its image is read-only after a failed write");
+        if (Image.IsMounted && _site.IsHeld(Disk.Folder)) throw new VolumeException("a write to its image has failed");
         Image.Unmount();
         _limit = default;
+        _isSwept = false;
         await Image.MountAsync(cancellation);
         await Image.ProbeAsync(cancellation);
     }

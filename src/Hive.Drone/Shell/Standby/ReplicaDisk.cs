@@ -167,6 +167,9 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
     private async Task<bool> TrySnapshotAsync(long epoch, string snapshot, CancellationToken cancellation)
     {
         await image.SnapshotAsync(CopyName(epoch), snapshot, isWritable: false, cancellation);
+
+        // On a full disk, btrfs may drop the content of files and still commit the snapshot.
+        await image.SyncAsync(cancellation);
         return !await image.HasNestedAsync(CopyName(epoch), cancellation);
     }
 
