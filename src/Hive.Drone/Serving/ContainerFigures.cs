@@ -11,7 +11,7 @@ internal sealed class ContainerFigures(MetricsText text, UsageFigures figures)
 {
     private const string Cpu = "Processor time so far.", WorkingSet = "Memory that cannot be taken away without harm.";
     private const string Start = "When the container started, in Unix time.";
-    private const string NodeLabels = "container=\"\",id=\"/\",image=\"\",namespace=\"\",pod=\"\"";
+    private const string NodeLabels = "container=\"\",id=\"/\",image=\"\",name=\"\",namespace=\"\",pod=\"\"";
     private const double Nanoseconds = 1e9;
 
     private static readonly (KernelCounter Counter, string Name, string Help)[] Details =
@@ -52,10 +52,12 @@ internal sealed class ContainerFigures(MetricsText text, UsageFigures figures)
 
     private static string LabelsOf(PodUsage pod) => $"namespace={MetricsText.Quoted(pod.Namespace)},pod={MetricsText.Quoted(pod.Name)}";
 
+    /// <summary>Dashboards select by <c>image!=""</c> and <c>name!=""</c>, so the pod's own samples have those of a sandbox.</summary>
     private static string LabelsOf(PodUsage pod, ContainerUsage? container) =>
         $"container={MetricsText.Quoted(container?.Container ?? "")},"
         + $"id={MetricsText.Quoted($"/pods/{pod.Uid.Value}/{container?.Container}".TrimEnd('/'))},"
-        + $"image={MetricsText.Quoted(container?.Image ?? "")},{LabelsOf(pod)}";
+        + $"image={MetricsText.Quoted(container?.Image ?? Runtimes.BuiltInImages.Pause)},"
+        + $"name={MetricsText.Quoted($"k8s_{container?.Container ?? "POD"}_{pod.Name}_{pod.Namespace}_{pod.Uid.Value}")},{LabelsOf(pod)}";
 
     private static double Seconds(UsageCounters counters) => counters.CpuNanoseconds / Nanoseconds;
 

@@ -37,6 +37,7 @@ internal static class AddOnChecks
             && patterns.All(pattern => Regex.IsMatch(page, "^" + pattern, RegexOptions.Multiline)));
         await ShowsAsync("/metrics/cadvisor", """container_memory_rss\{container="main",.*pod="web"\} [1-9]\d* \d{13}$""",
             """container_spec_memory_limit_bytes\{.*pod="web"\} 67108864 """, """container_spec_cpu_quota\{.*pod="web"\} 50000 """,
+            """container_last_seen\{.*image="[^"]+",name="k8s_main_web_default_""",
             """container_cpu_cfs_throttled_periods_total\{.*pod="web"\} \d""");
         await ShowsAsync("/metrics/resource", """pod_memory_working_set_bytes\{namespace="default",pod="web"\} [1-9]""",
             """container_start_time_seconds\{container="main",namespace="default",pod="web"\} \d{10} """, "resource_scrape_error 0");

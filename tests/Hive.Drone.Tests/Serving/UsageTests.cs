@@ -29,9 +29,10 @@ public sealed class UsageTests
 
         string figures = await queen.GetStringAsync($"https://127.0.0.1:{drone.Daemon.Port}/metrics/cadvisor");
         Assert.Matches(
-            """container_cpu_usage_seconds_total\{container="main",id="[^"]+",image="[^"]+",namespace="default",pod="busy"\} 0*[1-9.]""",
+            """container_cpu_usage_seconds_total\{container="main",id="[^"]+",image="[^"]+","""
+            + """name="k8s_main_busy_default_[^"]+",namespace="default",pod="busy"\} 0*[1-9.]""",
             figures);
-        Assert.Matches("""container_memory_working_set_bytes\{container="",id="/",image="",namespace="",pod=""\} \d{7}""", figures);
+        Assert.Matches("""container_memory_working_set_bytes\{container="",id="/",image="",name="",namespace="",pod=""\} \d{7}""", figures);
     }
 
     [Fact]
