@@ -58,7 +58,9 @@ public sealed class StatusBatches(ObjectStorage storage, StoreClient store, ApiL
                 bool isOver = report.Removed && next.Metadata.DeletionTimestamp is not null;
                 // Nothing is left to stop. So the write that removes the last finalizer also removes the object.
                 if (isOver) next = next with { Metadata = next.Metadata with { DeletionGracePeriodSeconds = 0 } };
-                bool removes = isOver && next.Metadata.Finalizers.Count == 0;
+                bool leaves = isOver && next.Metadata.Finalizers.Count == 0;
+                // Watchers must see the final phase, so one write stores it, and the next one removes the pod.
+                bool removes = leaves && next.Status.Phase == pod.Value.Status.Phase;
                 byte[] encoded = storage.Encode(Pods, next);
                 bool same = !removes && encoded.AsSpan().SequenceEqual(pod.Kv.Value.Span);
                 if (same && attempt > 0) return new PodOutcome(uid, "Committed", pod.Value.Metadata.ResourceVersion);
@@ -66,7 +68,7 @@ public sealed class StatusBatches(ObjectStorage storage, StoreClient store, ApiL
                 {
                     Outcome<Revision?> committed = await CommitAsync(node, lease, pod, removes ? null : encoded, cancellation);
                     if (!committed.TryGet(out Revision? revision, out error)) return error;
-                    if (revision is { } written) return new PodOutcome(uid, "Committed", written.ToString());
+                    if (revision is { } written && removes == leaves) return new PodOutcome(uid, "Committed", written.ToString());
                 }
             }
             Outcome<StoreSnapshot> fresh = await store.FreshAsync(cancellation);
@@ -100,6 +102,8 @@ public sealed class StatusBatches(ObjectStorage storage, StoreClient store, ApiL
         PodStatus next = status.Value;
         // Keep what the drone does not know: conditions of others, the QoS class, the nominated node.
         HashSet<string> told = [.. next.Conditions.Select(condition => condition.Type)];
+        // The drone leaves these out once a resize is complete.
+        told.UnionWith([PodConditionType.PodResizePending, PodConditionType.PodResizeInProgress]);
         bool ended = pod.Status.Phase is "Succeeded" or "Failed" && next.Phase is not ("Succeeded" or "Failed");
         if (ended) return StatusErrors.BadRequest($"a pod that is {pod.Status.Phase} cannot become {next.Phase}");
         return pod with
