@@ -27,9 +27,9 @@ public static class HiveVersion
 
     /// <summary>
     /// The etcd version of the API that Hive serves. Clients enable features by it. For example, a
-    /// Kubernetes API server uses progress requests from 3.5.13 on.
+    /// Kubernetes API server uses progress requests from 3.5.13 on, and kubeadm demands 3.5.24.
     /// </summary>
-    public const string Etcd = "3.5.21";
+    public const string Etcd = "3.5.24";
 
     /// <summary>
     /// The version that servers and nodes report to Kubernetes clients, in the form that Kubernetes

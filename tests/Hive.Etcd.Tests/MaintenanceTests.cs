@@ -17,7 +17,7 @@ public sealed class MaintenanceTests : ServerFixture
         await PutAsync("a", "1");
         var status = (await Client.CallAsync(Maintenance + "Status", new StatusRequest(), StatusResponse.Parser)).Response!;
         Assert.Equal((DirectQueen.Id.Value, 2ul, 2ul, 2ul), (status.Leader, status.RaftTerm, status.RaftIndex, status.RaftAppliedIndex));
-        Assert.Equal("3.5.21", status.Version);
+        Assert.Equal("3.5.24", status.Version);
         Assert.Empty(status.Errors);
         Queen.Leader = MemberId.None;
         status = (await Client.CallAsync(Maintenance + "Status", new StatusRequest(), StatusResponse.Parser)).Response!;

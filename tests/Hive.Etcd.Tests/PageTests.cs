@@ -41,7 +41,7 @@ public sealed class PageTests : ServerFixture
     {
         var version = await GetAsync("/version");
         Assert.Equal("application/json", version.Type);
-        Assert.Contains("\"etcdserver\":\"3.5.21\",\"etcdcluster\":\"3.5.0\"", version.Text, StringComparison.Ordinal);
+        Assert.Contains("\"etcdserver\":\"3.5.24\",\"etcdcluster\":\"3.5.0\"", version.Text, StringComparison.Ordinal);
         Assert.Equal((HttpStatusCode.NotFound, "404 page not found\n"), ((await GetAsync("/")).Status, (await GetAsync("/nothing")).Text));
         using var content = new StringContent("");
         Assert.Equal(HttpStatusCode.MethodNotAllowed, (await Http.PostAsync(new Uri("/health", UriKind.Relative), content)).StatusCode);

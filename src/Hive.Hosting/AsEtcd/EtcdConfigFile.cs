@@ -6,7 +6,7 @@ using Hive.Platform;
 
 namespace Hive.Hosting.AsEtcd;
 
-/// <summary>The YAML file of <c>--config-file</c>. Its keys are the names of the flags, except in three sections.</summary>
+/// <summary>The YAML file of <c>--config-file</c>. Its keys are the names of the flags, except in four sections.</summary>
 internal static class EtcdConfigFile
 {
     private static readonly YamlBounds Bounds = new(Nodes: 10_000, ObjectLimits.Depth, Characters: 1 << 20);
@@ -17,6 +17,7 @@ internal static class EtcdConfigFile
         ["client-transport-security"] = "",
         ["peer-transport-security"] = "peer-",
         ["socket-options"] = "socket-",
+        ["discovery-config"] = "discovery-",
     };
 
     private static readonly Dictionary<string, string> OtherNames = new(StringComparer.Ordinal)
@@ -57,6 +58,8 @@ internal static class EtcdConfigFile
 
     private static void Set(EtcdFlags flags, string name, JsonNode? value, string source)
     {
+        // etcd 3.6 has the addresses of its discovery one level deeper.
+        if (name == "discovery-client" && value is JsonObject client) (name, value) = ("discovery-endpoints", client["endpoints"]);
         string text = value switch
         {
             JsonObject => throw new UsageException($"{source} must not be a mapping"),
@@ -66,11 +69,11 @@ internal static class EtcdConfigFile
         if (EtcdFlagTable.Find(OtherNames.GetValueOrDefault(name, name)) is not { Name: not ("version" or "config-file") } flag)
         {
             // etcd passes over such keys. One that was meant to restrict access must not be lost without a word.
-            if (text.Length > 0) flags.Warnings.Add($"{source} is no setting of etcd 3.5, and has no effect");
+            if (text.Length > 0) flags.Warnings.Add($"{source} is no setting of etcd 3.5 or 3.6, and has no effect");
             return;
         }
         // In the file, this duration is a number of nanoseconds.
-        bool isNanoseconds = name == "experimental-watch-progress-notify-interval" && text.Length > 0 && text.All(char.IsAsciiDigit);
+        bool isNanoseconds = flag.Key == "experimental-watch-progress-notify-interval" && text.Length > 0 && text.All(char.IsAsciiDigit);
         flags.Set(flag, isNanoseconds ? text + "ns" : text, source);
     }
 }

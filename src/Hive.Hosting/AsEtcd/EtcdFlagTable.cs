@@ -2,9 +2,21 @@ using static Hive.Hosting.AsEtcd.FlagUse;
 
 namespace Hive.Hosting.AsEtcd;
 
-/// <summary>All flags of etcd 3.5. The parser and the reference page follow this table.</summary>
+/// <summary>All flags of etcd 3.5 and 3.6. The parser and the reference page follow this table.</summary>
 internal static class EtcdFlagTable
 {
+    private const string Experimental = "experimental-";
+
+    /// <summary>Flags that etcd 3.6 takes with and without the prefix <c>experimental-</c>.</summary>
+    private static readonly string[] Renamed =
+    [
+        "bootstrap-defrag-threshold-megabytes", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval",
+        "corrupt-check-time", "distributed-tracing-address", "distributed-tracing-instance-id", "distributed-tracing-sampling-rate",
+        "distributed-tracing-service-name", "downgrade-check-time", "enable-distributed-tracing", "memory-mlock",
+        "peer-skip-client-san-verification", "snapshot-catchup-entries", "warning-apply-duration", "warning-unary-request-duration",
+        "watch-progress-notify-interval",
+    ];
+
     /// <summary>Each entry has the form <c>name=default</c>, or <c>name</c> if the default is empty.</summary>
     public static IReadOnlyList<EtcdFlag> All { get; } =
     [
@@ -35,6 +47,7 @@ internal static class EtcdFlagTable
             "auth-token=simple"),
         .. Of(Honoured, "`default`, `stderr`, `stdout` and `systemd/journal` all mean standard error. Files are refused",
             "log-outputs=default"),
+        .. Of(Honoured, "a gate counts as the switch of etcd 3.5 that it replaces. None of these has an effect", EtcdFeatureGates.Flag),
 
         .. Of(Unused, "Hive sends a heartbeat every 50 ms, and has its own limits for connections", "heartbeat-interval=100",
             "initial-election-tick-advance=true", "raft-read-timeout=5s", "raft-write-timeout=5s"),
@@ -56,7 +69,14 @@ internal static class EtcdFlagTable
             "grpc-keepalive-min-time=5s", "grpc-keepalive-interval=2h", "grpc-keepalive-timeout=20s", "socket-reuse-address=false"),
         .. Of(Unused, "new passwords are hashed with PBKDF2", "bcrypt-cost=10"),
         .. Of(Unused, "the JSON gateway opens no connection of its own", "client-cert-file", "client-key-file"),
-        .. Of(Unused, "Hive has one form of logs and metrics, and no profiler of Go", "logger=zap", "metrics=basic", "enable-pprof=false"),
+        .. Of(Unused, "Hive has one form of logs and metrics, and no profiler of Go", "logger=zap", "metrics=basic", "enable-pprof=false",
+            "log-format=json", "experimental-warning-unary-request-duration=300ms"),
+        .. Of(Unused, "Hive traces no etcd calls", "experimental-enable-distributed-tracing=false"),
+        .. Of(Unused, "Hive limits only the number of all members", "max-learners=1"),
+        .. Of(Unused, "Hive has no discovery", "discovery-token",
+            "discovery-dial-timeout=2s", "discovery-request-timeout=5s", "discovery-keepalive-time=2s", "discovery-keepalive-timeout=6s",
+            "discovery-insecure-transport=true", "discovery-insecure-skip-tls-verify=false", "discovery-cert", "discovery-key",
+            "discovery-cacert", "discovery-user", "discovery-password"),
         .. Of(Unused, "it belongs to a feature that Hive does not have", "discovery-fallback=proxy", "discovery-proxy",
             "discovery-srv-name",
             "proxy-failure-wait=5000", "proxy-refresh-interval=30000", "proxy-dial-timeout=1000", "proxy-write-timeout=5000",
@@ -64,7 +84,7 @@ internal static class EtcdFlagTable
             "experimental-distributed-tracing-address", "experimental-distributed-tracing-service-name",
             "experimental-distributed-tracing-instance-id", "experimental-distributed-tracing-sampling-rate"),
 
-        .. Of(Refused, "Hive has no discovery; list the members in `--initial-cluster`", "discovery", "discovery-srv"),
+        .. Of(Refused, "Hive has no discovery; list the members in `--initial-cluster`", "discovery", "discovery-srv", "discovery-endpoints"),
         .. Of(Refused, "Hive does not serve the v2 API; move its clients to v3", "enable-v2=false", "experimental-enable-v2v3",
             "proxy=off"),
         .. Of(Refused, "restore a snapshot with `hive snapshot restore --data-dir` instead", "force-new-cluster=false"),
@@ -73,14 +93,17 @@ internal static class EtcdFlagTable
         .. Of(Refused, "the JSON gateway is always on, with the same checks as gRPC; remove the flag", "enable-grpc-gateway=true"),
         .. Of(Refused, "Hive does not share its ports; remove the flag", "socket-reuse-port=false"),
         .. Of(Refused, "Hive logs to standard error; let the service manager rotate it", "enable-log-rotation=false"),
-        .. Of(Refused, "Hive traces no etcd calls; remove the flag", "experimental-enable-distributed-tracing=false"),
     ];
 
     /// <summary>Null if etcd has no such flag.</summary>
     public static EtcdFlag? Find(string name) => All.FirstOrDefault(flag => flag.Name == name);
 
     private static IEnumerable<EtcdFlag> Of(FlagUse use, string note, params string[] flags) =>
-        flags.Select(flag => flag.Split('=')).Select(parts => new EtcdFlag(parts[0], parts.ElementAtOrDefault(1) ?? "", use, note));
+        flags.Select(flag => flag.Split('=')).Select(parts => new EtcdFlag(parts[0], parts.ElementAtOrDefault(1) ?? "", use, note))
+            .SelectMany(WithNewName);
+
+    private static EtcdFlag[] WithNewName(EtcdFlag flag) =>
+        Array.Find(Renamed, name => Experimental + name == flag.Name) is { } renamed ? [flag with { Name = renamed }, flag] : [flag];
 
     /// <summary>The flags that <c>hive snapshot restore</c> takes too.</summary>
     public static readonly string[] OfRestore =

@@ -13,7 +13,7 @@ internal sealed class EtcdFlags
     public List<string> Warnings { get; } = [];
 
     /// <summary>The value of a flag, or its default.</summary>
-    public string this[string name] => _given.TryGetValue(name, out var given) ? given.Value : Known(name).Default;
+    public string this[string name] => _given.TryGetValue(Known(name).Key, out var given) ? given.Value : Known(name).Default;
 
     /// <exception cref="UsageException">A flag is unknown, malformed or refused.</exception>
     public static EtcdFlags Read(IReadOnlyList<string> words, IReadOnlyDictionary<string, string> environment)
@@ -35,6 +35,7 @@ internal sealed class EtcdFlags
         {
             foreach (string variable in variables) flags.ReadVariable(variable, environment[variable]);
         }
+        flags.ReadGates();
         flags.CheckUse();
         return flags;
     }
@@ -43,20 +44,20 @@ internal sealed class EtcdFlags
     /// <param name="source">How the user wrote the flag, for messages.</param>
     public void Set(EtcdFlag flag, string value, string source)
     {
-        _given[flag.Name] = (value, source);
-        if (value.Length == 0) _given.Remove(flag.Name);
-        else if (flag.IsSwitch)
-        {
-            _given[flag.Name] = (value switch
-            {
-                "1" or "t" or "T" or "true" or "TRUE" or "True" => "true",
-                "0" or "f" or "F" or "false" or "FALSE" or "False" => "false",
-                _ => throw Wrong(flag.Name, "it needs true or false"),
-            }, source);
-        }
+        _given[flag.Key] = (value, source);
+        if (value.Length == 0) _given.Remove(flag.Key);
+        else if (flag.IsSwitch) _given[flag.Key] = (SwitchValue(value) ?? throw Wrong(flag.Name, "it needs true or false"), source);
     }
 
-    public bool Has(string name) => _given.ContainsKey(Known(name).Name);
+    /// <summary>Converts Go's spellings to <c>true</c> or <c>false</c>. Returns null for another text.</summary>
+    public static string? SwitchValue(string text) => text switch
+    {
+        "1" or "t" or "T" or "true" or "TRUE" or "True" => "true",
+        "0" or "f" or "F" or "false" or "FALSE" or "False" => "false",
+        _ => null,
+    };
+
+    public bool Has(string name) => _given.ContainsKey(Known(name).Key);
 
     public bool IsOn(string name) => this[name] == "true";
 
@@ -77,7 +78,7 @@ internal sealed class EtcdFlags
 
     /// <summary>An error that names the flag as the user wrote it, and its value.</summary>
     public UsageException Wrong(string name, string reason) =>
-        new($"{(_given.TryGetValue(name, out var given) ? given.Source : "--" + name)} is \"{this[name]}\": {reason}");
+        new($"{(_given.TryGetValue(Known(name).Key, out var given) ? given.Source : "--" + name)} is \"{this[name]}\": {reason}");
 
     private static EtcdFlag Known(string name) => EtcdFlagTable.Find(name) ?? throw Invariant.Fail($"no flag {name}");
 
@@ -90,7 +91,7 @@ internal sealed class EtcdFlags
             if (parts[0] is not ['-', _, ..] || EtcdFlagTable.Find(parts[0][(parts[0][1] == '-' ? 2 : 1)..]) is not { } flag)
             {
                 throw new UsageException(
-                    $"\"{parts[0]}\" is no flag of etcd 3.5. `hive etcd --help` lists them; a switch takes its value after =");
+                    $"\"{parts[0]}\" is no flag of etcd 3.5 or 3.6. `hive etcd --help` lists them; a switch takes its value after =");
             }
             string value = parts.Length == 2 ? parts[1]
                 : flag.IsSwitch ? "true"
@@ -106,16 +107,28 @@ internal sealed class EtcdFlags
         // Images of etcd set ETCD_VERSION to a number.
         if (EtcdFlagTable.All.FirstOrDefault(known => known.Variable == variable) is not { Name: not "version" } flag)
         {
-            Warnings.Add($"{variable} is no setting of etcd 3.5, and has no effect");
+            Warnings.Add($"{variable} is no setting of etcd 3.5 or 3.6, and has no effect");
             return;
         }
-        if (Has(flag.Name)) throw new UsageException($"both --{flag.Name} and {variable} are set; remove one of them");
-        Set(flag, value, variable);
+        if (!_given.TryGetValue(flag.Key, out var given)) Set(flag, value, variable);
+        else if (given.Source != $"--{flag.Name}") Warnings.Add($"{variable} has no effect, because {given.Source} is the same setting");
+        else throw new UsageException($"both --{flag.Name} and {variable} are set; remove one of them");
     }
+
+    private void ReadGates()
+    {
+        if (EtcdFeatureGates.Apply(this) is not { } problem) return;
+        UsageException wrong = Wrong(EtcdFeatureGates.Flag, problem);
+        if (IsOnCommandLine(EtcdFeatureGates.Flag)) throw wrong;
+        // Earlier releases passed over this variable and key, so a member that has them still starts.
+        Warnings.Add(wrong.Message);
+    }
+
+    private bool IsOnCommandLine(string name) => _given[name].Source == $"--{name}";
 
     private void CheckUse()
     {
-        EtcdFlag[] changed = [.. EtcdFlagTable.All.Where(flag => this[flag.Name] != flag.Default)];
+        EtcdFlag[] changed = [.. EtcdFlagTable.All.Where(flag => flag.Name == flag.Key && this[flag.Name] != flag.Default)];
         string[] refused = [.. changed.Where(flag => flag.Use == FlagUse.Refused).Select(flag => Wrong(flag.Name, flag.Note).Message)];
         if (refused.Length > 0) throw new UsageException(string.Join(". ", refused));
         string[] unused = [.. changed.Where(flag => flag.Use == FlagUse.Unused).GroupBy(flag => flag.Note, flag => _given[flag.Name].Source)

@@ -62,6 +62,14 @@ public sealed class EtcdSnapshotTests
     }
 
     [Fact]
+    public void Storage_version_of_etcd_3_6_changes_nothing()
+    {
+        StoreSnapshot state = State(EtcdDatabase.Sample().Raw("meta", "storageVersion"u8.ToArray(), "3.6.0"u8.ToArray()));
+
+        Assert.Equal((9, 5, State(EtcdDatabase.Sample()).KeyCount), (state.Revision.Value, state.CompactedAt, state.KeyCount));
+    }
+
+    [Fact]
     public void Unfinished_compaction_is_finished()
     {
         StoreSnapshot state = State(new EtcdDatabase().Compact(2).Compact(9, "scheduledCompactRev").Delete(4, "gone")

@@ -28,7 +28,7 @@ public sealed class EtcdFlagTests : IDisposable
     [Fact]
     public void Every_unused_flag_is_named_in_one_warning()
     {
-        EtcdFlag[] unused = [.. EtcdFlagTable.All.Where(flag => flag.Use == FlagUse.Unused)];
+        EtcdFlag[] unused = [.. EtcdFlagTable.All.Where(flag => flag.Use == FlagUse.Unused).DistinctBy(flag => flag.Key)];
 
         string warning = Assert.Single(Read(string.Join(' ', unused.Select(Changed))).Warnings);
 
@@ -46,6 +46,9 @@ public sealed class EtcdFlagTests : IDisposable
     [Theory]
     [InlineData("--nam x", "\"--nam\" is no flag")]
     [InlineData("--auto-tls true", "\"true\" is no flag")]
+    [InlineData("--feature-gates=Other=true", "has no gate Other")]
+    [InlineData("--feature-gates=InitialCorruptCheck", "needs =true or =false")]
+    [InlineData("--watch-progress-notify-interval=soon", "--watch-progress-notify-interval is")]
     [InlineData("--name", "--name needs a value")]
     [InlineData("--auto-tls=yes", "true or false")]
     [InlineData("--client-cert-auth=", "true or false")]
@@ -104,6 +107,42 @@ public sealed class EtcdFlagTests : IDisposable
         Assert.Equal(TimeSpan.FromHours(8), EtcdSettings.History(Read("--auto-compaction-retention=8")).Age);
         Assert.Equal(TimeSpan.FromMinutes(5), EtcdSettings.History(Read("--auto-compaction-retention=5m")).Age);
         Assert.Equal(9, EtcdSettings.History(Read("--auto-compaction-mode=revision --auto-compaction-retention=9")).Revisions);
+    }
+
+    [Fact]
+    public void Flags_that_kubeadm_gives_etcd_3_6_are_taken()
+    {
+        EtcdFlags flags = Read("--feature-gates=InitialCorruptCheck=true --watch-progress-notify-interval=5s");
+
+        Assert.Equal(TimeSpan.FromSeconds(5), Server(flags).Limits.WatchProgressInterval);
+        Assert.Contains("the gate InitialCorruptCheck", Assert.Single(flags.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Variables_that_earlier_releases_passed_over_stop_no_member()
+    {
+        EtcdFlags flags = Read(
+            "--experimental-watch-progress-notify-interval=5s", "ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL=9s", "ETCD_FEATURE_GATES=Other");
+
+        Assert.Equal(("5s", 2), (flags["watch-progress-notify-interval"], flags.Warnings.Count));
+    }
+
+    [Fact]
+    public void Configuration_file_of_etcd_3_6_is_read_unless_it_needs_discovery()
+    {
+        string file = _scratch["etcd.yml"];
+        File.WriteAllText(file, """
+            watch-progress-notify-interval: 5000000000
+            peer-transport-security: {skip-client-san-verification: true}
+            """);
+
+        EtcdFlags flags = Read($"--config-file={file}");
+
+        Assert.Equal(TimeSpan.FromSeconds(5), Server(flags).Limits.WatchProgressInterval);
+        Assert.True(flags.IsOn("experimental-peer-skip-client-san-verification"));
+        File.WriteAllText(file, "discovery-config: {token: a, client: {endpoints: [b]}}");
+        var refused = Assert.Throws<UsageException>(() => Read($"--config-file={file}"));
+        Assert.Contains("no discovery", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
