@@ -14,22 +14,29 @@ public sealed class CelEnvironment
 
     private readonly SortedDictionary<string, CelType> _variables = new(StringComparer.Ordinal);
     private readonly FunctionTable _functions;
+    private readonly Func<string, CelType?>? _messages;
 
     /// <param name="libraries">Functions in addition to those that are always available.</param>
     public CelEnvironment(IEnumerable<KeyValuePair<string, CelType>> variables, params IEnumerable<Overload> libraries)
-        : this(variables, new FunctionTable([.. StandardLibrary.All, .. libraries]))
+        : this(variables, new FunctionTable([.. StandardLibrary.All, .. libraries]), null)
     {
     }
 
-    private CelEnvironment(IEnumerable<KeyValuePair<string, CelType>> variables, FunctionTable functions)
+    private CelEnvironment(IEnumerable<KeyValuePair<string, CelType>> variables, FunctionTable functions, Func<string, CelType?>? messages)
     {
+        _messages = messages;
         _functions = functions;
         foreach (var (name, type) in variables) _variables[name] = type;
     }
 
     /// <summary>The same functions with additional variables.</summary>
     public CelEnvironment With(params IEnumerable<KeyValuePair<string, CelType>> variables) =>
-        new([.. _variables, .. variables], _functions);
+        new([.. _variables, .. variables], _functions, _messages);
+
+    /// <summary>The same environment with message literals, and with additional functions.</summary>
+    /// <param name="findType">Gives the type for the name of a literal, or null.</param>
+    public CelEnvironment WithMessages(Func<string, CelType?> findType, params IEnumerable<Overload> functions) =>
+        new(_variables, _functions.With(functions), findType);
 
     /// <summary>
     /// Parses an expression and checks its types. <paramref name="error"/> describes the first
@@ -43,7 +50,7 @@ public sealed class CelEnvironment
             error = $"ERROR: <input>:1:1: expression code point size exceeds limit: size: {source.Length}, limit {SourceLength}";
             return null;
         }
-        var checker = new Checker(_variables);
+        var checker = new Checker(_variables) { Messages = _messages };
         var (read, wrong) = Parser.Parse(source, _functions, checker.Object);
         if (read is null)
         {

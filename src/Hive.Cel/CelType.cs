@@ -64,12 +64,20 @@ public sealed class CelType
         Fields = fields,
     };
 
+    /// <summary>An object type that has every field, with any type.</summary>
+    public static CelType OpenObject(string name) => new(CelTypeKind.Object, name) { OtherFields = Dyn };
+
     public CelTypeKind Kind { get; }
     public string Name { get; }
     public IReadOnlyList<CelType> Parameters { get; }
 
     /// <summary>Only for <see cref="CelTypeKind.Object"/>.</summary>
     public IReadOnlyDictionary<string, CelType> Fields { get; private init; }
+
+    private CelType? OtherFields { get; init; }
+
+    /// <summary>The type of a field. Null if the object has no such field.</summary>
+    internal CelType? FindField(string name) => Fields.GetValueOrDefault(name) ?? OtherFields;
 
     internal bool IsOpen => this == Open || Parameters.Any(parameter => parameter.IsOpen);
 

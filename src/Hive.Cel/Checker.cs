@@ -15,6 +15,9 @@ internal sealed class Checker(IReadOnlyDictionary<string, CelType> variables)
     /// <summary>True where the elements of a literal may have different types.</summary>
     public bool AllowsMixedLiterals { get; set; }
 
+    /// <summary>Finds the type of a message literal by its name.</summary>
+    public Func<string, CelType?>? Messages { get; init; }
+
     public static string Undeclared(string name) => $"undeclared reference to '{name}' (in container '')";
 
     /// <summary>True if a name with dots is a variable or a type, and no local variable hides it.</summary>

@@ -46,9 +46,7 @@ internal sealed class Select(int position, Expression target, string member, boo
     {
         CelTypeKind.Dyn => CelType.Dyn,
         CelTypeKind.Map => from.Parameters[1],
-        CelTypeKind.Object => from.Fields.TryGetValue(member, out CelType? type)
-            ? type
-            : checker.Error(Position, $"undefined field '{member}'"),
+        CelTypeKind.Object => from.FindField(member) ?? checker.Error(Position, $"undefined field '{member}'"),
         _ => checker.Error(Position, $"type '{from}' does not support field selection"),
     };
 }

@@ -175,6 +175,9 @@ internal sealed class FunctionTable
         }
     }
 
+    public FunctionTable With(IEnumerable<Overload> more) =>
+        new(_functions.Values.Concat(_methods.Values).SelectMany(same => same).Concat(more));
+
     public bool Has(string function) => _functions.ContainsKey(function);
 
     public IReadOnlyList<Overload> Find(string name, bool isMethod) => (isMethod ? _methods : _functions).GetValueOrDefault(name) ?? [];

@@ -133,6 +133,11 @@ internal sealed class Parser
                 Expect("]");
                 value = Call(at, optional ? "_[?_]" : "_[_]", null, [value, index]);
             }
+            else if (_token.Is("{") && value.Path is { } typeName)
+            {
+                int at = Advance().Position;
+                value = new MessageLiteral(at, typeName, Entries("}", Field));
+            }
             else
             {
                 return value;
@@ -214,6 +219,15 @@ internal sealed class Parser
         Expression key = ReadExpression();
         Expect(":");
         return (optional, key, ReadExpression());
+    }
+
+    private (bool Optional, Expression Key, Expression Value) Field()
+    {
+        bool optional = Take("?");
+        if (_token.Kind != TokenKind.Identifier) Unexpected();
+        Token name = Advance();
+        Expect(":");
+        return (optional, new Literal(name.Position, name.Text), ReadExpression());
     }
 
     private List<Expression> Arguments()

@@ -209,6 +209,7 @@ internal static class ValueText
         CelType => CelType.Type,
         CelOptional => CelType.OptionalOf(CelType.Dyn),
         CelOpaque opaque => opaque.Type,
+        CelMessage message => message.Type,
         CelMap => CelType.MapOf(CelType.Dyn, CelType.Dyn),
         _ => CelType.ListOf(CelType.Dyn),
     };
