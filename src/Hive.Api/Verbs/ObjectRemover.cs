@@ -38,7 +38,9 @@ public sealed class ObjectRemover(
             if (Precondition(kind, name, options.Preconditions, current.Value) is { } failed) return failed;
             if (!(await ShownAsync(kind, current, cancellation)).TryGet(out HiveObject? shown, out error)) return error;
             if (await writer.AdmitDeleteAsync(kind, at, shown, intent, cancellation) is { } refused) return refused;
-            HiveObject dying = Deletion.Request(mark(current.Value), options, Time.From(time.GetUtcNow()));
+            DeleteOptions completed = Deletion.WithDefaultPolicy(current.Value, options);
+            if (attempt == 0 && completed != options) intent.Warn(OrphanWarning(kind));
+            HiveObject dying = Deletion.Request(mark(current.Value), completed, Time.From(time.GetUtcNow()));
             bool dryRun = options.DryRun.Count > 0;
             if (Deletion.IsDue(dying))
             {
@@ -82,6 +84,9 @@ public sealed class ObjectRemover(
         if (!outcome.TryGet(out ApplyResult? applied, out StatusError? error)) return error;
         return new Outcome<Revision?>(applied.Result is TxnResult { Succeeded: true } done ? done.Responses[^1].Revision : null);
     }
+
+    private static string OrphanWarning(KindDefinition kind) =>
+        $"child pods are preserved by default when {kind.Plural} are deleted; set propagationPolicy=Background to remove them";
 
     private static StatusError? Forbidden(KindDefinition kind, string name) =>
         kind.Kind == "Namespace" && NamespaceLifecycle.IsProtected(name)

@@ -67,6 +67,19 @@ public static class Deletion
         return marked is Namespace space ? space with { Status = space.Status with { Phase = NamespacePhase.Terminating } } : marked;
     }
 
+    /// <summary>
+    /// The options of a client's request with the kind's default. As in Kubernetes, a Job and a
+    /// ReplicationController leave their pods behind, unless a policy or a finalizer says otherwise.
+    /// </summary>
+    public static DeleteOptions WithDefaultPolicy(HiveObject value, DeleteOptions options)
+    {
+        bool isChosen = options.PropagationPolicy is not null
+            || options.OrphanDependents is not null
+            || value.Metadata.Finalizers.Contains(ForegroundFinalizer);
+        bool orphans = !isChosen && value is Job or ReplicationController;
+        return orphans ? options with { PropagationPolicy = DeletionPropagation.Orphan } : options;
+    }
+
     /// <summary>The metadata of a new claim or volume, with its finalizer. One that is stored without it gets it at its deletion.</summary>
     internal static ObjectMeta WithProtection(HiveObject value) =>
         Protection(value) is { } protection && !value.Metadata.Finalizers.Contains(protection)

@@ -40,7 +40,7 @@ export async function actions(about) {
     canPatch && canEvict && button('Drain', () => drain(about)),
     canDelete && button('Delete', async () => {
       if (!await ask(`Delete ${resource.kind} ${object}?`, [], 'Delete it', 'danger')) return '';
-      await send('DELETE', path);
+      await send('DELETE', `${path}?propagationPolicy=Background`);
       location.hash = `#/list/${resource.group}/${resource.name}`;
       return `${object} is being deleted.`;
     }, 'danger'),
