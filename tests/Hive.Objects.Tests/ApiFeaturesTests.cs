@@ -22,6 +22,18 @@ public sealed class ApiFeaturesTests
     }
 
     [Fact]
+    public void Address_that_a_service_asks_of_cilium_gets_a_warning()
+    {
+        var service = new Service
+        {
+            Metadata = new() { Annotations = StringMap.Of(("lbipam.cilium.io/ips", "192.0.2.1")) },
+            Spec = new() { Type = ServiceType.LoadBalancer },
+        };
+
+        Assert.EndsWith("use spec.loadBalancerIP", Assert.Single(KindOf<Service>.Definition.WarningsOf(service)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Autoscaler_without_the_group_of_its_target_is_accepted_with_a_warning()
     {
         KindDefinition kind = KindOf<HorizontalPodAutoscaler>.Definition;
