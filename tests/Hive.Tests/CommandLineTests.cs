@@ -79,6 +79,10 @@ public sealed class CommandLineTests(SmallCluster small) : IClassFixture<SmallCl
     }
 
     [Fact]
+    public async Task Node_without_a_driver_has_a_CSINode() =>
+        Assert.Matches("^drone-1 +0 ", (await small.Cluster.KubectlAsync("get", "csinodes", "--no-headers")).Must().Output);
+
+    [Fact]
     public async Task Server_and_node_report_the_same_version()
     {
         string server = (await small.Cluster.KubectlAsync("get", "--raw", "/version")).Must().Output;

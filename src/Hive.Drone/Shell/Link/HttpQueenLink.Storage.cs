@@ -8,6 +8,9 @@ public sealed partial class HttpQueenLink
 {
     private const string StorageGroup = "/apis/storage.k8s.io/v1", NodeIds = "csi.volume.kubernetes.io/nodeid";
 
+    /// <summary>The uid of the Node that is known to have a CSINode.</summary>
+    private string _csiNodeOwner = "";
+
     public Task<LinkAnswer<CSIDriver>> GetDriverAsync(string name, CancellationToken cancellation) =>
         GetAsync<CSIDriver>($"{StorageGroup}/csidrivers/{Uri.EscapeDataString(name)}", cancellation);
 
@@ -60,20 +63,30 @@ public sealed partial class HttpQueenLink
         return await MergeAsync(path, new JsonObject { ["metadata"] = metadata }, cancellation);
     }
 
-    private async Task<LinkAnswer<bool>> ListDriversAsync(Node node, IReadOnlyList<CSINodeDriver> drivers, CancellationToken cancellation)
+    /// <summary>As with a kubelet, a node without drivers has a CSINode too. After a failure, the next registration tries again.</summary>
+    private async Task EnsureCsiNodeAsync(Node node, CancellationToken cancellation)
     {
-        string path = $"{StorageGroup}/csinodes/{Uri.EscapeDataString(node.Name)}";
+        if (_csiNodeOwner == node.Metadata.Uid) return;
+        ApiAnswer created = await CreateCsiNodeAsync(node, [], cancellation);
+        if (created.Ok || created.Code == 409) _csiNodeOwner = node.Metadata.Uid;
+    }
+
+    private Task<ApiAnswer> CreateCsiNodeAsync(Node node, IReadOnlyList<CSINodeDriver> drivers, CancellationToken cancellation)
+    {
         var owner = new OwnerReference { ApiVersion = "v1", Kind = "Node", Name = node.Name, Uid = node.Metadata.Uid };
         var wanted = new CSINode
         {
             Metadata = new ObjectMeta { Name = node.Name, OwnerReferences = [owner] },
             Spec = new CSINodeSpec { Drivers = drivers },
         };
+        return client.CreateAsync(Bound($"{StorageGroup}/csinodes"), HiveJson.ToNode(wanted), cancellation);
+    }
+
+    private async Task<LinkAnswer<bool>> ListDriversAsync(Node node, IReadOnlyList<CSINodeDriver> drivers, CancellationToken cancellation)
+    {
+        string path = $"{StorageGroup}/csinodes/{Uri.EscapeDataString(node.Name)}";
         LinkAnswer<CSINode> found = await GetAsync<CSINode>(path, cancellation);
-        if (found.Fate == LinkFate.NotFound)
-        {
-            return Done(await client.CreateAsync(Bound($"{StorageGroup}/csinodes"), HiveJson.ToNode(wanted), cancellation));
-        }
+        if (found.Fate == LinkFate.NotFound) return Done(await CreateCsiNodeAsync(node, drivers, cancellation));
         if (found.Value is not { } known) return LinkAnswer<bool>.Failed(found.Fate, found.Problem);
         static bool Same(CSINodeDriver one, CSINodeDriver other) => JsonNode.DeepEquals(HiveJson.ToNode(one), HiveJson.ToNode(other));
         CSINodeDriver[] kept = [.. known.Spec.Drivers.Where(old => drivers.Any(driver => Same(old, driver)))];

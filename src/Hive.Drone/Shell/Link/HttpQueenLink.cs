@@ -60,7 +60,9 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         ((JsonArray)change["addresses"]!).Insert(0, new JsonObject { ["$patch"] = "replace" });
         ApiAnswer status = await client.PatchAsync(
             Bound(path + "/status"), new JsonObject { ["status"] = change }, KubernetesClient.StrategicMergePatch, cancellation);
-        return status.Ok ? Read<Node>(status) : Fail<Node>(status);
+        LinkAnswer<Node> registered = status.Ok ? Read<Node>(status) : Fail<Node>(status);
+        if (registered.Value is { } stored) await EnsureCsiNodeAsync(stored, cancellation);
+        return registered;
     }
 
     public async Task<LinkAnswer<SessionGrant>> OpenSessionAsync(string node, SessionRequest request, CancellationToken cancellation)
