@@ -8,7 +8,7 @@ namespace Hive.Api.Authentication;
 /// <summary>
 /// Handles impersonation headers (<c>kubectl --as</c>), with which a request is executed as another
 /// user. The caller needs the permission <c>impersonate</c> for each requested user, group, UID and
-/// extra value.
+/// extra value, or the rights of <see cref="ConstrainedImpersonation"/>.
 /// </summary>
 public sealed class Impersonation(Authorizer authorizer)
 {
@@ -37,13 +37,30 @@ public sealed class Impersonation(Authorizer authorizer)
                 .SelectMany(header => header.Value.OfType<string>()
                     .Select(value => (Uri.UnescapeDataString(header.Key[ExtraPrefix.Length..].ToLowerInvariant()), value))),
         ];
-        request.Assumed = [.. Questions(name, groups, uid, extra)];
-        foreach (AccessRequest asked in request.Assumed)
+        var wanted = new Caller(name, groups, uid, extra);
+        return Assume(request, user, wanted);
+    }
+
+    private Outcome<Caller> Assume(ApiRequest request, Caller user, Caller wanted)
+    {
+        AccessRequest[] unlimited = [.. Questions(wanted.Name, wanted.Groups, wanted.Uid, wanted.Extra)];
+        request.Assumed = unlimited;
+        AccessRequest? missing = unlimited.FirstOrDefault(right => !authorizer.IsGrantedByRole(user, right));
+        if (missing is null) return wanted with { Groups = Complete(wanted.Name, wanted.Groups) };
+        foreach (var (assumed, rights) in ConstrainedImpersonation.Modes(user, wanted, unlimited, Pipeline.Describe(request)))
         {
-            AccessVerdict verdict = authorizer.Decide(user, asked);
-            if (!verdict.Allowed) return asked.Forbidden(user.Name, verdict.Why);
+            // Only roles count, because the rules of Hive's own paths do not look at the verb.
+            AccessRequest? lacked = rights.FirstOrDefault(right => !authorizer.IsGrantedByRole(user, right));
+            if (lacked is null)
+            {
+                request.Assumed = rights;
+                return assumed with { Groups = Complete(assumed.Name, assumed.Groups) };
+            }
+            // A caller that may assume the name is told what this mode still needs.
+            if (lacked != rights[0]) missing = lacked;
         }
-        return new Caller(name, Complete(name, groups), uid, extra);
+        AccessVerdict verdict = authorizer.Decide(user, missing);
+        return missing.Forbidden(user.Name, verdict.Allowed ? "" : verdict.Why);
     }
 
     private static IEnumerable<AccessRequest> Questions(

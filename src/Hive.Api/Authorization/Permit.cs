@@ -88,7 +88,7 @@ internal sealed class Permit(ApiRequest request, AccessRequest access, Authorize
         if (_caller.Credential?.Revocation(store.Snapshot()) is { } revoked) return revoked;
         foreach (AccessRequest assumed in request.Assumed)
         {
-            if (!authorizer.Decide(_caller, assumed).Allowed) return assumed.Forbidden(_caller.Name);
+            if (!authorizer.IsGrantedByRole(_caller, assumed)) return assumed.Forbidden(_caller.Name);
         }
         if (Decide() is (var judged, { Allowed: false } verdict)) return judged.Forbidden(_user.Name, verdict.Why);
         Volatile.Write(ref _allowedAt, revision);

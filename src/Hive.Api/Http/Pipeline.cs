@@ -217,7 +217,7 @@ internal sealed class Pipeline(
     }
 
     /// <summary>Describes the request for authorization.</summary>
-    private static AccessRequest Describe(ApiRequest request)
+    internal static AccessRequest Describe(ApiRequest request)
     {
         string method = request.Http.Request.Method;
         RequestTarget? target = request.Target;

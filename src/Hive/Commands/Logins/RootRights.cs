@@ -22,6 +22,9 @@ internal static class RootRights
         ("create", "", "persistentvolumes", ""), ("impersonate", "", "users", ""), ("impersonate", "", "serviceaccounts", ""),
         ("bind", "rbac.authorization.k8s.io", "clusterroles", ""), ("escalate", "rbac.authorization.k8s.io", "clusterroles", ""),
         ("create", "admissionregistration.k8s.io", "mutatingwebhookconfigurations", ""),
+        ("create", "admissionregistration.k8s.io", "mutatingadmissionpolicies", ""),
+        ("impersonate:user-info", "authentication.k8s.io", "users", ""),
+        ("impersonate:serviceaccount", "authentication.k8s.io", "serviceaccounts", ""),
     ];
 
     public static bool RunPods(IReadOnlyList<PolicyRule> rules) =>
