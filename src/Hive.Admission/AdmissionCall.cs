@@ -83,6 +83,12 @@ public sealed class AdmissionCall(
     /// </summary>
     public bool IsShown { get; init; }
 
+    /// <summary>
+    /// True if the object has passed <see cref="AdmissionChain.Admit"/> in a controller's plan. It then
+    /// has the changes of the mutating policies that need no <see cref="Rights"/>.
+    /// </summary>
+    public bool IsPlanned { get; init; }
+
     /// <summary>True if nothing will be stored.</summary>
     public bool DryRun { get; set; }
 

@@ -31,6 +31,7 @@ public sealed class AdmissionChain(
         new StandbyClaims(),
         new PodPriority(),
         new PodFencing(),
+        new TopologyLabels(),
         new ConfinementMarks(),
         new ExtendedResources(),
         new LimitRanges(),
@@ -48,6 +49,7 @@ public sealed class AdmissionChain(
         new CustomFinalizers(),
         new RolloutOverlapWarning(),
         new MemberPortWarning(),
+        new SubresourceWarnings(),
     ],
     [
         new ServiceAddresses(services),
@@ -64,7 +66,7 @@ public sealed class AdmissionChain(
     /// Returns null if the object is allowed and valid; <see cref="AdmissionCall.New"/> is then the
     /// object to store.
     /// </summary>
-    public Status? Admit(AdmissionCall call) => Prepare(call) ?? Allocate(call) ?? Validate(call);
+    public Status? Admit(AdmissionCall call) => Prepare(call) ?? Mutate(call) ?? Allocate(call) ?? Validate(call);
 
     /// <summary>
     /// Sets defaults and runs the rules that may change the object. Can be called again after a
@@ -113,4 +115,27 @@ public sealed class AdmissionChain(
     /// change that a controller has made already. Returns null if the request is allowed.
     /// </summary>
     public Status? Check(AdmissionCall call) => checks.Select(check => check.Admit(call)).FirstOrDefault(refused => refused is not null);
+
+    /// <summary>Runs the mutating policies in a controller's plan, so that quotas and checks judge the changed object.</summary>
+    private Status? Mutate(AdmissionCall call)
+    {
+        HiveObject before = call.New;
+        IReadOnlyList<PolicyInvocation> first = MutatingPolicies.For(call);
+        if (RunRound(call, first) is { } refused) return refused;
+        return ReferenceEquals(call.New, before) ? null : RunRound(call, MutatingPolicies.Again(call, first));
+    }
+
+    private Status? RunRound(AdmissionCall call, IEnumerable<PolicyInvocation> invocations)
+    {
+        HiveObject before = call.New;
+        foreach (PolicyInvocation invocation in invocations)
+        {
+            if (invocation.NeedsRights) call.AwaitsRights = true;
+            else if (invocation.Run(out _) is { } refused) return refused;
+        }
+        if (ReferenceEquals(call.New, before)) return null;
+        // The plan has already chosen the key.
+        call.New = call.New with { Metadata = call.New.Metadata with { Name = before.Name } };
+        return Prepare(call);
+    }
 }

@@ -34,6 +34,9 @@ public static class AdmissionErrors
         call.Kind.InvalidStatus(call.New.Metadata.Name,
             [new StatusCause { Reason = CauseType.FieldValueInvalid, Field = field, Message = message }]);
 
+    internal static Status Internal(string message) => Failure(500, StatusReason.InternalError, $"Internal error occurred: {message}",
+        new StatusDetails { Causes = [new StatusCause { Message = message }] });
+
     private static Status Failure(int code, string reason, string message, StatusDetails details) =>
         new() { Outcome = "Failure", Code = code, Reason = reason, Message = message, Details = details };
 }

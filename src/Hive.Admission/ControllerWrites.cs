@@ -28,7 +28,7 @@ public static class ControllerWrites
     /// </summary>
     public static bool AreJudged(IClusterReader cluster) =>
         cluster.All<ValidatingAdmissionPolicyBinding>().Any() || cluster.All<MutatingWebhookConfiguration>().Any()
-        || cluster.All<ValidatingWebhookConfiguration>().Any();
+        || cluster.All<ValidatingWebhookConfiguration>().Any() || cluster.All<MutatingAdmissionPolicyBinding>().Any();
 
     /// <summary>The requests of a write, in order. Empty if the kind of the object is not known.</summary>
     public static IReadOnlyList<AdmissionCall> CallsFor(ControllerWrite write, IClusterReader cluster)
@@ -40,7 +40,8 @@ public static class ControllerWrites
         Time now = item.Metadata.CreationTimestamp ?? default;
         if (old is null)
         {
-            return [new(kind, null, item, "", writer, cluster, item.Metadata.Uid, now) { HasGeneratedName = HasGeneratedName(item) }];
+            bool generated = HasGeneratedName(item);
+            return [new(kind, null, item, "", writer, cluster, item.Metadata.Uid, now) { HasGeneratedName = generated, IsPlanned = true }];
         }
         string uid = $"{item.Metadata.Uid}/{old.Metadata.ResourceVersion}";
         if (old is Pod { Spec.NodeName: "" } && value is Pod { Spec.NodeName.Length: > 0 } bound)

@@ -13,5 +13,6 @@ public static class WantedVersions
     internal static IEnumerable<KindDefinition> All(AdmissionCall call) =>
         AdmissionWebhook.Mutating(call.Cluster).Concat(AdmissionWebhook.Validating(call.Cluster))
             .Select(webhook => webhook.VersionFor(call)).OfType<KindDefinition>()
-            .Concat(AdmissionPolicies.VersionsFor(call));
+            .Concat(AdmissionPolicies.VersionsFor(call))
+            .Concat(MutatingPolicies.For(call).Select(invocation => invocation.Version));
 }

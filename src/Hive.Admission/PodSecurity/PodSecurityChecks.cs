@@ -12,7 +12,11 @@ internal static class PodSecurityChecks
     /// <summary>The checked parts of a container of any type.</summary>
     private sealed record Box(string Name, SecurityContext Context, IReadOnlyList<ContainerPort> Ports);
 
-    private sealed record Subject(PodSpec Spec, PodSecurityContext Context, IReadOnlyList<Box> Boxes, int Minor);
+    private sealed record Subject(PodSpec Spec, PodSecurityContext Context, IReadOnlyList<Box> Boxes, int Minor, bool IsRestricted)
+    {
+        /// <summary>From Kubernetes 1.35 on, root counts as harmless in a pod with its own user namespace.</summary>
+        public bool HasHarmlessRoot => Minor >= 35 && Spec.HostUsers == false;
+    }
 
     private static readonly SecurityContext NoContext = new();
 
@@ -27,7 +31,7 @@ internal static class PodSecurityChecks
             "SETUID", "SYS_CHROOT"], StringComparer.Ordinal);
 
     private static readonly HashSet<string> HarmlessVolumes = new(
-        ["configMap", "csi", "downwardAPI", "emptyDir", "ephemeral", "persistentVolumeClaim", "projected", "secret"],
+        ["configMap", "csi", "downwardAPI", "emptyDir", "ephemeral", "image", "persistentVolumeClaim", "projected", "secret"],
         StringComparer.Ordinal);
 
     private static readonly HashSet<string> HarmlessSysctls = new(
@@ -51,7 +55,7 @@ internal static class PodSecurityChecks
             .. spec.InitContainers.Concat(spec.Containers)
                 .Select(container => new Box(container.Name, container.SecurityContext ?? NoContext, container.Ports)),
             .. spec.EphemeralContainers.Select(container => new Box(container.Name, container.SecurityContext ?? NoContext, [])),
-        ], minor);
+        ], minor, restricted);
         return (restricted ? Restricted : Baseline).Select(check => check(subject)).OfType<string>();
     }
 
@@ -115,6 +119,7 @@ internal static class PodSecurityChecks
 
     private static string? ProcMount(Subject pod)
     {
+        if (pod.HasHarmlessRoot && !pod.IsRestricted) return null;
         string[] names = Where(pod, box => box.Context.ProcMount is not (null or ProcMountType.Default));
         return names.Length == 0
             ? null
@@ -187,6 +192,7 @@ internal static class PodSecurityChecks
 
     private static string? RunsAsNonRoot(Subject pod)
     {
+        if (pod.HasHarmlessRoot) return null;
         string who = Setters(pod, pod.Context.RunAsNonRoot == false, context => context.RunAsNonRoot == false);
         if (who.Length > 0) return $"runAsNonRoot != true ({who} must not set securityContext.runAsNonRoot=false)";
         string[] silent = pod.Context.RunAsNonRoot == true ? [] : Where(pod, box => box.Context.RunAsNonRoot is null);
@@ -195,6 +201,7 @@ internal static class PodSecurityChecks
 
     private static string? RunsAsUser(Subject pod)
     {
+        if (pod.HasHarmlessRoot) return null;
         string who = Setters(pod, pod.Context.RunAsUser == 0, context => context.RunAsUser == 0);
         return who.Length == 0 ? null : $"runAsUser=0 ({who} must not set runAsUser=0)";
     }

@@ -27,13 +27,13 @@ public sealed class AdmissionPolicies : IAdmissionRule
         foreach (var named in bindings.GroupBy(binding => binding.Spec.PolicyName, StringComparer.Ordinal))
         {
             if (call.Cluster.Find<ValidatingAdmissionPolicy>("", named.Key) is not { } policy
-                || Matching(call, policy.Spec.MatchConstraints) is not { } kind)
+                || PolicyInputs.Matching(call, policy.Spec.MatchConstraints) is not { } kind)
             {
                 continue;
             }
             foreach (ValidatingAdmissionPolicyBinding binding in named)
             {
-                if (binding.Spec.MatchResources is { } narrower && Matching(call, narrower) is null) continue;
+                if (binding.Spec.MatchResources is { } narrower && PolicyInputs.Matching(call, narrower) is null) continue;
                 if (call.Rights is null && Known.GetValue(policy.Spec, PolicyExpressions.Of).UsesAuthorizer)
                 {
                     call.AwaitsRights = true;
@@ -89,21 +89,14 @@ public sealed class AdmissionPolicies : IAdmissionRule
     /// <summary>The versions in which policies want to see the write.</summary>
     internal static IEnumerable<KindDefinition> VersionsFor(AdmissionCall call) => call.Cluster.All<ValidatingAdmissionPolicyBinding>()
         .Select(binding => call.Cluster.Find<ValidatingAdmissionPolicy>("", binding.Spec.PolicyName))
-        .Select(policy => policy is null ? null : Matching(call, policy.Spec.MatchConstraints)).OfType<KindDefinition>();
-
-    private static KindDefinition? Matching(AdmissionCall call, MatchResources? match)
-    {
-        if (match is null || !RequestMatching.Selects(call, match.NamespaceSelector, match.ObjectSelector)) return null;
-        if (RequestMatching.Matching(call, match.ExcludeResourceRules, match.MatchPolicy) is not null) return null;
-        return match.ResourceRules.Count == 0 ? call.Kind : RequestMatching.Matching(call, match.ResourceRules, match.MatchPolicy);
-    }
+        .Select(policy => policy is null ? null : PolicyInputs.Matching(call, policy.Spec.MatchConstraints)).OfType<KindDefinition>();
 
     private static IEnumerable<Denial> Judge(
         AdmissionCall call, ValidatingAdmissionPolicy policy, ValidatingAdmissionPolicyBinding binding, KindDefinition kind)
     {
         // If the policy cannot be evaluated, the request is refused, unless the policy says otherwise.
         bool fails = policy.Spec.FailurePolicy != FailurePolicyType.Ignore;
-        if (Parameters(call, policy.Spec.ParamKind, binding.Spec.ParamRef, out string wrong) is not { } parameters)
+        if (PolicyInputs.Parameters(call, policy.Spec.ParamKind, binding.Spec.ParamRef, out string wrong) is not { } parameters)
         {
             return fails ? [new Denial($"failed to configure binding: {wrong}")] : [];
         }
@@ -116,13 +109,7 @@ public sealed class AdmissionPolicies : IAdmissionRule
     {
         PolicyExpressions expressions = Known.GetValue(policy.Spec, PolicyExpressions.Of);
         var budget = new CelBudget(CelProgram.ObjectUnits);
-        Namespace? space = call.Kind.Namespaced ? call.Cluster.Find<Namespace>("", call.New.Metadata.Namespace) : null;
-        (string, object?)[] known =
-        [
-            .. AdmissionRequests.Variables(call, kind),
-            ("namespaceObject", space is null ? null : JsonValues.Of(HiveJson.ToNode(space))),
-            ("params", parameter is null ? null : JsonValues.Of(HiveJson.ToNode(parameter))),
-        ];
+        (string, object?)[] known = PolicyInputs.Variables(call, kind, parameter);
         if (!AdmissionRequests.Meets(expressions.Conditions, new CelVariables(known), budget, out string error)) yield break;
         if (error.Length > 0)
         {
@@ -152,65 +139,5 @@ public sealed class AdmissionPolicies : IAdmissionRule
         string? made = (rule.Message?.Evaluate(variables, budget) as string)?.Trim();
         if (made is { Length: > 0 and <= MessageLength } && !made.Contains('\n')) return made;
         return rule.Source.Message.Length > 0 ? rule.Source.Message.Trim() : $"failed expression: {rule.Source.Expression.Trim()}";
-    }
-
-    /// <summary>
-    /// The parameter objects for the policy, which is evaluated once for each. Null if the binding
-    /// is invalid.
-    /// </summary>
-    private static IReadOnlyList<HiveObject?>? Parameters(AdmissionCall call, ParamKind? kind, ParamRef? reference, out string error)
-    {
-        error = "";
-        if (kind is null || reference is null) return [null];
-        if (!RequestMatching.Kinds(call.Cluster).TryFindKind(kind.ApiVersion, kind.Kind, out KindDefinition? definition))
-        {
-            error = $"paramKind kind `{kind.ApiVersion}, Kind={kind.Kind}` not known";
-        }
-        else if (!definition.Namespaced && reference.Namespace.Length > 0)
-        {
-            error = "paramRef.namespace must not be provided for a cluster-scoped `paramKind`";
-        }
-        else if (definition.Namespaced && reference.Namespace.Length == 0 && !call.Kind.Namespaced)
-        {
-            error = "cannot use namespaced paramRef in policy binding that matches cluster-scoped resources";
-        }
-        if (error.Length > 0) return null;
-        string space = !definition!.Namespaced ? "" : reference.Namespace.Length > 0 ? reference.Namespace : call.New.Metadata.Namespace;
-        HiveObject[] found = [.. call.Cluster.All(definition, space)
-            .Where(item => reference.Name.Length > 0
-                ? item.Metadata.Name == reference.Name
-                : RequestMatching.Selects(reference.Selector, item.Metadata.Labels))];
-        if (found.Length > 0 || reference.ParameterNotFoundAction != ParameterNotFoundActionType.Deny) return found;
-        error = "no params found for policy binding with `Deny` parameterNotFoundAction";
-        return null;
-    }
-
-    /// <summary>
-    /// The variables of a policy. Each is computed when it is first used, and can use the variables
-    /// before it.
-    /// </summary>
-    private sealed class PolicyVariables(IReadOnlyList<NamedProgram> variables, (string, object?)[] known, CelBudget budget) : CelMap
-    {
-        private readonly SortedDictionary<string, object?> _values = new(StringComparer.Ordinal);
-
-        public override int Count => variables.Count;
-
-        public override IEnumerable<object?> Keys => variables.Select(variable => variable.Name);
-
-        public override bool IsMap => false;
-
-        public override bool TryGet(object? key, out object? value)
-        {
-            value = null;
-            if (key is not string name || variables.FirstOrDefault(variable => variable.Name == name) is not { } variable) return false;
-            if (!_values.TryGetValue(name, out value))
-            {
-                value = variable.Program?.Evaluate(new CelVariables([.. known, ("variables", this)]), budget)
-                    ?? (variable.Program is null ? new CelError("the expression cannot be read") : null);
-                if (value is CelError error) value = new CelError($"composited variable \"{name}\" fails to evaluate: {error.Message}");
-                _values[name] = value;
-            }
-            return true;
-        }
     }
 }

@@ -17,24 +17,24 @@ public readonly record struct WebhookAnswer(ReadOnlyMemory<byte> Body, string Er
 public sealed class WebhookOrder
 {
     private readonly AdmissionCall _call;
-    private readonly KindDefinition _kind;
-    private readonly JsonObject? _object;
     private readonly string _apiVersion, _uid;
 
     private WebhookOrder(AdmissionWebhook webhook, AdmissionCall call, KindDefinition kind, string apiVersion)
     {
-        (Webhook, _call, _kind, _apiVersion) = (webhook, call, kind, apiVersion);
+        (Webhook, _call, _apiVersion) = (webhook, call, apiVersion);
         _uid = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{call.Uid}/{call.WebhookOrders++}")).AsSpan(0, 16)).ToString();
-        _object = AdmissionRequests.ObjectOf(call, kind, IsUnstored);
+        Change = webhook.Mutates ? new ObjectChange(call, kind, $"admission webhook \"{webhook.Name}\"") : null;
+        JsonNode? shown = Change is null ? AdmissionRequests.ObjectOf(call, kind) : Change.Shown?.DeepClone();
         JsonObject request = HiveJson.ToNode(AdmissionRequests.Of(call, kind) with { Uid = _uid });
-        if (IsUnstored && call.HasGeneratedName) request.Remove("name");
-        (request["object"], request["oldObject"]) = (_object?.DeepClone(), AdmissionRequests.OldObjectOf(call, kind));
+        if (Change is { IsUnstored: true } && call.HasGeneratedName) request.Remove("name");
+        (request["object"], request["oldObject"]) = (shown, AdmissionRequests.OldObjectOf(call, kind));
         Body = HiveJson.WriteNode(new JsonObject { ["kind"] = "AdmissionReview", ["apiVersion"] = apiVersion, ["request"] = request });
     }
 
     public AdmissionWebhook Webhook { get; }
 
-    private bool IsUnstored => Webhook.Mutates && _call is { IsCreate: true, Body: null };
+    /// <summary>Null for a validating webhook.</summary>
+    public ObjectChange? Change { get; }
 
     /// <summary>The request as JSON.</summary>
     public ReadOnlyMemory<byte> Body { get; }
@@ -90,16 +90,15 @@ public sealed class WebhookOrder
     /// Applies the answer. Null if the write may continue; the write then contains the changed
     /// object.
     /// </summary>
-    public Status? Settle(WebhookAnswer answer, out bool changed)
+    public Status? Settle(WebhookAnswer answer)
     {
-        changed = false;
         string error = answer.Error.Length == 0 ? "" : $"failed to call webhook: {answer.Error}";
         AdmissionResponse? response = error.Length > 0 ? null : Read(answer.Body, out error);
         if (response is null) return Webhook.Ignores ? null : Failed(Webhook, error);
         _call.Warnings.AddRange(response.Warnings);
         foreach (var (name, value) in response.AuditAnnotations) _call.Annotations[$"{Webhook.Name}/{name}"] = value;
         if (!response.Allowed) return Denied(response.Status);
-        return response.Patch.IsEmpty ? null : Patch(response.Patch.Memory, out changed);
+        return response.Patch.IsEmpty ? null : Patch(response.Patch.Memory);
     }
 
     private AdmissionResponse? Read(ReadOnlyMemory<byte> body, out string error)
@@ -120,57 +119,16 @@ public sealed class WebhookOrder
         return error.Length == 0 ? response : null;
     }
 
-    private Status? Patch(ReadOnlyMemory<byte> patch, out bool changed)
+    private Status? Patch(ReadOnlyMemory<byte> patch)
     {
-        changed = false;
-        if (_object is null || _call.Body is not null)
+        if (Change?.Shown is not { } shown || _call.Body is not null)
         {
-            return Internal(
+            return AdmissionErrors.Internal(
                 $"admission webhook \"{Webhook.Name}\" attempted to modify the object, which is not supported for this operation");
         }
-        PatchOutcome patched = JsonPatch.Apply((JsonObject)_object.DeepClone(), patch);
-        if (!patched.Ok) return Internal(patched.Error);
-        if (JsonNode.DeepEquals(patched.Value, _object)) return null;
-        Decoded<object> read = HiveJson.Read(_call.IsScale ? TypeSchema.Of(typeof(Scale)) : _kind.Schema,
-            HiveJson.WriteNode(patched.Value!));
-        if (!read.Ok) return Internal(read.Error);
-        if (read.Value is Scale scale)
-        {
-            changed = true;
-            Accept(_call.Kind.WithReplicas(_call.New, scale.Spec.Replicas));
-            return null;
-        }
-        var item = (HiveObject)read.Value;
-        string space = _call.New.Metadata.Namespace;
-        if (space.Length > 0 && item.Metadata.Namespace.Length > 0 && item.Metadata.Namespace != space)
-        {
-            string message = $"admission webhook \"{Webhook.Name}\" changed the namespace of the object";
-            return new Status { Outcome = "Failure", Code = 400, Reason = StatusReason.BadRequest, Message = message };
-        }
-        item = item with { Metadata = item.Metadata with { Namespace = space } };
-        item = IsUnstored ? UnstoredForm.Restore(_call, item) : item with { Metadata = item.Metadata with { ResourceVersion = "" } };
-        changed = true;
-        if (_kind.ApiVersion != _call.Kind.ApiVersion)
-        {
-            if (_call.Kind is CustomKind { Conversion: not null })
-            {
-                Foreign = item;
-                return null;
-            }
-            if (_call.Kind.ReadStored(_kind.WriteStored(item)) is { Ok: true } back) item = back.Value with { Metadata = item.Metadata };
-        }
-        Accept(item);
-        return null;
+        PatchOutcome patched = JsonPatch.Apply(shown, patch);
+        return patched.Ok ? Change.Take(patched.Value) : AdmissionErrors.Internal(patched.Error);
     }
-
-    /// <summary>The version in which the webhook saw the object.</summary>
-    public KindDefinition Version => _kind;
-
-    /// <summary>The changed object in <see cref="Version"/>, which a conversion webhook must convert back for <see cref="Accept"/>; null when there is none.</summary>
-    public HiveObject? Foreign { get; private set; }
-
-    /// <summary>Puts a changed object into the write.</summary>
-    public void Accept(HiveObject changed) => _call.New = _call.Kind.WithDefaults(changed);
 
     private Status Denied(Status? given)
     {
@@ -184,14 +142,6 @@ public sealed class WebhookOrder
         };
     }
 
-    private static Status Failed(AdmissionWebhook webhook, string why) => Internal($"failed calling webhook \"{webhook.Name}\": {why}");
-
-    private static Status Internal(string message) => new()
-    {
-        Outcome = "Failure",
-        Code = 500,
-        Reason = StatusReason.InternalError,
-        Message = $"Internal error occurred: {message}",
-        Details = new StatusDetails { Causes = [new StatusCause { Message = message }] },
-    };
+    private static Status Failed(AdmissionWebhook webhook, string why) =>
+        AdmissionErrors.Internal($"failed calling webhook \"{webhook.Name}\": {why}");
 }

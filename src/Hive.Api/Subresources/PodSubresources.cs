@@ -66,7 +66,11 @@ public sealed class PodSubresources(
         return pod with
         {
             Spec = pod.Spec with { NodeName = binding.Target.Name },
-            Status = pod.Status with { Conditions = [.. pod.Status.Conditions.Where(known => known.Type != scheduled.Type), scheduled] },
+            Status = pod.Status with
+            {
+                Conditions = [.. pod.Status.Conditions.Where(known => known.Type != scheduled.Type), scheduled],
+                NominatedNodeName = "",
+            },
         };
     }
 

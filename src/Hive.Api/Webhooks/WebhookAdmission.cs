@@ -13,8 +13,8 @@ public delegate ValueTask<WebhookAnswer> AskWebhook(
 
 /// <summary>
 /// Runs the admission chain together with the cluster's webhooks. The order is: rules, mutating
-/// webhooks, the rules again if a webhook changed the object, allocations, validation and checks,
-/// validating webhooks.
+/// policies and webhooks, all these again if the object has changed, allocations, validation and
+/// checks, validating webhooks.
 /// </summary>
 /// <param name="objects">Converts custom resources for webhooks and policies that look at another version than the request's.</param>
 /// <param name="authorizer">Answers expressions that use <c>authorizer</c>. If null, each of their checks is denied.</param>
@@ -50,6 +50,10 @@ public sealed class WebhookAdmission(
     private async ValueTask<Status?> MutateAsync(AdmissionCall call, CancellationToken cancellation)
     {
         call.DryRun |= isCopy;
+        HiveObject before = call.New;
+        IReadOnlyList<PolicyInvocation> policies = MutatingPolicies.For(call);
+        IEnumerable<PolicyInvocation> due = call.IsPlanned ? policies.Where(policy => policy.NeedsRights) : policies;
+        if (await RunPoliciesAsync(call, due, cancellation) is { } failed) return failed;
         var asked = new List<(AdmissionWebhook Webhook, int Seen)>();
         int changes = 0;
         foreach (AdmissionWebhook webhook in AdmissionWebhook.Mutating(call.Cluster))
@@ -65,9 +69,11 @@ public sealed class WebhookAdmission(
             if (changed) changes++;
             asked.Add((webhook, changes));
         }
-        if (changes == 0) return null;
+        if (ReferenceEquals(call.New, before)) return null;
         if (chain.Prepare(call) is { } unprepared) return unprepared;
-        bool again = false;
+        before = call.New;
+        if (await RunPoliciesAsync(call, MutatingPolicies.Again(call, policies), cancellation) is { } failedAgain) return failedAgain;
+        bool again = !ReferenceEquals(call.New, before);
         foreach ((AdmissionWebhook webhook, int seen) in asked)
         {
             if (!webhook.IsAskedAgain || (seen == changes && !again)) continue;
@@ -80,25 +86,42 @@ public sealed class WebhookAdmission(
         return again ? chain.Prepare(call) : null;
     }
 
+    private async ValueTask<Status?> RunPoliciesAsync(
+        AdmissionCall call, IEnumerable<PolicyInvocation> invocations, CancellationToken cancellation)
+    {
+        foreach (PolicyInvocation invocation in invocations)
+        {
+            if (await ConvertAsync(call, [invocation.Version], cancellation) is { } unconverted) return unconverted;
+            if (invocation.Run(out ObjectChange change) is { } denied) return denied;
+            if (await ConvertBackAsync(call, change, cancellation) is { } failed) return failed;
+        }
+        return null;
+    }
+
     private async ValueTask<(Status? Denied, bool Changed)> SettleAsync(
         AdmissionCall call, WebhookOrder order, CancellationToken cancellation)
     {
-        if (order.Settle(await AskAsync(order, cancellation), out bool changed) is { } denied) return (denied, false);
-        if (order.Foreign is not { } foreign) return (null, changed);
-        if (!(await objects.ConvertAsync(order.Version, foreign, call.Kind, cancellation)).TryGet(out HiveObject? converted,
-            out StatusError? error))
-        {
-            return (StatusEncoding.Document(error), false);
-        }
-        order.Accept(converted);
-        return (null, true);
+        ObjectChange change = order.Change ?? throw Invariant.Fail("a validating webhook was asked for changes");
+        Status? denied = order.Settle(await AskAsync(order, cancellation)) ?? await ConvertBackAsync(call, change, cancellation);
+        return (denied, change.IsMade);
+    }
+
+    private async ValueTask<Status?> ConvertBackAsync(AdmissionCall call, ObjectChange change, CancellationToken cancellation)
+    {
+        if (change.Foreign is not { } foreign) return null;
+        Outcome<HiveObject> outcome = await objects.ConvertAsync(change.Version, foreign, call.Kind, cancellation);
+        if (!outcome.TryGet(out HiveObject? converted, out StatusError? error)) return StatusEncoding.Document(error);
+        change.Accept(converted);
+        return null;
     }
 
     /// <summary>Makes the other versions of the call's objects that webhooks and policies want to see. Null: all are there.</summary>
-    private async ValueTask<Status?> ConvertAsync(AdmissionCall call, CancellationToken cancellation)
+    private ValueTask<Status?> ConvertAsync(AdmissionCall call, CancellationToken cancellation) =>
+        VersionedObjects.AreConverted(call.Kind) ? ConvertAsync(call, WantedVersions.Of(call), cancellation) : default;
+
+    private async ValueTask<Status?> ConvertAsync(AdmissionCall call, IEnumerable<KindDefinition> versions, CancellationToken cancellation)
     {
-        if (!VersionedObjects.AreConverted(call.Kind)) return null;
-        foreach (KindDefinition version in WantedVersions.Of(call))
+        foreach (KindDefinition version in versions)
         {
             foreach (HiveObject item in new[] { call.New, call.Old }.OfType<HiveObject>())
             {
@@ -126,7 +149,7 @@ public sealed class WebhookAdmission(
         WebhookAnswer[] answers = await Task.WhenAll(orders.Select(order => AskAsync(order, cancellation).AsTask()));
         for (int i = 0; i < answers.Length; i++)
         {
-            if (orders[i].Settle(answers[i], out _) is { } denied) return denied;
+            if (orders[i].Settle(answers[i]) is { } denied) return denied;
         }
         return null;
     }

@@ -18,7 +18,7 @@ internal static class PlacementWriting
             Status = ConditionStatus.True,
             LastTransitionTime = plan.Time,
         });
-        var bound = pod.Value with
+        var bound = TopologyLabels.WithLabelsOf(row.Node.Value, pod.Value) with
         {
             Spec = pod.Value.Spec with { NodeName = row.Name },
             Status = pod.Value.Status with { Conditions = conditions, NominatedNodeName = "" },

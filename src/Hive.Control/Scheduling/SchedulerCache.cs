@@ -204,8 +204,9 @@ internal sealed class SchedulerCache
         bool own = known is not null && string.Equals(known.Node, node, StringComparison.Ordinal);
         if (!own && Columns.TryFindSlot(node, out int slot)) Columns.At(slot)!.Epoch = hidden.Of(HiddenKeys.NodeEpoch(node));
         _placedAnew |= change.Before is not Stored<Pod> { Value.Spec.NodeName.Length: > 0 };
-        // A binding takes effect only if the pod is unchanged, so its known shape is still right.
-        var placed = PlacedPod.Of(change.Key, pod, own && known!.Assumed ? known.Shape : Parked.ShapeOf(pod), node);
+        // A binding takes effect only if the pod is unchanged, so its known shape is still right, unless it got its node's zone.
+        bool keepsShape = own && known!.Assumed && known.Shape.Labels.Equals(pod.Metadata.Labels);
+        var placed = PlacedPod.Of(change.Key, pod, keepsShape ? known!.Shape : Parked.ShapeOf(pod), node);
         // Spread constraints count neither a pod that ends, nor one with other labels.
         _placedAnew |= own && (known!.IsEnding != placed.IsEnding || !known.Shape.Labels.Equals(placed.Shape.Labels));
         if (own && ReferenceEquals(known!.Shape, placed.Shape)) Columns.Update(placed);

@@ -61,6 +61,8 @@ public static class KindCatalog
         new VolumeAttachmentKind(),
         new VolumeAttributesClassKind(),
         new MutatingWebhookConfigurationKind(),
+        new MutatingAdmissionPolicyKind(),
+        new MutatingAdmissionPolicyBindingKind(),
         new ValidatingAdmissionPolicyKind(),
         new ValidatingAdmissionPolicyBindingKind(),
         new ValidatingWebhookConfigurationKind(),

@@ -6,7 +6,10 @@ namespace Hive.Objects;
 /// <param name="Fields">The fields that use the feature, each as <c>Record.field</c> of the <c>.fields</c> files.</param>
 public sealed record ApiFeature(string Name, int? Since, params IReadOnlyList<string> Fields)
 {
-    public bool IsOn => Since <= HiveVersion.KubernetesMinor;
+    public bool IsOn => Since <= HiveVersion.KubernetesMinor && Lack is null;
+
+    /// <summary>Why the feature stays off in Hive, although Kubernetes turns it on. Warnings repeat it.</summary>
+    public string? Lack { get; init; }
 
     /// <summary>The kinds that the feature adds.</summary>
     public IReadOnlyList<Type> Kinds { get; init; } = [];

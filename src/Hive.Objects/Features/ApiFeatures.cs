@@ -33,18 +33,37 @@ public static class ApiFeatures
         new("ClusterTrustBundleProjection", 37, "VolumeProjection.clusterTrustBundle"),
         new("PodCertificateRequest", 37, "VolumeProjection.podCertificate"),
         new("CoordinatedLeaderElection", null, "LeaseSpec.strategy", "LeaseSpec.preferredHolder"),
-        new("MutableCSINodeAllocatableCount", null, "CSIDriverSpec.nodeAllocatableUpdatePeriodSeconds"),
-        new("DRAExtendedResource", null, "DeviceClassSpec.extendedResourceName", "PodStatus.extendedResourceClaimStatus"),
-        new("DRADeviceTaints", null, "SliceDevice.taints"),
-        new("DRAPartitionableDevices", null, "ResourceSliceSpec.perDeviceNodeSelection", "ResourceSliceSpec.sharedCounters",
+        new("MutatingAdmissionPolicy", 36)
+        {
+            Kinds = [typeof(MutatingAdmissionPolicy), typeof(MutatingAdmissionPolicyBinding)],
+            Level = FormatLevel.Sessions,
+        },
+        new("ClearingNominatedNodeNameAfterBinding", 35),
+        new("ConstrainedImpersonation", 36),
+        new("CSIServiceAccountTokenSecrets", 35, "CSIDriverSpec.serviceAccountTokenInSecrets"),
+        new("HPAConfigurableTolerance", 35),
+        new("MutablePodResourcesForSuspendedJobs", 36),
+        new("MutableSchedulingDirectivesForSuspendedJobs", 36),
+        new("PodTopologyLabelsAdmission", 35),
+        new("RelaxedServiceNameValidation", 36),
+        new("MutableCSINodeAllocatableCount", 35, "CSIDriverSpec.nodeAllocatableUpdatePeriodSeconds")
+        {
+            Lack = "a drone asks a driver for its limit only when the driver starts",
+        },
+        OfAllocation("DRAExtendedResource", "DeviceClassSpec.extendedResourceName", "PodStatus.extendedResourceClaimStatus"),
+        OfAllocation("DRADeviceTaints", "SliceDevice.taints"),
+        OfAllocation("DRAPartitionableDevices", "ResourceSliceSpec.perDeviceNodeSelection", "ResourceSliceSpec.sharedCounters",
             "SliceDevice.consumesCounters", "SliceDevice.nodeName", "SliceDevice.nodeSelector", "SliceDevice.allNodes"),
-        new("DRADeviceBindingConditions", null,
+        OfAllocation("DRADeviceBindingConditions",
             "SliceDevice.bindsToNode", "SliceDevice.bindingConditions", "SliceDevice.bindingFailureConditions"),
-        new("DRAConsumableCapacity", null, "SliceDevice.allowMultipleAllocations", "DeviceCapacity.requestPolicy",
+        OfAllocation("DRAConsumableCapacity", "SliceDevice.allowMultipleAllocations", "DeviceCapacity.requestPolicy",
             "ExactDeviceRequest.capacity", "DeviceSubRequest.capacity", "DeviceConstraint.distinctAttribute",
             "DeviceRequestAllocationResult.shareID", "DeviceRequestAllocationResult.consumedCapacity", "AllocatedDeviceStatus.shareID"),
         // Kubernetes has removed these two, and has no gates for them.
         new("DynamicKubeletConfig", null, "NodeSpec.configSource"),
         new("EndpointTopology", null, "Endpoint.deprecatedTopology"),
     ];
+
+    private static ApiFeature OfAllocation(string name, params IReadOnlyList<string> fields) =>
+        new(name, 36, fields) { Lack = "it allocates no devices for claims; use a device plugin" };
 }

@@ -39,8 +39,9 @@ public static class FeatureFields
         }
     }
 
-    internal static string Warning(ApiFeature feature, string path) =>
-        $"{path}: dropped, because the feature {feature.Name} is off in Kubernetes 1.{HiveVersion.KubernetesMinor} and in Hive";
+    internal static string Warning(ApiFeature feature, string path) => feature.Lack is { } lack
+        ? $"{path}: dropped, because the feature {feature.Name} is off in Hive: {lack}"
+        : $"{path}: dropped, because the feature {feature.Name} is off in Kubernetes 1.{HiveVersion.KubernetesMinor} and in Hive";
 
     /// <summary>The fields of a type that belong to a feature, or that hold objects.</summary>
     internal static (FieldSchema Field, ApiFeature? Feature)[] Of(TypeSchema schema)

@@ -9,6 +9,9 @@ namespace Hive.Objects;
 /// </summary>
 public sealed class JsonPatch
 {
+    /// <summary>The start of the error of a failed <c>test</c>.</summary>
+    internal const string FailedTest = "testing path";
+
     private readonly long _mostCopied;
     private JsonNode? _root;
     private long _copiedBytes;
@@ -66,7 +69,7 @@ public sealed class JsonPatch
                 break;
             case "test":
                 if (JsonNode.DeepEquals(GetOrNull(path), Value(operation))) break;
-                throw Fails($"testing path {Text(operation, "path")} failed");
+                throw Fails($"{FailedTest} {Text(operation, "path")} failed");
             case var other:
                 throw Bad($"unexpected kind: {other}");
         }

@@ -20,7 +20,7 @@ internal enum CopyStage
     /// <summary>They have their status before an operator starts, and their Secrets before it could make new ones.</summary>
     CustomResources,
 
-    /// <summary>Limit ranges and webhooks, which must see the new pods.</summary>
+    /// <summary>Limit ranges, webhooks and mutating policies, which must see the new pods.</summary>
     PodRules,
 
     /// <summary>A workload adopts its revisions. Without them it would make a new one.</summary>
@@ -74,6 +74,8 @@ internal static class CopyOrder
         { IsTokenSecret: true } or { Type: "PersistentVolumeClaim" or "Ingress.networking.k8s.io" } => CopyStage.Dependents,
         { Group: Rbac, Kind: "RoleBinding" or "ClusterRoleBinding" } => CopyStage.Dependents,
         _ when item.Type == "LimitRange" || IsWebhook(item) => CopyStage.PodRules,
+        { Group: Admission, Kind: "MutatingAdmissionPolicyBinding" } => CopyStage.PodRules,
+        { Group: Admission, Kind: "MutatingAdmissionPolicy" } when MutatesPods(item) => CopyStage.PodRules,
         { Type: "ResourceQuota" or ApiService } or { Group: Admission } => CopyStage.Guards,
         _ => item.IsCustom ? CopyStage.CustomResources : CopyStage.Basics,
     };
@@ -94,9 +96,14 @@ internal static class CopyOrder
 
     /// <summary>The Services of webhooks that change pods. Their namespaces start first, so that other pods get those changes.</summary>
     public static IEnumerable<NeededService> PodMutators(SavedObject item) => Services(Webhooks(item)
-        .Where(hook => item.Kind == "MutatingWebhookConfiguration"
-            && hook.Items("rules").Any(rule => Names(rule, "apiGroups", "", "*") && Names(rule, "resources", "pods", "*", "*/*")))
+        .Where(hook => item.Kind == "MutatingWebhookConfiguration" && hook.Items("rules").Any(NamesPods))
         .Select(hook => hook["clientConfig"]));
+
+    /// <summary>Pods are made anew and need the policy. Other objects are copied with its changes.</summary>
+    private static bool MutatesPods(SavedObject policy) =>
+        policy.Spec["matchConstraints"] is JsonObject match && match.Items("resourceRules").Any(NamesPods);
+
+    private static bool NamesPods(JsonObject rule) => Names(rule, "apiGroups", "", "*") && Names(rule, "resources", "pods", "*", "*/*");
 
     private static bool IsStricter(SavedObject quota, SavedObject present)
     {

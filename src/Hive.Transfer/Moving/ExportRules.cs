@@ -46,7 +46,7 @@ internal static class ExportRules
         || VolumeRules.IsLocalClass(item) || item.Type is "PodGroup.scheduling.x-k8s.io" or "PushedImage.images.hive.io";
 
     private static string FileOf(SavedObject item) => CopyOrder.StageOf(item) == CopyStage.Definitions ? Files[0]
-        : CopyOrder.StageOf(item) == CopyStage.Guards || CopyOrder.IsWebhook(item) ? Files[2] : Files[1];
+        : CopyOrder.StageOf(item) == CopyStage.Guards || item.Group == CopyOrder.Admission ? Files[2] : Files[1];
 
     private static SavedObject Manifest(SavedObject saved, bool isLocalClaim)
     {

@@ -43,7 +43,7 @@ internal sealed class ClientRequests(HttpClient server)
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
-    private static string? ValueAt(JsonNode? node, string field)
+    public static string? ValueAt(JsonNode? node, string field)
     {
         foreach (string part in field.Split('/'))
         {
@@ -61,6 +61,16 @@ internal sealed class ClientRequests(HttpClient server)
         await SendAsync("POST", Sets, """
             {"metadata":{"name":"s"},"spec":{"selector":{"matchLabels":{"a":"b"}},
              "template":{"metadata":{"labels":{"a":"b"}},"spec":{"containers":[{"name":"c","image":"i"}]}}}}
+            """);
+        await SendAsync("POST", "/api/v1/namespaces/clients/replicationcontrollers", """
+            {"metadata":{"name":"r"},"spec":{"template":{"metadata":{"labels":{"a":"b"}},"spec":{"containers":[{"name":"c","image":"i"}]}}}}
+            """);
+        await SendAsync("POST", "/apis/batch/v1/namespaces/clients/jobs", """
+            {"metadata":{"name":"j"},"spec":{"template":{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}}}
+            """);
+        await SendAsync("POST", "/apis/batch/v1/namespaces/clients/cronjobs", """
+            {"metadata":{"name":"j"},"spec":{"schedule":"@daily",
+             "jobTemplate":{"spec":{"template":{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}}}}}
             """);
         await SendAsync("POST", "/api/v1/namespaces/clients/services",
             """{"metadata":{"name":"hook"},"spec":{"type":"ExternalName","externalName":"localhost"}}""");

@@ -159,6 +159,22 @@ public sealed class CsiVolumeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Driver_can_get_its_tokens_among_the_secrets()
+    {
+        const string Tokens = "csi.storage.k8s.io/serviceAccount.tokens";
+        Queens.Drivers[TestCsiDriver.Name] = new CSIDriver
+        {
+            Spec = new() { VolumeLifecycleModes = ["Ephemeral"], TokenRequests = [new()], ServiceAccountTokenInSecrets = true },
+        };
+
+        Queens.Put(Using(new Volume { Name = "data", Csi = new() { Driver = TestCsiDriver.Name } }, "inline", "true"));
+
+        await UntilAsync("released", () => _driver.Steps.Length == 2);
+        Publishing request = _driver.Last<Publishing>();
+        Assert.Equal((true, false), (request.Secrets.ContainsKey(Tokens), request.Attributes.ContainsKey(Tokens)));
+    }
+
+    [Fact]
     public async Task File_system_grows_to_the_size_of_its_volume_and_the_driver_measures_it()
     {
         Attach();

@@ -36,6 +36,20 @@ public sealed class CopyFormsTests
     }
 
     [Fact]
+    public void Mutating_policy_comes_before_the_workloads_only_if_it_changes_pods()
+    {
+        SavedObject[] saved = Read("""
+            admissionregistration.k8s.io/v1 MutatingAdmissionPolicyBinding a
+            admissionregistration.k8s.io/v1 MutatingAdmissionPolicy a | | spec: {matchConstraints: {
+              resourceRules: [{apiGroups: [''], resources: [pods]}]}}
+            admissionregistration.k8s.io/v1 MutatingAdmissionPolicy b | | spec: {matchConstraints: {
+              resourceRules: [{apiGroups: [apps], resources: [deployments]}]}}
+            """);
+
+        Assert.Equal([CopyStage.PodRules, CopyStage.PodRules, CopyStage.Guards], saved.Select(CopyOrder.StageOf));
+    }
+
+    [Fact]
     public void Webhook_of_a_service_ignores_failures_until_its_release()
     {
         SavedObject saved = Read(Webhook)[0];

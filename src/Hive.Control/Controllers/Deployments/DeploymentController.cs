@@ -40,7 +40,8 @@ public sealed class DeploymentController : IController
         }
         var rollout = new Rollout(deployment, Claim(view, plan, stored));
         rollout.New = rollout.Sets.FirstOrDefault(set => TemplateHash.Same(set.Value.Spec.Template, deployment.Spec.Template))
-            ?? rollout.Sets.LastOrDefault(set => TemplateHash.GiveSamePods(set.Value.Spec.Template, deployment.Spec.Template));
+            ?? rollout.Sets.LastOrDefault(set => TemplateHash.GiveSamePods(set.Value.Spec.Template, deployment.Spec.Template))
+            ?? rollout.Sets.LastOrDefault(set => UpgradedTemplates.IsStillNew(set.Value, deployment));
         if (stored.IsTerminating)
         {
             WriteStatus(plan, stored, rollout, DeploymentStatusRules.Counted(rollout, plan.Time));

@@ -19,6 +19,8 @@ public sealed class EndpointReadinessController : IController
         .. new EndpointSliceController().Watches.Select(watch => watch.Resource == Resources.Services ? watch : OnlyIfJudged(watch)),
         new(Resources.Of<ValidatingWebhookConfiguration>(), WakeAll),
         new(Resources.Of<MutatingWebhookConfiguration>(), WakeAll),
+        new(Resources.Of<MutatingAdmissionPolicy>(), WakeAll),
+        new(Resources.Of<MutatingAdmissionPolicyBinding>(), WakeAll),
         new(Resources.Of<ValidatingAdmissionPolicy>(), WakeAll),
         new(Resources.Of<ValidatingAdmissionPolicyBinding>(), WakeAll),
     ];

@@ -8,6 +8,7 @@ namespace Hive.Drone.Shell;
 /// <summary>Gets from the queens what a call to a CSI driver needs. Each method throws <see cref="VolumeException"/>.</summary>
 internal sealed class CsiInputs(IQueenLink link, DroneOptions options)
 {
+    public const string Tokens = Key + "serviceAccount.tokens";
     private const string Key = "csi.storage.k8s.io/";
     private const long UsualTokenSeconds = 3_600;
     private static readonly TimeSpan AttachPatience = TimeSpan.FromSeconds(15), AttachPause = TimeSpan.FromMilliseconds(250);
@@ -66,7 +67,7 @@ internal sealed class CsiInputs(IQueenLink link, DroneOptions options)
             Time expires = Time.From(_tokens.ExpiryOf(pod, request.Audience, seconds));
             tokens[request.Audience] = new JsonObject { ["token"] = token, ["expirationTimestamp"] = expires.ToString() };
         }
-        if (tokens.Count > 0) attributes[Key + "serviceAccount.tokens"] = tokens.ToJsonString();
+        if (tokens.Count > 0) attributes[Tokens] = tokens.ToJsonString();
         return attributes;
     }
 

@@ -149,6 +149,10 @@ internal sealed class CsiVolumes : IVolumeDriver
             Secrets = { await _inputs.SecretAsync(volume.Source.NodePublishSecretRef, cancellation) },
             Attributes = { await _inputs.AttributesAsync(pod, volume, rules, cancellation) },
         };
+        if (rules?.ServiceAccountTokenInSecrets == true && request.Attributes.Remove(CsiInputs.Tokens, out string? tokens))
+        {
+            request.Secrets[CsiInputs.Tokens] = tokens;
+        }
         await driver.CallAsync("NodePublishVolume", (node, within) => node.NodePublishVolumeAsync(request, within), cancellation);
     }
 

@@ -99,22 +99,7 @@ public sealed class PolicyExpressions
     {
         var environment = AdmissionExpressions.Policy(spec.ParamKind is not null);
         Conditions = AdmissionExpressions.Conditions(spec.MatchConditions, environment, "spec.matchConditions", errors);
-        var (types, variables) = (new SortedDictionary<string, CelType>(StringComparer.Ordinal), new List<NamedProgram>());
-        foreach (var variable in spec.Variables)
-        {
-            // A variable can use the variables before it.
-            var at = string.Create(CultureInfo.InvariantCulture, $"spec.variables[{variables.Count}]");
-            var program = AdmissionExpressions.Compile(With(environment, types), variable.Expression, CelType.Dyn,
-                $"{at}.expression", errors);
-            if (!types.TryAdd(variable.Name, Declared(program?.Type))) errors.Duplicate($"{at}.name", variable.Name);
-            if (variable.Name.Length > 0 && !FieldNames.IsIdentifier(variable.Name))
-            {
-                errors.Invalid($"{at}.name", variable.Name, "name is not a valid CEL identifier");
-            }
-            variables.Add(new NamedProgram(variable.Name, program));
-        }
-        Variables = variables;
-        environment = With(environment, types);
+        (Variables, environment) = CompileVariables(spec.Variables, environment, errors);
         Validations = [.. spec.Validations.Select(
             (validation, index) => Read(validation,
                 string.Create(CultureInfo.InvariantCulture, $"spec.validations[{index}]"), environment, errors))];
@@ -133,6 +118,27 @@ public sealed class PolicyExpressions
 
     public bool UsesAuthorizer => Conditions.Concat(Variables).Concat(AuditAnnotations).Select(named => named.Program)
         .Concat(Validations.Select(rule => rule.Program)).Any(AuthorizerFunctions.AreUsedBy);
+
+    /// <summary>Compiles the variables of a policy, and returns the environment that has them.</summary>
+    internal static (IReadOnlyList<NamedProgram>, CelEnvironment) CompileVariables(
+        IReadOnlyList<Variable> sources, CelEnvironment environment, FieldErrors errors)
+    {
+        var (types, variables) = (new SortedDictionary<string, CelType>(StringComparer.Ordinal), new List<NamedProgram>());
+        foreach (var variable in sources)
+        {
+            // A variable can use the variables before it.
+            var at = string.Create(CultureInfo.InvariantCulture, $"spec.variables[{variables.Count}]");
+            var program = AdmissionExpressions.Compile(With(environment, types), variable.Expression, CelType.Dyn,
+                $"{at}.expression", errors);
+            if (!types.TryAdd(variable.Name, Declared(program?.Type))) errors.Duplicate($"{at}.name", variable.Name);
+            if (variable.Name.Length > 0 && !FieldNames.IsIdentifier(variable.Name))
+            {
+                errors.Invalid($"{at}.name", variable.Name, "name is not a valid CEL identifier");
+            }
+            variables.Add(new NamedProgram(variable.Name, program));
+        }
+        return (variables, With(environment, types));
+    }
 
     /// <summary>Kubernetes remembers the type of a variable only if it is a simple value, a list or a map.</summary>
     private static CelType Declared(CelType? type) => type?.Kind switch

@@ -17,16 +17,7 @@ internal sealed class ValidatingAdmissionPolicyKind : KindDefinition<ValidatingA
             Column("ParamKind", description: "The kind of the parameters."), Column("Age")];
 
     protected override ValidatingAdmissionPolicy Default(ValidatingAdmissionPolicy item) =>
-        item.Spec.MatchConstraints is { } match ? item with { Spec = item.Spec with { MatchConstraints = WithSelectors(match) } } : item;
-
-    /// <summary>An empty selector matches every object.</summary>
-    internal static MatchResources WithSelectors(MatchResources match) =>
-        match with
-        {
-            NamespaceSelector = match.NamespaceSelector ?? new LabelSelector(),
-            ObjectSelector =
-            match.ObjectSelector ?? new LabelSelector()
-        };
+        item with { Spec = item.Spec with { MatchConstraints = PolicyParts.WithSelectors(item.Spec.MatchConstraints) } };
 
     protected override void Validate(ValidatingAdmissionPolicy item, FieldErrors errors)
     {
@@ -36,11 +27,7 @@ internal sealed class ValidatingAdmissionPolicyKind : KindDefinition<ValidatingA
             errors.Required("spec.validations", "validations or auditAnnotations must contain at least one item");
             errors.Required("spec.auditAnnotations", "validations or auditAnnotations must contain at least one item");
         }
-        if (spec.MatchConstraints is null) errors.Required("spec.matchConstraints");
-        else if (spec.MatchConstraints.ResourceRules.Count == 0) errors.Required("spec.matchConstraints.resourceRules");
-        if (spec.MatchConstraints is { } match) MatchValidation.Validate(match, "spec.matchConstraints", errors);
-        MatchValidation.Conditions(spec.MatchConditions, "spec.matchConditions", errors);
-        if (spec.ParamKind is { } parameters) ParameterKind(parameters, errors);
+        PolicyParts.ValidatePolicy(spec.MatchConstraints, spec.MatchConditions, spec.ParamKind, errors);
         foreach (var (rule, at) in spec.Validations.At("spec.validations"))
         {
             errors.OneOf($"{at}.reason", rule.Reason, "Forbidden", "Invalid", "RequestEntityTooLarge");
@@ -53,17 +40,9 @@ internal sealed class ValidatingAdmissionPolicyKind : KindDefinition<ValidatingA
         PolicyExpressions.Of(spec, errors);
     }
 
-    private static void ParameterKind(ParamKind kind, FieldErrors errors)
-    {
-        errors.Filled("spec.paramKind.kind", kind.Kind, name => Names.Rfc1035Label(name.ToLowerInvariant()));
-        errors.Filled("spec.paramKind.apiVersion", kind.ApiVersion, text => text.Split('/', 2) is [var group, var version]
-            ? (group.Length == 0 ? null : Names.Subdomain(group)) ?? Names.Rfc1035Label(version)
-            : Names.Rfc1035Label(text));
-    }
-
     protected override void Fill(TableCells cells, ValidatingAdmissionPolicy item, Time now) =>
         cells.Text(item.Metadata.Name).Number(item.Spec.Validations.Count)
-            .Text(item.Spec.ParamKind is { } kind ? $"{kind.ApiVersion}/{kind.Kind}" : "<unset>").Age(item, now);
+            .Text(PolicyParts.Show(item.Spec.ParamKind)).Age(item, now);
 }
 
 /// <summary>Bindings, which say where an admission policy applies and with which parameters.</summary>
@@ -81,15 +60,11 @@ internal sealed class ValidatingAdmissionPolicyBindingKind : KindDefinition<Vali
         Column("PolicyName", description: "The policy."), Column("ParamRef", description: "The parameters."), Column("Age")];
 
     protected override ValidatingAdmissionPolicyBinding Default(ValidatingAdmissionPolicyBinding item) =>
-        item.Spec.MatchResources is { } match ? item
-            with
-        { Spec = item.Spec with { MatchResources = ValidatingAdmissionPolicyKind.WithSelectors(match) } } : item;
+        item with { Spec = item.Spec with { MatchResources = PolicyParts.WithSelectors(item.Spec.MatchResources) } };
 
     protected override void Validate(ValidatingAdmissionPolicyBinding item, FieldErrors errors)
     {
-        if (item.Spec.PolicyName.Length == 0) errors.Required("spec.policyName");
-        if (item.Spec.MatchResources is { } match) MatchValidation.Validate(match, "spec.matchResources", errors);
-        errors.Optional("spec.paramRef.name", item.Spec.ParamRef?.Name, Names.PathSegment);
+        PolicyParts.ValidateBinding(item.Spec.PolicyName, item.Spec.MatchResources, item.Spec.ParamRef, errors);
         errors.Unique("spec.validationActions", item.Spec.ValidationActions, action => action);
         if (item.Spec.ValidationActions.Count == 0) errors.Required("spec.validationActions", "at least one validation action is required");
         if (item.Spec.ValidationActions.Contains(ValidationAction.Deny) && item.Spec.ValidationActions.Contains(ValidationAction.Warn))
@@ -97,22 +72,8 @@ internal sealed class ValidatingAdmissionPolicyBindingKind : KindDefinition<Vali
             errors.Invalid("spec.validationActions", item.Spec.ValidationActions,
                 "must not contain both Deny and Warn (repeating the same validation failure information in the API response and headers serves no purpose)");
         }
-        if (item.Spec.ParamRef is { } reference && reference.Name.Length > 0 == (reference.Selector is not null))
-        {
-            errors.Required("spec.paramRef", "one of name or selector must be specified");
-        }
     }
 
-    protected override void Fill(TableCells cells, ValidatingAdmissionPolicyBinding item, Time now)
-    {
-        var text = item.Spec.ParamRef switch
-        {
-            { Name.Length: > 0 } named => $"{(named.Namespace.Length > 0 ? named.Namespace : "*")}/{named.Name}",
-            { Selector: { } selector } when LabelQuery.TryCompile(selector, out var query) => query.ToString() is { Length: > 0 } labels
-                ? labels
-                : "*",
-            _ => "<unset>",
-        };
-        cells.Text(item.Metadata.Name).Text(item.Spec.PolicyName).Text(text).Age(item, now);
-    }
+    protected override void Fill(TableCells cells, ValidatingAdmissionPolicyBinding item, Time now) =>
+        cells.Text(item.Metadata.Name).Text(item.Spec.PolicyName).Text(PolicyParts.Show(item.Spec.ParamRef)).Age(item, now);
 }

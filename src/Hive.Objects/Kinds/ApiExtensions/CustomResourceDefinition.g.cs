@@ -45,6 +45,9 @@ public sealed record CustomResourceDefinitionStatus
 
     [Field("storedVersions", 3, Always = true, ListType = "atomic")]
     public IReadOnlyList<string> StoredVersions { get; init; } = [];
+
+    [Field("observedGeneration", 4)]
+    public long ObservedGeneration { get; init; }
 }
 
 [Schema(ApiPackage.ApiExtensions, "The names of a resource.")]
@@ -127,6 +130,9 @@ public sealed record CustomResourceDefinitionCondition : ICondition<CustomResour
 
     [Field("message", 5)]
     public string Message { get; init; } = "";
+
+    [Field("observedGeneration", 6)]
+    public long ObservedGeneration { get; init; }
 
     public CustomResourceDefinitionCondition WithTransition(Time? time) => this with { LastTransitionTime = time };
 }

@@ -105,7 +105,7 @@ internal sealed class JobKind : KindDefinition<Job>
         }
         errors.Immutable("spec", next, old, "selector", "completionMode", "podFailurePolicy", "backoffLimitPerIndex", "managedBy",
             "successPolicy");
-        var allowed = Changeable(old, current.Status) ? WithPlacementOf(next.Template, old.Template) : old.Template;
+        var allowed = Changeable(current) ? WithPlacementOf(next.Template, old.Template) : old.Template;
         if (!PodTemplates.GiveSamePods(next.Template, allowed)) errors.Invalid("spec.template", next.Template, "field is immutable");
     }
 
@@ -131,8 +131,14 @@ internal sealed class JobKind : KindDefinition<Job>
             .Selector(spec.Selector);
     }
 
-    // While a job is suspended and has not started, a queue controller may set its node selector and similar fields.
-    private static bool Changeable(JobSpec spec, JobStatus status) => spec.Suspend == true && status.StartTime is null;
+    // While a job is suspended and has no pods, a queue controller may set its resources, node selector and similar fields.
+    private static bool Changeable(Job job) =>
+        job.Spec.Suspend == true && (job.Status.StartTime is null || (job.Status.Active == 0 && Holds(job, JobConditionType.Suspended)));
+
+    private static IReadOnlyList<Container> WithResourcesOf(IReadOnlyList<Container> source, IReadOnlyList<Container> containers) =>
+        source.Count == containers.Count
+            ? [.. containers.Zip(source, (container, other) => container with { Resources = other.Resources })]
+            : containers;
 
     private static PodTemplateSpec WithPlacementOf(PodTemplateSpec source, PodTemplateSpec template)
     {
@@ -146,6 +152,8 @@ internal sealed class JobKind : KindDefinition<Job>
                 NodeSelector = source.Spec.NodeSelector,
                 Tolerations = source.Spec.Tolerations,
                 SchedulingGates = source.Spec.SchedulingGates,
+                Containers = WithResourcesOf(source.Spec.Containers, template.Spec.Containers),
+                InitContainers = WithResourcesOf(source.Spec.InitContainers, template.Spec.InitContainers),
             },
         };
     }

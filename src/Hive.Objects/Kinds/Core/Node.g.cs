@@ -78,6 +78,9 @@ public sealed record NodeStatus
 
     [Field("features", 13)]
     public NodeFeatures? Features { get; init; }
+
+    [Field("declaredFeatures", 14, ListType = "atomic")]
+    public IReadOnlyList<string> DeclaredFeatures { get; init; } = [];
 }
 
 [Schema(ApiPackage.Core, "Keeps off all pods that do not tolerate it.")]

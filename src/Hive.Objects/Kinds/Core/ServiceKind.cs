@@ -28,7 +28,7 @@ internal sealed class ServiceKind : KindDefinition<Service>
         Column("Port(s)"), Column("Age"), Column("Selector", priority: 1),
     ];
 
-    protected override string? NameProblem(string name) => Names.Rfc1035Label(name);
+    protected override string? NameProblem(string name) => Names.Label(name);
 
     protected override Service Default(Service item)
     {

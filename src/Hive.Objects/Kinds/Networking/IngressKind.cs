@@ -128,7 +128,7 @@ internal sealed class IngressKind : KindDefinition<Ingress>
         else if (backend.Resource is null && backend.Service is null) errors.Required(field, "must specify a service or a resource");
         if (backend.Resource is { } other) Reference(other.ApiGroup, other.Kind, other.Name, $"{field}.resource", errors);
         if (backend.Service is not { } service) return;
-        if (service.Name.Length > 0 && Names.Rfc1035Label(service.Name) is { } bad)
+        if (service.Name.Length > 0 && Names.Label(service.Name) is { } bad)
         {
             errors.Invalid($"{field}.service.name", service.Name, bad);
         }

@@ -38,6 +38,9 @@ public sealed record CSIDriverSpec
 
     [Field("nodeAllocatableUpdatePeriodSeconds", 9)]
     public long? NodeAllocatableUpdatePeriodSeconds { get; init; }
+
+    [Field("serviceAccountTokenInSecrets", 10, Doc = "Whether the driver gets its tokens among the secrets instead of the attributes.")]
+    public bool? ServiceAccountTokenInSecrets { get; init; }
 }
 
 [Schema(ApiPackage.Storage, "A service account token that a driver needs.", Name = "TokenRequest")]

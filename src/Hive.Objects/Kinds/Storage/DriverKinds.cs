@@ -26,6 +26,11 @@ internal sealed class CSIDriverKind : KindDefinition<CSIDriver>
     protected override void Validate(CSIDriver item, FieldErrors errors) =>
         errors.Unique("spec.tokenRequests", item.Spec.TokenRequests, request => request.Audience, ".audience");
 
+    protected override IEnumerable<string> Warnings(CSIDriver item) =>
+        item.Spec is { ServiceAccountTokenInSecrets: not null, TokenRequests.Count: 0 }
+            ? ["spec.serviceAccountTokenInSecrets: has no effect without tokenRequests, and Kubernetes 1.36 refuses it"]
+            : [];
+
     protected override void ValidateChange(CSIDriver updated, CSIDriver current, FieldErrors errors) =>
         errors.Immutable("spec", updated.Spec, current.Spec, "attachRequired", "volumeLifecycleModes");
 

@@ -1,0 +1,58 @@
+using Hive.Objects;
+
+namespace Hive.Control.Tests;
+
+/// <summary>What mutating policies and the scheduler add to the pods of controllers.</summary>
+public sealed class PodAdmissionTests
+{
+    private const string Zone = "topology.kubernetes.io/zone";
+
+    private readonly Cluster _cluster = Cluster.Leading();
+
+    [Fact]
+    public void Validating_policy_judges_the_pod_that_a_mutating_policy_has_changed_once()
+    {
+        var rule = new NamedRuleWithOperations { Operations = ["CREATE"], ApiGroups = [""], ApiVersions = ["v1"], Resources = ["pods"] };
+        var pods = new MatchResources { ResourceRules = [rule] };
+        var named = new ObjectMeta { Name = "p" };
+        var append = new PolicyMutation
+        {
+            PatchType = MutationPatchType.ApplyConfiguration,
+            ApplyConfiguration = new() { Expression = "Object{spec: Object.spec{hostname: object.spec.?hostname.orValue('') + 'x'}}" },
+        };
+        var demand = new Validation { Expression = "has(object.spec.hostname)" };
+        _cluster.Put(new MutatingAdmissionPolicy { Metadata = named, Spec = new() { MatchConstraints = pods, Mutations = [append] } });
+        _cluster.Put(new MutatingAdmissionPolicyBinding { Metadata = named, Spec = new() { PolicyName = "p" } });
+        _cluster.Put(new ValidatingAdmissionPolicy { Metadata = named, Spec = new() { MatchConstraints = pods, Validations = [demand] } });
+        _cluster.Put(new ValidatingAdmissionPolicyBinding
+        {
+            Metadata = named,
+            Spec = new() { PolicyName = "p", ValidationActions = [ValidationAction.Deny] },
+        });
+
+        _cluster.Put(Samples.ReplicaSet("web", 2));
+        _cluster.Settle();
+
+        Assert.Equal(["x", "x"], _cluster.View.All<Pod>().Select(pod => pod.Value.Spec.Hostname));
+    }
+
+    [Theory]
+    [InlineData(null, "a")]
+    [InlineData("own", "own")]
+    public void Pod_gets_the_zone_of_its_node_unless_its_template_has_one(string? inTemplate, string expected)
+    {
+        Node node = Samples.Node("n1");
+        new Drones(_cluster).Join(node with { Metadata = InZone(node.Metadata, "a") });
+        ReplicaSet set = Samples.ReplicaSet("web", 1);
+        PodTemplateSpec template = set.Spec.Template with { Metadata = InZone(set.Spec.Template.Metadata, inTemplate) };
+
+        _cluster.Put(set with { Spec = set.Spec with { Template = template } });
+        _cluster.Settle();
+
+        Pod pod = Assert.Single(_cluster.View.All<Pod>()).Value;
+        Assert.Equal(("n1", expected), (pod.Spec.NodeName, pod.Metadata.Labels.Get(Zone)));
+    }
+
+    private static ObjectMeta InZone(ObjectMeta metadata, string? zone) =>
+        zone is null ? metadata : metadata with { Labels = metadata.Labels.With(Zone, zone) };
+}
