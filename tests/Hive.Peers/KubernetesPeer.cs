@@ -30,7 +30,7 @@ internal sealed class KubernetesPeer(TestCluster cluster) : IAsyncDisposable
             "--allow-privileged", $"--token-auth-file={tokens}",
             $"--client-ca-file={cluster.Pki}/ca.crt", $"--tls-cert-file={Queen}.crt", $"--tls-private-key-file={Queen}.key",
             $"--service-account-key-file={Queen}.crt", $"--service-account-signing-key-file={Queen}.key",
-            "--service-account-issuer=https://kubernetes.default.svc", .. flags,
+            "--service-account-issuer=https://kubernetes.default.svc", PeerGates.Flag, PeerGates.PolicyFlag, .. flags,
         ]);
         Address = $"https://127.0.0.1:{ports[2]}";
         using var client = KubernetesClient.Connect(cluster.Profile with { Queens = [Address] });
@@ -68,7 +68,10 @@ internal sealed class KubernetesPeer(TestCluster cluster) : IAsyncDisposable
             users: [{name: peer, user: {token: {{name}}-{{_secret}} } }]
             """);
         Start(name,
-            [$"--kubeconfig={file}", "--leader-elect=false", "--secure-port=0", "--kube-api-qps=2000", "--kube-api-burst=2000", .. flags]);
+        [
+            $"--kubeconfig={file}", "--leader-elect=false", "--secure-port=0", "--kube-api-qps=2000", "--kube-api-burst=2000",
+            PeerGates.Flag, .. flags,
+        ]);
     }
 
     private void Start(string name, params string[] words) => _processes.Add(Process.Start("sh",

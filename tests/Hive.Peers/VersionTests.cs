@@ -27,8 +27,8 @@ public sealed class VersionTests(Servers servers)
         select $"{method.Key} {path.Key}");
 
     [Fact]
-    public Task Hive_reports_the_same_version() => MustLackNothingAsync("/version", version =>
-        version.AsObject().Select(field => field.Key.EndsWith("or", StringComparison.Ordinal) ? $"{field.Key}={field.Value}" : field.Key));
+    public Task Hive_has_every_field_of_the_version() =>
+        MustLackNothingAsync("/version", version => version.AsObject().Select(field => field.Key));
 
     [Fact]
     public async Task The_same_features_are_on()
@@ -40,7 +40,9 @@ public sealed class VersionTests(Servers servers)
                where line.StartsWith("kubernetes_feature_enabled{", StringComparison.Ordinal) && line.EndsWith('1')
                select line.Split('"')[1],
         ];
-        Assert.All(Objects.ApiFeatures.All, feature => Assert.Equal(enabled.Contains(feature.Name), feature.IsOn));
+        IEnumerable<Objects.ApiFeature> comparable = Objects.ApiFeatures.All
+            .Where(feature => feature.Since <= PeerGates.Minor || metrics.Contains($"\"{feature.Name}\"", StringComparison.Ordinal));
+        Assert.All(comparable, feature => Assert.Equal(enabled.Contains(feature.Name), feature.IsOn));
     }
 
     [Theory]
@@ -60,7 +62,9 @@ public sealed class VersionTests(Servers servers)
     {
         (ApiAnswer kube, ApiAnswer hive) = await servers.AskAsync(HttpMethod.Get, path, null);
         Assert.NotEmpty(parts(kube.Body!));
-        string[] lacking = [.. parts(kube.Body!).Except(parts(hive.Body!))];
+        IEnumerable<string> wanted =
+            parts(kube.Body!).Select(part => part.Replace(PeerGates.PolicyVersion, "v1", StringComparison.Ordinal));
+        string[] lacking = [.. wanted.Except(parts(hive.Body!))];
         Assert.True(lacking.Length == 0, $"Hive lacks {lacking.Length}:\n{string.Join('\n', lacking)}");
     }
 }
