@@ -99,11 +99,11 @@ public sealed class NewerKubernetesTests(ApiFixture api) : IClassFixture<ApiFixt
     }
 
     [Theory]
-    [InlineData("restricted", "latest", false, "Default", HttpStatusCode.Created)]
-    [InlineData("restricted", "latest", true, "Default", HttpStatusCode.Forbidden)]
+    [InlineData("restricted", "v1.36", false, "Default", HttpStatusCode.Created)]
+    [InlineData("restricted", "v1.36", true, "Default", HttpStatusCode.Forbidden)]
     [InlineData("restricted", "v1.34", false, "Default", HttpStatusCode.Forbidden)]
-    [InlineData("restricted", "latest", false, "Unmasked", HttpStatusCode.Forbidden)]
-    [InlineData("baseline", "latest", false, "Unmasked", HttpStatusCode.Created)]
+    [InlineData("restricted", "v1.36", false, "Unmasked", HttpStatusCode.Forbidden)]
+    [InlineData("baseline", "v1.36", false, "Unmasked", HttpStatusCode.Created)]
     public async Task Pod_security_allows_root_in_a_user_namespace(
         string level, string version, bool hostUsers, string proc, HttpStatusCode expected)
     {

@@ -165,7 +165,7 @@ public class ValidationTests
     {
         var service = new Service
         {
-            Metadata = new ObjectMeta { Name = "1bad", Namespace = "default" },
+            Metadata = new ObjectMeta { Name = "a.bad", Namespace = "default" },
             Spec = new ServiceSpec { Ports = [new ServicePort { Port = 0 }, new ServicePort { Name = "a", Port = 80, NodePort = 30000 }] },
         };
         Assert.Equal(["metadata.name", "spec.ports[0].name", "spec.ports[0].port", "spec.ports[0].targetPort", "spec.ports[1].nodePort"],

@@ -78,6 +78,10 @@ deliberate:
 - reason: Stopping pods still take room, and the next version of Kubernetes counts them too.
   documented: "`terminatingReplicas`"
   lines: ['adds (Deployment|ReplicaSet) \S+: (status.terminatingReplicas \d+|owner \S+ \S+ status.terminatingReplicas)']
+- reason: Kubernetes does the same from 1.35 on. These recordings are of 1.34 without that gate.
+  documented: A pod gets the zone and region of its node
+  scenarios: endpoints/hints-(follow-the-distribution|need-readiness)
+  lines: ['adds Pod web: metadata.labels.topology.kubernetes.io/zone a']
 - reason: The queens and the drone must agree on it while they cannot talk.
   documented: the annotation `hive.io/fenced`
   lines: ['adds Pod \S+: metadata.annotations.hive.io/fenced false']

@@ -202,7 +202,7 @@ public sealed class EtcdFlagTests : IDisposable
 
     public void Dispose() => _scratch.Dispose();
 
-    private static string Changed(EtcdFlag flag) => $"--{flag.Name}={(flag.Default == "true" ? "false" : "1")}";
+    private static string Changed(EtcdFlag flag) => $"--{flag.Name}={flag.Default switch { "true" => "false", "1" => "2", _ => "1" }}";
 
     private static EtcdFlags Read(string words, params string[] variables) => EtcdFlags.Read(
         words.Split(' ', StringSplitOptions.RemoveEmptyEntries),
