@@ -19,7 +19,7 @@ public sealed class KubeadmTests
         """;
 
     /// <summary>Checks of the machine, which has no kubelet and no runtime.</summary>
-    private const string MachineChecks = "--ignore-preflight-errors=NumCPU,Mem,Swap,SystemVerification,CRI,ImagePull,KubeletVersion,"
+    private const string MachineChecks = "--ignore-preflight-errors=NumCPU,Mem,Swap,SystemVerification,CRI,KubeletVersion,"
         + "FileContent--proc-sys-net-ipv4-ip_forward";
 
     [Fact]
@@ -29,12 +29,12 @@ public sealed class KubeadmTests
         (await PhaseAsync(LocalStore, "certs", "all")).Must();
         (await PhaseAsync(LocalStore, "etcd", "local")).Must();
         string[] flags = TakeFlags("etcd");
-        (await PhaseAsync(ExternalStore, "preflight", MachineChecks)).MustFail("ExternalEtcdVersion");
+        (await PreflightAsync()).MustFail("ExternalEtcdVersion");
 
         await using var store = new Running(Tool.Start(Tool.Hive, ["etcd", .. flags]));
         await UntilReadyAsync(store);
 
-        (await PhaseAsync(ExternalStore, "preflight", MachineChecks)).Must();
+        (await PreflightAsync()).Must();
         (await PhaseAsync(ExternalStore, "kubeconfig", "super-admin")).Must();
         (await PhaseAsync(ExternalStore, "control-plane", "apiserver")).Must();
         await using var server = new Running(Tool.Start(Servers.Program("kube-apiserver"), TakeFlags("kube-apiserver")));
@@ -61,12 +61,15 @@ public sealed class KubeadmTests
         }, "hive etcd is ready");
     }
 
+    /// <summary>A dry run makes all checks, and leaves out only the pull of the images.</summary>
+    private static Task<ToolResult> PreflightAsync() => PhaseAsync(ExternalStore, "preflight", "--dry-run", MachineChecks);
+
     private static async Task<ToolResult> PhaseAsync(string store, params string[] words)
     {
         await File.WriteAllTextAsync($"{Folder}/kubeadm.yaml", $$"""
             apiVersion: kubeadm.k8s.io/v1beta4
             kind: InitConfiguration
-            nodeRegistration: {name: localhost, imagePullPolicy: Never, criSocket: "unix://{{Folder}}/no-runtime.sock"}
+            nodeRegistration: {name: localhost, criSocket: "unix://{{Folder}}/no-runtime.sock"}
             ---
             apiVersion: kubeadm.k8s.io/v1beta4
             kind: ClusterConfiguration

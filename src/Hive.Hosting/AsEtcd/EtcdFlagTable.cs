@@ -84,7 +84,8 @@ internal static class EtcdFlagTable
             "experimental-distributed-tracing-address", "experimental-distributed-tracing-service-name",
             "experimental-distributed-tracing-instance-id", "experimental-distributed-tracing-sampling-rate"),
 
-        .. Of(Refused, "Hive has no discovery; list the members in `--initial-cluster`", "discovery", "discovery-srv", "discovery-endpoints"),
+        .. Of(Refused, "Hive has no discovery; list the members in `--initial-cluster`", "discovery", "discovery-srv",
+            "discovery-endpoints"),
         .. Of(Refused, "Hive does not serve the v2 API; move its clients to v3", "enable-v2=false", "experimental-enable-v2v3",
             "proxy=off"),
         .. Of(Refused, "restore a snapshot with `hive snapshot restore --data-dir` instead", "force-new-cluster=false"),
