@@ -108,8 +108,12 @@ public sealed class ControllerLawsTests
                 if (step % 5 == 0) cluster.Settle();
             }
         }
-        // Every plan reads the events that it repeats, and whether webhooks must review it.
-        string[] common = [Resources.Events, Resources.Of<MutatingWebhookConfiguration>(), Resources.Of<ValidatingWebhookConfiguration>()];
+        // Every plan reads the events that it repeats, and whether webhooks must review it or policies change it.
+        string[] common =
+        [
+            Resources.Events, Resources.Of<MutatingWebhookConfiguration>(), Resources.Of<ValidatingWebhookConfiguration>(),
+            Resources.Of<MutatingAdmissionPolicyBinding>(),
+        ];
         var missing = read.SelectMany(entry => entry.Value.Except(common)
             .Where(resource => !entry.Key.Watches.Any(watch => watch.Includes(resource)))
             .Select(resource => $"{entry.Key.Name} reads {resource}, and does not declare it"));
