@@ -10,6 +10,9 @@ namespace Hive.Api.Admission;
 /// </summary>
 internal sealed class FeatureLevels(IQueen queen) : IAdmissionRule
 {
+    private const string Advice =
+        "can be used once every queen has run this release. Upgrade or start the other queens; hive status lists them";
+
     private FormatLevel _reached;
 
     public Status? Admit(AdmissionCall call)
@@ -26,8 +29,14 @@ internal sealed class FeatureLevels(IQueen queen) : IAdmissionRule
         {
             return Refusal(call, $"the kind {call.Kind.Kind}");
         }
-        return FeatureFields.NewIn(call.New, call.Old).Where(use => use.Feature.Level > _reached)
-            .Select(use => Refusal(call, use.Path)).FirstOrDefault();
+        foreach (var (feature, path) in FeatureFields.NewIn(call.New, call.Old).Where(use => use.Feature.Level > _reached))
+        {
+            if (!KubeletFeatures.FormerlyDropped.Contains(feature)) return Refusal(call, path);
+            // The manifest was accepted before the upgrade, so it is accepted during the upgrade too.
+            call.New = FeatureFields.Without(call.New, feature);
+            call.Warnings.Add($"{path}: dropped, because it {Advice}");
+        }
+        return null;
     }
 
     // The cluster's level falls while a new member has not run yet. That is no reason to refuse what the cluster already stores.
@@ -37,6 +46,5 @@ internal sealed class FeatureLevels(IQueen queen) : IAdmissionRule
         return _reached;
     }
 
-    private static Status Refusal(AdmissionCall call, string what) => AdmissionErrors.Forbidden(call,
-        $"{what} can be used once every queen has run this release. Upgrade or start the other queens; hive status lists them");
+    private static Status Refusal(AdmissionCall call, string what) => AdmissionErrors.Forbidden(call, $"{what} {Advice}");
 }

@@ -19,7 +19,7 @@ public static class FeatureFields
         var uses = NewIn(item, current);
         if (uses.Count == 0) return item;
         HashSet<ApiFeature> dropped = [.. uses.Select(use => use.Feature)];
-        dropped.RemoveWhere(feature => feature.IsOn && KubeletFieldValidation.FindFault(item, feature) is null);
+        dropped.RemoveWhere(feature => feature.IsOn && FindFault(item, current, feature) is null);
         return dropped.Count == 0 ? item : (T)Without(TypeSchema.Of(typeof(T)), item, dropped);
     }
 
@@ -32,12 +32,22 @@ public static class FeatureFields
             {
                 foreach (var path in paths) yield return Warning(paths.Key, path);
             }
-            else if (KubeletFieldValidation.FindFault(item, paths.Key) is { } fault)
+            else if (FindFault(item, current, paths.Key) is { } fault)
             {
                 yield return $"{string.Join(", ", paths)}: dropped, because Kubernetes would refuse {fault}";
             }
         }
     }
+
+    /// <summary>A pod or Job that lost such a field in an earlier release must still accept its own manifest.</summary>
+    private static string? FindFault(object item, object? current, ApiFeature feature) =>
+        current is Pod or Job && KubeletFeatures.FormerlyDropped.Contains(feature)
+            ? "to add it to an existing pod or Job"
+            : KubeletFieldValidation.FindFault(item, feature);
+
+    /// <summary>The object without the fields of one feature.</summary>
+    public static HiveObject Without(HiveObject item, ApiFeature feature) =>
+        (HiveObject)Without(TypeSchema.Of(item.GetType()), item, [feature]);
 
     internal static string Warning(ApiFeature feature, string path) => feature.Lack is { } lack
         ? $"{path}: dropped, because the feature {feature.Name} is off in Hive: {lack}"

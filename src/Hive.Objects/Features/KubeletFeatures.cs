@@ -19,6 +19,9 @@ public static class KubeletFeatures
     public static ApiFeature HostnameOverride { get; } =
         new("HostnameOverride", 35, "PodSpec.hostnameOverride") { Level = FormatLevel.Sessions };
 
+    /// <summary>Earlier releases accepted the fields of these features, and dropped them.</summary>
+    public static IReadOnlyList<ApiFeature> FormerlyDropped { get; } = [ImageVolume, RestartRules, HostnameOverride];
+
     /// <summary><c>docs/reference/node-features.md</c> says what a drone does about each. A test keeps that page complete.</summary>
     public static IReadOnlyList<ApiFeature> All { get; } =
     [
