@@ -23,7 +23,7 @@ public static class HiveVersion
     public static string Kubernetes { get; } = $"v1.{KubernetesMinor}.0";
 
     /// <summary>The minor number of <see cref="Kubernetes"/>. It decides which features of the API are on.</summary>
-    public const int KubernetesMinor = 34;
+    public const int KubernetesMinor = 36;
 
     /// <summary>
     /// The etcd version of the API that Hive serves. Clients enable features by it. For example, a

@@ -36,15 +36,21 @@ public sealed class ApiFeatureTests : IAsyncLifetime
         await _api.PostAsync(Claims, Body("{}"));
     }
 
-    [Fact]
-    public async Task Dropped_field_gets_a_warning()
+    [Theory]
+    [InlineData("not_valid", FormatLevel.Sessions)]
+    [InlineData("valid", FormatLevel.Kubernetes34)]
+    public async Task Dropped_field_gets_a_warning(string name, FormatLevel level)
     {
+        await _api.StopServerAsync();
+        _api.Queen.Level = level;
+        await _api.StartServerAsync();
         using var body = new StringContent(
-            Body("""{"hostnameOverride":"a","containers":[{"name":"c","image":"x"}]}"""), Encoding.UTF8, "application/json");
+            Body($$"""{"hostnameOverride":"{{name}}","containers":[{"name":"c","image":"x"}]}"""), Encoding.UTF8, "application/json");
 
         using HttpResponseMessage answer = await _api.Admin.PostAsync(Pods + "?fieldValidation=Strict", body);
 
         Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
+        Assert.Null(JsonNode.Parse(await answer.Content.ReadAsStringAsync())!["spec"]!["hostnameOverride"]);
         Assert.Contains("spec.hostnameOverride: dropped", Assert.Single(answer.Headers.GetValues("Warning")), StringComparison.Ordinal);
     }
 

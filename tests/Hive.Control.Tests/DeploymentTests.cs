@@ -16,6 +16,26 @@ public sealed class DeploymentTests
         _cluster.Settle();
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public void Field_that_an_earlier_release_dropped_from_the_replica_set_starts_a_rollout_only_with_a_change(bool isChanged, int sets)
+    {
+        _cluster.Put(Samples.Deployment("web", 1));
+        _cluster.Run(3, _drones.Work);
+        var web = _cluster.Get<Deployment>("default", "web");
+        var template = web.Spec.Template with { Spec = web.Spec.Template.Spec with { HostnameOverride = "a" } };
+
+        _cluster.Put(web with
+        {
+            Metadata = web.Metadata with { Generation = web.Metadata.Generation + (isChanged ? 1 : 0) },
+            Spec = web.Spec with { Template = template },
+        });
+        _cluster.Run(3, _drones.Work);
+
+        Assert.Equal(sets, _cluster.View.All<ReplicaSet>().Count());
+    }
+
     [Fact]
     public void Deployment_of_three_gets_three_pods_on_three_nodes_and_becomes_available()
     {

@@ -46,7 +46,7 @@ public sealed class HttpProbeTests : IAsyncLifetime, IDisposable
             new() { Name = "Host", Value = "site.test" }, new() { Name = "Content-Type", Value = "text/plain" });
 
         (Dictionary<string, string> usual, Dictionary<string, string> own) = (_requests.First(), _requests.Last());
-        Assert.Equal(("kube-probe/1.34", "*/*"), (usual["User-Agent"], usual["Accept"]));
+        Assert.Equal(("kube-probe/1.36", "*/*"), (usual["User-Agent"], usual["Accept"]));
         Assert.Equal(("mine", "site.test", "text/plain"), (own["User-Agent"], own["Host"], own["Content-Type"]));
         Assert.DoesNotContain("Accept", own.Keys);
     }
@@ -55,7 +55,7 @@ public sealed class HttpProbeTests : IAsyncLifetime, IDisposable
     public async Task Hook_succeeds_with_any_status()
     {
         Assert.Equal(OrderResult.Done, (await GetAsync("/500", isHook: true)).Result);
-        Assert.Equal("kube-lifecycle/1.34", _requests.Single()["User-Agent"]);
+        Assert.Equal("kube-lifecycle/1.36", _requests.Single()["User-Agent"]);
     }
 
     public Task InitializeAsync()

@@ -59,7 +59,7 @@ public sealed class StoredObjectTests
     public void Stored_pod_keeps_a_field_that_a_new_pod_loses()
     {
         var stored = Stored(TestData.Pod());
-        stored = stored with { Spec = stored.Spec with { HostnameOverride = "a" } };
+        stored = stored with { Spec = stored.Spec with { HostnameOverride = "not_valid" } };
         Assert.Empty(Update(stored, stored));
         Assert.Null(Stored(stored).Spec.HostnameOverride);
     }

@@ -40,7 +40,9 @@ public sealed class VersionTests(Servers servers)
                where line.StartsWith("kubernetes_feature_enabled{", StringComparison.Ordinal) && line.EndsWith('1')
                select line.Split('"')[1],
         ];
+        // A feature of the node that has no field does not concern kube-apiserver.
         IEnumerable<Objects.ApiFeature> comparable = Objects.ApiFeatures.All
+            .Except(Objects.KubeletFeatures.All.Where(feature => feature.Fields.Count == 0))
             .Where(feature => feature.Since <= PeerGates.Minor || metrics.Contains($"\"{feature.Name}\"", StringComparison.Ordinal));
         Assert.All(comparable, feature => Assert.Equal(enabled.Contains(feature.Name), feature.IsOn));
     }

@@ -58,7 +58,7 @@ public sealed class ImportRulesTests
 
     [Fact]
     public void Dropped_field_is_reported() => Assert.Contains("spec.hostnameOverride: dropped",
-        Report(Plan("v1 Pod shop/a | | spec: {hostnameOverride: a, containers: [{name: c, image: i}]}")), StringComparison.Ordinal);
+        Report(Plan("v1 Pod shop/a | | spec: {hostnameOverride: a_b, containers: [{name: c, image: i}]}")), StringComparison.Ordinal);
 
     [Fact]
     public void Target_of_an_older_autoscaler_gets_its_group()
