@@ -1,0 +1,76 @@
+# A seeded pod takes one entry of each list, and merges them. The entries have the form of pods.yaml.
+- - main: {script: "variables; names; rights; files; contents; exit ${CODE:-0}"}
+- - {}
+  - pod: {restartPolicy: OnFailure}
+  - main: {env: [{name: CODE, value: "3"}]}
+  - {pod: {restartPolicy: Always}, main: {restartPolicy: OnFailure}}
+  - pod: {restartPolicy: OnFailure}
+    main:
+      env: [{name: CODE, value: "4"}]
+      restartPolicy: Never
+      restartPolicyRules: [{action: Restart, exitCodes: {operator: NotIn, values: [4]}}]
+- - {}
+  - {}
+  - {}
+  - {}
+  - init: {prepare: {script: "mkdir /a/made; echo text >/a/made/file; true", volumeMounts: [{name: a, mountPath: /a}]}}
+- - {}
+  - pod: {securityContext: {runAsUser: 1000}}
+  - pod: {securityContext: {runAsUser: 1234, runAsGroup: 50}}
+  - main: {securityContext: {runAsGroup: 77}}
+- - {}
+  - {}
+  - main: {securityContext: {runAsUser: 0}}
+  - main: {securityContext: {runAsUser: 1000, runAsGroup: 5, runAsNonRoot: true}}
+- - {}
+  - pod: {securityContext: {fsGroup: 9}}
+  - pod: {securityContext: {supplementalGroups: [50, 8]}}
+  - pod: {securityContext: {fsGroup: 100, supplementalGroups: [100], fsGroupChangePolicy: OnRootMismatch}}
+- - {}
+  - main: {securityContext: {capabilities: {drop: [ALL]}, allowPrivilegeEscalation: false}}
+  - main: {securityContext: {capabilities: {add: [NET_ADMIN], drop: [CHOWN, net_raw]}}}
+  - main: {securityContext: {readOnlyRootFilesystem: true, seccompProfile: {type: RuntimeDefault}}}
+- - {}
+  - pod: {hostname: web}
+  - pod: {subdomain: shop}
+  - pod: {hostname: web, subdomain: shop}
+- - {}
+  - pod: {setHostnameAsFQDN: true}
+  - pod: {hostnameOverride: mail.example.test}
+  - pod: {hostAliases: [{ip: 192.0.2.1, hostnames: [a.test]}, {ip: "2001:db8::1", hostnames: [b.test, c]}]}
+- - {}
+  - pod: {dnsPolicy: Default}
+  - pod: {dnsPolicy: ClusterFirstWithHostNet}
+  - pod: {dnsPolicy: None, dnsConfig: {nameservers: [192.0.2.54]}}
+- - {}
+  - pod: {dnsConfig: {nameservers: [192.0.2.53, 192.0.2.54]}}
+  - pod: {dnsConfig: {searches: [a.test., svc.cluster.local]}}
+  - pod: {dnsConfig: {options: [{name: ndots, value: "1"}, {name: timeout, value: "2"}, {name: timeout, value: "3"}]}}
+- - {}
+  - main: {envFrom: [configMapRef: {name: settings}]}
+  - main: {envFrom: [secretRef: {name: login}, {prefix: X, configMapRef: {name: settings}}]}
+- - {}
+  - main: {env: [{name: COLOR, value: "$(COLOR)ish"}, {name: HOME, value: /elsewhere}]}
+  - main: {env: [{name: A, valueFrom: {configMapKeyRef: {name: settings, key: REFERENCE}}}, {name: B, value: "$(A) $$ $() $(EMPTY)"}]}
+  - main: {env: [{name: A, valueFrom: {resourceFieldRef: {resource: requests.cpu, divisor: 1m}}}, {name: FROM_IMAGE}]}
+  - main: {env: [{name: A, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}], workingDir: /bin}
+- - {}
+  - main: {resources: {requests: {cpu: 5m}}}
+  - main: {resources: {limits: {memory: 64Mi}}}
+- - pod: {volumes: [{name: a, emptyDir: {}}]}
+  - pod: {volumes: [{name: a, emptyDir: {medium: Memory, sizeLimit: 1Mi}}]}
+- - main: {volumeMounts: [{name: a, mountPath: /v/a}]}
+  - main: {volumeMounts: [{name: a, mountPath: /v/a/, readOnly: true}]}
+  - main: {volumeMounts: [{name: a, mountPath: /v/a, subPath: made}]}
+  - main: {volumeMounts: [{name: a, mountPath: /v/a/inner, subPath: x/y}, {name: a, mountPath: /v/a}]}
+  - main: {volumeMounts: [{name: a, mountPath: /v/a, subPathExpr: "$(PART)"}], env: [{name: PART, value: part}]}
+- - pod: {volumes: [{name: b, configMap: {name: settings, defaultMode: 288}}]}
+  - pod: {volumes: [{name: b, configMap: {name: settings, optional: true, items: [{key: binary, path: COLOR/a/b}, {key: absent, path: c}]}}]}
+  - pod: {volumes: [{name: b, secret: {secretName: login}}]}
+  - pod: {volumes: [{name: b, secret: {secretName: login, items: [{key: COLOR, path: COLOR, mode: 320}]}}]}
+  - pod: {volumes: [{name: b, projected: {defaultMode: 384, sources: [configMap: {name: settings}, secret: {name: login}]}}]}
+  - metadata: {annotations: {note: "say \"ä\"\n"}}
+    pod: {volumes: [{name: b, downwardAPI: {items: [{path: COLOR, fieldRef: {fieldPath: "metadata.annotations['note']"}}]}}]}
+- - main: {volumeMounts: [{name: b, mountPath: /v/b}]}
+  - main: {volumeMounts: [{name: b, mountPath: /v/deep/b, readOnly: true}]}
+  - main: {volumeMounts: [{name: b, mountPath: /v/b, subPath: COLOR}]}
