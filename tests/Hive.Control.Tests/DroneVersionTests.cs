@@ -1,0 +1,44 @@
+using Hive.Admission;
+using Hive.Objects;
+
+namespace Hive.Control.Tests;
+
+/// <summary>Pods with fields that the drones of Kubernetes 1.34 would ignore.</summary>
+public sealed class DroneVersionTests
+{
+    private const string Earlier = "v1.34.0+hive0.2.0", Current = "v1.36.0+hive0.3.0";
+
+    private readonly Cluster _cluster = Cluster.Leading();
+
+    [Theory]
+    [InlineData("HostnameOverride")]
+    [InlineData("ImageVolume")]
+    [InlineData("ContainerRestartRules")]
+    [InlineData("EnvFiles")]
+    public void Pod_that_names_an_earlier_node_is_refused_with_the_feature(string feature)
+    {
+        _cluster.Put(NodeOf("old", Earlier));
+        _cluster.Put(NodeOf("new", Current));
+
+        Assert.Contains(feature, Admit(SpecWith(feature) with { NodeName = "old" })?.Message, StringComparison.Ordinal);
+        Assert.Null(Admit(SpecWith(feature) with { NodeName = "new" }));
+        Assert.Null(Admit(Samples.Spec() with { NodeName = "old" }));
+    }
+
+    private static Node NodeOf(string name, string version)
+    {
+        Node node = Samples.Node(name);
+        return node with { Status = node.Status with { NodeInfo = new() { KubeletVersion = version } } };
+    }
+
+    private static PodSpec SpecWith(string feature) => feature switch
+    {
+        "HostnameOverride" => new() { HostnameOverride = "a" },
+        "ImageVolume" => new() { Volumes = [new() { Image = new() }] },
+        "ContainerRestartRules" => new() { InitContainers = [new() { RestartPolicy = RestartPolicy.Never }] },
+        _ => new() { Containers = [new() { Env = [new() { ValueFrom = new() { FileKeyRef = new() } }] }] },
+    };
+
+    private Status? Admit(PodSpec spec) => new DroneVersions().Admit(new AdmissionCall(
+        KindOf<Pod>.Definition, null, new Pod { Spec = spec }, "", new Writer("ann", []), new ViewReader(_cluster.View, []), "", default));
+}
