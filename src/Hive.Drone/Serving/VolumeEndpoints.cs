@@ -86,7 +86,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
     private JsonObject WithReplica(JsonObject description, string name)
     {
         if (standby.Find(name)?.Replica is not { Report: { } report } replica) return description;
-        description["replica"] = JsonNode.Parse(StandbyJson.Write(report));
+        description["replica"] = Primitives.DeepJson.Parse(StandbyJson.Write(report));
         description["sizeBytes"] = replica.Stored?.Bytes;
         if (report.HasImage && !report.IsServing && !report.HasFolder) description["bytes"] = replica.Image.UsedBytes;
         return description;

@@ -18,7 +18,8 @@ internal sealed class ClassChange(StandbyClaim claim)
                 : throw new VolumeFailure($"the volume of {claim.Name} has changed meanwhile; repeat this command"));
         }
         StandbyRecord? after = await claim.FollowAsync(record => record is null or { Change: null, IsUnconfirmed: false });
-        if (after is null) throw new VolumeFailure($"another command has given {claim.Name} the class local");
+        bool isLocalAgain = after is null;
+        if (isLocalAgain) throw new VolumeFailure($"another command has given {claim.Name} the class local");
         claim.Reporter.Say($"{claim.Name} has the class standby. `hive volume list` shows when another node has its copy");
     }
 

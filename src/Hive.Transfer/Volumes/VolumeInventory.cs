@@ -50,7 +50,7 @@ internal sealed class VolumeInventory(KubernetesClient client, CancellationToken
                 one.IsExpired ? "Expired" : "Deleted")
             { Deleted = one, Expires = one.IsExpired ? null : one.Expiry(keep) });
         }
-        ILookup<string?, string> replicas = (
+        ILookup<string, string> replicas = (
             from volume in volumes.Concat(deleted.Select(one => one.ReadVolume()).OfType<PersistentVolume>())
             from node in StandbyStorage.RecordOf(volume)?.Nodes ?? []
             select (Folder: LocalStorage.FolderOf(volume), Node: node)).ToLookup(one => one.Folder, one => one.Node);

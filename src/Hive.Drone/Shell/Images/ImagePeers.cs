@@ -9,23 +9,9 @@ namespace Hive.Drone.Shell;
 public sealed record ImageSource(string Node, string Host, int Port);
 
 /// <summary>Fetches images from other drones. Needs only a small buffer in memory.</summary>
-internal sealed class ImagePeers : IDisposable
+internal sealed class ImagePeers(IContainerRuntime runtime, SharedImages shared, IQueenLink link, DroneOptions options) : IDisposable
 {
-    private readonly IContainerRuntime _runtime;
-    private readonly SharedImages _shared;
-    private readonly IQueenLink _link;
-    private readonly DroneOptions _options;
-
-    public ImagePeers(IContainerRuntime runtime, SharedImages shared, IQueenLink link, DroneOptions options)
-    {
-        _link = link;
-        _options = options;
-        _runtime = runtime;
-        _shared = shared;
-        Channel = new DroneChannel(options);
-    }
-
-    public DroneChannel Channel { get; }
+    public DroneChannel Channel { get; } = new(options);
 
     /// <summary>
     /// Fetches an image from any node to which it was pushed without a record. False if none
@@ -33,12 +19,12 @@ internal sealed class ImagePeers : IDisposable
     /// </summary>
     public async Task<bool> FetchAsync(string name, CancellationToken cancellation)
     {
-        foreach (ImageSource source in await _link.FindImageAsync(_options.NodeName, name, cancellation))
+        foreach (ImageSource source in await link.FindImageAsync(options.NodeName, name, cancellation))
         {
             if (await FetchAsync(name, source, cancellation) is not { } problem) return true;
-            _options.Log.ImageNotFetched(name, source.Node, problem);
+            options.Log.ImageNotFetched(name, source.Node, problem);
         }
-        return _shared.Contains(name) && await _runtime.FindImageAsync(name, cancellation) is not null;
+        return shared.Contains(name) && await runtime.FindImageAsync(name, cancellation) is not null;
     }
 
     /// <summary>Returns null if the image is now on this node, otherwise the error.</summary>
@@ -84,12 +70,12 @@ internal sealed class ImagePeers : IDisposable
     /// <summary>Imports an image from a stream. Returns null on success, otherwise the error.</summary>
     public async Task<string?> TakeAsync(string name, Stream image, CancellationToken cancellation)
     {
-        if (await _runtime.ImportImageAsync(image, cancellation) is { } problem) return problem;
-        if (await _runtime.FindImageAsync(name, cancellation) is not { } found)
+        if (await runtime.ImportImageAsync(image, cancellation) is { } problem) return problem;
+        if (await runtime.FindImageAsync(name, cancellation) is not { } found)
         {
             return $"the received archive does not contain the image {name}";
         }
-        _shared.Add(name, found.Bytes);
+        shared.Add(name, found.Bytes);
         return null;
     }
 

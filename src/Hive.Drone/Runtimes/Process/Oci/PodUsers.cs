@@ -31,8 +31,8 @@ internal sealed record PodUsers(string Namespace, uint Root)
         using var holder = ProgramRunner.StartOwned(start, endedBy: "the end of its input");
         await using StreamWriter input = holder.StandardInput;
         using StreamReader output = holder.StandardOutput;
-        string? ready = await output.ReadLineAsync(cancellation);
-        if (ready is null) throw new IOException("the kernel refuses a new user namespace. Check the sysctl user.max_user_namespaces");
+        bool isReady = await output.ReadLineAsync(cancellation) is not null;
+        if (!isReady) throw new IOException("the kernel refuses a new user namespace. Check the sysctl user.max_user_namespaces");
 
         string process = FormattableString.Invariant($"/proc/{holder.Id}");
         uint root = PodUserIds.RootOf(spec.Address);
