@@ -144,7 +144,10 @@ public sealed class JoinTests
         await using (var third = new Running(Tool.Start(Tool.Hive, Join(line[1..], "queen-2", own))))
         {
             await UntilVotingAsync(cluster, third);
+            await third.InterruptAsync();
         }
+        // The drone may have ended during the trial of its runtime. Only its next start would unmount that.
+        Platform.Mounts.Clear(folder);
         Directory.Delete(folder, recursive: true);
     }
 
