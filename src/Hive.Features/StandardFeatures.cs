@@ -98,7 +98,12 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
         var reaper = new VolumeReaper(server.Queen, server.Storage, server.Store, server.Remover, remove, server.Options.Time, server.Log);
         registry.Endpoints.Add(new VolumeEndpoint(server.Storage, server.Store, server.Dialer));
         registry.Loops.Add(server.Queen.WhileLeading("expired-volumes", reaper.LeadAsync) with { Deadline = RoundOfNodes });
-        registry.Loops.Add(server.Queen.WhileLeading("standby-records", (term, run) => new StandbyKeeper(server, term, run).LeadAsync()));
+
+        var drones = new HttpStandbyDrones(server.Dialer);
+        var standby = new StandbyServices(
+            server.Queen, server.Storage, server.Store, server.Remover, drones, server.Options.Time, server.Log);
+        server.Writer.Preparation = new RolloutSnapshots(standby);
+        registry.Loops.Add(server.Queen.WhileLeading("standby-records", (term, run) => new StandbyKeeper(standby, term, run).LeadAsync()));
     }
 
     private static void AddUsage(ObjectServer server, FeatureRegistry registry)

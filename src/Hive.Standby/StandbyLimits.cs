@@ -9,11 +9,23 @@ public static class StandbyLimits
     /// <summary>It is below <see cref="StandbyStorage.LeastMaxLossSeconds"/>, so a standby that is not late may take over.</summary>
     public const int LateAfterSeconds = 20;
 
+    /// <summary>The leader calls a node whose volumes are all idle after this time. The call names no volume.</summary>
+    public const int HeartbeatSeconds = 10;
+
+    /// <summary>It is above <see cref="HeartbeatSeconds"/>, so the leader misses no write between two heartbeats.</summary>
+    public const int IdleAfterSeconds = 15;
+
+    /// <summary>The largest lag of an idle volume. With a heartbeat, it stays below <see cref="LateAfterSeconds"/>.</summary>
+    public const int IdleLagSeconds = SnapshotEverySeconds + 1;
+
     /// <summary>A reboot of the standby should be shorter, because a new standby needs a whole transfer.</summary>
     public const int ReplaceAfterSeconds = 60;
 
     /// <summary>The leader learns of a rollout afterwards. The snapshot from before it must still be among these.</summary>
     public const int RecentSnapshots = 4;
+
+    /// <summary>A fenced primary may still deliver the snapshot in transfer, and one more.</summary>
+    public const int PromotableSnapshots = 3;
 
     public const int UndoPoints = 10;
 

@@ -36,17 +36,40 @@ public sealed class HistoryTests
     public void Snapshot_that_may_follow_a_rollout_is_not_its_undo_point()
     {
         var watch = new RolloutWatch();
-        watch.Read(10, new HashSet<string> { "old" });
+        watch.Read(10, Templates("old"), prepared: null);
         watch.Reported(At(1));
-        watch.Read(11, new HashSet<string> { "old" });
+        watch.Read(11, Templates("old"), prepared: null);
         watch.Reported(At(2));
-        watch.Read(15, new HashSet<string> { "new" });
+        watch.Read(15, Templates("new"), prepared: null);
 
         StandbyRecord record = watch.Complete(Fresh)!;
 
         Assert.Equal([new UndoPoint(At(1), 10, 15)], record.UndoPoints);
         Assert.Null(watch.Complete(record));
     }
+
+    [Fact]
+    public void Prepared_snapshot_becomes_the_undo_point_under_a_new_leader()
+    {
+        StandbyRecord record = Fresh with { Prepared = new(At(2), "old", 12) };
+        var watch = new RolloutWatch();
+        watch.Read(15, Templates("new"), record.Prepared);
+
+        StandbyRecord next = watch.Complete(record)!;
+
+        Assert.Equal([new UndoPoint(At(2), 12, 15)], next.UndoPoints);
+        Assert.Null(next.Prepared);
+    }
+
+    [Fact]
+    public void Standby_keeps_the_last_moment_that_its_partner_has()
+    {
+        var state = new ReplicaFacts { Snapshots = [.. Enumerable.Range(0, 20).Select(At)], Common = At(5), IsShortOfRoom = true };
+
+        Assert.Equal([At(3), At(4), At(5), At(19)], Prune(Fresh with { Partners = ["log"] }, state));
+    }
+
+    private static TemplateSet Templates(string only) => new(new HashSet<string> { only }, only);
 
     private static SnapshotId At(int seconds) => new(Fresh.Epoch, seconds, seconds);
 

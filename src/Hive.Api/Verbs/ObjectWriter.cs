@@ -28,6 +28,9 @@ public sealed class ObjectWriter(
     /// <summary>Bounds what a node can add to a full store by many small updates.</summary>
     private const int EssentialNodeBytes = 64 * 1024;
 
+    /// <summary>Set before the server listens.</summary>
+    internal IWritePreparation? Preparation { get; set; }
+
     /// <summary>Creates an object. Its name may be empty if it has a generateName.</summary>
     public async ValueTask<Outcome<HiveObject>> CreateAsync(
         KindDefinition kind, HiveObject value, WriteIntent intent, CancellationToken cancellation)
@@ -58,6 +61,7 @@ public sealed class ObjectWriter(
                 {
                     return unconverted;
                 }
+                if (attempt == 0 && Preparation is not null) await Preparation.PrepareAsync(call, intent, cancellation);
                 Outcome<Revision?> committed = await CommitAsync(call, intent, encoded, at, Revision.Zero,
                     await leases.ForAsync(kind, cancellation), isEssential: false, cancellation);
                 if (!committed.TryGet(out Revision? revision, out StatusError? failed)) return failed;
@@ -122,6 +126,7 @@ public sealed class ObjectWriter(
             bool isSame = !removes && encoded.AsSpan().SequenceEqual(current.Kv.Value.Span);
             if (isSame) return new WriteAnswer(Final(call, intent, current.Value));
             if (intent.DryRun) return new WriteAnswer(Final(call, intent, WithRevision(call.New, current.ModifiedAt)));
+            if (attempt == 0 && Preparation is not null) await Preparation.PrepareAsync(call, intent, cancellation);
             Outcome<Revision?> committed = removes
                 ? await RemoveAsync(kind, call.New, current, intent, cancellation)
                 : await CommitAsync(call, intent, encoded, at, current.ModifiedAt, current.Kv.Lease,

@@ -27,6 +27,15 @@ internal sealed class ReplicaEndpoints(StandbyVolumes volumes, CertificateTrust 
         return (0, "");
     }
 
+    /// <summary>Takes a snapshot for a rollout, and answers with its name.</summary>
+    public async Task<(int Code, string Reason)> SnapshotAsync(HttpContext context, string name)
+    {
+        SnapshotId? snapshot = volumes.Find(name) is { } worker ? await worker.TrySnapshotAsync(context.RequestAborted) : null;
+        if (snapshot is null) return (422, $"this node can take no snapshot of {name}");
+        await context.Response.WriteAsync($"{snapshot}", context.RequestAborted);
+        return (0, "");
+    }
+
     /// <param name="path">The segments after <c>/replicas</c>.</param>
     public async Task ServePrimaryAsync(HttpContext context, string[] path)
     {

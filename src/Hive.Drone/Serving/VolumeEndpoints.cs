@@ -43,6 +43,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
                 ("GET", []) => await AnswerAsync(context, () => new JsonObject { ["volumes"] = new JsonArray([.. Describe()]) }),
                 ("GET", [var name]) => await AnswerAsync(context, () => Describe(name)),
                 ("GET", [var name, "replica"]) => await DescribeReplicaAsync(context, name),
+                ("POST", [var name, "replica"]) => await Replicas.SnapshotAsync(context, name),
                 ("PUT", [var name]) => await FillAsync(context, name),
                 ("DELETE", [var name]) => await RemoveAsync(context, name),
                 ("POST", [var name, "archive"]) => await PackAsync(context, name),
@@ -87,8 +88,8 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
     {
         if (standby.Find(name)?.Replica is not { Report: { } report } replica) return description;
         description["replica"] = Primitives.DeepJson.Parse(StandbyJson.Write(report));
-        description["sizeBytes"] = replica.Stored?.Bytes;
-        if (report.HasImage && !report.IsServing && !report.HasFolder) description["bytes"] = replica.Image.UsedBytes;
+        description["sizeBytes"] = replica.Store.Order?.Bytes;
+        if (report.HasImage && !report.IsServing && !report.HasFolder) description["bytes"] = replica.Store.UsedBytes;
         return description;
     }
 
@@ -151,7 +152,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
     {
         DemandUnused(name);
         // A plain folder is other data than an image beside it, and each needs its own request.
-        if (standby.Find(name) is { } worker && !(worker.Replica.Disk.HasPlainFolder && worker.Replica.Image.Exists))
+        if (standby.Find(name) is { } worker && !(worker.Replica.Store.HasPlainFolder && worker.Replica.Store.HasImage))
         {
             await worker.RemoveAsync();
         }

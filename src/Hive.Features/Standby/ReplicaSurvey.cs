@@ -1,72 +1,52 @@
-using System.Collections.Concurrent;
-using System.Net;
-using System.Security.Authentication;
 using Hive.Api.Drones;
+using Hive.Objects;
 using Hive.Objects.Contracts;
+using Hive.Standby;
 
 namespace Hive.Features.Standby;
 
-/// <summary>Gives the drones their orders, and collects their reports, with one call for each node.</summary>
-internal sealed class ReplicaSurvey(DroneDialer dialer, TimeProvider time)
+/// <summary>Gives the drones their orders, and collects their reports, with at most one call for each node.</summary>
+internal sealed class ReplicaSurvey(IStandbyDrones drones, TimeProvider time)
 {
-    private const int AtOnce = 32, LargestAnswer = 8 << 20;
+    private const int AtOnce = 64;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private Dictionary<string, KnownReports> _known = [];
 
-    /// <summary>A node without such a volume is only asked whether it could hold one.</summary>
-    private static readonly TimeSpan IdleNodePeriod = TimeSpan.FromSeconds(30);
+    /// <summary>The start of the last survey.</summary>
+    private TimeSpan _now;
 
-    private readonly ConcurrentDictionary<string, (long AskedAt, long FreeBytes)> _known = new(StringComparer.Ordinal);
+    /// <summary>Returns null if the node has not answered its last call.</summary>
+    public ReplicaAnswer? AnswerOf(string node) => _known.GetValueOrDefault(node)?.Answer;
 
-    public long FreeBytesOf(string node) => _known.GetValueOrDefault(node).FreeBytes;
+    public ReplicaReport? ReportOf(string node, string folder) => _known.GetValueOrDefault(node)?.Find(folder, _now);
 
-    /// <summary>Returns the answers by node.</summary>
-    public async Task<IReadOnlyDictionary<string, ReplicaAnswer>> RunAsync(StandbyCluster cluster, CancellationToken cancellation)
+    public async Task RunAsync(StandbyCluster cluster, CancellationToken cancellation)
     {
-        foreach (string gone in _known.Keys.Where(node => !cluster.HasSession(node))) _known.TryRemove(gone, out _);
-        (DroneAddress Drone, ReplicaOrder[] Orders)[] calls =
-        [
-            .. from drone in cluster.Nodes.Keys.Select(cluster.DroneOf).OfType<DroneAddress>()
-               let orders = cluster.OrdersFor(drone.Node)
-               where orders.Length > 0 || IsDue(drone.Node)
-               select (drone, orders),
-        ];
-        var answers = new ConcurrentDictionary<string, ReplicaAnswer>(StringComparer.Ordinal);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(calls, options, async (call, stop) =>
+        _now = time.GetElapsedTime(0);
+        DroneAddress[] reachable = [.. cluster.Nodes.Keys.Select(cluster.DroneOf).OfType<DroneAddress>()];
+        _known = reachable.ToDictionary(drone => drone.Node, drone => _known.GetValueOrDefault(drone.Node) ?? new KnownReports());
+        HashSet<string> idle = [.. cluster.Orders.Where(IsIdle).Select(order => order.Folder)];
+        foreach (DroneAddress[] some in reachable.Chunk(AtOnce))
         {
-            ReplicaAnswer? answer = await TryAskAsync(call.Drone, call.Orders, stop);
-            _known[call.Drone.Node] = (time.GetTimestamp(), answer?.FreeBytes ?? 0);
-            if (answer is not null) answers[call.Drone.Node] = answer;
-        });
-        return answers;
+            await Task.WhenAll(some.Select(drone => AskAsync(drone, cluster, idle, cancellation)));
+        }
     }
 
-    /// <summary>Asks the node again in the next round.</summary>
-    public void Forget(string node) => _known.TryRemove(node, out _);
-
-    private bool IsDue(string node) => !_known.TryGetValue(node, out var last) || time.GetElapsedTime(last.AskedAt) > IdleNodePeriod;
-
-    /// <summary>Returns null if the drone does not answer. The records of its volumes then say so.</summary>
-    private async Task<ReplicaAnswer?> TryAskAsync(DroneAddress drone, ReplicaOrder[] orders, CancellationToken cancellation)
+    private bool IsIdle(ReplicaOrder order)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Timeout);
-        try
-        {
-            using var body = new StringContent(StandbyJson.Write(orders));
-            using HttpResponseMessage answer = await dialer.SendAsync(HttpMethod.Post, drone, "/standby", body, limit.Token);
-            if (answer.StatusCode == HttpStatusCode.NotFound)
-            {
-                return new ReplicaAnswer(new Dictionary<string, ReplicaReport>(), 0, "its drone has an earlier release; upgrade it");
-            }
-            await answer.Content.LoadIntoBufferAsync(LargestAnswer, limit.Token);
-            return StandbyJson.Read<ReplicaAnswer>(await answer.Content.ReadAsStringAsync(limit.Token));
-        }
-        catch (Exception away) when (away is HttpRequestException or IOException or AuthenticationException or OperationCanceledException)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            return null;
-        }
+        StandbyRecord record = order.Record;
+        bool isProtected = record is { IsSettled: true, HasCopy: true, LateSince: null };
+        if (!isProtected || !_known.ContainsKey(record.Primary) || order.Peer is null) return false;
+        return record.Nodes.Where(_known.ContainsKey).All(node => _known[node].IsIdle(order));
+    }
+
+    private async Task AskAsync(DroneAddress drone, StandbyCluster cluster, HashSet<string> idle, CancellationToken cancellation)
+    {
+        KnownReports known = _known[drone.Node];
+        ReplicaOrder[] orders = [.. cluster.Orders.Where(order => !idle.Contains(order.Folder) && order.Record.Nodes.Contains(drone.Node))];
+        if (orders.Length == 0 && !known.IsDue(_now)) return;
+
+        ReplicaAnswer? answer = await drones.TryAskAsync(drone, orders, cancellation);
+        known.Note(orders, idle, answer, _now);
     }
 }

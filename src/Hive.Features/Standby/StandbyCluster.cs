@@ -15,7 +15,9 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
 
     public StoreSnapshot At => at;
 
-    public UsedVolume[] Volumes => field ??= [.. storage.Scan<PersistentVolume>(at, "").Select(Use).OfType<UsedVolume>()];
+    public UsedVolume[] Volumes => field ??= [.. storage.Scan<PersistentVolume>(at, "").Select(WithPods).OfType<UsedVolume>()];
+
+    public ReplicaOrder[] Orders => field ??= [.. Volumes.Select(OrderOf)];
 
     public Dictionary<string, Node> Nodes => field ??= storage.Scan<Node>(at, "").ToDictionary(node => node.Name);
 
@@ -25,10 +27,22 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
     public bool HasSession(string node) => at.Get(Sessions.Key(node)) is not null;
 
     /// <summary>Returns null if the node has no session or no address.</summary>
-    public DroneAddress? DroneOf(string? name) =>
-        name is not null && HasSession(name) && Nodes.TryGetValue(name, out Node? node) ? DroneAddress.Of(node) : null;
+    public DroneAddress? DroneOf(string? name)
+    {
+        if (name is null || !HasSession(name)) return null;
+        return Nodes.TryGetValue(name, out Node? node) ? DroneAddress.Of(node) : null;
+    }
 
-    public ReplicaOrder[] OrdersFor(string node) => [.. Volumes.Where(volume => volume.Record.Nodes.Contains(node)).Select(OrderOf)];
+    /// <summary>Reads only the volumes of one namespace's claims.</summary>
+    public IEnumerable<UsedVolume> VolumesIn(string space)
+    {
+        foreach (PersistentVolumeClaim claim in storage.Scan<PersistentVolumeClaim>(at, space))
+        {
+            PersistentVolume? volume = storage.Find<PersistentVolume>(at, "", claim.Spec.VolumeName)?.Value;
+            if (volume?.Spec.ClaimRef?.Uid != claim.Metadata.Uid) continue;
+            if (WithPods(volume) is { } used) yield return used;
+        }
+    }
 
     public PersistentVolumeClaim? ClaimOf(PersistentVolume volume)
     {
@@ -47,22 +61,31 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
 
     private bool IsWaiting(PersistentVolumeClaim claim)
     {
-        if (claim.Spec.VolumeName.Length > 0 || StorageClasses.Of(claim) is not { Length: > 0 } name) return false;
+        if (claim.Spec.VolumeName.Length > 0) return false;
+        string? name = StorageClasses.Of(claim);
+        if (string.IsNullOrEmpty(name)) return false;
+
         StorageClass? stored = storage.Find<StorageClass>(at, "", name)?.Value;
         return StandbyStorage.FindClass(name, stored, () => storage.Scan<PersistentVolume>(at, "")) is not null;
     }
 
-    private UsedVolume? Use(PersistentVolume volume)
+    /// <summary>Returns null if the volume has another class.</summary>
+    private UsedVolume? WithPods(PersistentVolume volume)
     {
-        if (StandbyStorage.RecordOf(volume) is not { } record || !LocalStorage.IsFolderName(LocalStorage.FolderOf(volume)!)) return null;
+        if (StandbyStorage.RecordOf(volume) is not { } record) return null;
+        if (!LocalStorage.IsFolderName(LocalStorage.FolderOf(volume)!)) return null;
         if (ClaimOf(volume) is not { } claim) return new UsedVolume(volume, record, []);
-        if (!_pods.TryGetValue(claim.Namespace, out Pod[]? pods))
-        {
-            pods = [.. storage.Scan<Pod>(at, claim.Namespace)
-                .Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed))];
-            _pods[claim.Namespace] = pods;
-        }
-        return new UsedVolume(volume, record, [.. pods.Where(pod => PodClaims.Of(pod).Contains(claim.Name))]);
+
+        Pod[] users = [.. UnfinishedPodsIn(claim.Namespace).Where(pod => PodClaims.Of(pod).Contains(claim.Name))];
+        return new UsedVolume(volume, record, users);
+    }
+
+    private Pod[] UnfinishedPodsIn(string space)
+    {
+        if (_pods.TryGetValue(space, out Pod[]? known)) return known;
+        Pod[] pods = [.. storage.Scan<Pod>(at, space).Where(pod => pod.Status.Phase is not (PodPhase.Succeeded or PodPhase.Failed))];
+        _pods[space] = pods;
+        return pods;
     }
 
     private ReplicaOrder OrderOf(UsedVolume volume)

@@ -3,7 +3,6 @@ using Hive.Api.Authentication;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Objects;
-using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Standby;
@@ -23,7 +22,7 @@ internal sealed partial class StandbyKeeper
 
     private static readonly Caller Binder = new("system:serviceaccount:kube-system:persistent-volume-binder", [Caller.Masters]);
 
-    private readonly ObjectServer _server;
+    private readonly StandbyServices _services;
     private readonly Term _term;
     private readonly LoopRun _run;
     private readonly ReplicaSurvey _survey;
@@ -31,12 +30,15 @@ internal sealed partial class StandbyKeeper
     private readonly WakeSignal _wake = new();
     private int _shortRoundsLeft;
 
-    public StandbyKeeper(ObjectServer server, Term term, LoopRun run)
+    public StandbyKeeper(StandbyServices services, Term term, LoopRun run)
     {
-        (_server, _term, _run) = (server, term, run);
-        _survey = new ReplicaSurvey(server.Dialer, server.Options.Time);
-        _memory = new StandbyMemory(server.Storage, _survey);
+        (_services, _term, _run) = (services, term, run);
+        _survey = new ReplicaSurvey(services.Drones, services.Time);
+        _memory = new StandbyMemory(services.Storage, _survey);
     }
+
+    /// <summary>The time until the next round.</summary>
+    public TimeSpan Pause => _shortRoundsLeft > 0 ? ShortPeriod : Period;
 
     /// <summary>Runs until the term is lost.</summary>
     public async Task LeadAsync()
@@ -44,11 +46,7 @@ internal sealed partial class StandbyKeeper
         while (true)
         {
             await AwaitUseAsync();
-            while (await TryRoundAsync())
-            {
-                await _run.PauseAsync(_shortRoundsLeft > 0 ? ShortPeriod : Period);
-                _shortRoundsLeft = Math.Max(0, _shortRoundsLeft - 1);
-            }
+            while (await TryRoundAsync()) await _run.PauseAsync(Pause);
         }
     }
 
@@ -57,7 +55,7 @@ internal sealed partial class StandbyKeeper
         while (true)
         {
             using Watcher claims = Watch<PersistentVolumeClaim>(), volumes = Watch<PersistentVolume>(), classes = Watch<StorageClass>();
-            if (new StandbyCluster(_server.Storage, _server.Storage.Local).UsesClass) return;
+            if (new StandbyCluster(_services.Storage, _services.Storage.Local).UsesClass) return;
             await _run.PauseAsync(Period);
             await _run.IdleAsync(_wake.WaitAsync(_run.Cancellation));
         }
@@ -66,7 +64,7 @@ internal sealed partial class StandbyKeeper
     private Watcher Watch<T>() where T : HiveObject
     {
         byte[] prefix = KeySpace.Bytes(ObjectStorage.PrefixOf(KindOf<T>.Definition, ""));
-        Watcher watcher = _server.Queen.Store.Watches.Open(new WatchQuery(prefix, KeySpace.End(prefix)), _wake.Set);
+        Watcher watcher = _services.Queen.Store.Watches.Open(new WatchQuery(prefix, KeySpace.End(prefix)), _wake.Set);
         while (watcher.TryTake(1 << 20, out _))
         {
             // A watcher signals only after it was found empty.
@@ -75,21 +73,27 @@ internal sealed partial class StandbyKeeper
     }
 
     /// <summary>Returns false if the class is no longer in use.</summary>
-    private async Task<bool> TryRoundAsync()
+    public async Task<bool> TryRoundAsync()
     {
-        if (!(await _server.Store.FreshAsync(_run.Cancellation)).TryGet(out StoreSnapshot? at, out _)) return true;
-        var cluster = new StandbyCluster(_server.Storage, at);
+        _shortRoundsLeft = Math.Max(0, _shortRoundsLeft - 1);
+
+        // A deposed leader may read an old state. Its writes fail then, and the drones ignore its orders.
+        var cluster = new StandbyCluster(_services.Storage, _services.Storage.Local);
+        Stamp time = _services.Queen.Now;
         if (!cluster.UsesClass) return false;
 
-        _memory.Observe(cluster, _server.Options.Time.GetElapsedTime(0));
-        IReadOnlyDictionary<string, ReplicaAnswer> answers = await _survey.RunAsync(cluster, _run.Cancellation);
+        _memory.Observe(cluster, _services.Time.GetElapsedTime(0));
+        await _survey.RunAsync(cluster, _run.Cancellation);
         foreach (UsedVolume[] volumes in VolumeUsers.Group(cluster.Volumes))
         {
-            VolumeGroup group = _memory.Describe(cluster, volumes, answers);
+            VolumeGroup group = _memory.Describe(cluster, volumes, time);
             if (Decide(volumes, group) is { } records) await RecordAsync(cluster, volumes, records);
             else await StopPodsAsync(volumes, group);
         }
-        foreach ((string node, ReplicaAnswer answer) in answers) await LabelAsync(cluster, cluster.Nodes[node], answer.Problem);
+        foreach (Node node in cluster.Nodes.Values)
+        {
+            if (_survey.AnswerOf(node.Name) is { } answer) await LabelAsync(cluster, node, answer.Problem);
+        }
         return true;
     }
 
@@ -118,14 +122,14 @@ internal sealed partial class StandbyKeeper
 
     private async Task RecordAsync(StandbyCluster cluster, UsedVolume[] volumes, StandbyRecord?[] records)
     {
-        var writes = new StandbyWrites(_server.Storage, cluster);
+        var writes = new StandbyWrites(_services, cluster);
         foreach ((UsedVolume volume, StandbyRecord? next) in volumes.Zip(records)) writes.Record(volume.Volume, volume.Record, next);
         if (!await TryCommitAsync(writes)) return;
 
         foreach ((UsedVolume volume, StandbyRecord? next) in volumes.Zip(records))
         {
             if (next is null || (next.Epoch, next.Standby) == (volume.Record.Epoch, volume.Record.Standby)) continue;
-            RolesChanged(_server.Log, volume.Volume.Name, next.Epoch, next.Primary, next.Standby);
+            RolesChanged(_services.Log, volume.Volume.Name, next.Epoch, next.Primary, next.Standby);
         }
     }
 
@@ -139,7 +143,7 @@ internal sealed partial class StandbyKeeper
             bool isDead = _memory.IsFenced(pod.Spec.NodeName);
             if (pod.Metadata.DeletionTimestamp is not null && !isDead) continue;
             var options = new DeleteOptions { Preconditions = new() { Uid = pod.Metadata.Uid }, GracePeriodSeconds = isDead ? 0 : null };
-            var deleted = await _server.Remover.DeleteAsync(
+            var deleted = await _services.Remover.DeleteAsync(
                 KindOf<Pod>.Definition, pod.Namespace, pod.Name, options, intent, _run.Cancellation);
             _run.FailIfRefused(deleted.Error);
         }
@@ -148,22 +152,22 @@ internal sealed partial class StandbyKeeper
     /// <summary>No node gets the label before all queens know the class, and no volume is made without the label.</summary>
     private async Task LabelAsync(StandbyCluster cluster, Node node, string? problem)
     {
-        if (_server.Queen.Status.Level < FormatLevel.Sessions && !StandbyStorage.CanHold(node))
+        if (_services.Queen.Status.Level < FormatLevel.Sessions && !StandbyStorage.CanHold(node))
         {
             problem ??= "not every queen has run this release";
         }
         bool isShown = StandbyStorage.CanHold(node) == problem is null;
         if (isShown && node.Metadata.Annotations.Get(StandbyStorage.NodeProblem) == problem) return;
 
-        var writes = new StandbyWrites(_server.Storage, cluster);
+        var writes = new StandbyWrites(_services, cluster);
         writes.Label(node, problem);
-        if (!await TryCommitAsync(writes)) _survey.Forget(node.Name);
+        await TryCommitAsync(writes);
     }
 
     private async Task<bool> TryCommitAsync(StandbyWrites writes)
     {
         _shortRoundsLeft = ShortRounds;
-        var written = ObjectWriter.Committed(await _server.Store.InTerm(_term).MutateAsync(writes.Command, _run.Cancellation));
+        var written = ObjectWriter.Committed(await _services.Store.InTerm(_term).MutateAsync(writes.Command, _run.Cancellation));
         _run.FailIfRefused(written.Error);
         return written.TryGet(out Revision? revision, out _) && revision is not null;
     }

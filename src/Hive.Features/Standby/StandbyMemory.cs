@@ -38,12 +38,12 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey)
             space => space.Key, space => _templates.GetValueOrDefault(space.Key) ?? new WorkloadTemplates(storage, space.Key));
         foreach (IGrouping<string, UsedVolume> space in spaces)
         {
-            HashSet<string> templates = _templates[space.Key].Read(cluster.At);
-            foreach (UsedVolume volume in space) RolloutsOf(volume).Read(cluster.At.Revision.Value, templates);
+            TemplateSet templates = _templates[space.Key].Read(cluster.At);
+            foreach (UsedVolume volume in space) RolloutsOf(volume).Read(cluster.At.Revision.Value, templates, volume.Record.Prepared);
         }
     }
 
-    public VolumeGroup Describe(StandbyCluster cluster, UsedVolume[] volumes, IReadOnlyDictionary<string, ReplicaAnswer> answers)
+    public VolumeGroup Describe(StandbyCluster cluster, UsedVolume[] volumes, Stamp time)
     {
         string primary = volumes[0].Record.Primary;
         Pod[] pods = [.. volumes.SelectMany(volume => volume.Pods).DistinctBy(pod => pod.Metadata.Uid)];
@@ -59,13 +59,13 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey)
                 && pods.All(pod => VolumeUsers.Suits(node, pod))
                 && others.All(selector => NodeSelection.Matches(node, selector)),
             IsOpen = cluster.HasSession(name) && VolumeUsers.IsOpen(node, pods),
-            FreeBytes = survey.FreeBytesOf(name),
+            FreeBytes = survey.AnswerOf(name)?.FreeBytes ?? 0,
         };
 
         NodeStanding[] nodes = [.. cluster.Nodes.Keys.Union([primary]).Select(name => StandingOf(name) with { IsFenced = IsFenced(name) })];
-        long now = cluster.At.Stamp.Log.Ticks / TimeSpan.TicksPerSecond;
+        long now = time.Log.Ticks / TimeSpan.TicksPerSecond;
         long unixSeconds = NodeObservations.TimeOf(cluster.At).UnixSeconds;
-        return new VolumeGroup([.. volumes.Select(volume => Describe(volume, answers))], nodes, now, unixSeconds)
+        return new VolumeGroup([.. volumes.Select(volume => Describe(volume, volumes))], nodes, now, unixSeconds)
         {
             Obstacle = isRestored
                 ? "a command is replacing its data"
@@ -75,13 +75,16 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey)
         };
     }
 
-    private VolumeStanding Describe(UsedVolume volume, IReadOnlyDictionary<string, ReplicaAnswer> answers)
+    private VolumeStanding Describe(UsedVolume volume, UsedVolume[] group)
     {
         Dictionary<string, ReplicaReport> reports = [];
         foreach (string node in volume.Record.Nodes)
         {
-            if (answers.GetValueOrDefault(node)?.Replicas.GetValueOrDefault(volume.Folder) is { } report) reports[node] = report;
+            if (survey.ReportOf(node, volume.Folder) is { } report) reports[node] = report;
         }
-        return new VolumeStanding(volume.Volume.Name, volume.Record, reports, _volumes[volume.Volume.Metadata.Uid].Lag);
+        return new VolumeStanding(volume.Folder, volume.Record, reports, _volumes[volume.Volume.Metadata.Uid].Lag)
+        {
+            WantedPartners = VolumeUsers.PartnersOf(volume, group),
+        };
     }
 }

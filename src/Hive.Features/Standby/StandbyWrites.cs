@@ -6,10 +6,10 @@ using Hive.Store;
 namespace Hive.Features.Standby;
 
 /// <summary>
-/// One transaction of the leader. It holds only if its objects are unchanged since they were read.
+/// One transaction on records. It holds only if its objects are unchanged since they were read.
 /// It skips admission, because a webhook may need the very volume that fails over.
 /// </summary>
-internal sealed class StandbyWrites(ObjectStorage storage, StandbyCluster cluster)
+internal sealed class StandbyWrites(StandbyServices services, StandbyCluster cluster)
 {
     private readonly List<Comparison> _guards = [];
     private readonly List<Operation> _puts = [];
@@ -47,7 +47,7 @@ internal sealed class StandbyWrites(ObjectStorage storage, StandbyCluster cluste
     private bool HasClass(PersistentVolume volume)
     {
         string name = StorageClasses.Of(volume);
-        if (storage.Find<StorageClass>(cluster.At, "", name)?.Value is { } stored) return StandbyStorage.IsClass(stored);
+        if (services.Storage.Find<StorageClass>(cluster.At, "", name)?.Value is { } stored) return StandbyStorage.IsClass(stored);
         return name is not ("" or StorageClasses.LocalPath);
     }
 
@@ -61,7 +61,7 @@ internal sealed class StandbyWrites(ObjectStorage storage, StandbyCluster cluste
     private void Keep(PersistentVolume volume, StandbyFailover failover)
     {
         string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch);
-        string uid = Guid.NewGuid().ToString();
+        string uid = services.Store.Identifiers.Uid();
         var kept = new PersistentVolume
         {
             Metadata = new ObjectMeta { Name = folder, Uid = uid, Annotations = StringMap.Of((LocalStorage.UsedAnnotation, "true")) },
@@ -82,7 +82,7 @@ internal sealed class StandbyWrites(ObjectStorage storage, StandbyCluster cluste
         KindDefinition kind = KindOf<T>.Definition;
         string key = ObjectStorage.KeyOf(kind, value.Metadata.Namespace, value.Metadata.Name);
         Guard(key);
-        _puts.Add(new PutOperation(KeySpace.Bytes(key), storage.Encode(kind, value)));
+        _puts.Add(new PutOperation(KeySpace.Bytes(key), services.Storage.Encode(kind, value)));
     }
 
     private void Guard(string key) =>

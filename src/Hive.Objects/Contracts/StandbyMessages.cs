@@ -11,9 +11,15 @@ public sealed record ReplicaOrder(string Folder, StandbyRecord Record, long Byte
 public sealed record ReplicaPeer(string Node, string Host, int Port);
 
 /// <summary>A drone's answer to its orders.</summary>
-/// <param name="Replicas">By folder. A volume is missing until the drone has looked at it.</param>
+/// <param name="Replicas">
+/// By folder. A volume is missing until the drone has looked at it, and if it is idle and had no order.
+/// </param>
 /// <param name="Problem">Why the node cannot hold such volumes.</param>
-public sealed record ReplicaAnswer(IReadOnlyDictionary<string, ReplicaReport> Replicas, long FreeBytes, string? Problem = null);
+public sealed record ReplicaAnswer(IReadOnlyDictionary<string, ReplicaReport> Replicas, long FreeBytes, string? Problem = null)
+{
+    /// <summary>Changes when the drone restarts.</summary>
+    public long Process { get; init; }
+}
 
 /// <summary>What one node has of one volume.</summary>
 public sealed record ReplicaReport
@@ -49,6 +55,9 @@ public sealed record ReplicaReport
 
     /// <summary>The standby has all writes that are older than this. Null if that is unknown.</summary>
     public long? LagSeconds { get; init; }
+
+    /// <summary>True if the node has no problem with the volume. On a primary, it also had nothing to send for some time.</summary>
+    public bool IsIdle { get; init; }
 
     /// <summary>Why the last transfer has failed.</summary>
     public string? TransferProblem { get; init; }

@@ -49,6 +49,7 @@ public static class Epochs
             Target = null,
             Accepted = null,
             Problem = null,
+            Prepared = null,
         };
     }
 }

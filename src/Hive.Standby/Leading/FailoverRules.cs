@@ -17,7 +17,8 @@ internal static class FailoverRules
         if (!hasNoWriter || FindObstacle(group) is not null) return null;
 
         string node = (group.Accepted ?? group.Standby)!;
-        return group.Each(volume => Epochs.AfterFailover(volume.Record, node, volume.NewestOn(node)!, group.UnixSeconds));
+        SnapshotId[] bases = BasesOn(group, node);
+        return [.. group.Volumes.Zip(bases, (volume, start) => Epochs.AfterFailover(volume.Record, node, start, group.UnixSeconds))];
     }
 
     /// <summary>Says why no other node may take over. Returns null if one may.</summary>
@@ -29,6 +30,7 @@ internal static class FailoverRules
         if (group.Volumes.Any(volume => volume.Record.Change?.Kind == StandbyChangeKind.ToLocal)) return "it is changing its class";
         if (group.Standby is not { } standby) return "it has no standby";
         if (!group.Volumes.All(volume => volume.Record.HasCopy && volume.IsCopySeen)) return $"{standby} shows no current copy";
+        if (!HasCurrentMoment(group, standby)) return $"{standby} has no current copy of all claims of its pods from one moment";
         if (!group.Takes(standby)) return $"{standby} does not take its pods";
         return group.Volumes.All(volume => IsLossAllowed(volume.Record, group.Now)) ? null : "it may lose more than its class allows";
     }
@@ -37,6 +39,25 @@ internal static class FailoverRules
     public static string? FindOffer(VolumeStanding volume, VolumeGroup group) => volume.Record.Nodes
         .Where(node => node != volume.Record.Primary && HasAll(group, node))
         .MaxBy(node => volume.NewestOn(node)!.Order);
+
+    /// <summary>Says what a user accepts with the copy on a node. Returns null if the node lacks a volume of the group.</summary>
+    public static string? DescribeLoss(VolumeGroup group, string node)
+    {
+        if (!HasAll(group, node)) return null;
+        SnapshotId oldest = BasesOn(group, node).MinBy(snapshot => snapshot.UnixSeconds)!;
+        string loss = $"The copy on {node} lacks what was written after {oldest.Taken}";
+        return group.MomentOn(node) is null ? $"{loss}. The claims of its pods are of different moments, which can damage a database" : loss;
+    }
+
+    /// <summary>Snapshots of different moments need the consent of a user.</summary>
+    private static SnapshotId[] BasesOn(VolumeGroup group, string node) =>
+        group.MomentOn(node) ?? [.. group.Volumes.Select(volume => volume.NewestOn(node)!)];
+
+    private static bool HasCurrentMoment(VolumeGroup group, string node)
+    {
+        if (!PartnerRules.AreRecorded(group) || group.MomentOn(node) is not { } snapshots) return false;
+        return group.Volumes.Zip(snapshots).All(pair => pair.First.IsOfCurrentData(pair.Second));
+    }
 
     private static bool HasAll(VolumeGroup group, string node) => group.Volumes.All(volume => volume.NewestOn(node) is not null);
 

@@ -11,7 +11,7 @@ internal static class MoveRules
         if (group.Volumes.Any(IsMoving)) return Cancel(group);
         if (group.Volumes.Any(volume => volume.Record.Change is not null) || !ShouldBegin(group)) return null;
 
-        var change = new StandbyChange(StandbyChangeKind.Move, group.Volumes[0].Name);
+        var change = new StandbyChange(StandbyChangeKind.Move);
         return group.Each(volume => volume.Record.Next() with { Change = change });
     }
 

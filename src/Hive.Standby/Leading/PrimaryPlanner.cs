@@ -12,19 +12,34 @@ public static class PrimaryPlanner
         Invariant.Check(group.Volumes.Count > 0);
         foreach (VolumeStanding volume in group.Volumes) volume.Watch.Observe(volume, group);
 
-        if (group.TryEach(volume => RestoreRules.Confirm(volume, group)) is { } confirmed) return confirmed;
-        bool isKnown = group.Volumes.All(volume => !volume.Record.IsUnconfirmed);
-        return (isKnown ? Decide(group) : null) ?? group.TryEach(volume => ProblemRules.Update(volume, group));
+        return Decide(group) ?? group.TryEach(volume => ProblemRules.Update(volume, group));
     }
 
     /// <summary>True if the volume is a plain folder again, and its record can go.</summary>
-    public static bool IsFinished(VolumeStanding volume) =>
-        volume.Record is { IsEnded: true, IsUnconfirmed: false }
-        && volume.Primary is { IsBroken: false }
-        && volume.Reports.Values.All(report => !report.HasImage || report.IsBroken || report.Problem is not null);
+    public static bool IsFinished(VolumeStanding volume)
+    {
+        if (!volume.Record.IsEnded || volume.Record.IsUnconfirmed) return false;
+        bool hasPrimaryFollowed = volume.Primary is { IsBroken: false };
+        return hasPrimaryFollowed && !volume.Reports.Values.Any(IsRemovingImage);
+    }
 
-    private static StandbyRecord[]? Decide(VolumeGroup group) =>
-        group.TryEach(volume => ProgressRules.Advance(volume, group))
+    /// <summary>The application does not wait for a node that fails to remove its image.</summary>
+    private static bool IsRemovingImage(ReplicaReport report) => report.HasImage && !report.IsBroken && report.Problem is null;
+
+    private static StandbyRecord[]? Decide(VolumeGroup group)
+    {
+        StandbyRecord[]? confirmed = group.TryEach(volume => RestoreRules.Confirm(volume, group));
+        if (confirmed is not null) return confirmed;
+
+        bool awaitsWitness = group.Volumes.Any(volume => volume.Record.IsUnconfirmed);
+        return awaitsWitness ? null : ApplyFirstRule(group);
+    }
+
+    /// <summary>The first rule that changes a record wins. The others get their turn in a later round.</summary>
+    private static StandbyRecord[]? ApplyFirstRule(VolumeGroup group) =>
+        PartnerRules.Update(group)
+        ?? group.TryEach(volume => ProgressRules.Advance(volume, group))
+        ?? RollbackRules.Advance(group)
         ?? FailoverRules.FailOver(group)
         ?? MoveRules.Advance(group)
         ?? StandbyChoice.Replace(group);

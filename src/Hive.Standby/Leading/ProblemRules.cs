@@ -25,12 +25,12 @@ internal static class ProblemRules
         {
             string doubt = $"the cluster was restored, and {RestoreRules.FindMissingWitness(volume)} has not said which copy is the newest";
             bool isUsable = primary is { IsBroken: false } && (primary.HasImage || !record.IsStarted);
-            return Outage(volume, doubt, isUsable ? record.Primary : FailoverRules.FindOffer(volume, group));
+            return Outage(group, doubt, isUsable ? record.Primary : FailoverRules.FindOffer(volume, group));
         }
         if (!group.Primary.IsFenced && !volume.IsAiling)
         {
             bool podsWait = !record.IsStarted || record.Change is not null;
-            return podsWait && primary?.Problem is { } failure ? Outage(volume, $"on {record.Primary}, {failure}", null) : null;
+            return podsWait && primary?.Problem is { } failure ? Outage(group, $"on {record.Primary}, {failure}", null) : null;
         }
         if (FailoverRules.FindObstacle(group) is not { } obstacle) return null;
 
@@ -41,12 +41,12 @@ internal static class ProblemRules
             _ => $"{record.Primary} is silent",
         };
         string? offer = group.Obstacle is null ? FailoverRules.FindOffer(volume, group) : null;
-        return Outage(volume, $"{cause}, and the failover waits, because {obstacle}", offer);
+        return Outage(group, $"{cause}, and the failover waits, because {obstacle}", offer);
     }
 
-    private static StandbyProblem Outage(VolumeStanding volume, string text, string? offer)
+    private static StandbyProblem Outage(VolumeGroup group, string text, string? offer)
     {
-        if (volume.NewestOn(offer) is { } copy) text += $". The copy on {offer} lacks what was written after {copy.Taken}";
+        if (offer is not null && FailoverRules.DescribeLoss(group, offer) is { } loss) text += $". {loss}";
         return new StandbyProblem(text, StopsPods: true, offer);
     }
 

@@ -7,7 +7,7 @@ internal static class ProgressRules
     {
         if (volume.Record.IsEnded) return null;
         if (volume.Record.Change?.Kind == StandbyChangeKind.ToLocal) return End(volume);
-        return Start(volume) ?? RollBack(volume) ?? NoteCopy(volume) ?? NoteLag(volume, group) ?? ForgetRetired(volume);
+        return Start(volume) ?? NoteCopy(volume) ?? NoteLag(volume, group) ?? ForgetRetired(volume);
     }
 
     private static StandbyRecord? End(VolumeStanding volume)
@@ -27,15 +27,6 @@ internal static class ProgressRules
         if (record.IsStarted || !primary.IsServing) return null;
         bool wasLocal = record.Change?.Kind == StandbyChangeKind.FromLocal;
         return record.Next() with { IsStarted = true, Change = wasLocal ? null : record.Change };
-    }
-
-    private static StandbyRecord? RollBack(VolumeStanding volume)
-    {
-        StandbyRecord record = volume.Record;
-        if (record.Change is not { Kind: StandbyChangeKind.Rollback, Snapshot: { } goal }) return null;
-        if (volume.Primary is not { } primary) return null;
-        if (volume.IsAiling || !primary.Snapshots.Contains(goal)) return record.Next() with { Change = null };
-        return volume.IsReleased && primary.Current is { } final ? Epochs.AfterRollback(record, goal, final) : null;
     }
 
     private static StandbyRecord? NoteCopy(VolumeStanding volume)

@@ -30,6 +30,7 @@ internal static class RestoreRules
             Change = changesClass ? record.Change : null,
             Target = null,
             Problem = null,
+            Prepared = null,
 
             // The restored cluster counts these revisions a second time.
             UndoPoints = [.. record.UndoPoints.Select(point => point with { From = 0, Until = 0 })],

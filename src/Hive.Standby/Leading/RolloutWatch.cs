@@ -1,41 +1,65 @@
 namespace Hive.Standby;
 
+/// <summary>The pod templates of the workloads in one namespace.</summary>
+/// <param name="Each">Identifies each workload with its template.</param>
+/// <param name="Hash">Identifies the whole set.</param>
+public sealed record TemplateSet(IReadOnlySet<string> Each, string Hash);
+
 /// <summary>
-/// Finds the snapshot of one volume from before each rollout in its namespace. It needs no clock: a
-/// snapshot is older than a rollout if it was reported before a read of the store that lacks the rollout.
+/// Finds the newest snapshot of one volume from before each rollout in its namespace. That is usually the
+/// prepared one. A snapshot is older than a rollout if a later read of the store still lacks the rollout.
 /// </summary>
 public sealed class RolloutWatch
 {
-    private IReadOnlySet<string>? _templates;
-    private SnapshotId? _reported, _certain;
-    private long _from;
+    private TemplateSet? _templates;
+    private SnapshotId? _reported;
+
+    /// <summary>The newest snapshot that is older than the last read.</summary>
+    private SnapshotId? _certain;
+    private long _lastRollout;
     private UndoPoint? _found;
 
-    /// <summary>Call this after each linearizable read.</summary>
-    /// <param name="templates">Identifies the pod template of each workload in the namespace.</param>
-    public void Read(long revision, IReadOnlySet<string> templates)
+    /// <summary>Call this after each read of the store.</summary>
+    public void Read(long revision, TemplateSet templates, PreparedSnapshot? prepared)
     {
-        if (_templates is null || !templates.IsSubsetOf(_templates))
+        if (_templates is null)
         {
-            if (_certain is not null) _found ??= new UndoPoint(_certain, _from, revision);
-            _from = revision;
+            bool hasMissedRollout = prepared is not null && prepared.Templates != templates.Hash;
+            if (hasMissedRollout) _found = new UndoPoint(prepared!.Snapshot, prepared.Revision, revision);
+            _lastRollout = revision;
+        }
+        else
+        {
+            if (prepared?.Templates == _templates.Hash) _certain = Newer(_certain, prepared.Snapshot);
+            if (!templates.Each.IsSubsetOf(_templates.Each)) NoteRollout(revision);
         }
         _templates = templates;
-        _certain = _reported;
+        _certain = Newer(_certain, _reported);
     }
 
     /// <param name="newest">The primary's newest snapshot. Null if the primary has not answered.</param>
-    public void Reported(SnapshotId? newest) => _reported = newest ?? _reported;
+    public void Reported(SnapshotId? newest) => _reported = newest;
 
-    /// <summary>Returns the record with a point that it lacks, or null.</summary>
+    /// <summary>Adds a missing undo point to the record, and removes a used preparation. Returns null for no change.</summary>
     public StandbyRecord? Complete(StandbyRecord record)
     {
-        if (_found is null || record.IsUnconfirmed) return null;
-        if (!record.UndoPoints.Contains(_found)) return Add(record.Next(), _found);
-        _found = null;
-        return null;
+        if (record.IsUnconfirmed) return null;
+        if (_found is not null && record.UndoPoints.Contains(_found)) _found = null;
+        bool isUsed = record.Prepared is { } prepared && prepared.Templates != _templates?.Hash;
+        if (_found is null && !isUsed) return null;
+
+        StandbyRecord next = record.Next() with { Prepared = isUsed ? null : record.Prepared };
+        return _found is null ? next : Add(next, _found);
     }
 
     internal static StandbyRecord Add(StandbyRecord record, UndoPoint point) =>
         record with { UndoPoints = [.. record.UndoPoints.Append(point).TakeLast(StandbyLimits.UndoPoints)] };
+
+    private static SnapshotId? Newer(SnapshotId? one, SnapshotId? other) => new[] { one, other }.MaxBy(snapshot => snapshot?.Order);
+
+    private void NoteRollout(long revision)
+    {
+        if (_certain is not null) _found ??= new UndoPoint(_certain, _lastRollout, revision);
+        _lastRollout = revision;
+    }
 }

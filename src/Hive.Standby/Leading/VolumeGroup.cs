@@ -21,9 +21,13 @@ public sealed record NodeStanding(string Name)
 }
 
 /// <summary>What the leader knows of a volume.</summary>
+/// <param name="Name">The name of its folder.</param>
 /// <param name="Reports">By node. A node that has not answered is missing.</param>
 public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnlyDictionary<string, ReplicaReport> Reports, LagWatch Watch)
 {
+    /// <summary>The partners that its present pods call for.</summary>
+    public IReadOnlyList<string> WantedPartners { get; init; } = [];
+
     /// <summary>The primary's report, if it was made under the present record.</summary>
     public ReplicaReport? Primary => CurrentReportOf(Record.Primary);
 
@@ -38,12 +42,16 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
         ReportOf(node) is { } report && report.Record?.Serial == Record.Serial ? report : null;
 
     /// <summary>The snapshot with which a node could take over. Returns null if it has none, or does not answer.</summary>
-    public SnapshotId? NewestOn(string? node) => ReportOf(node) is { IsBroken: false, HasFolder: false } report
-        ? report.Snapshots.LastOrDefault(snapshot => snapshot.Epoch >= Record.Origin)
-        : null;
+    public SnapshotId? NewestOn(string? node) => SnapshotsOn(node).LastOrDefault();
 
     /// <summary>True if the standby answers, and its newest snapshot belongs to the current data.</summary>
-    public bool IsCopySeen => NewestOn(Record.Standby) is { } newest && (newest.Epoch == Record.Epoch || newest == Record.Base);
+    public bool IsCopySeen => NewestOn(Record.Standby) is { } newest && IsOfCurrentData(newest);
+
+    internal bool IsOfCurrentData(SnapshotId snapshot) => snapshot.Epoch == Record.Epoch || snapshot == Record.Base;
+
+    internal SnapshotId[] SnapshotsOn(string? node) => ReportOf(node) is { IsBroken: false, HasFolder: false } report
+        ? [.. report.Snapshots.Where(snapshot => snapshot.Epoch >= Record.Origin)]
+        : [];
 }
 
 /// <summary>Volumes that share pods and their primary. They have one standby, and move together.</summary>
@@ -71,6 +79,9 @@ public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnl
     public NodeStanding NodeOf(string name) => Nodes.FirstOrDefault(node => node.Name == name) ?? new NodeStanding(name);
 
     public bool Takes(string? node) => node is not null && NodeOf(node) is { Suits: true, IsOpen: true };
+
+    /// <summary>The newest snapshots of one moment with which a node could take over. Null if it has none.</summary>
+    internal SnapshotId[]? MomentOn(string? node) => Moments.FindNewest([.. Volumes.Select(volume => volume.SnapshotsOn(node))]);
 
     internal StandbyRecord[] Each(Func<VolumeStanding, StandbyRecord> change) => [.. Volumes.Select(change)];
 

@@ -10,16 +10,13 @@ public sealed record UsedVolume(PersistentVolume Volume, StandbyRecord Record, I
 public static class VolumeUsers
 {
     /// <summary>Divides volumes into the groups that move together.</summary>
-    public static List<UsedVolume[]> Group(IEnumerable<UsedVolume> volumes)
+    public static List<UsedVolume[]> Group(IEnumerable<UsedVolume> volumes) => Connect(volumes, MoveTogether);
+
+    /// <summary>The folders of the volumes in a group that must share their moments with this one.</summary>
+    public static string[] PartnersOf(UsedVolume volume, UsedVolume[] group)
     {
-        List<UsedVolume[]> groups = [];
-        foreach (UsedVolume volume in volumes)
-        {
-            UsedVolume[][] related = [.. groups.Where(group => group.Any(other => BelongTogether(volume, other)))];
-            groups.RemoveAll(related.Contains);
-            groups.Add([.. related.SelectMany(group => group), volume]);
-        }
-        return groups;
+        UsedVolume[] related = Connect(group, StayPartners).Single(part => part.Any(one => one.Folder == volume.Folder));
+        return [.. related.Select(one => one.Folder).Where(folder => folder != volume.Folder).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>Says why Hive cannot replace a pod by one on another node. Returns null if it can.</summary>
@@ -50,10 +47,31 @@ public static class VolumeUsers
         return isReady && !node.Spec.Unschedulable && node.Spec.Taints.All(IsTolerated);
     }
 
-    private static bool BelongTogether(UsedVolume one, UsedVolume other)
+    private static List<UsedVolume[]> Connect(IEnumerable<UsedVolume> volumes, Func<UsedVolume, UsedVolume, bool> areLinked)
     {
-        if (one.Record.Primary != other.Record.Primary) return false;
-        if (one.Record.Change?.Group is { } move && move == other.Record.Change?.Group) return true;
-        return one.Pods.Any(pod => other.Pods.Any(user => user.Metadata.Uid == pod.Metadata.Uid));
+        List<UsedVolume[]> groups = [];
+        foreach (UsedVolume volume in volumes)
+        {
+            UsedVolume[][] related = [.. groups.Where(group => group.Any(other => areLinked(volume, other)))];
+            groups.RemoveAll(related.Contains);
+            groups.Add([.. related.SelectMany(group => group), volume]);
+        }
+        return groups;
     }
+
+    private static bool MoveTogether(UsedVolume one, UsedVolume other) =>
+        one.Record.Primary == other.Record.Primary && (SharePod(one, other) || ArePartners(one, other));
+
+    /// <summary>Partners stay together between two pods.</summary>
+    private static bool StayPartners(UsedVolume one, UsedVolume other)
+    {
+        bool areUnused = one.Pods.Count == 0 && other.Pods.Count == 0;
+        return areUnused ? ArePartners(one, other) : SharePod(one, other);
+    }
+
+    private static bool ArePartners(UsedVolume one, UsedVolume other) =>
+        one.Record.Partners.Contains(other.Folder) || other.Record.Partners.Contains(one.Folder);
+
+    private static bool SharePod(UsedVolume one, UsedVolume other) =>
+        one.Pods.Any(pod => other.Pods.Any(user => user.Metadata.Uid == pod.Metadata.Uid));
 }

@@ -26,6 +26,12 @@ public sealed record ReplicaFacts
     /// <summary>The last snapshot that the standby has confirmed to this process.</summary>
     public SnapshotId? Delivered { get; init; }
 
+    /// <summary>The newest snapshot whose moment all partners have on this node. Null if none is known.</summary>
+    public SnapshotId? Common { get; init; }
+
+    /// <summary>The partners' snapshots to which a user may return. This volume must be able to go with them.</summary>
+    public IReadOnlyList<SnapshotId> MarkedByPartners { get; init; } = [];
+
     /// <summary>True if old snapshots must give way to the application.</summary>
     public bool IsShortOfRoom { get; init; }
 

@@ -18,13 +18,6 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
     public bool IsServing(ReplicaFacts state) =>
         IsPrimary && state.LinkedEpoch == record.Epoch && state.CopyOf(record.Epoch) is not null;
 
-    public SnapshotId NextSnapshot(ReplicaFacts state, long unixSeconds)
-    {
-        Invariant.Check(IsServing(state));
-        long last = state.Snapshots.LastOrDefault(snapshot => snapshot.Epoch == record.Epoch)?.Number ?? 0;
-        return new SnapshotId(record.Epoch, last + 1, unixSeconds);
-    }
-
     /// <summary>The next step towards the node's role. Returns null if there is none, or if it must wait for a pod.</summary>
     public ReplicaStep? NextForRole(ReplicaFacts state)
     {
@@ -94,7 +87,8 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
     private SnapshotId? FindBase(ReplicaFacts state)
     {
         if (record.IsStarted || record.Base is not { } wanted) return null;
-        if (record.Final is not null) return state.Snapshots.Contains(wanted) ? wanted : null;
+        bool mustBeExact = record.Final is not null || record.Partners.Count > 0;
+        if (mustBeExact) return state.Snapshots.Contains(wanted) ? wanted : null;
 
         // The former primary may have delivered another snapshot since the leader has looked.
         return state.Snapshots.LastOrDefault(snapshot => snapshot.Epoch == wanted.Epoch && snapshot.Number >= wanted.Number);

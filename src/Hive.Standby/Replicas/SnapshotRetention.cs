@@ -12,19 +12,42 @@ public static class SnapshotRetention
 
         SnapshotId[] all = [.. state.Snapshots.Where(snapshot => snapshot.Epoch >= record.Origin)];
         SnapshotId[] optional = [.. all.SkipLast(1).Where(snapshot => !IsNeeded(snapshot, record, state))];
+        SnapshotId[] marked = [.. Marked(record), .. state.MarkedByPartners];
         HashSet<SnapshotId> wanted =
         [
             .. all.TakeLast(StandbyLimits.RecentSnapshots),
             .. Hourly(all),
-            .. record.UndoPoints.Select(point => point.Snapshot),
+            .. all.Where(snapshot => marked.Any(snapshot.SharesMomentWith)),
         ];
-        SnapshotId? unwanted = optional.FirstOrDefault(snapshot => !wanted.Contains(snapshot));
+
+        // A partner that cannot be read now may have any of these moments as its last.
+        bool awaitsPartner = IsStandbyWithPartners(record, state) && state.Common is null;
+        SnapshotId? unwanted = awaitsPartner ? null : optional.FirstOrDefault(snapshot => !wanted.Contains(snapshot));
         return unwanted ?? (state.IsShortOfRoom ? optional.FirstOrDefault() : null);
+    }
+
+    /// <summary>The snapshots to which a user may return.</summary>
+    public static IEnumerable<SnapshotId> Marked(StandbyRecord record)
+    {
+        SnapshotId?[] pending = [record.Prepared?.Snapshot, record.Change?.Snapshot];
+        return record.UndoPoints.Select(point => point.Snapshot).Concat(pending.OfType<SnapshotId>());
+    }
+
+    private static bool IsStandbyWithPartners(StandbyRecord record, ReplicaFacts state) =>
+        record.Partners.Count > 0 && state.LinkedEpoch is null;
+
+    /// <summary>True if the leader may have chosen the snapshot for a failover, by a report that is some seconds old.</summary>
+    private static bool MayBePromoted(SnapshotId snapshot, ReplicaFacts state)
+    {
+        if (state.Common is not { } common) return false;
+        IEnumerable<SnapshotId> untilCommon = state.Snapshots.TakeWhile(one => one != common).Append(common);
+        return untilCommon.TakeLast(StandbyLimits.PromotableSnapshots).Contains(snapshot);
     }
 
     private static bool IsNeeded(SnapshotId snapshot, StandbyRecord record, ReplicaFacts state)
     {
         if (snapshot == state.Delivered || snapshot == record.Change?.Snapshot) return true;
+        if (IsStandbyWithPartners(record, state) && MayBePromoted(snapshot, state)) return true;
         if (state.Copies.Any(copy => copy.SameAs == snapshot)) return true;
 
         // Until both nodes have a snapshot of this epoch, its base is what they have in common.

@@ -5,6 +5,9 @@ namespace Hive.Transfer.Volumes;
 /// <summary>Takes the files of a claim of the class <c>standby</c> back to a snapshot. The present files become a snapshot too.</summary>
 internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
 {
+    /// <summary>The other claims of its pods. The leader takes them back to the same moment.</summary>
+    public IReadOnlyList<string> Partners { get; init; } = [];
+
     public string Command => CommandFor(Goal);
 
     /// <summary>For a revision, finds the snapshot from before the next rollout. For a time, finds the last one until then.</summary>
@@ -26,26 +29,45 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
     public static async Task<DataRollback> PlanAsync(StandbyClaim claim, Moment moment, SnapshotId? named = null)
     {
         (StandbyRecord record, IReadOnlyList<SnapshotId> snapshots) = await ListAsync(claim);
-        if (named is null || record.Change?.Snapshot != named) claim.DemandSettled(record);
+        bool isResumed = named is not null && record.Change?.Snapshot == named;
+        if (!isResumed) claim.DemandSettled(record);
         await claim.CheckPodsAsync();
-        SnapshotId? goal = named is null ? Choose(record, snapshots, moment) : snapshots.FirstOrDefault(snapshot => snapshot == named);
-        if (goal is not null) return new DataRollback(claim, goal);
 
-        string list = ShellCommand.Cite($"hive volume snapshots {claim.Name} -n {claim.Namespace}");
-        throw new VolumeFailure($"the claim {claim.Name} has no snapshot of that moment; {list} shows what it has. Nothing was changed");
+        SnapshotId? goal = named ?? Choose(record, snapshots, moment);
+        if (goal is null || !snapshots.Contains(goal)) throw NoSnapshot(claim, $"the claim {claim.Name}");
+
+        StandbyClaim[] partners = await claim.FindPartnersAsync(record);
+        foreach (StandbyClaim partner in partners)
+        {
+            await partner.CheckPodsAsync();
+            (_, IReadOnlyList<SnapshotId> theirs) = await ListAsync(partner);
+            if (!theirs.Any(goal.SharesMomentWith)) throw NoSnapshot(partner, $"{partner.Name} shares a pod with {claim.Name}, and");
+        }
+        return new DataRollback(claim, goal) { Partners = [.. partners.Select(partner => partner.Name)] };
     }
 
     public async Task RunAsync()
     {
-        var change = new StandbyChange(StandbyChangeKind.Rollback, Snapshot: Goal);
-        StandbyRecord before = await Claim.UpdateAsync(
-            record => record.Change == change ? record : Claim.DemandSettled(record).Next() with { Change = change });
-        StandbyRecord? after = await Claim.FollowAsync(record => record is null || (record.Change != change && record.IsStarted));
-        if (after is not { Final: { } final } || after.Epoch == before.Epoch || after.Base != Goal)
+        var change = new StandbyChange(StandbyChangeKind.Rollback, Goal);
+        StandbyRecord Request(StandbyRecord record) =>
+            record.Change == change ? record : Claim.DemandSettled(record).Next() with { Change = change };
+        bool IsOver(StandbyRecord? record) => record is null || (record.Change != change && record.IsStarted);
+
+        StandbyRecord before = await Claim.UpdateAsync(Request);
+        StandbyRecord? after = await Claim.FollowAsync(IsOver);
+
+        bool beginsWithGoal = after?.Epoch != before.Epoch && after?.Base == Goal;
+        if (!beginsWithGoal || after?.Final is not { } final)
         {
             throw new VolumeFailure($"the files of {Claim.Name} have not gone back, because its node has failed or lost the snapshot");
         }
         Claim.Reporter.Say($"{Claim.Name} has its files of {Goal.Taken}. To undo that: {CommandFor(final)}");
+    }
+
+    private static VolumeFailure NoSnapshot(StandbyClaim claim, string subject)
+    {
+        string list = ShellCommand.Cite($"hive volume snapshots {claim.Name} -n {claim.Namespace}");
+        return new VolumeFailure($"{subject} has no snapshot of that moment; {list} shows what it has. Nothing was changed");
     }
 
     private string CommandFor(SnapshotId snapshot) =>

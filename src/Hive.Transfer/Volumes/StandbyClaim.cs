@@ -27,6 +27,18 @@ internal sealed class StandbyClaim(KubernetesClient client, string space, string
 
     public async Task<StandbyRecord> ReadRecordAsync() => RecordOf((await ReadAsync()).Volume);
 
+    /// <summary>Finds the claims that share their moments with this one.</summary>
+    public async Task<StandbyClaim[]> FindPartnersAsync(StandbyRecord record)
+    {
+        PersistentVolume[] volumes = record.Partners.Count > 0 ? await Objects.ListAsync<PersistentVolume>() : [];
+        return
+        [
+            .. from volume in volumes
+               where record.Partners.Contains(LocalStorage.FolderOf(volume) ?? "") && volume.Status.Phase == PersistentVolumePhase.Bound
+               select new StandbyClaim(client, space, volume.Spec.ClaimRef!.Name, reporter, cancellation),
+        ];
+    }
+
     public async Task<FolderFacts> DescribeAsync() => await NodeFolder.Of(client, (await ReadAsync()).Volume).DescribeAsync(cancellation);
 
     /// <summary>Returns what a node has of the volume, and why it cannot hold such volumes. Each may be null.</summary>
@@ -74,22 +86,39 @@ internal sealed class StandbyClaim(KubernetesClient client, string space, string
     {
         StandbyRecord? record = null;
         string? told = null;
-        bool hasStopped = false;
+        HashSet<string> stopped = [];
 
         async Task<bool> LookAsync()
         {
-            (PersistentVolumeClaim claim, PersistentVolume volume) = await ReadAsync();
-            record = StandbyStorage.RecordOf(volume);
+            record = StandbyStorage.RecordOf((await ReadAsync()).Volume);
             if (isDone(record)) return true;
-            if (record?.Problem?.Text is { } problem && problem != told) reporter.Warn($"{name}: {told = problem}");
-            if (record?.Change is null || hasStopped) return false;
-            hasStopped = true;
-            await new MovingPods(client, reporter, cancellation).StopAsync(claim, volume, record.Primary);
+            if (record?.Problem?.Text is { } problem && problem != told)
+            {
+                told = problem;
+                reporter.Warn($"{name}: {problem}");
+            }
+            if (record?.Change is null) return false;
+
+            StandbyClaim[] group = [this, .. await FindPartnersAsync(record)];
+            foreach (StandbyClaim claim in group.Where(claim => !stopped.Contains(claim.Name)))
+            {
+                bool hasStopped = await claim.TryStopPodsAsync();
+                if (hasStopped) stopped.Add(claim.Name);
+            }
             return false;
         }
 
         await Objects.UntilAsync(LookAsync, TimeSpan.MaxValue, "");
         return record;
+    }
+
+    /// <summary>Returns false if the record does not keep new pods away.</summary>
+    private async Task<bool> TryStopPodsAsync()
+    {
+        (PersistentVolumeClaim claim, PersistentVolume volume) = await ReadAsync();
+        if (StandbyStorage.RecordOf(volume) is not { Change: not null } record) return false;
+        await new MovingPods(client, reporter, cancellation).StopAsync(claim, volume, record.Primary);
+        return true;
     }
 
     private StandbyRecord RecordOf(PersistentVolume volume) => StandbyStorage.RecordOf(volume) ?? throw new VolumeFailure(

@@ -34,7 +34,7 @@ internal static class CostBenchmark
         await pair.StartAsync();
         double plain = await PgbenchAsync(Directory.CreateDirectory(Path.Combine(pair.Home, "plain")).FullName);
 
-        Task<double> copied = PgbenchAsync(pair.Primary.Disk.Folder);
+        Task<double> copied = PgbenchAsync(pair.PrimaryStore.Folder);
         double longest = 0;
         using var period = new PeriodicTimer(TimeSpan.FromSeconds(StandbyLimits.SnapshotEverySeconds));
         while (await period.WaitForNextTickAsync() && !copied.IsCompleted) longest = Math.Max(longest, await TimeRoundAsync(pair));
@@ -85,7 +85,7 @@ internal static class CostBenchmark
                 await pairs[^1].StartAsync();
             }
             double memory = (KernelBytes() + GC.GetTotalMemory(forceFullCollection: true) - before) / (2.0 * IdleVolumes);
-            double disk = pairs.Average(pair => pair.Primary.Image.UsedBytes);
+            double disk = pairs.Average(pair => pair.PrimaryStore.Image.UsedBytes);
             Console.WriteLine($"each of {IdleVolumes} idle volumes, on one node: {memory / 1048576:0.0} MiB of memory without the page "
                 + $"cache, and {disk / 1048576:0.0} MiB of disk");
         }

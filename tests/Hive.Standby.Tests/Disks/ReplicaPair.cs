@@ -10,6 +10,7 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     public const string Name = "pvc-1";
 
     private readonly Dictionary<string, Replica> _replicas = [];
+    private readonly Dictionary<string, ReplicaSite> _sites = [];
 
     /// <param name="parent">A folder on the disk that gets the images. Null keeps them in memory.</param>
     public ReplicaPair(string? parent = null)
@@ -40,11 +41,15 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
 
     public Replica Standby => _replicas[Record.Standby!];
 
+    public BtrfsStore PrimaryStore => (BtrfsStore)Primary.Store;
+
+    public BtrfsStore StandbyStore => (BtrfsStore)Standby.Store;
+
     public static async Task<string> ShellAsync(string folder, string script) =>
         (await BtrfsPrograms.RunAsync("sh", ["-ec", $"cd \"$0\"; {script}", folder], BtrfsPrograms.LongDeadline, default)).Trim();
 
     /// <summary>Runs a script in the volume, as a pod would.</summary>
-    public Task<string> RunAsync(string script) => ShellAsync(Primary.Disk.Folder, script);
+    public Task<string> RunAsync(string script) => ShellAsync(Primary.Store.Folder, script);
 
     public async Task StartAsync()
     {
@@ -56,8 +61,8 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     public async Task RoundAsync()
     {
         var order = new ReplicaOrder(Name, Record, Bytes, new ReplicaPeer(Record.Standby!, "", 0));
-        await Standby.RunRoundAsync(order, default);
-        await Primary.RunRoundAsync(order, default);
+        await new ReplicaRound([(Standby, order)], _sites[Record.Standby!]).RunAsync(default);
+        await new ReplicaRound([(Primary, order)], _sites[Record.Primary]).RunAsync(default);
     }
 
     public Task FailOverAsync()
@@ -79,13 +84,11 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     {
         foreach (string node in (string[])["a", "b"])
         {
-            _replicas.GetValueOrDefault(node)?.Image.Unmount();
+            (_replicas.GetValueOrDefault(node)?.Store as BtrfsStore)?.Image.Unmount();
             string data = Path.Combine(Home, node);
-            var site = new ReplicaSite(node, data, new ClaimFolders(data), this, TimeProvider.System, NullLogger.Instance)
-            {
-                IsHeld = _ => false,
-            };
-            _replicas[node] = new Replica(Name, site);
+            var host = new BtrfsHost(data, new ClaimFolders(data), TimeProvider.System);
+            _sites[node] = new ReplicaSite(node, host, this, TimeProvider.System, NullLogger.Instance) { IsHeld = _ => false };
+            _replicas[node] = new Replica(host.Open(Name), _sites[node]);
         }
     }
 

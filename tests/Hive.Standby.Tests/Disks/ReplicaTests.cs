@@ -1,3 +1,5 @@
+using Hive.Drone.Shell;
+
 namespace Hive.Standby.Tests.Disks;
 
 /// <summary>The drone's work on real btrfs.</summary>
@@ -12,13 +14,13 @@ public sealed class ReplicaTests
         string before = await pair.RunAsync($"head -c 2M /dev/urandom >file; ln -s /no link; chown 7:8 . file; chmod 2750 .; {Describe}");
         await pair.StartAsync();
         await pair.RunAsync("echo late >late");
-        string kept = StandbyStorage.KeptFolder(pair.Primary.Disk.Folder, pair.Record.Epoch);
+        string kept = StandbyStorage.KeptFolder(pair.PrimaryStore.Folder, pair.Record.Epoch);
 
         await pair.FailOverAsync();
 
         Assert.Equal(before, await pair.RunAsync(Describe));
         Assert.Equal("late", await ReplicaPair.ShellAsync(kept, "cat late"));
-        Assert.False(Path.Exists(pair.Standby.Disk.Folder));
+        Assert.False(Path.Exists(pair.StandbyStore.Folder));
         Assert.InRange(pair.LastStreamBytes, 1, 4096);
     }
 
@@ -45,13 +47,13 @@ public sealed class ReplicaTests
     {
         using var pair = new ReplicaPair();
         await pair.StartAsync();
-        await ReplicaPair.ShellAsync(pair.Standby.Image.Root, "rm *.whole");
-        Assert.Empty(pair.Standby.Disk.Snapshots());
+        await ReplicaPair.ShellAsync(pair.StandbyStore.Image.Root, "rm *.whole");
+        Assert.Empty(pair.StandbyStore.Disk.Snapshots());
 
         pair.Restart();
         await pair.RoundAsync();
 
-        Assert.Equal(pair.Primary.Report!.Current, Assert.Single(pair.Standby.Disk.Snapshots()));
+        Assert.Equal(pair.Primary.Report!.Current, Assert.Single(pair.StandbyStore.Disk.Snapshots()));
     }
 
     [Fact]
@@ -67,7 +69,7 @@ public sealed class ReplicaTests
         await pair.RoundAsync();
 
         Assert.True(pair.Primary.Report!.IsBroken);
-        Assert.Single(pair.Standby.Disk.Snapshots());
+        Assert.Single(pair.StandbyStore.Disk.Snapshots());
         await pair.RoundAsync();
         Assert.True(pair.Primary.Report is { IsServing: true, Problem: null });
     }
@@ -85,6 +87,20 @@ public sealed class ReplicaTests
 
         Assert.Single(pair.Primary.Report!.Snapshots);
         Assert.Equal(calls, pair.Calls);
+    }
+
+    [Fact]
+    public async Task Cached_write_after_a_draft_is_noticed()
+    {
+        using var pair = new ReplicaPair();
+        await pair.StartAsync();
+        await pair.RunAsync("echo first >file");
+        await pair.PrimaryStore.DraftAsync("draft", default);
+        Assert.True(await pair.PrimaryStore.IsUnchangedSinceAsync("draft", default));
+
+        await pair.RunAsync("echo other 1<>file");
+
+        Assert.False(await pair.PrimaryStore.IsUnchangedSinceAsync("draft", default));
     }
 
     [Fact]
@@ -112,13 +128,13 @@ public sealed class ReplicaTests
         using var pair = new ReplicaPair();
         await pair.StartAsync();
         await pair.RunAsync("btrfs subvolume create inner; echo text >inner/file");
-        string kept = StandbyStorage.KeptFolder(pair.Primary.Disk.Folder, pair.Record.Epoch);
+        string kept = StandbyStorage.KeptFolder(pair.PrimaryStore.Folder, pair.Record.Epoch);
 
         await pair.RoundAsync();
 
         Assert.Contains("subvolume", pair.Primary.Report!.Problem, StringComparison.Ordinal);
         Assert.Null(pair.Primary.Report.Current);
-        Assert.False(await pair.Primary.Disk.TryLendSnapshotAsync(_ => Task.CompletedTask, default));
+        await Assert.ThrowsAsync<VolumeException>(() => pair.PrimaryStore.VerifyAsync(default));
         await pair.FailOverAsync();
         Assert.Equal("text", await ReplicaPair.ShellAsync(kept, "cat inner/file"));
     }
@@ -136,7 +152,7 @@ public sealed class ReplicaTests
         await pair.RoundAsync();
 
         Assert.Equal(before, await pair.RunAsync(Describe));
-        Assert.False(pair.Primary.Image.Exists || pair.Standby.Image.Exists);
+        Assert.False(pair.PrimaryStore.Image.Exists || pair.StandbyStore.Image.Exists);
     }
 
     [Fact]
@@ -145,12 +161,12 @@ public sealed class ReplicaTests
         using var pair = new ReplicaPair();
         await pair.RunAsync("echo newer >file");
         await pair.StartAsync();
-        string kept = StandbyStorage.KeptFolder(pair.Standby.Disk.Folder, pair.Record.Epoch);
-        pair.Primary.Image.Remove();
+        string kept = StandbyStorage.KeptFolder(pair.StandbyStore.Folder, pair.Record.Epoch);
+        pair.PrimaryStore.Image.Remove();
         await pair.RoundAsync();
         Assert.True(pair.Primary.Report!.IsLost);
 
-        Directory.CreateDirectory(pair.Primary.Disk.Folder);
+        Directory.CreateDirectory(pair.PrimaryStore.Folder);
         pair.Record = Epochs.FromFolder(pair.Record, "a");
         await pair.StartAsync();
 

@@ -109,6 +109,10 @@ internal sealed class BtrfsImage(string home)
         return BtrfsAsync(["subvolume", "snapshot", .. mode, PathOf(source), PathOf(name)], cancellation);
     }
 
+    /// <summary>True if no synced write has reached the subvolume since this snapshot of it.</summary>
+    public bool HaveSameFiles(string snapshot, string subvolume) =>
+        BtrfsCalls.LastChangeOf(PathOf(snapshot)) == BtrfsCalls.LastChangeOf(PathOf(subvolume));
+
     /// <summary>True if a pod has made a subvolume inside this one. A snapshot lacks the files in there.</summary>
     public async Task<bool> HasNestedAsync(string name, CancellationToken cancellation) =>
         (await BtrfsAsync(["subvolume", "list", "-o", PathOf(name)], cancellation)).Length > 0;

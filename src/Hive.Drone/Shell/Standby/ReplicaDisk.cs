@@ -24,6 +24,9 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
 
     public static string CopyName(long epoch) => $"{Live}{epoch}";
 
+    /// <summary>The next start of the drone deletes a subvolume with such a name.</summary>
+    public static string NewScratchName() => $"{Scratch}{Guid.NewGuid():N}";
+
     public SnapshotId[] Snapshots()
     {
         string[] names = image.Names();
@@ -69,33 +72,6 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         if (LinkedEpoch is null) return;
         File.Delete(Folder);
         HostCalls.SyncDirectory(Path.GetDirectoryName(Folder)!);
-    }
-
-    public async Task TakeSnapshotAsync(SnapshotId snapshot, CancellationToken cancellation)
-    {
-        await SweepAsync(withScratch: false, cancellation);
-        if (!await TrySnapshotAsync(snapshot.Epoch, $"{snapshot}", cancellation))
-        {
-            throw new VolumeException("a pod has made a btrfs subvolume in it, which snapshots leave out; make that a plain folder");
-        }
-        MarkWhole(snapshot);
-    }
-
-    /// <summary>Lends the path of a new snapshot's files. Returns false if no complete snapshot can be had.</summary>
-    public async Task<bool> TryLendSnapshotAsync(Func<string, Task> read, CancellationToken cancellation)
-    {
-        if (LinkedEpoch is not { } epoch || !image.IsMounted) return false;
-        string snapshot = $"{Scratch}{Guid.NewGuid():N}";
-        try
-        {
-            bool isTaken = await TrySnapshotAsync(epoch, snapshot, cancellation);
-            if (isTaken) await read(FilesOf(snapshot));
-            return isTaken;
-        }
-        finally
-        {
-            await image.DeleteAsync(snapshot, CancellationToken.None);
-        }
     }
 
     public Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation)
@@ -154,26 +130,16 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
     }
 
     /// <summary>The files are in a folder with the volume's name, by which <see cref="ClaimHolders"/> knows their mounts.</summary>
-    private string FilesOf(string subvolume) => Path.Combine(image.PathOf(subvolume), name);
+    public string FilesOf(string subvolume) => Path.Combine(image.PathOf(subvolume), name);
 
     private WritableCopy Compare(long epoch, SnapshotId[] snapshots)
     {
         if (snapshots.LastOrDefault(snapshot => snapshot.Epoch == epoch) is not { } newest) return new(epoch, null);
-        bool isSame = BtrfsCalls.LastChangeOf(image.PathOf($"{newest}")) == BtrfsCalls.LastChangeOf(image.PathOf(CopyName(epoch)));
+        bool isSame = image.HaveSameFiles($"{newest}", CopyName(epoch));
         return new WritableCopy(epoch, isSame ? newest : null);
     }
 
-    /// <summary>It looks for subvolumes afterwards, because a pod may make one at any time.</summary>
-    private async Task<bool> TrySnapshotAsync(long epoch, string snapshot, CancellationToken cancellation)
-    {
-        await image.SnapshotAsync(CopyName(epoch), snapshot, isWritable: false, cancellation);
-
-        // On a full disk, btrfs may drop the content of files and still commit the snapshot.
-        await image.SyncAsync(cancellation);
-        return !await image.HasNestedAsync(CopyName(epoch), cancellation);
-    }
-
-    private void MarkWhole(SnapshotId snapshot)
+    public void MarkWhole(SnapshotId snapshot)
     {
         using var mark = new FileStream(image.PathOf($"{snapshot}{Whole}"), FileMode.CreateNew);
         mark.Flush(flushToDisk: true);
@@ -194,7 +160,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         await image.DeleteAsync(CopyName(epoch), cancellation);
         DemandRoomFor(Folder);
 
-        string unfinished = $"{Scratch}{Guid.NewGuid():N}";
+        string unfinished = NewScratchName();
         await image.AddSubvolumeAsync(unfinished, cancellation);
         await CopyAsync(Folder, FilesOf(unfinished), cancellation);
         WholeFiles.Rename(image.PathOf(unfinished), image.PathOf(CopyName(epoch)));

@@ -5,13 +5,14 @@ using Hive.Standby;
 namespace Hive.Drone.Shell;
 
 /// <summary>Brings the snapshots of one epoch to one standby, and knows how far that is behind.</summary>
-internal sealed class ReplicaSender(StandbyRecord first, ReplicaDisk disk, ReplicaSite site)
+internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, ReplicaSite site)
 {
     private const long Never = long.MinValue;
 
     private long _protectedAt = Never;
     private bool _sendsWhole;
     private long _notBefore;
+    private long _deliveredAt;
 
     public SnapshotId? Delivered { get; private set; }
 
@@ -21,29 +22,43 @@ internal sealed class ReplicaSender(StandbyRecord first, ReplicaDisk disk, Repli
         ? (long)site.Clock.GetElapsedTime(at).TotalSeconds
         : null;
 
-    public bool Serves(StandbyRecord? record) => record?.Epoch == first.Epoch && record.Standby == first.Standby;
+    public bool Serves(StandbyRecord record) =>
+        record.Epoch == first.Epoch && record.Standby == first.Standby && record.Partners.SequenceEqual(first.Partners);
 
-    /// <summary>Makes no call if the standby has the snapshot already.</summary>
-    /// <param name="asOf">The snapshot has all writes from before this timestamp.</param>
-    public async Task DeliverAsync(ReplicaOrder order, SnapshotId snapshot, long asOf, CancellationToken cancellation)
+    /// <summary>True if the standby has had this snapshot for some time, and a recent round has found no write.</summary>
+    public bool IsIdleAt(SnapshotId? current)
+    {
+        if (current is null || current != Delivered) return false;
+        double quietSeconds = site.Clock.GetElapsedTime(_deliveredAt).TotalSeconds;
+        return quietSeconds > StandbyLimits.IdleAfterSeconds && LagSeconds <= StandbyLimits.IdleLagSeconds;
+    }
+
+    /// <summary>Brings the newest snapshot of the epoch to the standby. Makes no call if that has it already.</summary>
+    public async Task<bool> TryDeliverAsync(ReplicaOrder order, IReadOnlyList<SnapshotId> own, CancellationToken cancellation)
     {
         Invariant.Check(Serves(order.Record));
-        if (snapshot != Delivered || !order.Record.HasCopy)
+        SnapshotId snapshot = own.Last(one => one.Epoch == first.Epoch);
+        if (snapshot == Delivered && order.Record.HasCopy)
         {
-            if (order.Peer is not { } peer) return;
-            long began = site.Clock.GetTimestamp();
-            if (began < _notBefore) return;
-            Problem = await TrySendAsync(peer, order.Folder, snapshot, cancellation);
-            if (Problem is not null)
-            {
-                BackOff(began);
-                return;
-            }
+            Problem = null;
+            return true;
         }
-        Problem = null;
+        long began = site.Clock.GetTimestamp();
+        if (order.Peer is not { } peer || began < _notBefore) return false;
+
+        Problem = await TrySendAsync(peer, order.Folder, snapshot, own, cancellation);
+        if (Problem is not null)
+        {
+            BackOff(began);
+            return false;
+        }
+        _deliveredAt = site.Clock.GetTimestamp();
         Delivered = snapshot;
-        Volatile.Write(ref _protectedAt, asOf);
+        return true;
     }
+
+    /// <summary>The standby has all writes from before this timestamp, also those of the volume's partners.</summary>
+    public void NoteProtected(long asOf) => Volatile.Write(ref _protectedAt, asOf);
 
     /// <summary>A long transfer that fails again and again takes at most half of the time.</summary>
     private void BackOff(long began)
@@ -53,14 +68,15 @@ internal sealed class ReplicaSender(StandbyRecord first, ReplicaDisk disk, Repli
     }
 
     /// <summary>Returns null on success, otherwise the error.</summary>
-    private async Task<string?> TrySendAsync(ReplicaPeer peer, string folder, SnapshotId snapshot, CancellationToken cancellation)
+    private async Task<string?> TrySendAsync(
+        ReplicaPeer peer, string folder, SnapshotId snapshot, IReadOnlyList<SnapshotId> own, CancellationToken cancellation)
     {
         try
         {
             IReadOnlyList<SnapshotId> theirs = await site.Peers.ListAsync(peer, folder, cancellation);
             if (theirs.Contains(snapshot)) return null;
-            SnapshotId? parent = _sendsWhole ? null : ReplicaPlanner.CommonParent(disk.Snapshots(), theirs);
-            Task WriteAsync(Stream stream) => disk.SendAsync(snapshot, parent, stream, cancellation);
+            SnapshotId? parent = _sendsWhole ? null : ReplicaPlanner.CommonParent(own, theirs);
+            Task WriteAsync(Stream stream) => store.SendAsync(snapshot, parent, stream, cancellation);
             await site.Peers.SendAsync(peer, folder, snapshot, WriteAsync, cancellation);
             _sendsWhole = false;
             return null;

@@ -3,12 +3,17 @@ using Microsoft.Extensions.Logging;
 namespace Hive.Drone.Shell;
 
 /// <summary>What all volumes of the class <c>standby</c> on one node share.</summary>
-internal sealed record ReplicaSite(
-    string Node, string DataDirectory, ClaimFolders Folders, IReplicaPeers Peers, TimeProvider Clock, ILogger Log)
+internal sealed record ReplicaSite(string Node, IReplicaHost Host, IReplicaPeers Peers, TimeProvider Clock, ILogger Log)
 {
+    private readonly Lock _gate = new();
+    private long _lastNumber;
+
     /// <summary>Returns true if a pod holds the folder with this path, or if that is not known yet.</summary>
     public required Func<string, bool> IsHeld { get; init; }
 
-    /// <summary>Has a folder for each volume, with its image, its mount and its last order.</summary>
-    public string Root => Path.Combine(DataDirectory, "standby");
+    /// <summary>Returns a number for snapshots that are taken together. This process gives it to no others.</summary>
+    public long NextSnapshotNumber(long above)
+    {
+        lock (_gate) return _lastNumber = Math.Max(_lastNumber, above) + 1;
+    }
 }

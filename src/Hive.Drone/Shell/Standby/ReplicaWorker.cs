@@ -5,8 +5,9 @@ using Hive.Standby;
 
 namespace Hive.Drone.Shell;
 
-/// <summary>Runs the rounds of one <see cref="Replica"/> and its incoming transfers in turn. A slow volume delays no other.</summary>
-internal sealed class ReplicaWorker(Replica replica, ReplicaSite site)
+/// <summary>Runs the rounds of one <see cref="Replica"/> and its incoming transfers in turn. It delays only its partners.</summary>
+/// <param name="find">Returns the worker of another volume, or null.</param>
+internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore store, Func<string, ReplicaWorker?> find)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(StandbyLimits.SnapshotEverySeconds);
 
@@ -14,113 +15,144 @@ internal sealed class ReplicaWorker(Replica replica, ReplicaSite site)
     private static readonly TimeSpan ShortPeriod = TimeSpan.FromMilliseconds(500);
 
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(1);
-    private readonly Gates _turns = new();
+    private readonly ReplicaTurns _turns = new(site.Clock);
     private readonly Lock _gate = new();
 
-    /// <summary>Cancels the work that runs.</summary>
-    private Action? _interrupt;
-    private bool _isReceiving;
-
-    public Replica Replica => replica;
+    public Replica Replica { get; } = new(store, site);
 
     /// <summary>The newest order. Null if the volume was removed.</summary>
-    public ReplicaOrder? Order { get; private set; } = replica.Stored;
+    public ReplicaOrder? Order { get; private set; } = store.Order;
 
-    public void Offer(ReplicaOrder order)
+    public void Offer(ReplicaOrder offered)
     {
         lock (_gate)
         {
             ReplicaOrder? known = Order;
-            bool isSame = !order.Record.IsUnconfirmed && order.Record.Serial == known?.Record.Serial;
-            if (isSame) order = order with { Record = known!.Record };
-            else if (!ReplicaPlanner.Supersedes(order.Record, known?.Record)) return;
-            if (order == known) return;
-
-            Order = order;
-            bool hasLostPeer = known?.Peer is not null && order.Peer != known.Peer && replica.Report is { IsServing: true };
-            bool isRetired = _isReceiving && order.Record.Standby != site.Node;
-            if (order.Record.Epoch != known?.Record.Epoch || hasLostPeer || isRetired) _interrupt?.Invoke();
+            Order = Newer(offered, known);
+            if (Order == known) return;
+            if (known is not null) InterruptOutdatedWork(known, Order!);
         }
         Wake();
     }
 
-    public void Wake() => _wake.Writer.TryWrite(true);
+    /// <summary>Starts a round of the volume and its partners.</summary>
+    public void Wake()
+    {
+        foreach (ReplicaWorker worker in FindGroup()) worker._wake.Writer.TryWrite(true);
+    }
 
     public async Task RunAsync(CancellationToken cancellation)
     {
+        await Task.Yield();
         while (true)
         {
             long began = site.Clock.GetTimestamp();
-            await TryInTurnAsync(RunRoundAsync, isReceiving: false, cancellation);
+            ReplicaWorker[] group = FindGroup();
+            bool leadsGroup = group[0] == this;
+            if (leadsGroup) await WithRoundAsync(group, (round, stop) => round.RunAsync(stop), cancellation);
 
-            TimeSpan rest = Period - site.Clock.GetElapsedTime(began);
-            bool podsWait = Order?.Record.Change is not null && replica.Report?.Problem is null;
-            if (podsWait || rest < ShortPeriod) rest = ShortPeriod;
-            if (IsAtRest()) rest = Timeout.InfiniteTimeSpan;
-            using ITimer alarm = site.Clock.CreateTimer(_ => Wake(), null, rest, Timeout.InfiniteTimeSpan);
+            TimeSpan pause = PauseOf(group, site.Clock.GetElapsedTime(began));
+            using ITimer alarm = site.Clock.CreateTimer(_ => _wake.Writer.TryWrite(true), null, pause, Timeout.InfiniteTimeSpan);
             await _wake.Reader.ReadAsync(cancellation);
         }
+    }
+
+    /// <summary>Returns a snapshot with all writes from before this call. Returns null if this node can take none.</summary>
+    public async Task<SnapshotId?> TrySnapshotAsync(CancellationToken cancellation)
+    {
+        SnapshotId? snapshot = null;
+        async Task TakeAsync(ReplicaRound round, CancellationToken stop)
+        {
+            Replica[] saved = await round.SnapshotAsync(stop);
+            if (saved.Contains(Replica)) snapshot = Replica.Report!.Snapshots[^1];
+        }
+
+        await WithRoundAsync(FindGroup(), TakeAsync, cancellation);
+        return snapshot;
     }
 
     /// <summary>Ends a former transfer, whose sender may have lost its power or its network.</summary>
     public async Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation)
     {
-        lock (_gate)
-        {
-            if (_isReceiving) _interrupt?.Invoke();
-        }
-        bool isDone = await TryInTurnAsync(stop => replica.ReceiveAsync(snapshot, source, stop), isReceiving: true, cancellation);
+        _turns.InterruptReceiving();
+        bool isDone = await _turns.TryRunAsync(stop => Replica.ReceiveAsync(snapshot, source, stop), isReceiving: true, cancellation);
         Wake();
         if (!isDone) throw new VolumeException("a newer transfer or record has ended this transfer");
     }
 
     public Task RemoveAsync()
     {
-        lock (_gate)
-        {
-            Order = null;
-            _interrupt?.Invoke();
-        }
-        return _turns.RunAsync("", () => LongWork.RunAsync(replica.Remove));
+        lock (_gate) Order = null;
+        _turns.Interrupt();
+        return _turns.TryRunAsync(_ => Replica.RemoveAsync(), isReceiving: false, CancellationToken.None);
     }
 
-    /// <summary>True if the node only remembers the volume.</summary>
-    private bool IsAtRest() => Order?.Record is not { } record
-        || ((record.IsEnded || record.Primary != site.Node) && replica.Report is { HasImage: false, IsBroken: false, Problem: null });
-
-    private Task RunRoundAsync(CancellationToken cancellation) =>
-        Order is { } order ? replica.RunRoundAsync(order, cancellation) : Task.CompletedTask;
-
-    /// <summary>Returns false if the work was interrupted.</summary>
-    private async Task<bool> TryInTurnAsync(Func<CancellationToken, Task> work, bool isReceiving, CancellationToken cancellation)
+    /// <summary>The size and the standby's address may change without a new record.</summary>
+    private static ReplicaOrder? Newer(ReplicaOrder offered, ReplicaOrder? known)
     {
-        try
-        {
-            await _turns.RunAsync("", () => RunInterruptiblyAsync(work, isReceiving, cancellation));
-            return true;
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return false;
-        }
+        if (ReplicaPlanner.Supersedes(offered.Record, known?.Record)) return offered;
+        bool isSameRecord = !offered.Record.IsUnconfirmed && offered.Record.Serial == known?.Record.Serial;
+        return isSameRecord ? offered with { Record = known!.Record } : known;
     }
 
-    private async Task RunInterruptiblyAsync(Func<CancellationToken, Task> work, bool isReceiving, CancellationToken cancellation)
+    private static TimeSpan PauseOf(ReplicaWorker[] group, TimeSpan spent)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        lock (_gate)
+        if (group is [var only] && only.OnlyRemembersVolume()) return Timeout.InfiniteTimeSpan;
+        TimeSpan left = Period - spent;
+        return left < ShortPeriod || group.Any(worker => worker.DoPodsWait()) ? ShortPeriod : left;
+    }
+
+    /// <summary>Takes the turns in the order of the names, so that two groups cannot wait for each other.</summary>
+    private static Task InTurnsAsync(ReplicaWorker[] group, Func<CancellationToken, Task> work, CancellationToken cancellation) =>
+        group is [var first, .. var others]
+            ? first._turns.TryRunAsync(stop => InTurnsAsync(others, work, stop), isReceiving: false, cancellation)
+            : work(cancellation);
+
+    private Task WithRoundAsync(ReplicaWorker[] group, Func<ReplicaRound, CancellationToken, Task> use, CancellationToken cancellation)
+    {
+        Task UseAsync(CancellationToken stop)
         {
-            // A timer cancels, so that the work does not go on under the lock.
-            _interrupt = () => stop.CancelAfter(TimeSpan.Zero);
-            _isReceiving = isReceiving;
+            List<(Replica, ReplicaOrder)> members = [];
+            foreach (ReplicaWorker worker in group)
+            {
+                if (worker.Order is { } order) members.Add((worker.Replica, order));
+            }
+            return members.Count > 0 ? use(new ReplicaRound(members, site), stop) : Task.CompletedTask;
         }
-        try
-        {
-            await work(stop.Token);
-        }
-        finally
-        {
-            lock (_gate) _interrupt = null;
-        }
+
+        return InTurnsAsync(group, UseAsync, cancellation);
+    }
+
+    /// <summary>This worker and the partners whose orders name the same group. The first one runs the rounds of all.</summary>
+    private ReplicaWorker[] FindGroup()
+    {
+        string[] names = GroupNames();
+        bool Agrees(ReplicaWorker worker) => worker == this || worker.GroupNames().SequenceEqual(names);
+        return [.. names.Select(find).OfType<ReplicaWorker>().Where(Agrees)];
+    }
+
+    private string[] GroupNames() => [.. (Order?.Record.Partners ?? []).Union([name]).Order(StringComparer.Ordinal)];
+
+    private void InterruptOutdatedWork(ReplicaOrder known, ReplicaOrder order)
+    {
+        bool isNewEpoch = order.Record.Epoch != known.Record.Epoch;
+        bool isSending = known.Peer is not null && Replica.Report is { IsServing: true };
+        if (isNewEpoch || (isSending && order.Peer != known.Peer)) _turns.Interrupt();
+        if (order.Record.Standby != site.Node) _turns.InterruptReceiving();
+    }
+
+    private bool DoPodsWait()
+    {
+        if (Order?.Record.Change is null) return false;
+
+        // A failing step is not repeated faster, but the leader must learn soon that the pods have stopped.
+        return Replica.Report is { Problem: null } or { IsHeld: true };
+    }
+
+    private bool OnlyRemembersVolume()
+    {
+        if (Order?.Record is not { } record) return true;
+        bool isPrimary = record.Primary == site.Node && !record.IsEnded;
+        return !isPrimary && Replica.Report is { HasImage: false, IsBroken: false, Problem: null };
     }
 }

@@ -7,7 +7,7 @@ namespace Hive.Drone.Shell;
 /// Lets a container start on a volume of the class <c>standby</c> only if the queens say now that
 /// this node is its primary. The pod holds the volume before the question, so no move can overlook it.
 /// </summary>
-internal sealed class StandbyGate(StandbyVolumes volumes, ClaimFolders folders, ClaimHolders holders, IQueenLink link, TimeProvider clock)
+internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders, ClaimHolders holders, IQueenLink link, TimeProvider clock)
 {
     /// <summary>A new primary usually needs a second or two. Waiting for it spares the pod a warning and a back-off.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20), StartPoll = TimeSpan.FromMilliseconds(300);
@@ -60,7 +60,7 @@ internal sealed class StandbyGate(StandbyVolumes volumes, ClaimFolders folders, 
         Replica? replica = volumes.Find(LocalStorage.FolderOf(volume) ?? "")?.Replica;
         if (StandbyStorage.RecordOf(volume) is not { } record)
         {
-            if (!StandbyStorage.Owns(volume) && replica?.Disk.HasPlainFolder == true) return null;
+            if (!StandbyStorage.Owns(volume) && replica?.Store.HasPlainFolder == true) return null;
             ObjectReference? claim = volume.Spec.ClaimRef;
             return "has an image of the class standby, and no record of its newest copy; "
                 + $"run {ShellCommand.Cite($"hive volume class {claim?.Name} standby -n {claim?.Namespace}")}";

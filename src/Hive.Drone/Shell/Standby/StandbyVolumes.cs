@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Threading.Channels;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -13,14 +13,17 @@ internal sealed class StandbyVolumes
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(10), HandOverPoll = TimeSpan.FromMilliseconds(200);
 
     private readonly ReplicaSite _site;
-    private readonly ConcurrentDictionary<string, ReplicaWorker> _workers = new(StringComparer.Ordinal);
     private readonly Channel<bool> _added = Channel.CreateBounded<bool>(1);
+    private readonly Lock _gate = new();
+    private readonly long _process;
+    private volatile ImmutableSortedDictionary<string, ReplicaWorker> _workers =
+        ImmutableSortedDictionary.Create<string, ReplicaWorker>(StringComparer.Ordinal);
 
     public StandbyVolumes(ReplicaSite site)
     {
         _site = site;
-        if (!Directory.Exists(site.Root)) return;
-        foreach (string home in Directory.GetDirectories(site.Root)) Open(Path.GetFileName(home));
+        _process = site.Clock.GetUtcNow().UtcTicks;
+        foreach (string name in site.Host.Names()) Open(name);
     }
 
     public BackgroundLoop Loop => new("standby-volumes", RunAsync);
@@ -28,7 +31,7 @@ internal sealed class StandbyVolumes
     public bool IsEmpty => _workers.IsEmpty;
 
     /// <summary>The volumes that have an image here.</summary>
-    public IEnumerable<string> Names => _workers.Where(pair => pair.Value.Replica.Image.Exists).Select(pair => pair.Key);
+    public IEnumerable<string> Names => _workers.Where(pair => pair.Value.Replica.Store.HasImage).Select(pair => pair.Key);
 
     /// <summary>The volumes on which a container needs the consent of the queens.</summary>
     public IEnumerable<string> Guarded =>
@@ -38,31 +41,67 @@ internal sealed class StandbyVolumes
     public static StandbyVolumes Attach(VolumeKeeper volumes, DroneLoop loop, DroneChannel channel, IQueenLink link, DroneOptions options)
     {
         ClaimFolders folders = volumes.Folders;
-        var site = new ReplicaSite(options.NodeName, options.DataDirectory, folders, new ReplicaPeers(channel), options.Clock, options.Log)
-        {
-            // Before its first session, the loop may not have shown its pods yet.
-            IsHeld = folder => !loop.Session.Current.IsGranted || volumes.Holders.OfFolder(folder) is not null,
-        };
+        var host = new BtrfsHost(options.DataDirectory, folders, options.Clock);
+        ReplicaSite site = SiteOf(host, new ReplicaPeers(channel), loop, volumes.Holders, options);
         folders.Standby = new StandbyVolumes(site);
         folders.Gate = new StandbyGate(folders.Standby, folders, volumes.Holders, link, options.Clock);
         return folders.Standby;
     }
 
-    public ReplicaWorker? Find(string name) => _workers.GetValueOrDefault(name);
+    public static ReplicaSite SiteOf(IReplicaHost host, IReplicaPeers peers, DroneLoop loop, ClaimHolders holders, DroneOptions options) =>
+        new(options.NodeName, host, peers, options.Clock, options.Log)
+        {
+            // Before its first session, the loop may not have shown its pods yet.
+            IsHeld = folder => !loop.Session.Current.IsGranted || holders.OfFolder(folder) is not null,
+        };
+
+    public ReplicaWorker? Find(string name) => _workers.TryGetValue(name, out ReplicaWorker? worker) ? worker : null;
 
     /// <summary>Passes the leader's orders on, and returns the newest reports. It does not wait for the work.</summary>
     public async Task<ReplicaAnswer> FollowAsync(ReplicaOrder[] orders, CancellationToken cancellation)
     {
+        Invariant.Check(orders.All(order => LocalStorage.IsFolderName(order.Folder)));
+        foreach (ReplicaOrder order in orders) Open(order.Folder).Offer(order);
+
+        HashSet<string> ordered = [.. orders.Select(order => order.Folder)];
         Dictionary<string, ReplicaReport> reports = [];
-        foreach (ReplicaOrder order in orders)
+        foreach ((string name, ReplicaWorker worker) in _workers)
         {
-            Invariant.Check(LocalStorage.IsFolderName(order.Folder));
-            ReplicaWorker worker = Find(order.Folder) ?? Open(order.Folder);
-            worker.Offer(order);
-            if (worker.Order is null) reports[order.Folder] = new ReplicaReport { Snapshots = [], HasImage = worker.Replica.Image.Exists };
-            else if (worker.Replica.Report is { } report) reports[order.Folder] = report;
+            var unknown = new ReplicaReport { Snapshots = [], HasImage = worker.Replica.Store.HasImage, IsIdle = true };
+            ReplicaReport? report = worker.Order is null ? unknown : worker.Replica.Report;
+            if (report is not null && (!report.IsIdle || ordered.Contains(name))) reports[name] = report;
         }
-        return new ReplicaAnswer(reports, _site.Folders.FreeBytes, await BtrfsPrograms.FindLackAsync(cancellation));
+        string? lack = await _site.Host.FindLackAsync(cancellation);
+        return new ReplicaAnswer(reports, _site.Host.FreeBytes, lack) { Process = _process };
+    }
+
+    /// <summary>Lends snapshots of one moment. Returns false if a folder has another class, or gets no snapshot.</summary>
+    /// <param name="read">Gets the path of the snapshot's files for each folder.</param>
+    public async Task<bool> TryLendAsync(
+        string[] folders, bool mayPause, Func<Dictionary<string, string>, Task> read, CancellationToken cancellation)
+    {
+        Replica?[] replicas = [.. folders.Distinct().Select(folder => Find(Path.GetFileName(folder))?.Replica)];
+        if (replicas.Length == 0 || !replicas.All(replica => replica?.Report is { IsServing: true })) return false;
+
+        SnapshotDraft[] drafts = [.. replicas.Select(replica => new SnapshotDraft(replica!.Store, ReplicaDisk.NewScratchName()))];
+        try
+        {
+            await CommonMoment.TakeAsync(_site.Host, drafts, mayPause, cancellation);
+        }
+        catch (VolumeException failure)
+        {
+            _site.Log.ReplicaFails(folders[0], failure.Message);
+            return false;
+        }
+        try
+        {
+            await read(drafts.ToDictionary(draft => draft.Store.Folder, draft => draft.Store.FilesOf(draft.Name)));
+            return true;
+        }
+        finally
+        {
+            await CommonMoment.DiscardAsync(drafts);
+        }
     }
 
     /// <summary>Sends the last writes before the machine shuts down. Call it after the pods have stopped.</summary>
@@ -80,12 +119,19 @@ internal sealed class StandbyVolumes
 
     private ReplicaWorker Open(string name)
     {
-        ReplicaWorker worker = _workers.GetOrAdd(name, new ReplicaWorker(new Replica(name, _site), _site));
-        _added.Writer.TryWrite(true);
-        return worker;
+        lock (_gate)
+        {
+            if (Find(name) is { } known) return known;
+            var worker = new ReplicaWorker(name, _site, _site.Host.Open(name), Find);
+            _workers = _workers.Add(name, worker);
+            _added.Writer.TryWrite(true);
+            return worker;
+        }
     }
 
-    private async Task RunAsync(LoopRun run)
+    private async Task AwaitAddedAsync(CancellationToken cancellation) => await _added.Reader.ReadAsync(cancellation);
+
+    public async Task RunAsync(LoopRun run)
     {
         Dictionary<ReplicaWorker, Task> running = [];
         try
@@ -94,9 +140,9 @@ internal sealed class StandbyVolumes
             {
                 foreach (ReplicaWorker worker in _workers.Values.Where(worker => !running.ContainsKey(worker)))
                 {
-                    running[worker] = Task.Run(() => worker.RunAsync(run.Cancellation), run.Cancellation);
+                    running[worker] = worker.RunAsync(run.Cancellation);
                 }
-                Task added = _added.Reader.ReadAsync(run.Cancellation).AsTask();
+                Task added = AwaitAddedAsync(run.Cancellation);
                 await run.IdleAsync(Task.WhenAny(running.Values.Append(added)).Unwrap());
             }
         }

@@ -130,7 +130,7 @@ internal sealed class ClaimFolders(string dataDirectory) : IClaimFolders
     private async Task BuildAsync(string handle, Func<string, Task> fill)
     {
         // A volume of the class standby is filled inside its image.
-        string? inside = Standby?.Find(handle)?.Replica.Disk.LinkedEpoch is null ? null : new FileInfo(FolderOf(handle)).LinkTarget;
+        string? inside = Standby?.Find(handle)?.Replica.Store.IsLinked == true ? ReadLink(FolderOf(handle)) : null;
         if (inside is not null && !Directory.Exists(inside)) throw new VolumeException($"the image of {handle} is not mounted");
         string unfinished = inside is null ? UnfinishedOf(handle) : inside + Unfinished;
         FileTree.Delete(unfinished);

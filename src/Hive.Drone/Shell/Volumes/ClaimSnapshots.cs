@@ -28,6 +28,10 @@ internal sealed class ClaimSnapshots(ClaimFolders folders, string dataDirectory)
     /// <summary>True if a little more data would make the node evict its pods.</summary>
     public static bool IsAtEviction(string disk) => RoomAbove(disk, LastPercent) < 0;
 
+    /// <summary>Can pause the containers that write to these folders.</summary>
+    public ContainerFreeze FreezeOf(string[] paths, TimeSpan limit) =>
+        new(() => [.. paths.SelectMany(WritersOf).Distinct()], limit, Pauses, FreezeRecordsIn(dataDirectory));
+
     /// <summary>Takes a snapshot, and deletes it when <paramref name="use"/> has ended.</summary>
     public Task RunAsync(SnapshotRequest request, Func<VolumeSnapshot, Task> use, CancellationToken cancellation) =>
         folders.WithScratchAsync(async scratch =>
@@ -77,19 +81,18 @@ internal sealed class ClaimSnapshots(ClaimFolders folders, string dataDirectory)
         SnapshotRequest request, StagingArea area, Func<VolumeSnapshot, Task> use, CancellationToken cancellation)
     {
         string[] paths = [.. request.Folders.Select(folders.FolderOf).Where(Directory.Exists)];
-        // Several volumes need a freeze to share their moment, even if each has snapshots of its own.
-        if (paths is [var only] && folders.Standby?.Find(Path.GetFileName(only))?.Replica.Disk is { } disk)
+        if (folders.Standby is { } standby)
         {
-            bool isRead = await disk.TryLendSnapshotAsync(files => use(VolumeSnapshot.OfReadOnlyCopy(only, files, area)), cancellation);
+            Task ReadAsync(Dictionary<string, string> copies) => use(VolumeSnapshot.OfReadOnlyCopies(copies, area));
+            bool isRead = await standby.TryLendAsync(paths, mayPause: request.PauseLimit > TimeSpan.Zero, ReadAsync, cancellation);
             if (isRead) return;
         }
-        string[] Writers() => [.. paths.SelectMany(WritersOf).Distinct()];
 
         StagingScope scope = StagingScope.Likely;
-        if (request.PauseLimit == TimeSpan.Zero || Writers().Length == 0) scope = StagingScope.Nothing;
+        if (request.PauseLimit == TimeSpan.Zero || !paths.SelectMany(WritersOf).Any()) scope = StagingScope.Nothing;
         if (request.StagesEverything) scope = StagingScope.Everything;
 
-        var freeze = new ContainerFreeze(Writers, request.PauseLimit, Pauses, FreezeRecordsIn(dataDirectory));
+        ContainerFreeze freeze = FreezeOf(paths, request.PauseLimit);
         await use(await LongWork.RunAsync(() => VolumeSnapshot.Take(paths, area, scope, freeze, cancellation)));
     }
 }

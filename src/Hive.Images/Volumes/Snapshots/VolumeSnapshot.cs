@@ -19,7 +19,7 @@ public sealed class VolumeSnapshot
     private readonly long _start = Stopwatch.GetTimestamp();
     private readonly TimeSpan _startTime = FileStamp.Now;
     private string? _problem;
-    private string? _readOnlyCopy;
+    private IReadOnlyDictionary<string, string>? _readOnlyCopies;
 
     private VolumeSnapshot(IEnumerable<string> folders, StagingArea area, StagingScope scope)
     {
@@ -45,9 +45,9 @@ public sealed class VolumeSnapshot
         return snapshot;
     }
 
-    /// <summary>Reads the file system's own snapshot of a folder, which needs no staging and no pause.</summary>
-    public static VolumeSnapshot OfReadOnlyCopy(string folder, string copy, StagingArea area) =>
-        new([folder], area, StagingScope.Nothing) { _readOnlyCopy = copy };
+    /// <summary>Reads the file system's own snapshot of each folder, which needs no staging.</summary>
+    public static VolumeSnapshot OfReadOnlyCopies(IReadOnlyDictionary<string, string> copies, StagingArea area) =>
+        new(copies.Keys, area, StagingScope.Nothing) { _readOnlyCopies = copies };
 
     public bool Has(string folder) => _folders.ContainsKey(folder);
 
@@ -117,9 +117,9 @@ public sealed class VolumeSnapshot
 
     private string? Read(string folder, EntryWriter write, CancellationToken cancellation)
     {
-        if (_readOnlyCopy is not null)
+        if (_readOnlyCopies is not null)
         {
-            new VolumeReader(write, cancellation).Read(_readOnlyCopy, new StagedFile());
+            new VolumeReader(write, cancellation).Read(_readOnlyCopies[folder], new StagedFile());
             return null;
         }
         string? changed = _folders[folder].Read(write, cancellation);

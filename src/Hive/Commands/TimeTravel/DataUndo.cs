@@ -54,8 +54,12 @@ internal sealed class DataUndo(CommandContext context, string[] only, Cancellati
             throw new UsageException($"there is no claim {unknown} in {space}");
         }
         List<DataRollback> rollbacks = [];
-        foreach (PersistentVolumeClaim claim in claims.Where(claim => claim.Status.Phase == PersistentVolumeClaimPhase.Bound))
+        IEnumerable<PersistentVolumeClaim> bound = claims.Where(claim => claim.Status.Phase == PersistentVolumeClaimPhase.Bound);
+
+        // The chosen claims come first, because they take their partners with them.
+        foreach (PersistentVolumeClaim claim in bound.OrderByDescending(claim => only.Contains(claim.Name)))
         {
+            if (rollbacks.Any(rollback => rollback.Partners.Contains(claim.Name))) continue;
             bool hasSnapshots = StandbyStorage.Owns(await objects.GetAsync<PersistentVolume>("", claim.Spec.VolumeName));
             if (only.Length > 0 ? !only.Contains(claim.Name) : !hasSnapshots)
             {

@@ -91,6 +91,10 @@ internal static class StandbyCommands
     {
         string time = MomentText.Show(rollback.Goal.Taken.ToDateTimeOffset(), seconds: true);
         Console.WriteLine($"~ claim {rollback.Claim.Name}: its pods restart with the files of {time}. Later writes go to a snapshot");
+        foreach (string partner in rollback.Partners)
+        {
+            Console.WriteLine($"~ claim {partner}: goes back to the same moment, because it shares a pod with {rollback.Claim.Name}");
+        }
     }
 
     public static StandbyClaim ClaimOf(CommandContext context, ParseResult parsed, CancellationToken cancellation) => new(

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace Hive.Objects;
 
 /// <summary>Names a snapshot of a volume of the class <c>standby</c>. The name is the same on all nodes.</summary>
-/// <param name="Number">Rises within the epoch.</param>
+/// <param name="Number">Rises within the epoch. Only the snapshots that a node takes together have the same number.</param>
 /// <param name="UnixSeconds">By the primary's clock. It never decides which snapshot is newer.</param>
 public sealed record SnapshotId(long Epoch, long Number, long UnixSeconds)
 {
@@ -21,6 +21,9 @@ public sealed record SnapshotId(long Epoch, long Number, long UnixSeconds)
         var id = new SnapshotId(epoch, number, seconds);
         return id.ToString() == text ? id : null;
     }
+
+    /// <summary>True if the two snapshots of partners were taken together.</summary>
+    public bool SharesMomentWith(SnapshotId other) => Number == other.Number && UnixSeconds == other.UnixSeconds;
 
     public override string ToString() => $"{Epoch}-{Number}-{UnixSeconds}";
 

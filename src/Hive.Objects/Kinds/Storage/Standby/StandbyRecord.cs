@@ -24,6 +24,9 @@ public sealed record StandbyRecord
     /// <summary>Former primaries and standbys that may still have a copy.</summary>
     public required IReadOnlyList<string> Retired { get; init; }
 
+    /// <summary>The folders of the other volumes of its pods. Partners have common snapshots, and move together.</summary>
+    public IReadOnlyList<string> Partners { get => field ?? []; init; }
+
     /// <summary>The snapshot with which the epoch begins. Null if it begins with a folder.</summary>
     public SnapshotId? Base { get; init; }
 
@@ -62,11 +65,18 @@ public sealed record StandbyRecord
     /// <summary>The oldest comes first.</summary>
     public required IReadOnlyList<UndoPoint> UndoPoints { get; init; }
 
+    /// <summary>It becomes an undo point when the leader sees the rollout.</summary>
+    public PreparedSnapshot? Prepared { get; init; }
+
     /// <summary>Why the volume is not protected, or cannot be used.</summary>
     public StandbyProblem? Problem { get; init; }
 
     [JsonIgnore]
     public IEnumerable<string> Nodes => Retired.Prepend(Standby).Prepend(Primary).OfType<string>();
+
+    /// <summary>True if pods may start on the primary.</summary>
+    [JsonIgnore]
+    public bool IsSettled => IsStarted && !IsUnconfirmed && Change is null;
 
     /// <summary>The serial begins at the time, so that it exceeds what drones remember of an earlier volume of this name.</summary>
     public static StandbyRecord New(string node, int maxLossSeconds, Time now)
@@ -103,9 +113,8 @@ public sealed record StandbyRecord
 public enum StandbyChangeKind { Move, Rollback, FromLocal, ToLocal }
 
 /// <summary>Work for which the pods of a volume must stop.</summary>
-/// <param name="Group">Volumes with the same value move together, also while they have no pod.</param>
 /// <param name="Snapshot">The goal of a rollback.</param>
-public sealed record StandbyChange(StandbyChangeKind Kind, string? Group = null, SnapshotId? Snapshot = null)
+public sealed record StandbyChange(StandbyChangeKind Kind, SnapshotId? Snapshot = null)
 {
     public string Describe() => Kind switch
     {
@@ -123,6 +132,11 @@ public sealed record StandbyFailover(string From, long Epoch, SnapshotId BackTo,
 /// <param name="From">The namespace had no other rollout since this revision.</param>
 /// <param name="Until">The first revision at which the rollout was seen.</param>
 public sealed record UndoPoint(SnapshotId Snapshot, long From, long Until);
+
+/// <summary>A snapshot that the API server has ordered before it stored a new pod template.</summary>
+/// <param name="Templates">A hash of the namespace's pod templates at <paramref name="Revision"/>.</param>
+/// <param name="Revision">Was read after the snapshot.</param>
+public sealed record PreparedSnapshot(SnapshotId Snapshot, string Templates, long Revision);
 
 /// <param name="StopsPods">True if the volume cannot be used.</param>
 /// <param name="Offer">The node whose copy a user could accept.</param>

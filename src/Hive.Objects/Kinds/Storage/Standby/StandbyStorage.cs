@@ -22,8 +22,8 @@ public static class StandbyStorage
 
     public const int UsualMaxLossSeconds = 60, LeastMaxLossSeconds = 30;
 
-    public const string Caveat = "the class standby copies asynchronously: a failover takes the data back by some seconds, "
-        + "and each claim to its own moment. Its pods are fenced, so they stop while their node reaches no majority of queens";
+    public const string Caveat = "the class standby copies asynchronously: a failover takes the data back by some seconds. "
+        + "Its pods are fenced, so they stop while their node reaches no majority of queens";
 
     /// <summary>Serves the name unless the cluster has its own class of that name. It is not stored.</summary>
     public static StorageClass BuiltIn { get; } = new()

@@ -1,0 +1,177 @@
+using Hive.Objects;
+using Hive.Objects.Contracts;
+using Hive.Platform;
+using Hive.Standby;
+
+namespace Hive.Drone.Shell;
+
+/// <summary>Keeps the image of one volume mounted, and at the size of its order. <see cref="ReplicaDisk"/> has the files in it.</summary>
+internal sealed class BtrfsStore : IReplicaStore
+{
+    /// <summary>The kernel frees a deleted snapshot in the background. The next one is given up only after this time.</summary>
+    private static readonly TimeSpan ReclaimTime = TimeSpan.FromSeconds(4);
+
+    private readonly string _home;
+    private readonly string _orderFile;
+    private readonly TimeProvider _clock;
+    private (long Epoch, long Bytes) _limit;
+    private long? _reclaimedAt;
+    private bool _isSwept;
+
+    public BtrfsStore(string home, ClaimFolders folders, TimeProvider clock)
+    {
+        _home = home;
+        _clock = clock;
+        _orderFile = Path.Combine(home, "order.json");
+        Image = new BtrfsImage(home);
+        Disk = new ReplicaDisk(Path.GetFileName(home), Image, folders);
+        Order = File.Exists(_orderFile) ? StandbyJson.Read<ReplicaOrder>(SystemFile.ReadText(_orderFile)) : null;
+    }
+
+    public BtrfsImage Image { get; }
+
+    public ReplicaDisk Disk { get; }
+
+    public ReplicaOrder? Order { get; private set; }
+
+    public string Folder => Disk.Folder;
+
+    public bool HasPlainFolder => Disk.HasPlainFolder;
+
+    public bool HasImage => Image.Exists;
+
+    public bool IsLinked => Disk.LinkedEpoch is not null;
+
+    public long UsedBytes => Image.UsedBytes;
+
+    private long ImageBytes => StandbyLimits.ImageBytes(Order!.Bytes);
+
+    private string LinkedCopy => ReplicaDisk.CopyName(Disk.LinkedEpoch ?? throw new VolumeException("it has no writable copy here"));
+
+    public void Save(ReplicaOrder order)
+    {
+        WholeFiles.CreateFolder(_home);
+        WholeFiles.Write(_orderFile, StandbyJson.Write(order));
+        Order = order;
+    }
+
+    public async Task OpenAsync(CancellationToken cancellation)
+    {
+        if (!Image.Exists && !Image.IsMounted) Disk.Unlink();
+        if (!Image.Exists) return;
+        if (!Image.IsMounted) await Image.MountAsync(cancellation);
+        if (!_isSwept) await Disk.SweepAsync(withScratch: true, cancellation);
+        _isSwept = true;
+        await Image.GrowAsync(ImageBytes, cancellation);
+        await LimitAsync(cancellation);
+    }
+
+    public Task<ReplicaFacts> ReadAsync(bool isHeld, CancellationToken cancellation) => Disk.ReadAsync(isHeld, cancellation);
+
+    public async Task CarryAsync(ReplicaStep step, CancellationToken cancellation)
+    {
+        if (step is ReplicaStep.Import) await CreateAsync(cancellation);
+        if (step is ReplicaStep.Import or ReplicaStep.Link) _limit = default;
+        await Disk.CarryAsync(step, cancellation);
+        await LimitAsync(cancellation);
+    }
+
+    public Task DraftAsync(string name, CancellationToken cancellation) =>
+        Image.SnapshotAsync(LinkedCopy, name, isWritable: false, cancellation);
+
+    public async Task<bool> IsUnchangedSinceAsync(string draft, CancellationToken cancellation)
+    {
+        await Image.SyncAsync(cancellation);
+        return Image.HaveSameFiles(draft, LinkedCopy);
+    }
+
+    public async Task VerifyAsync(CancellationToken cancellation)
+    {
+        // On a full disk, btrfs may drop the content of files and still commit a snapshot.
+        await Image.SyncAsync(cancellation);
+        bool hasSubvolume = await Image.HasNestedAsync(LinkedCopy, cancellation);
+        if (!hasSubvolume) return;
+        throw new VolumeException("a pod has made a btrfs subvolume in it, which snapshots leave out; make that a plain folder");
+    }
+
+    public string FilesOf(string draft) => Disk.FilesOf(draft);
+
+    public Task DiscardAsync(string draft) => Image.DeleteAsync(draft, CancellationToken.None);
+
+    public void MarkWhole(SnapshotId snapshot) => Disk.MarkWhole(snapshot);
+
+    public Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation) =>
+        Disk.SendAsync(snapshot, parent, target, cancellation);
+
+    public async Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation)
+    {
+        DemandRoom();
+        await CreateAsync(cancellation);
+        await Disk.ReceiveAsync(snapshot, source, DemandRoom, cancellation);
+    }
+
+    public bool IsShortOfRoom()
+    {
+        if (_reclaimedAt is { } at && _clock.GetElapsedTime(at) < ReclaimTime) return false;
+        bool isImageShort = DiskCalls.SpaceAt(Image.Root)?.AvailableBytes < ImageBytes / 3;
+        return isImageShort || ClaimSnapshots.IsNearEviction(_home);
+    }
+
+    public Task ReclaimAsync(CancellationToken cancellation)
+    {
+        _reclaimedAt = _clock.GetTimestamp();
+        return Image.ReclaimAsync(cancellation);
+    }
+
+    public async Task<bool> IsWritableAsync(CancellationToken cancellation)
+    {
+        if (!Image.IsMounted) return !Image.Exists;
+        try
+        {
+            await Image.ProbeAsync(cancellation);
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    public async Task RemountAsync(bool isHeld, CancellationToken cancellation)
+    {
+        if (Image.IsMounted && isHeld) throw new VolumeException("a write to its image has failed");
+        Image.Unmount();
+        _limit = default;
+        _isSwept = false;
+        await Image.MountAsync(cancellation);
+        await Image.ProbeAsync(cancellation);
+    }
+
+    public Task RemoveAsync() => LongWork.RunAsync(() =>
+    {
+        Disk.Unlink();
+        Image.Unmount();
+        FileTree.Delete(_home);
+        Order = null;
+    });
+
+    /// <summary>The pods of this node come before the copy of another node's volume.</summary>
+    private void DemandRoom()
+    {
+        if (ClaimSnapshots.IsAtEviction(_home)) throw new VolumeException("its disk is nearly full");
+    }
+
+    private async Task CreateAsync(CancellationToken cancellation)
+    {
+        if (!Image.Exists) await Image.CreateAsync(ImageBytes, cancellation);
+        await OpenAsync(cancellation);
+    }
+
+    private async Task LimitAsync(CancellationToken cancellation)
+    {
+        (long Epoch, long Bytes) wanted = (Order!.Record.Epoch, Order.Bytes);
+        if (_limit == wanted || Disk.LinkedEpoch != wanted.Epoch) return;
+        await Image.LimitAsync(LinkedCopy, wanted.Bytes, cancellation);
+        _limit = wanted;
+    }
+}

@@ -1,0 +1,14 @@
+using Hive.Api.Drones;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+
+namespace Hive.Features.Standby;
+
+/// <summary>A queen's calls to the drones about the class <c>standby</c>. Each returns null if it fails or times out.</summary>
+internal interface IStandbyDrones
+{
+    Task<ReplicaAnswer?> TryAskAsync(DroneAddress drone, ReplicaOrder[] orders, CancellationToken cancellation);
+
+    /// <summary>Returns a snapshot with all writes from before this call.</summary>
+    Task<SnapshotId?> TrySnapshotAsync(DroneAddress primary, string folder, CancellationToken cancellation);
+}

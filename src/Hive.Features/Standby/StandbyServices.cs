@@ -1,0 +1,10 @@
+using Hive.Api.Storage;
+using Hive.Api.Verbs;
+using Hive.Queen;
+using Microsoft.Extensions.Logging;
+
+namespace Hive.Features.Standby;
+
+/// <summary>The parts of a queen that the class <c>standby</c> uses.</summary>
+internal sealed record StandbyServices(
+    IQueen Queen, ObjectStorage Storage, StoreClient Store, ObjectRemover Remover, IStandbyDrones Drones, TimeProvider Time, ILogger Log);

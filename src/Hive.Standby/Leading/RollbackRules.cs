@@ -1,0 +1,32 @@
+namespace Hive.Standby;
+
+/// <summary>Takes all volumes of a group back to the moment that a user has chosen for one of them, or none.</summary>
+internal static class RollbackRules
+{
+    /// <summary>Returns null if the records stay as they are.</summary>
+    public static StandbyRecord[]? Advance(VolumeGroup group)
+    {
+        if (group.Volumes.FirstOrDefault(IsRollingBack)?.Record.Change?.Snapshot is not { } moment) return null;
+        if (group.Volumes.Any(volume => volume.Primary is null)) return null;
+
+        SnapshotId[]? goals = Moments.Find([.. group.Volumes.Select(volume => volume.Primary!.Snapshots)], moment);
+        if (goals is null || !group.Volumes.All(CanRollBack)) return group.TryEach(Cancel);
+        if (!group.Volumes.All(IsRollingBack)) return [.. group.Volumes.Zip(goals, Begin)];
+
+        bool areSaved = group.Volumes.All(volume => volume.IsReleased && volume.Primary!.Current is not null);
+        return areSaved ? [.. group.Volumes.Zip(goals, Finish)] : null;
+    }
+
+    private static bool IsRollingBack(VolumeStanding volume) => volume.Record.Change?.Kind == StandbyChangeKind.Rollback;
+
+    private static bool CanRollBack(VolumeStanding volume) => !volume.IsAiling && (volume.Record.IsSettled || IsRollingBack(volume));
+
+    private static StandbyRecord Begin(VolumeStanding volume, SnapshotId goal) =>
+        volume.Record.Next() with { Change = new StandbyChange(StandbyChangeKind.Rollback, goal) };
+
+    private static StandbyRecord Finish(VolumeStanding volume, SnapshotId goal) =>
+        Epochs.AfterRollback(volume.Record, goal, volume.Primary!.Current!);
+
+    private static StandbyRecord? Cancel(VolumeStanding volume) =>
+        IsRollingBack(volume) ? volume.Record.Next() with { Change = null } : null;
+}
