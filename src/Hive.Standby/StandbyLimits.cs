@@ -34,6 +34,11 @@ public static class StandbyLimits
     /// <summary>After a restore, the serial rises beyond the records that only former standbys have seen.</summary>
     public const long SerialGap = 1_000_000;
 
-    /// <summary>Room for the application's files, for old snapshots, for the snapshot in transfer, and for btrfs itself.</summary>
-    public static long ImageBytes(long volumeBytes) => (3 * Math.Min(volumeBytes, 1L << 50)) + (512L << 20);
+    /// <summary>Files that are overwritten in small pieces take up to about this many times their size.</summary>
+    public const int OverwriteFactor = 2;
+
+    public static long ExtentBytes(long volumeBytes) => OverwriteFactor * Math.Min(volumeBytes, 1L << 50);
+
+    /// <summary>Room for the application's extents, for old snapshots, for the snapshot in transfer, and for btrfs itself.</summary>
+    public static long ImageBytes(long volumeBytes) => (2 * ExtentBytes(volumeBytes)) + (512L << 20);
 }

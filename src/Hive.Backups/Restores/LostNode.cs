@@ -38,6 +38,10 @@ internal sealed class LostNode(KubernetesClient client, string name, Cancellatio
             .Select(facts => new LostVolume(facts.Claim, facts.Volume!))];
     }
 
+    /// <inheritdoc cref="FolderFacts.FindForgottenStandby"/>
+    public async Task<string?> FindForgottenStandbyAsync(LostVolume lost) =>
+        (await new NodeFolder(client, name, lost.Folder).DescribeAsync(cancellation)).FindForgottenStandby(lost.Volume);
+
     /// <summary>True if the volume's folder is here. Call it only if the node answers.</summary>
     public async Task<bool> HasFolderAsync(LostVolume lost) =>
         (await new NodeFolder(client, name, lost.Folder).DescribeAsync(cancellation)).Exists;

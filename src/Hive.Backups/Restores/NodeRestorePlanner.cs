@@ -87,6 +87,7 @@ internal sealed class NodeRestorePlanner(KubernetesClient client, ChosenBackup b
             plan.Intact.Add(lost);
             if (VolumeRecovery.FormerNodesOf(lost.Volume).Contains(node.Name)) plan.Restored.Add(lost);
         }
+        else if (plan.NodeAnswers && await node.FindForgottenStandbyAsync(lost) is { } newer) plan.Refused.Add(lost.Refused(newer));
         else if ((lost.Obstacle ?? await FindOwnedClaimAsync(lost)) is { } obstacle) plan.Refused.Add(lost.Refused(obstacle));
         else open.Add(lost);
     }
@@ -125,9 +126,11 @@ internal sealed class NodeRestorePlanner(KubernetesClient client, ChosenBackup b
         Dictionary<string, string> excluded = [];
         foreach (string other in site.FreeBytes.Keys)
         {
-            if (!(await new NodeFolder(client, other, lost.Folder).DescribeAsync(cancellation)).Exists) continue;
+            FolderFacts facts = await new NodeFolder(client, other, lost.Folder).DescribeAsync(cancellation);
+            if (!facts.Exists) continue;
             string remove = ShellCommand.Cite($"hive volume remove {lost.Folder} --node {other}");
             if (_handover.BegunOf(lost)?.To == other) loadedOn = other;
+            else if (facts.IsImage) excluded[other] = $"{other} has an image of this volume that may be newer; `hive volume list` shows it";
             else excluded[other] = $"{other} has an earlier folder of this volume, which {remove} deletes";
         }
         bool goesElsewhere = Target is not null && Target != loadedOn;

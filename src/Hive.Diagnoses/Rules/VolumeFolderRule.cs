@@ -6,6 +6,10 @@ internal static class VolumeFolderRule
     /// <summary>Smaller folders never count as too large, because even an empty one takes some blocks.</summary>
     private const long LeastBytes = 1 << 20;
 
+    private const double NearlyFull = 0.9;
+    private const string NotEnforced = "Nothing keeps it from filling the node's disk.";
+    private const string Enforced = "The class standby refuses writes beyond the size.";
+
     public static IEnumerable<Trouble> Examine(NamespaceView space)
     {
         ILookup<string, FolderSize> known = space.Cluster.Facts.Volumes.Folders;
@@ -27,7 +31,11 @@ internal static class VolumeFolderRule
             bool isInUse = LocalStorage.Needs(volume, name, folder.Node);
             if (isInUse && !StandbyStorage.Owns(volume) && folder.Bytes > Math.Max(requested.Value, LeastBytes))
             {
-                yield return new Trouble(cluster.NameOf(claim), "has outgrown its size", Outgrown(claim, requested, folder));
+                yield return new Trouble(cluster.NameOf(claim), "has outgrown its size", Outgrown(claim, requested, folder, NotEnforced));
+            }
+            if (isInUse && StandbyStorage.Owns(volume) && folder.Bytes > requested.Value * NearlyFull)
+            {
+                yield return new Trouble(cluster.NameOf(claim), "is full, or nearly so", Outgrown(claim, requested, folder, Enforced));
             }
             bool isLeft = !isInUse && VolumeRecovery.FormerNodesOf(volume).Contains(folder.Node);
             if (isLeft && cluster.MayList(KindOf<PersistentVolume>.Definition, "") && !HasVolume(cluster, folder))
@@ -40,13 +48,13 @@ internal static class VolumeFolderRule
     private static bool HasVolume(ClusterView cluster, FolderSize folder) =>
         cluster.All<PersistentVolume>().Any(volume => LocalStorage.Needs(volume, folder.Name, folder.Node));
 
-    private static Finding Outgrown(PersistentVolumeClaim claim, Quantity requested, FolderSize folder)
+    private static Finding Outgrown(PersistentVolumeClaim claim, Quantity requested, FolderSize folder, string danger)
     {
         long mebibytes = folder.Bytes >> 20;
         string patch = $$$$$"""{"spec":{"resources":{"requests":{"storage":"{{{{{2 * mebibytes}}}}}Mi"}}}}""";
         var raise = ShellCommand.Of($"hive patch pvc/{claim.Name} -n {claim.Namespace} -p {patch}");
         return new Finding("claim-outgrown", $"claim {claim.Name} holds {mebibytes} MiB, and has requested {requested}",
-            $"Nothing keeps it from filling the node's disk. Delete data, or raise its size: {raise}");
+            $"{danger} Delete data, or raise its size: {raise}");
     }
 
     private static Finding LeftBehind(PersistentVolumeClaim claim, FolderSize folder)

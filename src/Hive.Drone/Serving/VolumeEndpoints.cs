@@ -151,11 +151,7 @@ internal sealed class VolumeEndpoints(ClaimFolders folders, ClaimHolders holders
     private async Task<(int, string)> RemoveAsync(HttpContext context, string name)
     {
         DemandUnused(name);
-        // A plain folder is other data than an image beside it, and each needs its own request.
-        if (standby.Find(name) is { } worker && !(worker.Replica.Store.HasPlainFolder && worker.Replica.Store.HasImage))
-        {
-            await worker.RemoveAsync();
-        }
+        await standby.RemoveAsync(name);
         await folders.RemoveAsync(name);
         return await AnswerAsync(context, () => Describe(name));
     }

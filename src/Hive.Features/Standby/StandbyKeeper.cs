@@ -87,7 +87,9 @@ internal sealed partial class StandbyKeeper
         foreach (UsedVolume[] volumes in VolumeUsers.Group(cluster.Volumes))
         {
             VolumeGroup group = _memory.Describe(cluster, volumes, time);
-            if (Decide(volumes, group) is { } records) await RecordAsync(cluster, volumes, records);
+            UsedVolume[] finished = [.. volumes.Where((_, at) => PrimaryPlanner.IsFinished(group.Volumes[at]))];
+            if (finished.Length > 0) await MakeLocalAsync(cluster, finished);
+            else if (Decide(volumes, group) is { } records) await RecordAsync(cluster, volumes, records);
             else await StopPodsAsync(volumes, group);
         }
         foreach (Node node in cluster.Nodes.Values)
@@ -97,20 +99,19 @@ internal sealed partial class StandbyKeeper
         return true;
     }
 
-    /// <summary>Returns the next record of each volume, or null if none changes. A volume that is local again gets null.</summary>
-    private StandbyRecord?[]? Decide(UsedVolume[] volumes, VolumeGroup group)
+    /// <summary>Returns the next record of each volume, or null if none changes.</summary>
+    private StandbyRecord[]? Decide(UsedVolume[] volumes, VolumeGroup group)
     {
-        StandbyRecord?[] records = [.. volumes.Zip(group.Volumes, FollowObjects)];
+        StandbyRecord[] records = [.. volumes.Zip(group.Volumes, FollowObjects)];
         bool hasChanged = records.Zip(volumes).Any(pair => !ReferenceEquals(pair.First, pair.Second.Record));
         return hasChanged ? records : PrimaryPlanner.Plan(group);
     }
 
-    private StandbyRecord? FollowObjects(UsedVolume volume, VolumeStanding standing)
+    private StandbyRecord FollowObjects(UsedVolume volume, VolumeStanding standing)
     {
         StandbyRecord record = volume.Record;
         RolloutWatch rollouts = _memory.RolloutsOf(volume);
         rollouts.Reported(standing.NewestOn(record.Primary));
-        if (PrimaryPlanner.IsFinished(standing)) return null;
 
         // A restore of the node has loaded a backup elsewhere.
         if (LocalStorage.NodeOf(volume.Volume) is { } node && node != record.Primary)
@@ -120,17 +121,24 @@ internal sealed partial class StandbyKeeper
         return rollouts.Complete(record) ?? record;
     }
 
-    private async Task RecordAsync(StandbyCluster cluster, UsedVolume[] volumes, StandbyRecord?[] records)
+    private async Task RecordAsync(StandbyCluster cluster, UsedVolume[] volumes, StandbyRecord[] records)
     {
         var writes = new StandbyWrites(_services, cluster);
-        foreach ((UsedVolume volume, StandbyRecord? next) in volumes.Zip(records)) writes.Record(volume.Volume, volume.Record, next);
+        foreach ((UsedVolume volume, StandbyRecord next) in volumes.Zip(records)) writes.Record(volume.Volume, volume.Record, next);
         if (!await TryCommitAsync(writes)) return;
 
-        foreach ((UsedVolume volume, StandbyRecord? next) in volumes.Zip(records))
+        foreach ((UsedVolume volume, StandbyRecord next) in volumes.Zip(records))
         {
-            if (next is null || (next.Epoch, next.Standby) == (volume.Record.Epoch, volume.Record.Standby)) continue;
+            if ((next.Epoch, next.Standby) == (volume.Record.Epoch, volume.Record.Standby)) continue;
             RolesChanged(_services.Log, volume.Volume.Name, next.Epoch, next.Primary, next.Standby);
         }
+    }
+
+    private async Task MakeLocalAsync(StandbyCluster cluster, UsedVolume[] volumes)
+    {
+        var writes = new StandbyWrites(_services, cluster);
+        foreach (UsedVolume volume in volumes) writes.Record(volume.Volume, volume.Record, next: null);
+        await TryCommitAsync(writes);
     }
 
     private async Task StopPodsAsync(UsedVolume[] volumes, VolumeGroup group)
@@ -156,7 +164,8 @@ internal sealed partial class StandbyKeeper
         {
             problem ??= "not every queen has run this release";
         }
-        bool isShown = StandbyStorage.CanHold(node) == problem is null;
+        bool canHold = problem is null;
+        bool isShown = StandbyStorage.CanHold(node) == canHold;
         if (isShown && node.Metadata.Annotations.Get(StandbyStorage.NodeProblem) == problem) return;
 
         var writes = new StandbyWrites(_services, cluster);

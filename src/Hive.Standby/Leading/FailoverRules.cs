@@ -7,13 +7,13 @@ internal static class FailoverRules
     public static StandbyRecord[]? FailOver(VolumeGroup group)
     {
         bool isAiling = group.Volumes.Any(volume => volume.IsAiling);
-        bool isWell = !isAiling && group.Volumes.All(volume => volume.Primary is not null) && !group.Primary.IsFenced;
+        bool isWell = !isAiling && group.Volumes.All(volume => volume.PrimaryReport is not null) && !group.PrimaryNode.IsFenced;
 
         // A user's consent holds for one failure.
-        bool isConsentOver = group.Accepted is not null && (isWell || group.Accepted == group.Primary.Name);
+        bool isConsentOver = group.Accepted is not null && (isWell || group.Accepted == group.PrimaryNode.Name);
         if (isConsentOver) return group.Each(volume => volume.Record with { Accepted = null });
 
-        bool hasNoWriter = group.Primary.IsFenced || (isAiling && group.Volumes.All(volume => volume.IsReleased));
+        bool hasNoWriter = group.PrimaryNode.IsFenced || (isAiling && group.Volumes.All(volume => volume.IsReleased));
         if (!hasNoWriter || FindObstacle(group) is not null) return null;
 
         string node = (group.Accepted ?? group.Standby)!;

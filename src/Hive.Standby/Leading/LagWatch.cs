@@ -20,7 +20,7 @@ public sealed class LagWatch
             ProtectedAt = record.LateSince ?? group.Now;
             WellAt = group.Now;
         }
-        if (volume.Primary?.LagSeconds is { } lag) ProtectedAt = group.Now - lag;
+        if (volume.PrimaryReport?.LagSeconds is { } lag) ProtectedAt = group.Now - lag;
 
         bool answers = volume.ReportOf(record.Standby) is { IsBroken: false, HasFolder: false };
         bool receives = volume.ReportOf(record.Primary)?.TransferProblem is null;

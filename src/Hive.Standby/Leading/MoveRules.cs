@@ -6,7 +6,7 @@ internal static class MoveRules
     /// <summary>Returns null if the records stay as they are.</summary>
     public static StandbyRecord[]? Advance(VolumeGroup group)
     {
-        if (group.Target == group.Primary.Name) return Cancel(group);
+        if (group.Target == group.PrimaryNode.Name) return Cancel(group);
         if (group.Volumes.All(IsMoving)) return Finish(group);
         if (group.Volumes.Any(IsMoving)) return Cancel(group);
         if (group.Volumes.Any(volume => volume.Record.Change is not null) || !ShouldBegin(group)) return null;
@@ -19,18 +19,18 @@ internal static class MoveRules
 
     private static bool ShouldBegin(VolumeGroup group)
     {
-        if (group.Volumes.Any(volume => volume.Primary is null)) return false;
+        if (group.Volumes.Any(volume => volume.PrimaryReport is null)) return false;
         if (group.Volumes.Any(volume => volume.IsAiling))
         {
-            bool needsRemount = group.Obstacle is null && group.Volumes.Any(volume => volume.Primary!.NeedsRemount);
+            bool needsRemount = group.Obstacle is null && group.Volumes.Any(volume => volume.PrimaryReport!.NeedsRemount);
             return needsRemount || FailoverRules.FindObstacle(group) is null;
         }
         if (!CanDeliver(group)) return false;
         if (group.Target is not null) return group.Target == group.Standby;
         if (group.Obstacle is not null) return false;
-        if (group.Primary.IsShuttingDown) return true;
+        if (group.PrimaryNode.IsShuttingDown) return true;
         if (group.HasPodOnPrimary) return false;
-        return group.HasWaitingPod && group.Primary.MayWrite && !group.Takes(group.Primary.Name);
+        return group.HasWaitingPod && group.PrimaryNode.MayWrite && !group.Takes(group.PrimaryNode.Name);
     }
 
     private static bool CanDeliver(VolumeGroup group) => group.Takes(group.Standby) && group.Volumes.All(volume =>
@@ -38,16 +38,16 @@ internal static class MoveRules
 
     private static StandbyRecord[]? Finish(VolumeGroup group)
     {
-        if (group.Volumes.Any(volume => volume.Primary is null || volume.IsAiling)) return null;
+        if (group.Volumes.Any(volume => volume.PrimaryReport is null || volume.IsAiling)) return null;
 
         // The application must not wait for a standby.
         if (!CanDeliver(group)) return Cancel(group);
         if (!group.Volumes.All(IsDelivered)) return null;
-        return group.Each(volume => Epochs.AfterMove(volume.Record, volume.Primary!.Current!));
+        return group.Each(volume => Epochs.AfterMove(volume.Record, volume.PrimaryReport!.Current!));
     }
 
     private static bool IsDelivered(VolumeStanding volume) =>
-        volume.IsReleased && volume.Primary!.Current is { } final && volume.NewestOn(volume.Record.Standby) == final;
+        volume.IsReleased && volume.PrimaryReport!.Current is { } final && volume.NewestOn(volume.Record.Standby) == final;
 
     private static StandbyRecord[] Cancel(VolumeGroup group) =>
         group.Each(volume => volume.Record.Next() with { Change = IsMoving(volume) ? null : volume.Record.Change, Target = null });

@@ -8,14 +8,19 @@ internal static class ProblemRules
     {
         StandbyProblem? problem = FindOutage(volume, group);
         if (problem is null && FindRisk(volume, group) is { } risk) problem = new StandbyProblem(risk);
-        return Essence(problem) == Essence(volume.Record.Problem) ? null : volume.Record with { Problem = problem };
+        return WithoutIds(problem) == WithoutIds(volume.Record.Problem) ? null : volume.Record with { Problem = problem };
     }
 
-    /// <summary>Each failed attempt names another snapshot, which is not worth a write.</summary>
-    private static StandbyProblem? Essence(StandbyProblem? problem) =>
-        problem is { Offer: null } ? problem with { Text = string.Join(' ', problem.Text.Split(' ').Where(IsLasting)) } : problem;
+    /// <summary>Drops the names of snapshots from a text. Each failed attempt has another, which is not worth a write.</summary>
+    private static StandbyProblem? WithoutIds(StandbyProblem? problem)
+    {
+        // The time in an offer is what the user accepts.
+        if (problem is null || problem.Offer is not null) return problem;
+        IEnumerable<string> words = problem.Text.Split(' ').Where(word => !LooksLikeId(word));
+        return problem with { Text = string.Join(' ', words) };
+    }
 
-    private static bool IsLasting(string word) => word.Count(char.IsAsciiDigit) < 4;
+    private static bool LooksLikeId(string word) => word.Count(char.IsAsciiDigit) >= 4;
 
     private static StandbyProblem? FindOutage(VolumeStanding volume, VolumeGroup group)
     {
@@ -24,10 +29,10 @@ internal static class ProblemRules
         if (record.IsUnconfirmed)
         {
             string doubt = $"the cluster was restored, and {RestoreRules.FindMissingWitness(volume)} has not said which copy is the newest";
-            bool isUsable = primary is { IsBroken: false } && (primary.HasImage || !record.IsStarted);
+            bool isUsable = primary is { IsBroken: false } && (primary.HasImage || primary.HasFolder || !record.IsStarted);
             return Outage(group, doubt, isUsable ? record.Primary : FailoverRules.FindOffer(volume, group));
         }
-        if (!group.Primary.IsFenced && !volume.IsAiling)
+        if (!group.PrimaryNode.IsFenced && !volume.IsAiling)
         {
             bool podsWait = !record.IsStarted || record.Change is not null;
             return podsWait && primary?.Problem is { } failure ? Outage(group, $"on {record.Primary}, {failure}", null) : null;

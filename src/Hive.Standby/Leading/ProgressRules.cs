@@ -12,7 +12,7 @@ internal static class ProgressRules
 
     private static StandbyRecord? End(VolumeStanding volume)
     {
-        if (volume.Primary is not { IsBroken: false } primary) return null;
+        if (volume.PrimaryReport is not { IsBroken: false } primary) return null;
         bool hasNoData = volume.Record is { IsStarted: false, Base: null } && !primary.HasImage;
         return primary.HasFolder || hasNoData ? volume.Record.Next() with { IsEnded = true } : null;
     }
@@ -20,7 +20,7 @@ internal static class ProgressRules
     private static StandbyRecord? Start(VolumeStanding volume)
     {
         StandbyRecord record = volume.Record;
-        if (volume.Primary is not { IsBroken: false } primary) return null;
+        if (volume.PrimaryReport is not { IsBroken: false } primary) return null;
 
         // The volume was lost, and a user has loaded other data.
         if (primary.HasFolder && (record.IsStarted || record.Base is not null)) return Epochs.FromFolder(record, record.Primary);
@@ -34,7 +34,7 @@ internal static class ProgressRules
         StandbyRecord record = volume.Record;
         if (volume.CurrentReportOf(record.Standby) is not { IsBroken: false }) return null;
         if (record.HasCopy) return volume.IsCopySeen ? null : record.Next() with { HasCopy = false };
-        if (!volume.IsCopySeen || volume.Primary?.LagSeconds is not { } lag) return null;
+        if (!volume.IsCopySeen || volume.PrimaryReport?.LagSeconds is not { } lag) return null;
         long? lateSince = lag > StandbyLimits.LateAfterSeconds ? volume.Watch.ProtectedAt : null;
         return record.Next() with { HasCopy = true, LateSince = lateSince };
     }
@@ -43,13 +43,13 @@ internal static class ProgressRules
     {
         StandbyRecord record = volume.Record;
         long protectedAt = volume.Watch.ProtectedAt;
-        if (!record.HasCopy || !group.Primary.MayWrite) return null;
+        if (!record.HasCopy || !group.PrimaryNode.MayWrite) return null;
         if (record.LateSince is not { } since)
         {
             bool isLate = group.Now - protectedAt > StandbyLimits.LateAfterSeconds;
             return isLate ? record.Next() with { LateSince = protectedAt } : null;
         }
-        if (volume.Primary?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2) return record.Next() with { LateSince = null };
+        if (volume.PrimaryReport?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2) return record.Next() with { LateSince = null };
 
         // A slow standby still advances.
         return protectedAt - since > StandbyLimits.LateAfterSeconds ? record.Next() with { LateSince = protectedAt } : null;

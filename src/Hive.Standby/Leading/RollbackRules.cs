@@ -7,13 +7,13 @@ internal static class RollbackRules
     public static StandbyRecord[]? Advance(VolumeGroup group)
     {
         if (group.Volumes.FirstOrDefault(IsRollingBack)?.Record.Change?.Snapshot is not { } moment) return null;
-        if (group.Volumes.Any(volume => volume.Primary is null)) return null;
+        if (group.Volumes.Any(volume => volume.PrimaryReport is null)) return null;
 
-        SnapshotId[]? goals = Moments.Find([.. group.Volumes.Select(volume => volume.Primary!.Snapshots)], moment);
+        SnapshotId[]? goals = Moments.Find([.. group.Volumes.Select(volume => volume.PrimaryReport!.Snapshots)], moment);
         if (goals is null || !group.Volumes.All(CanRollBack)) return group.TryEach(Cancel);
         if (!group.Volumes.All(IsRollingBack)) return [.. group.Volumes.Zip(goals, Begin)];
 
-        bool areSaved = group.Volumes.All(volume => volume.IsReleased && volume.Primary!.Current is not null);
+        bool areSaved = group.Volumes.All(volume => volume.IsReleased && volume.PrimaryReport!.Current is not null);
         return areSaved ? [.. group.Volumes.Zip(goals, Finish)] : null;
     }
 
@@ -25,7 +25,7 @@ internal static class RollbackRules
         volume.Record.Next() with { Change = new StandbyChange(StandbyChangeKind.Rollback, goal) };
 
     private static StandbyRecord Finish(VolumeStanding volume, SnapshotId goal) =>
-        Epochs.AfterRollback(volume.Record, goal, volume.Primary!.Current!);
+        Epochs.AfterRollback(volume.Record, goal, volume.PrimaryReport!.Current!);
 
     private static StandbyRecord? Cancel(VolumeStanding volume) =>
         IsRollingBack(volume) ? volume.Record.Next() with { Change = null } : null;

@@ -7,7 +7,7 @@ internal static class StandbyChoice
     public static StandbyRecord[]? Replace(VolumeGroup group)
     {
         // Only a working primary can fill a new standby.
-        if (!group.Volumes.All(volume => volume.Primary is { IsServing: true } && volume.Record.Change is null)) return null;
+        if (!group.Volumes.All(volume => volume.PrimaryReport is { IsServing: true } && volume.Record.Change is null)) return null;
         if (group.Target is not null && group.Target == group.Standby && HasFailedForLong(group))
         {
             return group.Each(volume => volume.Record with { Target = null });
@@ -24,7 +24,7 @@ internal static class StandbyChoice
         string? present = group.Standby;
         if (present is not null && group.NodeOf(present).Suits && !HasFailedForLong(group)) return null;
         return group.Nodes
-            .Where(node => node is { Suits: true, IsOpen: true } && node.Name != group.Primary.Name && node.Name != present)
+            .Where(node => node is { Suits: true, IsOpen: true } && node.Name != group.PrimaryNode.Name && node.Name != present)
             .OrderByDescending(node => group.Volumes.Count(volume => volume.Record.Standby == node.Name))
 
             // A node that has just failed as the standby gets its next turn after all others.

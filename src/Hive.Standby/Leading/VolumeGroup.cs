@@ -29,12 +29,12 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     public IReadOnlyList<string> WantedPartners { get; init; } = [];
 
     /// <summary>The primary's report, if it was made under the present record.</summary>
-    public ReplicaReport? Primary => CurrentReportOf(Record.Primary);
+    public ReplicaReport? PrimaryReport => CurrentReportOf(Record.Primary);
 
     /// <summary>True if no container runs on the volume, and none can start.</summary>
-    public bool IsReleased => Record.Change is not null && Primary is { IsHeld: false };
+    public bool IsReleased => Record.Change is not null && PrimaryReport is { IsHeld: false };
 
-    public bool IsAiling => ReportOf(Record.Primary) is { IsBroken: true } || Primary is { IsLost: true };
+    public bool IsAiling => ReportOf(Record.Primary) is { IsBroken: true } || PrimaryReport is { IsLost: true };
 
     public ReplicaReport? ReportOf(string? node) => node is null ? null : Reports.GetValueOrDefault(node);
 
@@ -67,7 +67,7 @@ public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnl
     /// <summary>True if a pod waits for a node.</summary>
     public bool HasWaitingPod { get; init; }
 
-    public NodeStanding Primary => NodeOf(Volumes[0].Record.Primary);
+    public NodeStanding PrimaryNode => NodeOf(Volumes[0].Record.Primary);
 
     /// <summary>Null unless all volumes have the same standby.</summary>
     public string? Standby => Volumes.Select(volume => volume.Record.Standby).Distinct().ToArray() is [var only] ? only : null;

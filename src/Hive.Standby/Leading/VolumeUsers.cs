@@ -31,7 +31,7 @@ public static class VolumeUsers
     {
         StandbyRecord record = volume.Record;
         if (pod.Spec.NodeName.Length == 0 || record.IsUnconfirmed || FindObstacle(pod) is not null) return false;
-        bool holdsFormerData = !record.IsStarted && volume.Primary is { IsHeld: true, IsServing: false };
+        bool holdsFormerData = !record.IsStarted && volume.PrimaryReport is { IsHeld: true, IsServing: false };
         return pod.Spec.NodeName != record.Primary || record.Change is not null || holdsFormerData;
     }
 

@@ -23,7 +23,11 @@ public static class SnapshotRetention
         // A partner that cannot be read now may have any of these moments as its last.
         bool awaitsPartner = IsStandbyWithPartners(record, state) && state.Common is null;
         SnapshotId? unwanted = awaitsPartner ? null : optional.FirstOrDefault(snapshot => !wanted.Contains(snapshot));
-        return unwanted ?? (state.IsShortOfRoom ? optional.FirstOrDefault() : null);
+        if (unwanted is not null || !state.IsShortOfRoom) return unwanted;
+
+        // After a rollback, only the final snapshot has the later writes.
+        bool UndoesRollback(SnapshotId snapshot) => snapshot == record.Final && record.Final != record.Base;
+        return optional.OrderBy(UndoesRollback).FirstOrDefault();
     }
 
     /// <summary>The snapshots to which a user may return.</summary>

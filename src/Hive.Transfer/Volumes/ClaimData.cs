@@ -26,6 +26,7 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
         }
         if (VolumeMove.Obstacle(volume) is { } move) throw new VolumeFailure(move);
         FolderFacts facts = await folder.DescribeAsync(cancellation);
+        if (facts.FindForgottenStandby(volume) is { } newer) throw new VolumeFailure($"the claim {name} gets no load, because {newer}");
         if (!facts.IsEmpty)
         {
             string remedy = LocalStorage.LackOfData(claim) is null
@@ -38,6 +39,7 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
         await HoldPodsAsync(claim);
         await folder.FillAsync(archive, "", sent, cancellation);
         await _objects.AnnotateAsync(volume, (LocalStorage.UsedAnnotation, "true"));
+        if (StandbyStorage.Owns(volume)) await DemandFitAsync(folder, volume);
         await _objects.AnnotateAsync(claim, (LocalStorage.AwaitingData, null));
         return folder.Node;
     }
@@ -53,6 +55,16 @@ internal sealed class ClaimData(KubernetesClient client, string space, string na
         // An archive without entries is only its end mark.
         if (isLost || node is not null) await LoadAsync(new MemoryStream(new byte[1024]), node);
         else await _objects.AnnotateAsync(claim, (LocalStorage.AwaitingData, null));
+    }
+
+    /// <summary>Pods could not write to a volume of the class <c>standby</c> that exceeds its size.</summary>
+    private async Task DemandFitAsync(NodeFolder folder, PersistentVolume volume)
+    {
+        long bytes = (await folder.DescribeAsync(cancellation)).Bytes;
+        if (bytes <= VolumeFit.SizeOf(volume.Spec.Capacity)) return;
+        string release = ShellCommand.Cite($"hive volume load {name} -n {space} --empty");
+        throw new VolumeFailure($"the claim {name} has its data, but {VolumeRow.Size(bytes)} exceed its size, which its class enforces. "
+            + $"Raise its request. Then {release} adds nothing, and lets its pods start");
     }
 
     private async Task HoldPodsAsync(PersistentVolumeClaim claim)

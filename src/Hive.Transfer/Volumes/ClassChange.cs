@@ -17,7 +17,7 @@ internal sealed class ClassChange(StandbyClaim claim)
                 ? first
                 : throw new VolumeFailure($"the volume of {claim.Name} has changed meanwhile; repeat this command"));
         }
-        StandbyRecord? after = await claim.FollowAsync(record => record is null or { Change: null, IsUnconfirmed: false });
+        StandbyRecord? after = await claim.CompleteChangeAsync(record => record is null or { Change: null, IsUnconfirmed: false });
         bool isLocalAgain = after is null;
         if (isLocalAgain) throw new VolumeFailure($"another command has given {claim.Name} the class local");
         claim.Reporter.Say($"{claim.Name} has the class standby. `hive volume list` shows when another node has its copy");
@@ -29,6 +29,7 @@ internal sealed class ClassChange(StandbyClaim claim)
         if (StandbyStorage.RecordOf((await claim.ReadAsync()).Volume) is { } present && present.Change != change)
         {
             await claim.CheckPodsAsync();
+            await DemandQuotaAsync(LocalStorage.ClassName);
             if (present.IsStarted) DemandRoom(await claim.DescribeAsync());
             await claim.UpdateAsync(record =>
             {
@@ -37,7 +38,7 @@ internal sealed class ClassChange(StandbyClaim claim)
                 return (isUnfinished ? record : claim.DemandSettled(record)).Next() with { Change = change, Target = null };
             });
         }
-        StandbyRecord? after = await claim.FollowAsync(record => record?.Change != change);
+        StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Change != change);
         if (after is not null) throw new VolumeFailure($"a failover has ended the change of {claim.Name}; repeat this command");
         claim.Reporter.Say($"{claim.Name} has the class local, with no standby and no snapshots");
     }
@@ -53,6 +54,7 @@ internal sealed class ClassChange(StandbyClaim claim)
         if (known is { HasFolder: false, Record: { } remembered }) return remembered with { IsUnconfirmed = true, Accepted = null };
 
         await claim.CheckPodsAsync();
+        await DemandQuotaAsync(StandbyStorage.ClassName);
         FolderFacts facts = await claim.DescribeAsync();
         if (!facts.Exists) throw new VolumeFailure($"{claim.Name} has no folder on {node}; start a pod with it, or load it, first");
         if (facts.Bytes > VolumeFit.SizeOf(volume.Spec.Capacity) / 10 * 9)
@@ -67,6 +69,26 @@ internal sealed class ClassChange(StandbyClaim claim)
         var record = StandbyRecord.New(node, StandbyStorage.MaxLossOf(kind) ?? 0, Time.From(TimeProvider.System.GetUtcNow()));
         long serial = Math.Max(record.Serial, (known?.Record?.Serial ?? 0) + 1);
         return record with { Serial = serial, Epoch = serial, Origin = serial, Change = new(StandbyChangeKind.FromLocal) };
+    }
+
+    /// <summary>The leader changes the claim without admission, so the quotas of the new class are checked here.</summary>
+    private async Task DemandQuotaAsync(string className)
+    {
+        (PersistentVolumeClaim present, _) = await claim.ReadAsync();
+        if (StorageClasses.Of(present) == className) return;
+        (string Key, long Amount)[] charges =
+        [
+            ($"{className}.storageclass.storage.k8s.io/requests.storage", VolumeFit.SizeOf(present.Spec.Resources.Requests)),
+            ($"{className}.storageclass.storage.k8s.io/persistentvolumeclaims", 1),
+        ];
+        foreach (ResourceQuota quota in await claim.Objects.ListAsync<ResourceQuota>(claim.Namespace))
+        {
+            foreach ((string key, long amount) in charges.Where(charge => quota.Spec.Hard.ContainsKey(charge.Key)))
+            {
+                long left = quota.Spec.Hard.GetValueOrDefault(key).Value - quota.Status.Used.GetValueOrDefault(key).Value;
+                if (amount > left) throw new VolumeFailure($"{claim.Name} would exceed the quota {quota.Name}; raise its {key} first");
+            }
+        }
     }
 
     private void DemandRoom(FolderFacts facts)

@@ -8,7 +8,16 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
     /// <summary>The other claims of its pods. The leader takes them back to the same moment.</summary>
     public IReadOnlyList<string> Partners { get; init; } = [];
 
-    public string Command => CommandFor(Goal);
+    /// <summary>True while the leader has the order. It then carries that out without this command.</summary>
+    private bool _isUnderWay;
+
+    /// <summary>Tells a user what to do if <see cref="RunAsync"/> has not succeeded.</summary>
+    public string DescribeUnfinished()
+    {
+        if (!_isUnderWay) return $"not restored. For its files alone: {CommandFor(Goal)}";
+        string list = ShellCommand.Cite($"hive volume snapshots {Claim.Name} -n {Claim.Namespace}");
+        return $"its rollback goes on, so do not repeat this command. {list} then has the snapshot that undoes it";
+    }
 
     /// <summary>For a revision, finds the snapshot from before the next rollout. For a time, finds the last one until then.</summary>
     public static SnapshotId? Choose(StandbyRecord record, IReadOnlyList<SnapshotId> snapshots, Moment moment)
@@ -54,7 +63,9 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
         bool IsOver(StandbyRecord? record) => record is null || (record.Change != change && record.IsStarted);
 
         StandbyRecord before = await Claim.UpdateAsync(Request);
-        StandbyRecord? after = await Claim.FollowAsync(IsOver);
+        _isUnderWay = true;
+        StandbyRecord? after = await Claim.CompleteChangeAsync(IsOver);
+        _isUnderWay = false;
 
         bool beginsWithGoal = after?.Epoch != before.Epoch && after?.Base == Goal;
         if (!beginsWithGoal || after?.Final is not { } final)

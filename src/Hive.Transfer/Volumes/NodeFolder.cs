@@ -23,6 +23,15 @@ internal sealed record FolderFacts(string Name, bool Exists, bool IsEmpty, long 
 
     public bool IsImage => Replica is { HasImage: true, HasFolder: false };
 
+    /// <summary>Says where the data is if a restored state lacks the volume's change to the class standby. Otherwise null.</summary>
+    public string? FindForgottenStandby(PersistentVolume volume)
+    {
+        if (StandbyStorage.Owns(volume) || Replica is not { HasFolder: false, Record: { IsEnded: false } record }) return null;
+        ObjectReference? claim = volume.Spec.ClaimRef;
+        string adopt = ShellCommand.Cite($"hive volume class {claim?.Name} standby -n {claim?.Namespace}");
+        return $"it had the class standby before the cluster was restored, with its data on {record.Primary}; {adopt} brings that back";
+    }
+
     public static ReplicaReport? ReplicaOf(JsonNode told) =>
         told["replica"] is { } report ? StandbyJson.Read<ReplicaReport>(report.ToJsonString()) : null;
 

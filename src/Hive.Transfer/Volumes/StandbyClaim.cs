@@ -81,8 +81,8 @@ internal sealed class StandbyClaim(KubernetesClient client, string space, string
         await new MovingPods(client, reporter, cancellation).CheckOwnedClaimsAsync(claim);
     }
 
-    /// <summary>Waits for the leader, without a limit. It stops the pods that the leader leaves alone, and tells each problem.</summary>
-    public async Task<StandbyRecord?> FollowAsync(Func<StandbyRecord?, bool> isDone)
+    /// <summary>Waits for the leader, without a limit. It replaces the pods that the leader leaves alone, and tells problems.</summary>
+    public async Task<StandbyRecord?> CompleteChangeAsync(Func<StandbyRecord?, bool> isDone)
     {
         StandbyRecord? record = null;
         string? told = null;
@@ -108,8 +108,34 @@ internal sealed class StandbyClaim(KubernetesClient client, string space, string
             return false;
         }
 
-        await Objects.UntilAsync(LookAsync, TimeSpan.MaxValue, "");
+        try
+        {
+            await Objects.UntilAsync(LookAsync, TimeSpan.MaxValue, "");
+        }
+        catch (OperationCanceledException)
+        {
+            reporter.Warn($"the queens go on with the change of {name}, but they replace no pod without a controller");
+            throw;
+        }
+        await FinishPodsAsync();
         return record;
+    }
+
+    /// <summary>Creates the pods that an interrupted command has stopped, and replaces those that wait on a former primary.</summary>
+    private async Task FinishPodsAsync()
+    {
+        var pods = new MovingPods(client, reporter, cancellation);
+        (PersistentVolumeClaim claim, PersistentVolume volume) = await ReadAsync();
+        volume = await pods.CreateAgainAsync(claim, volume);
+        if (StandbyStorage.RecordOf(volume) is not { IsSettled: true } record) return;
+
+        Pod[] users = await Objects.UsersAsync(claim);
+        IEnumerable<string> nodes = users.Where(pod => !Fencing.IsFenced(pod)).Select(pod => pod.Spec.NodeName);
+        foreach (string node in nodes.Except(["", record.Primary]))
+        {
+            await CheckPodsAsync();
+            volume = await pods.StopAsync(claim, volume, node);
+        }
     }
 
     /// <summary>Returns false if the record does not keep new pods away.</summary>

@@ -15,8 +15,7 @@ internal sealed class StandbyMove(StandbyClaim claim)
             await claim.UpdateAsync(record => claim.DemandSettled(record) with { Target = node });
             claim.Reporter.Say($"copying {claim.Name} to {node}. Its pods stop only for the last changes");
         }
-        StandbyRecord? after = await claim.FollowAsync(
-            record => record is not ({ Target: not null } or { IsStarted: false, Base: not null }));
+        StandbyRecord? after = await claim.CompleteChangeAsync(IsMoveOver);
         if (after?.Primary != node || after.LastFailover != before.LastFailover)
         {
             string why = ShellCommand.Cite($"hive why -n {claim.Namespace}");
@@ -52,8 +51,14 @@ internal sealed class StandbyMove(StandbyClaim claim)
         await claim.UpdateAsync(record => record.Problem == shown
             ? record with { Accepted = shown.Offer }
             : throw new VolumeFailure($"the state of {claim.Name} has changed meanwhile; repeat this command"));
-        StandbyRecord? after = await claim.FollowAsync(record => record?.Accepted is null);
+        StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Accepted is null);
         claim.Reporter.Say($"{claim.Name} is on {after?.Primary}");
+    }
+
+    private static bool IsMoveOver(StandbyRecord? record)
+    {
+        bool isBeingPromoted = record is { IsStarted: false, Base: not null };
+        return record?.Target is null && !isBeingPromoted;
     }
 
     private async Task CheckAsync(string node)

@@ -114,12 +114,44 @@ public sealed class ReplicaTests
             await pair.RunAsync("rm -f file; sync -f .; head -c 10M /dev/zero >file");
             await pair.RoundAsync();
         }
-        Assert.Contains("quota", await pair.RunAsync("head -c 10M /dev/zero 2>&1 >more || :"), StringComparison.Ordinal);
+        Assert.Contains("quota", await pair.RunAsync("head -c 30M /dev/zero 2>&1 >more || :"), StringComparison.Ordinal);
+        await pair.RunAsync("rm more; sync -f .; head -c 8M /dev/zero >more");
+        await pair.RoundAsync();
+        Assert.Contains("quota", await pair.RunAsync("head -c 1M /dev/zero 2>&1 >>more || :"), StringComparison.Ordinal);
 
         pair.Bytes *= 2;
         await pair.RoundAsync();
 
         Assert.Equal("", await pair.RunAsync("head -c 10M /dev/zero 2>&1 >more || :"));
+    }
+
+    [Fact]
+    public async Task File_that_nearly_fills_the_size_can_be_overwritten_in_pieces()
+    {
+        using var pair = new ReplicaPair();
+        await pair.RunAsync("head -c 14M /dev/zero >file");
+        await pair.StartAsync();
+        for (int piece = 0; piece < 3; piece++)
+        {
+            await pair.RunAsync($"dd if=/dev/zero of=file bs=4M seek={piece} count=1 conv=notrunc,fsync");
+            await pair.RoundAsync();
+        }
+
+        Assert.InRange(pair.PrimaryStore.ChargedBytes, 8 << 20, 16 << 20);
+    }
+
+    [Fact]
+    public async Task Oversized_volume_takes_writes_again_after_a_deletion()
+    {
+        using var pair = new ReplicaPair();
+        await pair.RunAsync("head -c 20M /dev/zero >file");
+        await pair.StartAsync();
+        Assert.Equal("refused", await pair.RunAsync("head -c 1M /dev/zero >more || echo refused"));
+
+        await pair.RunAsync("rm file");
+        await pair.RoundAsync();
+
+        await pair.RunAsync("head -c 1M /dev/zero >more");
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Hive.Platform;
 using Hive.Platform.Programs;
 
@@ -67,11 +68,18 @@ internal sealed class BtrfsImage(string home)
         _grownTo = bytes;
     }
 
-    /// <summary>Limits the files of a subvolume. Its snapshots do not count.</summary>
-    public async Task LimitAsync(string name, long bytes, CancellationToken cancellation)
+    public Task EnableQuotasAsync(CancellationToken cancellation) => BtrfsAsync(["quota", "enable", Root], cancellation);
+
+    /// <summary>Limits the extents of a subvolume. Its snapshots do not count.</summary>
+    public Task LimitAsync(string name, long bytes, CancellationToken cancellation) =>
+        BtrfsAsync(["qgroup", "limit", $"{bytes}", PathOf(name)], cancellation);
+
+    /// <summary>The bytes that count towards a subvolume's limit, as of the last sync.</summary>
+    public async Task<long> ReferencedBytesAsync(string name, CancellationToken cancellation)
     {
-        await BtrfsAsync(["quota", "enable", Root], cancellation);
-        await BtrfsAsync(["qgroup", "limit", $"{bytes}", PathOf(name)], cancellation);
+        string table = await BtrfsAsync(["qgroup", "show", "--raw", "-f", PathOf(name)], cancellation);
+        string[] cells = table.Trim().Split('\n')[^1].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return long.TryParse(cells.ElementAtOrDefault(1), CultureInfo.InvariantCulture, out long bytes) ? bytes : UsedBytes;
     }
 
     /// <summary>The kernel reports a lost write only once, and goes on. So each later sync fails too, until the next mount.</summary>

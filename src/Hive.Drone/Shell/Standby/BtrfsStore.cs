@@ -14,7 +14,7 @@ internal sealed class BtrfsStore : IReplicaStore
     private readonly string _home;
     private readonly string _orderFile;
     private readonly TimeProvider _clock;
-    private (long Epoch, long Bytes) _limit;
+    private VolumeQuota? _quota;
     private long? _reclaimedAt;
     private bool _isSwept;
 
@@ -44,6 +44,8 @@ internal sealed class BtrfsStore : IReplicaStore
 
     public long UsedBytes => Image.UsedBytes;
 
+    public long ChargedBytes => IsLinked ? _quota?.ChargedBytes ?? 0 : 0;
+
     private long ImageBytes => StandbyLimits.ImageBytes(Order!.Bytes);
 
     private string LinkedCopy => ReplicaDisk.CopyName(Disk.LinkedEpoch ?? throw new VolumeException("it has no writable copy here"));
@@ -63,7 +65,12 @@ internal sealed class BtrfsStore : IReplicaStore
         if (!_isSwept) await Disk.SweepAsync(withScratch: true, cancellation);
         _isSwept = true;
         await Image.GrowAsync(ImageBytes, cancellation);
-        await LimitAsync(cancellation);
+    }
+
+    public Task LimitAsync(CancellationToken cancellation)
+    {
+        _quota ??= new VolumeQuota(Image, LinkedCopy, FilesOf(LinkedCopy), _clock);
+        return _quota.EnforceAsync(Order!.Bytes, cancellation);
     }
 
     public Task<ReplicaFacts> ReadAsync(bool isHeld, CancellationToken cancellation) => Disk.ReadAsync(isHeld, cancellation);
@@ -71,9 +78,10 @@ internal sealed class BtrfsStore : IReplicaStore
     public async Task CarryAsync(ReplicaStep step, CancellationToken cancellation)
     {
         if (step is ReplicaStep.Import) await CreateAsync(cancellation);
-        if (step is ReplicaStep.Import or ReplicaStep.Link) _limit = default;
+        bool changesCopy = step is ReplicaStep.Import or ReplicaStep.Link;
+        if (changesCopy) _quota = null;
         await Disk.CarryAsync(step, cancellation);
-        await LimitAsync(cancellation);
+        if (changesCopy) await LimitAsync(cancellation);
     }
 
     public Task DraftAsync(string name, CancellationToken cancellation) =>
@@ -141,7 +149,7 @@ internal sealed class BtrfsStore : IReplicaStore
     {
         if (Image.IsMounted && isHeld) throw new VolumeException("a write to its image has failed");
         Image.Unmount();
-        _limit = default;
+        _quota = null;
         _isSwept = false;
         await Image.MountAsync(cancellation);
         await Image.ProbeAsync(cancellation);
@@ -165,13 +173,5 @@ internal sealed class BtrfsStore : IReplicaStore
     {
         if (!Image.Exists) await Image.CreateAsync(ImageBytes, cancellation);
         await OpenAsync(cancellation);
-    }
-
-    private async Task LimitAsync(CancellationToken cancellation)
-    {
-        (long Epoch, long Bytes) wanted = (Order!.Record.Epoch, Order.Bytes);
-        if (_limit == wanted || Disk.LinkedEpoch != wanted.Epoch) return;
-        await Image.LimitAsync(LinkedCopy, wanted.Bytes, cancellation);
-        _limit = wanted;
     }
 }

@@ -20,6 +20,9 @@ internal interface IReplicaStore
     /// <summary>The space that the image takes on the node's disk.</summary>
     long UsedBytes { get; }
 
+    /// <inheritdoc cref="VolumeQuota.ChargedBytes"/>
+    long ChargedBytes { get; }
+
     /// <summary>The durable order. It outlives the image, because it tells a restored cluster where the data went.</summary>
     ReplicaOrder? Order { get; }
 
@@ -27,6 +30,9 @@ internal interface IReplicaStore
 
     /// <summary>Mounts an existing image, and gives it the size of the order.</summary>
     Task OpenAsync(CancellationToken cancellation);
+
+    /// <summary>Enforces the size of the order on the linked copy, by its synced files.</summary>
+    Task LimitAsync(CancellationToken cancellation);
 
     Task<ReplicaFacts> ReadAsync(bool isHeld, CancellationToken cancellation);
 

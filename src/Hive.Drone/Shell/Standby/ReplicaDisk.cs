@@ -165,11 +165,17 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         await CopyAsync(Folder, FilesOf(unfinished), cancellation);
         WholeFiles.Rename(image.PathOf(unfinished), image.PathOf(CopyName(epoch)));
         await image.SyncAsync(cancellation);
-        await folders.WithScratchAsync(link => LongWork.RunAsync(() =>
+
+        var linked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task replacing = folders.WithScratchAsync(link => LongWork.RunAsync(() =>
         {
             CreateLink(link, epoch);
             WholeFiles.ReplaceFolder(link, Folder);
+            linked.SetResult();
         }));
+
+        // The pods do not wait for the deletion of the former folder. If that fails, the drone's next start repeats it.
+        await Task.WhenAny(linked.Task, replacing).Unwrap();
     }
 
     private Task ExportAsync(string subvolume, string target, CancellationToken cancellation) => folders.WithScratchAsync(async scratch =>

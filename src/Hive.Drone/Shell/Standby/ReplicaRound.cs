@@ -14,7 +14,11 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
     {
         long asOf = site.Clock.GetTimestamp();
         Replica[] saved = await SnapshotAsync(cancellation);
-        await DeliverAsync(saved, asOf, cancellation);
+        foreach (Replica primary in _replicas.Where(replica => replica.Report!.IsServing))
+        {
+            await primary.ReportFailureAsync(primary.Store.LimitAsync(cancellation), cancellation);
+        }
+        await DeliverAsync([.. saved.Where(replica => replica.Report!.IsServing)], asOf, cancellation);
 
         SnapshotId[]? common = IsWholeGroup(_replicas) ? Moments.FindNewest([.. _replicas.Select(one => one.Report!.Snapshots)]) : null;
         SnapshotId[] marked = [.. members.SelectMany(member => SnapshotRetention.Marked(member.Order.Record))];

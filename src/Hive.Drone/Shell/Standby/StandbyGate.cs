@@ -12,6 +12,9 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
     /// <summary>A new primary usually needs a second or two. Waiting for it spares the pod a warning and a back-off.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20), StartPoll = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>True if the volume has the class, or if this node remembers so after a restore of an older state.</summary>
+    public bool Guards(PersistentVolume volume) => StandbyStorage.Owns(volume) || volumes.Guarded.Contains(LocalStorage.FolderOf(volume));
+
     /// <summary>Returns when a pod may take hold of the volume.</summary>
     /// <exception cref="VolumeException">It may not.</exception>
     public async Task AwaitStartAsync(PersistentVolume volume, string node, CancellationToken cancellation)

@@ -67,8 +67,7 @@ internal sealed class StandbyVolumes
         Dictionary<string, ReplicaReport> reports = [];
         foreach ((string name, ReplicaWorker worker) in _workers)
         {
-            var unknown = new ReplicaReport { Snapshots = [], HasImage = worker.Replica.Store.HasImage, IsIdle = true };
-            ReplicaReport? report = worker.Order is null ? unknown : worker.Replica.Report;
+            ReplicaReport? report = worker.Order is null ? ReportWithoutRecord(worker.Replica.Store) : worker.Replica.Report;
             if (report is not null && (!report.IsIdle || ordered.Contains(name))) reports[name] = report;
         }
         string? lack = await _site.Host.FindLackAsync(cancellation);
@@ -104,6 +103,20 @@ internal sealed class StandbyVolumes
         }
     }
 
+    /// <summary>Does this class's part when a user removes a folder.</summary>
+    public Task RemoveAsync(string name)
+    {
+        if (Find(name) is not { } worker) return Task.CompletedTask;
+        IReplicaStore store = worker.Replica.Store;
+
+        // A plain folder is other data than an image beside it, and each needs its own request.
+        if (store.HasPlainFolder && store.HasImage) return Task.CompletedTask;
+
+        // A restored cluster learns from this order that the volume has left the class.
+        bool isWitness = store.Order is { Record.IsEnded: true } && !store.HasImage;
+        return isWitness ? Task.CompletedTask : worker.RemoveAsync();
+    }
+
     /// <summary>Sends the last writes before the machine shuts down. Call it after the pods have stopped.</summary>
     public async Task HandOverAsync()
     {
@@ -114,6 +127,9 @@ internal sealed class StandbyVolumes
             await Task.Delay(HandOverPoll, _site.Clock);
         }
     }
+
+    private static ReplicaReport ReportWithoutRecord(IReplicaStore store) =>
+        new() { Snapshots = [], HasImage = store.HasImage, HasFolder = store.HasPlainFolder, IsIdle = true };
 
     private static bool MayStillMove(ReplicaWorker worker) => worker.Replica.Report is { IsServing: true, Record.HasCopy: true };
 

@@ -35,7 +35,9 @@ internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, Cla
         // An engine would create a missing folder, and the pod would start without its data.
         if (known is not null && known != place)
         {
-            return folders.Exists(known) ? OrderOutcome.Done : throw ClaimFolders.Missing(known, name);
+            if (folders.Exists(known)) return OrderOutcome.Done;
+            string? obstacle = folders.Gate is { } gate ? await gate.FindObstacleAsync(pod, cancellation) : null;
+            throw obstacle is null ? ClaimFolders.Missing(known, name) : new VolumeException(obstacle);
         }
         var (claim, persistent) = await FindAsync(pod, volume, path, cancellation);
         Task<OrderOutcome> ProvideAsync() => PrepareAsync(pod, volume, path, claim, persistent, cancellation);
@@ -56,7 +58,7 @@ internal sealed class ClaimedVolumes(IQueenLink link, IClaimFolders folders, Cla
         OrderOutcome done = LocalStorage.Owns(persistent) && isFirst && !isBlock
             ? await ProvideFolderAsync(pod, claim, persistent, cancellation)
             : OrderOutcome.Done;
-        if (isFirst && StandbyStorage.Owns(persistent) && folders.Gate is { } gate)
+        if (isFirst && folders.Gate is { } gate && gate.Guards(persistent))
         {
             await gate.AwaitStartAsync(persistent, pod.Pod.Spec.NodeName, cancellation);
         }

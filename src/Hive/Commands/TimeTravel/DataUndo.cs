@@ -36,7 +36,7 @@ internal sealed class DataUndo(CommandContext context, string[] only, Cancellati
         {
             foreach (DataRollback left in rollbacks.Where((_, at) => runs.ElementAtOrDefault(at)?.IsCompletedSuccessfully != true))
             {
-                Console.WriteLine($"! claim {left.Claim.Name}: not restored. For its files alone: {left.Command}");
+                Console.WriteLine($"! claim {left.Claim.Name}: {left.DescribeUnfinished()}");
             }
         }
     }
