@@ -26,6 +26,7 @@ public sealed class RaceRuleTests
         "Hive.EndToEnd/Outages/Suite/Scene.cs",
         // Their clock is simulated.
         "Hive.Simulation/Pods/Drones/SimLink.cs", "Hive.Simulation/Pods/Drones/SimMachine.cs",
+        "Hive.Simulation/Failovers/SimReplicaHost.cs",
         // The pace of a load.
         "Hive.Api.Tests/BranchLimitTests.cs", "Hive.EndToEnd/MemoryQuotaTests.cs",
         "Hive.EndToEnd/World/SteadyWriter.cs", "Hive.Releases/Upgrades/ConditionalWriters.cs", "Hive.Releases/Upgrades/ServiceScene.cs",

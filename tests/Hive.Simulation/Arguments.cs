@@ -102,7 +102,7 @@ internal static class Shrinking
     {
         var best = options with { Length = failed.Plan.Length };
         string promise = failed.Broken!;
-        for (long bit = 1; bit <= (long)(Faults.OfPods | Faults.OfQueens); bit <<= 1)
+        for (long bit = 1; bit <= (long)failed.Plan.Faults; bit <<= 1)
         {
             if (!failed.Plan.Faults.HasFlag((Faults)bit)) continue;
             var smaller = best with { Without = best.Without | (Faults)bit };

@@ -177,6 +177,26 @@ internal enum Faults : long
 
     /// <summary>All faults of the scenario "pods".</summary>
     OfPods = (1L << 56) - 1 - OfQueens,
+
+    // Further faults of the scenario "standby".
+
+    /// <summary>A machine is off or cut off for up to two minutes.</summary>
+    LongOutage = 1L << 56,
+
+    /// <summary>A drone keeps its session, but other drones or the leader do not reach it.</summary>
+    ClosedPort = 1L << 57,
+
+    /// <summary>The disk below the images is full, or nearly so.</summary>
+    FullImages = 1L << 58,
+
+    /// <summary>One machine returns with an empty disk.</summary>
+    LostImages = 1L << 59,
+
+    /// <summary>The queens are restored with older volumes.</summary>
+    OldRecords = 1L << 60,
+
+    /// <summary>A drone gets orders again, much later.</summary>
+    LateOrders = 1L << 61,
 }
 
 /// <summary>Which members answer reads by lease and make the necessary promises.</summary>

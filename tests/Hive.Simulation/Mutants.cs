@@ -151,6 +151,13 @@ internal enum Mutant
     DeposedLeaderRenewsSessions,
     ExpiredSessionIsRenewed,
     NewLeaderShortensSessions,
+
+    // In the class standby.
+    FencedWriterSurvives,
+    PartialSnapshotCounts,
+    FormerCopyIsNotKept,
+    RestoredRecordIsTrusted,
+    PartnersAreNotCompared,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>
@@ -162,6 +169,7 @@ internal static class Mutations
         >= Mutant.FirstCallerIsMember and <= Mutant.RelocationByMajority => Scenario.Moves,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
+        >= Mutant.FencedWriterSurvives => Scenario.Standby,
         >= Mutant.ScopeOpensBeforeOwnTerm => Scenario.Pods,
         _ => Scenario.Queens,
     };

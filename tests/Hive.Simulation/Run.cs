@@ -25,6 +25,9 @@ internal enum Scenario
 
     /// <summary>The machines of <see cref="Queens"/> have addresses, and are copied and moved.</summary>
     Moves,
+
+    /// <summary>The cluster of <see cref="Pods"/> runs a database on volumes of the class <c>standby</c>.</summary>
+    Standby,
 }
 
 /// <summary>The options of a run.</summary>
@@ -82,6 +85,7 @@ internal static class Run
             Scenario.Slow => new SlowRun(options),
             Scenario.Sessions => new Renewals.SessionsRun(options),
             Scenario.Pods => new PodsRun(options),
+            Scenario.Standby => new Failovers.StandbyRun(options),
             Scenario.Stalls => new StallsRun(options),
             _ => new QueensRun(options),
         };

@@ -116,7 +116,11 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
         [new PutOperation(Key(node), EndpointJson.Write(session), session.LeaseId)], []);
 
     private bool HasVolumes(StoreSnapshot at, string node) =>
-        storage.Scan<PersistentVolume>(at, "").Any(volume => LocalStorage.NodeOf(volume) == node);
+        storage.Scan<PersistentVolume>(at, "").Any(volume => HasDataOn(volume, node));
+
+    /// <summary>A standby counts too, because an old copy of its machine could be promoted.</summary>
+    private static bool HasDataOn(PersistentVolume volume, string node) =>
+        LocalStorage.NodeOf(volume) == node || StandbyStorage.RecordOf(volume)?.Nodes.Contains(node) == true;
 
     private bool HasFencedPods(StoreSnapshot at, string node) =>
         storage.Scan<Pod>(at, "").Any(pod => pod.Spec.NodeName == node && Fencing.IsFenced(pod));

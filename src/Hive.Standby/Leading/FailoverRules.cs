@@ -46,7 +46,8 @@ internal static class FailoverRules
         if (!HasAll(group, node)) return null;
         SnapshotId oldest = BasesOn(group, node).MinBy(snapshot => snapshot.UnixSeconds)!;
         string loss = $"The copy on {node} lacks what was written after {oldest.Taken}";
-        return group.MomentOn(node) is null ? $"{loss}. The claims of its pods are of different moments, which can damage a database" : loss;
+        bool areMixed = group.MomentOn(node) is null;
+        return areMixed ? $"{loss}. The claims of its pods are of different moments, which can damage a database" : loss;
     }
 
     /// <summary>Snapshots of different moments need the consent of a user.</summary>

@@ -33,11 +33,17 @@ internal static class ProgressRules
     {
         StandbyRecord record = volume.Record;
         if (volume.CurrentReportOf(record.Standby) is not { IsBroken: false }) return null;
-        if (record.HasCopy) return volume.IsCopySeen ? null : record.Next() with { HasCopy = false };
-        if (!volume.IsCopySeen || volume.PrimaryReport?.LagSeconds is not { } lag) return null;
+        if (record.HasCopy) return volume.IsCopySeen && !HasLostSnapshots(volume) ? null : record.Next() with { HasCopy = false };
+        if (!volume.IsCopySeen || HasLostSnapshots(volume)) return null;
+        if (volume.PrimaryReport?.LagSeconds is not { } lag) return null;
         long? lateSince = lag > StandbyLimits.LateAfterSeconds ? volume.Watch.ProtectedAt : null;
         return record.Next() with { HasCopy = true, LateSince = lateSince };
     }
+
+    /// <summary>True if the standby's disk has gone back. An idle primary would never send its last snapshot again.</summary>
+    private static bool HasLostSnapshots(VolumeStanding volume) =>
+        volume.PrimaryReport is { IsIdle: true, Current: { } sent }
+        && volume.NewestOn(volume.Record.Standby)?.Order.CompareTo(sent.Order) < 0;
 
     private static StandbyRecord? NoteLag(VolumeStanding volume, VolumeGroup group)
     {

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Hive.Standby.Tests.Disks;
 
-/// <summary>One volume on the nodes a and b, with real images. The test plays the leader, and streams pass through a file.</summary>
+/// <summary>One volume on the nodes a and b, with real images. The test plays the leader, and streams pass through memory.</summary>
 internal sealed class ReplicaPair : IReplicaPeers, IDisposable
 {
     public const string Name = "pvc-1";
@@ -101,7 +101,7 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     public async Task SendAsync(
         ReplicaPeer peer, string folder, SnapshotId snapshot, Func<Stream, Task> write, CancellationToken cancellation)
     {
-        await using FileStream stream = File.Create(Path.Combine(Home, "stream"), 4096, FileOptions.DeleteOnClose);
+        using var stream = new MemoryStream();
         await write(stream);
         LastStreamBytes = stream.Length;
         stream.SetLength(stream.Length - MissingBytes);

@@ -1,0 +1,141 @@
+using Hive.Control;
+using Hive.Objects;
+using Hive.Simulation.Pods;
+using Hive.Simulation.World;
+
+namespace Hive.Simulation.Failovers;
+
+/// <summary>Runs a database with one or two claims. Moves, drains and rolls it back, and follows the advice of Hive.</summary>
+internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
+{
+    private const string Space = "default", Name = "db";
+
+    private readonly string[] _claims = random.OneIn(3) ? ["data"] : ["data", "log"];
+    private int _version;
+
+    /// <summary>The database writes to this number of its claims.</summary>
+    public int BusyClaims { get; set; }
+
+    public int Wishes { get; private set; }
+
+    public PersistentVolume[] Volumes => [.. world.Witness.View.All<PersistentVolume>().Select(stored => stored.Value)];
+
+    public StandbyRecord[] Records => [.. Volumes.Select(volume => StandbyStorage.RecordOf(volume)!)];
+
+    public async Task RunAsync()
+    {
+        BusyClaims = _claims.Length;
+        Write();
+        foreach (string claim in _claims) await CreateAsync(ClaimOf(claim));
+        await CreateAsync(Database());
+        while (true)
+        {
+            await world.Time.After(random.Between(TimeSpan.Zero, world.Plan.Think * 2));
+            if (world.IsHealed) return;
+            if (Volumes.Length > 0) await WishAsync();
+        }
+    }
+
+    /// <summary>Removes what could keep the database from running.</summary>
+    public async Task SettleAsync()
+    {
+        foreach (string node in world.Drones.Select(drone => drone.Name)) await CordonAsync(node, isCordoned: false);
+        await AcceptOfferAsync();
+    }
+
+    public Task<string> RollOutAsync()
+    {
+        Deployment next = Database();
+        return world.Api.ChangeAsync<Deployment>(Space, Name, old => old with { Spec = next.Spec });
+    }
+
+    private static PersistentVolumeClaim ClaimOf(string name) => new()
+    {
+        Metadata = new ObjectMeta { Name = name, Namespace = Space },
+        Spec = new PersistentVolumeClaimSpec
+        {
+            StorageClassName = StandbyStorage.ClassName,
+            AccessModes = ["ReadWriteOnce"],
+            Resources = new() { Requests = OrdinalMap<Quantity>.Empty.With("storage", Quantity.Parse("1Gi")) },
+        },
+    };
+
+    private void Write() => world.Timeline.After(WriteLedger.Period, () =>
+    {
+        if (BusyClaims > 0) world.Replicas!.Write(random.Below(BusyClaims));
+        Write();
+    });
+
+    private async Task WishAsync()
+    {
+        Wishes++;
+        string node = random.Pick(world.Drones).Name;
+        PersistentVolume volume = random.Pick(Volumes);
+        switch (random.Below(7))
+        {
+            case 0: BusyClaims = random.Below(_claims.Length + 1); break;
+            case 1: await RequestAsync(volume, record => record.IsSettled ? record with { Target = node } : record); break;
+            case 2: await RequestAsync(volume, RollBack); break;
+            case 3: await DrainAsync(LocalStorage.NodeOf(volume)!); break;
+            case 4: await RollOutAsync(); break;
+            default: await SettleAsync(); break;
+        }
+    }
+
+    private static StandbyRecord RollBack(StandbyRecord record) => record is { IsSettled: true, UndoPoints: [.., var last] }
+        ? record.Next() with { Change = new StandbyChange(StandbyChangeKind.Rollback, last.Snapshot) }
+        : record;
+
+    private async Task DrainAsync(string node)
+    {
+        world.Note($"user: drains {node}");
+        await CordonAsync(node, isCordoned: true);
+        foreach (Stored<Pod> pod in world.Witness.View.PodsOn(node).ToArray()) await world.Api.DeleteAsync<Pod>(Space, pod.Key.Name);
+    }
+
+    private Task<string> CordonAsync(string name, bool isCordoned) =>
+        world.Api.ChangeAsync<Node>("", name, node => node with { Spec = node.Spec with { Unschedulable = isCordoned } });
+
+    private async Task AcceptOfferAsync()
+    {
+        foreach (PersistentVolume volume in Volumes)
+        {
+            // A user who skips the confirmation gives up the promises that are checked here, so this one first waits for all nodes.
+            StandbyRecord shown = StandbyStorage.RecordOf(volume)!;
+            if (shown.Problem?.Offer is not { } node || (shown.IsUnconfirmed && !world.IsHealed)) continue;
+            world.Replicas!.Accept(shown);
+            await RequestAsync(volume, record => record.Problem == shown.Problem ? record with { Accepted = node } : record);
+        }
+    }
+
+    private Task<string> RequestAsync(PersistentVolume volume, Func<StandbyRecord, StandbyRecord> change) =>
+        world.Api.ChangeAsync<PersistentVolume>("", volume.Name, now => StandbyStorage.With(now, change(StandbyStorage.RecordOf(now)!)));
+
+    private async Task CreateAsync<T>(T value) where T : HiveObject
+    {
+        while (world.Witness.View.Find<T>(Space, value.Metadata.Name) is null)
+        {
+            world.Note($"user: creates {value.Metadata.Name} {await world.Api.CreateAsync(value)}");
+            await world.Time.After(WriteLedger.Period);
+        }
+    }
+
+    private Deployment Database()
+    {
+        var labels = StringMap.Of(("app", Name));
+        var pod = new PodSpec
+        {
+            Containers = [new() { Name = "main", Image = $"db:{++_version}" }],
+            Volumes = [.. _claims.Select(claim => new Volume { Name = claim, PersistentVolumeClaim = new() { ClaimName = claim } })],
+            TerminationGracePeriodSeconds = random.Pick([2, 5, 20]),
+        };
+        var spec = new DeploymentSpec
+        {
+            Replicas = 1,
+            Selector = new() { MatchLabels = labels },
+            Strategy = new() { Type = DeploymentStrategyType.Recreate },
+            Template = new() { Metadata = new() { Labels = labels }, Spec = pod },
+        };
+        return new Deployment { Metadata = new() { Name = Name, Namespace = Space }, Spec = spec };
+    }
+}

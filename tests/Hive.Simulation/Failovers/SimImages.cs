@@ -1,0 +1,75 @@
+using System.Numerics;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+
+namespace Hive.Simulation.Failovers;
+
+/// <summary>A writable copy of a volume. A container keeps it, also if the drone deletes it.</summary>
+internal sealed class SimFiles(BigInteger writes)
+{
+    /// <summary>Bit N is set if the files have the application's write number N.</summary>
+    public BigInteger Writes { get; set; } = writes;
+}
+
+/// <param name="IsMarked">True if the drone counts it as whole.</param>
+/// <param name="IsPartial">True if a part of its stream is missing.</param>
+internal sealed record SimSnapshot(BigInteger Writes, bool IsMarked = false, bool IsPartial = false);
+
+/// <summary>What one disk has of one volume.</summary>
+internal sealed class SimImage
+{
+    public bool Exists { get; set; }
+
+    public ReplicaOrder? Order { get; set; }
+
+    public long? LinkedEpoch { get; set; }
+
+    public SortedDictionary<long, SimFiles> Copies { get; private init; } = [];
+
+    public Dictionary<SnapshotId, SimSnapshot> Snapshots { get; private init; } = [];
+
+    /// <summary>The writes in the kept folders.</summary>
+    public BigInteger Kept { get; set; }
+
+    public BigInteger AllWrites => Copies.Values.Select(copy => copy.Writes)
+        .Concat(Snapshots.Values.Where(snapshot => snapshot.IsMarked).Select(snapshot => snapshot.Writes))
+        .Aggregate(Kept, (all, writes) => all | writes);
+
+    public SimImage Copy() => new()
+    {
+        Exists = Exists,
+        Order = Order,
+        LinkedEpoch = LinkedEpoch,
+        Copies = new(Copies.ToDictionary(pair => pair.Key, pair => new SimFiles(pair.Value.Writes))),
+        Snapshots = new(Snapshots),
+        Kept = Kept,
+    };
+}
+
+/// <summary>The images on one machine's disk.</summary>
+internal sealed class SimImages
+{
+    public Dictionary<string, SimImage> ByFolder { get; private init; } = [];
+
+    public bool IsFull { get; set; }
+
+    public bool IsShortOfRoom { get; set; }
+
+    /// <summary>No container writes before this simulated time.</summary>
+    public TimeSpan PausedUntil { get; set; }
+
+    public SimFiles? LinkedFiles(string folder) =>
+        ByFolder.GetValueOrDefault(folder) is { LinkedEpoch: { } epoch } image ? image.Copies[epoch] : null;
+
+    /// <summary>An administrator adds the kept folders of another machine.</summary>
+    public void AddKept(SimImages other)
+    {
+        foreach ((string folder, SimImage image) in other.ByFolder)
+        {
+            ByFolder.TryAdd(folder, new SimImage());
+            ByFolder[folder].Kept |= image.Kept;
+        }
+    }
+
+    public SimImages Copy() => new() { ByFolder = ByFolder.ToDictionary(pair => pair.Key, pair => pair.Value.Copy()) };
+}

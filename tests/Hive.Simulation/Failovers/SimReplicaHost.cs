@@ -1,0 +1,53 @@
+using Hive.Drone.Shell;
+using Hive.Objects;
+using Hive.Simulation.Pods;
+using Hive.Simulation.Pods.Drones;
+using Hive.Simulation.World;
+
+namespace Hive.Simulation.Failovers;
+
+/// <summary>A machine's disk and freezer, as one process of its drone sees them.</summary>
+internal sealed class SimReplicaHost(SimDrone drone, SimProcess process, PodsWorld world, SimRandom random) : IReplicaHost
+{
+    private static readonly TimeSpan LongestWrite = TimeSpan.FromMilliseconds(150);
+
+    public long FreeBytes => Images.IsFull ? 0 : 1L << 40;
+
+    private SimImages Images => drone.Disk.Claims.Images;
+
+    public IEnumerable<string> Names() => [.. Images.ByFolder.Keys];
+
+    public IReplicaStore Open(string name)
+    {
+        Images.ByFolder.TryAdd(name, new SimImage());
+        return new SimReplicaStore(name, drone, this, world);
+    }
+
+    public Task<string?> FindLackAsync(CancellationToken cancellation) => Task.FromResult<string?>(null);
+
+    public async Task WhilePausedAsync(string[] paths, Func<Task> work, CancellationToken cancellation)
+    {
+        bool failsToFreeze = world.Has(Faults.FailingOrders) && random.OneIn(3);
+        if (!failsToFreeze) Images.PausedUntil = world.Timeline.Now + CopyPause.Usual;
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            Images.PausedUntil = TimeSpan.Zero;
+        }
+    }
+
+    /// <summary>Takes the time of some writes, in which any fault can come.</summary>
+    public async Task WriteAsync(int count, CancellationToken cancellation)
+    {
+        await Task.Delay(random.Between(LongestWrite / 50, LongestWrite * count), process.Clock, cancellation);
+        DemandRoom();
+    }
+
+    public void DemandRoom()
+    {
+        if (Images.IsFull) throw new IOException("No space left on device");
+    }
+}

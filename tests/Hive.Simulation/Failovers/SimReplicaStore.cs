@@ -1,0 +1,154 @@
+using System.Numerics;
+using Hive.Drone.Shell;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+using Hive.Simulation.Pods;
+using Hive.Simulation.Pods.Drones;
+using Hive.Simulation.World;
+using Hive.Standby;
+
+namespace Hive.Simulation.Failovers;
+
+/// <summary>Replaces btrfs for one volume.</summary>
+internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaHost host, PodsWorld world) : IReplicaStore
+{
+    private const int WritesOfTransfer = 10;
+
+    private readonly SimImage _image = drone.Disk.Claims.Images.ByFolder[folder];
+
+    public string Folder => folder;
+
+    public bool HasPlainFolder => drone.Disk.Claims.Rows.ContainsKey(folder);
+
+    public bool HasImage => _image.Exists;
+
+    public bool IsLinked => _image.LinkedEpoch is not null;
+
+    public long UsedBytes => 0;
+
+    public long ChargedBytes => 0;
+
+    public ReplicaOrder? Order => _image.Order;
+
+    private BigInteger LinkedWrites => _image.Copies[_image.LinkedEpoch!.Value].Writes;
+
+    public void Save(ReplicaOrder order)
+    {
+        host.DemandRoom();
+        _image.Order = order;
+    }
+
+    public Task OpenAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    public Task LimitAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    public Task<ReplicaFacts> ReadAsync(bool isHeld, CancellationToken cancellation)
+    {
+        SnapshotId[] whole = [.. _image.Snapshots.Keys.Where(id => _image.Snapshots[id].IsMarked).OrderBy(id => id.Order)];
+        WritableCopy Describe(long epoch)
+        {
+            SnapshotId? last = whole.LastOrDefault(snapshot => snapshot.Epoch == epoch);
+            bool isSame = last is not null && _image.Snapshots[last].Writes == _image.Copies[epoch].Writes;
+            return new WritableCopy(epoch, isSame ? last : null);
+        }
+
+        return Task.FromResult(new ReplicaFacts
+        {
+            IsHeld = isHeld,
+            HasImage = HasImage,
+            HasFolder = HasPlainFolder,
+            LinkedEpoch = _image.LinkedEpoch,
+            Copies = [.. _image.Copies.Keys.Select(Describe)],
+            Snapshots = whole,
+        });
+    }
+
+    public async Task CarryAsync(ReplicaStep step, CancellationToken cancellation)
+    {
+        await host.WriteAsync(1, cancellation);
+        world.Note($"{drone} does {step} to {folder}");
+        Carry(step);
+        world.Replicas!.CheckKept();
+    }
+
+    public async Task DraftAsync(string name, CancellationToken cancellation)
+    {
+        await host.WriteAsync(1, cancellation);
+        _image.Snapshots[SnapshotId.Parse(name)!] = new SimSnapshot(LinkedWrites);
+    }
+
+    public Task<bool> IsUnchangedSinceAsync(string draft, CancellationToken cancellation)
+    {
+        bool isUnchanged = _image.Snapshots[SnapshotId.Parse(draft)!].Writes == LinkedWrites;
+        return Task.FromResult(isUnchanged || world.Plan.Mutant == Mutant.PartnersAreNotCompared);
+    }
+
+    public Task VerifyAsync(CancellationToken cancellation) => host.WriteAsync(1, cancellation);
+
+    public Task DiscardAsync(string draft)
+    {
+        _image.Snapshots.Remove(SnapshotId.Parse(draft)!);
+        return Task.CompletedTask;
+    }
+
+    public void MarkWhole(SnapshotId snapshot) => _image.Snapshots[snapshot] = _image.Snapshots[snapshot] with { IsMarked = true };
+
+    public async Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation) =>
+        await target.WriteAsync(_image.Snapshots[snapshot].Writes.ToByteArray(), cancellation);
+
+    public async Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation)
+    {
+        await host.WriteAsync(1, cancellation);
+        if (_image.Snapshots.GetValueOrDefault(snapshot) is { IsMarked: true }) throw new IOException("File exists");
+        _image.Exists = true;
+        _image.Snapshots[snapshot] = new SimSnapshot(0, IsMarked: world.Plan.Mutant == Mutant.PartialSnapshotCounts, IsPartial: true);
+
+        await host.WriteAsync(WritesOfTransfer, cancellation);
+        _image.Snapshots[snapshot] = new SimSnapshot(((SimTransfer)source).Finish(), IsMarked: true);
+        world.Note($"{drone} has received {snapshot} of {folder}");
+    }
+
+    public bool IsShortOfRoom() => drone.Disk.Claims.Images.IsShortOfRoom;
+
+    public Task ReclaimAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    public Task<bool> IsWritableAsync(CancellationToken cancellation) => Task.FromResult(host.FreeBytes > 0);
+
+    public Task RemountAsync(bool isHeld, CancellationToken cancellation) => host.WriteAsync(1, cancellation);
+
+    public string FilesOf(string draft) => throw new NotSupportedException("backups are not simulated");
+
+    public Task RemoveAsync() => throw new NotSupportedException("the users of this scenario delete no claim");
+
+    private void Carry(ReplicaStep step)
+    {
+        switch (step)
+        {
+            case ReplicaStep.Import import:
+                drone.Disk.Claims.Rows.Remove(folder);
+                _image.Copies[import.Epoch] = new SimFiles(0);
+                _image.LinkedEpoch = import.Epoch;
+                _image.Exists = true;
+                break;
+            case ReplicaStep.Promote promote:
+                SimSnapshot start = _image.Snapshots[promote.Snapshot];
+                Violation.Unless(!start.IsPartial, "no-partial-copy-is-promoted", () => $"{drone} promotes {promote.Snapshot}");
+                _image.Copies.Add(promote.Epoch, new SimFiles(start.Writes));
+                break;
+            case ReplicaStep.KeepCopy keep:
+                if (world.Plan.Mutant != Mutant.FormerCopyIsNotKept) _image.Kept |= _image.Copies[keep.Epoch].Writes;
+                _image.Copies.Remove(keep.Epoch);
+                break;
+            case ReplicaStep.RemoveImage:
+                _image.Copies.Clear();
+                _image.Snapshots.Clear();
+                _image.Exists = false;
+                break;
+            case ReplicaStep.Link link: _image.LinkedEpoch = link.Epoch; break;
+            case ReplicaStep.Unlink: _image.LinkedEpoch = null; break;
+            case ReplicaStep.DropCopy drop: _image.Copies.Remove(drop.Epoch); break;
+            case ReplicaStep.DropSnapshot drop: _image.Snapshots.Remove(drop.Snapshot); break;
+            default: throw new InvalidOperationException($"nothing in this scenario calls for {step}");
+        }
+    }
+}

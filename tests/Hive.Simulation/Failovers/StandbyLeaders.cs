@@ -1,0 +1,66 @@
+using Hive.Api.Drones;
+using Hive.Features.Standby;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+using Hive.Platform.Loops;
+using Hive.Simulation.Pods;
+using Hive.Simulation.Pods.Drones;
+using Hive.Simulation.World;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Hive.Simulation.Failovers;
+
+/// <summary>Runs a <see cref="StandbyKeeper"/> for each term, and carries the queens' calls to the drones.</summary>
+internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStandbyDrones
+{
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2), SnapshotTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(60);
+
+    private readonly DronePorts _ports = new(world, random.Fork());
+    private Term? _led;
+
+    /// <summary>The number of orders and reports in all calls.</summary>
+    public long Messages { get; private set; }
+
+    public StandbyServices Services =>
+        new(world.Queen, world.Api.Storage, world.Api.Store, world.Api.Remover, this, world.Time, NullLogger.Instance);
+
+    /// <summary>Starts the loop of a new leader.</summary>
+    public void Tick()
+    {
+        if (world.AreQueensAway) _led = null;
+        if (world.AreQueensAway || world.Log.Leader is null || _led == world.Log.Term) return;
+        _led = world.Log.Term;
+        world.Own(LeadAsync(world.Log.Term));
+    }
+
+    public async Task<ReplicaAnswer?> TryAskAsync(DroneAddress drone, ReplicaOrder[] orders, CancellationToken cancellation)
+    {
+        Task<ReplicaAnswer?> CallAsync() => _ports.TryCallAsync<ReplicaAnswer>(
+            drone.Host, IsReached, AskTimeout, async volumes => await volumes.FollowAsync(orders, cancellation));
+
+        bool isRepeated = world.Has(Faults.LateOrders) && random.OneIn(20);
+        if (isRepeated) world.Timeline.After(random.Between(AskTimeout, LongestDelay), () => world.Own(CallAsync()));
+        ReplicaAnswer? answer = await CallAsync();
+        Messages += orders.Length + (answer?.Replicas.Count ?? 0);
+        return answer;
+    }
+
+    public Task<SnapshotId?> TrySnapshotAsync(DroneAddress primary, string folder, CancellationToken cancellation) => _ports.TryCallAsync(
+        primary.Host, IsReached, SnapshotTimeout,
+        volumes => volumes.Find(folder)?.TrySnapshotAsync(cancellation) ?? Task.FromResult<SnapshotId?>(null));
+
+    private static bool IsReached(SimDrone drone) => !drone.IsCutOff && !drone.IsClosedToLeader;
+
+    private async Task LeadAsync(Term term)
+    {
+        var keeper = new StandbyKeeper(Services, term, LoopRun.Unsupervised(world.Time, CancellationToken.None));
+        int deposedRounds = world.Has(Faults.DeposedWrites) ? random.Between(1, 10) : 1;
+        while (deposedRounds > 0 && !world.AreQueensAway)
+        {
+            await keeper.TryRoundAsync();
+            await world.Time.After(keeper.Pause);
+            if (world.Log.Term != term) deposedRounds--;
+        }
+    }
+}

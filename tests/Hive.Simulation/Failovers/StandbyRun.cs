@@ -1,0 +1,169 @@
+using System.Numerics;
+using Hive.Api.Storage;
+using Hive.Features.Standby;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+using Hive.Simulation.Pods;
+using Hive.Simulation.Pods.Drones;
+using Hive.Simulation.Pods.Queens;
+using Hive.Simulation.World;
+using Hive.Store;
+
+namespace Hive.Simulation.Failovers;
+
+/// <summary>
+/// Runs one seed of the scenario "standby". After the faults, the database must serve with a current
+/// standby, a rollout must get its snapshot, and the idle volumes must cause no work.
+/// </summary>
+internal sealed class StandbyRun : IRun
+{
+    private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+
+    /// <summary>Longer than the time after which a volume is idle, or its standby late.</summary>
+    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(30);
+
+    /// <summary>Longer than the back-off of a container, and an announced absence.</summary>
+    private static readonly TimeSpan Recovery = TimeSpan.FromMinutes(9);
+
+    private readonly RunOptions _options;
+    private readonly Timeline _timeline = new();
+    private readonly PodsWorld _world;
+    private readonly PodsNemesis _nodeFaults;
+    private readonly StandbyNemesis _volumeFaults;
+    private readonly StandbyLeaders _leaders;
+    private readonly DatabaseOwner _owner;
+
+    public StandbyRun(RunOptions options)
+    {
+        _options = options;
+        var random = new SimRandom(options.Seed);
+        PodsPlan plan = DrawPlan(random.Fork(), options);
+        _world = new PodsWorld(_timeline, new Trace(_timeline, options.Trace), random.Fork(), plan);
+        ControlMember[] members = [.. Enumerable.Range(1, 2).Select(
+            number => new ControlMember(number, _world.Log, _timeline, random.Fork(), plan, _world.Coverage))];
+        for (int number = 0; number < plan.Drones; number++) SimDrone.Add($"n{number}", new DroneDisk(), _world, random.Fork());
+        _nodeFaults = new PodsNemesis(_world, random.Fork(), members);
+        _volumeFaults = new StandbyNemesis(_world, random.Fork());
+        _leaders = new StandbyLeaders(_world, random.Fork());
+        _owner = new DatabaseOwner(_world, random.Fork());
+        _world.Api.PrepareWritesBy(new RolloutSnapshots(_leaders.Services));
+    }
+
+    private ReplicaChecker Checker => _world.Replicas!;
+
+    private bool IsWell => Checker.IsServing && _owner.Records.All(
+        record => record is { IsSettled: true, HasCopy: true, LateSince: null, Problem: null, Target: null, Retired: [] });
+
+    /// <summary>True if the only copy is lost, and Hive says so.</summary>
+    private bool NeedsBackup => (_volumeFaults.HasLostDisk || Checker.HasCopyTakenOver)
+        && _owner.Records.Any(record => record.Problem is { StopsPods: true, Offer: null });
+
+    public void Go()
+    {
+        SynchronizationContext.SetSynchronizationContext(null);
+        _nodeFaults.Start();
+        ClusterSettings settings = ClusterSettings.Defaults.With(SettingTable.EvictAfter, _world.Plan.EvictAfter);
+        _world.Log.Apply(new MutateCommand(new PutOperation(StoredSettings.Key, settings.ToJson())));
+        foreach (SimDrone drone in _world.Drones) drone.Start();
+        new LeaderLoops(_world).Start();
+        _volumeFaults.Start();
+        _world.Own(_owner.RunAsync());
+        Tick();
+        RunFor(_world.Plan.Length);
+
+        _nodeFaults.Heal();
+        _volumeFaults.Heal();
+        Recover();
+        if (NeedsBackup || Checker.HasCopyTakenOver) return;
+        CheckRollout();
+        CheckIdleness();
+    }
+
+    public RunResult Result(string? broken, string? detail) => new(
+        _options with { Trace = null }, _world.Plan, broken, detail, _world.Trace.Digest, _timeline.Now, _timeline.Steps,
+        [
+            ("terms", _world.Log.Elections), ("faults", _nodeFaults.Strikes + _volumeFaults.Strikes), ("wishes", _owner.Wishes),
+            ("failovers", Checker.Failovers), ("moves", Checker.Moves), ("rollbacks", Checker.Rollbacks),
+            ("containers started", _world.Running.Starts),
+        ]);
+
+    private static PodsPlan DrawPlan(SimRandom random, RunOptions options)
+    {
+        PodsPlan plan = PodsPlan.Draw(random, options.Without, options.Length, options.Mutant);
+        Faults own = StandbyNemesis.OwnFaults.Where(_ => !random.OneIn(3)).Aggregate(Faults.None, (all, fault) => all | fault);
+        var length = TimeSpan.FromSeconds(random.Between(100, 300));
+        return plan with
+        {
+            HasStandby = true,
+            IsAboutNodes = false,
+            Drones = random.Between(2, 5),
+            Faults = plan.Faults | (own & ~options.Without),
+            Length = options.Length ?? length,
+            BetweenFaults = TimeSpan.FromSeconds(random.Between(3, 30)),
+            Think = TimeSpan.FromSeconds(random.Between(4, 20)),
+        };
+    }
+
+    private void Recover()
+    {
+        TimeSpan end = _timeline.Now + Recovery;
+        RunFor(Calm);
+        while (!IsWell && !NeedsBackup)
+        {
+            Violation.Unless(_timeline.Now < end, "volumes-recover", DescribeRecords);
+            _nodeFaults.Settle();
+            _world.Own(_owner.SettleAsync());
+            RunFor(Calm);
+        }
+        _nodeFaults.Settle();
+        _world.Own(_owner.SettleAsync());
+        RunFor(Calm);
+    }
+
+    private void CheckRollout()
+    {
+        Dictionary<string, BigInteger> before = _owner.Volumes
+            .Select(volume => LocalStorage.FolderOf(volume)!)
+            .ToDictionary(folder => folder, folder => Checker.LedgerOf(folder).Seen);
+        _world.Own(_owner.RollOutAsync());
+        _owner.BusyClaims = 0;
+        RunFor(Calm);
+
+        foreach ((PersistentVolume volume, StandbyRecord record) in _owner.Volumes.Zip(_owner.Records))
+        {
+            string folder = LocalStorage.FolderOf(volume)!;
+            SimImage image = _world.Names.HolderOf(record.Primary)!.Disk.Claims.Images.ByFolder[folder];
+            SimSnapshot? saved = record.UndoPoints is [.., var last] ? image.Snapshots.GetValueOrDefault(last.Snapshot) : null;
+            Violation.Unless(saved?.Writes == before[folder], "rollout-has-its-snapshot", DescribeRecords);
+        }
+    }
+
+    private void CheckIdleness()
+    {
+        (long, long) before = (_leaders.Messages, Checker.RecordWrites);
+        RunFor(Calm);
+        Violation.Unless(before == (_leaders.Messages, Checker.RecordWrites), "idle-volume-rests", DescribeRecords);
+        Violation.Unless(IsWell, "volumes-recover", DescribeRecords);
+    }
+
+    private string DescribeRecords() => string.Join('\n', _owner.Records.Select(StandbyJson.Write));
+
+    private void Tick() => _timeline.After(Beat, () =>
+    {
+        _world.Log.Tick();
+        _leaders.Tick();
+        Tick();
+    });
+
+    private void RunFor(TimeSpan length)
+    {
+        TimeSpan end = _timeline.Now + length;
+        while (_timeline.Now < end)
+        {
+            _timeline.RunUntil(_timeline.Now + Look);
+            _world.ThrowFailures();
+            Checker.CheckKept();
+        }
+    }
+}

@@ -1,0 +1,24 @@
+using Xunit;
+
+namespace Hive.Simulation.Failovers;
+
+public sealed class StandbySimulationTests
+{
+    [Fact]
+    public void No_seed_breaks_a_promise_about_volumes_with_a_standby()
+    {
+        for (ulong seed = 1; seed <= 2; seed++)
+        {
+            RunResult result = Run.Execute(new RunOptions(seed) { Scenario = Scenario.Standby });
+            Assert.True(result.Broken is null, $"{Arguments.CommandFor(result.Options)}\n{result.Broken}: {result.Detail}");
+        }
+    }
+
+    [Fact]
+    public void Copy_of_a_standby_machine_does_not_take_its_name() =>
+        Assert.Null(Run.Execute(new RunOptions(6) { Scenario = Scenario.Standby }).Broken);
+
+    [Fact]
+    public void Deleted_copy_of_a_former_primary_is_found() =>
+        Assert.True(MutantTable.IsNoticed(Mutant.FormerCopyIsNotKept, from: 1, limit: 30));
+}
