@@ -158,6 +158,7 @@ internal enum Mutant
     FormerCopyIsNotKept,
     RestoredRecordIsTrusted,
     PartnersAreNotCompared,
+    WritesGoUnnoticed,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>

@@ -28,7 +28,7 @@ internal sealed class SimReplicaHost(SimDrone drone, SimProcess process, PodsWor
     public async Task WhilePausedAsync(string[] paths, Func<Task> work, CancellationToken cancellation)
     {
         bool failsToFreeze = world.Has(Faults.FailingOrders) && random.OneIn(3);
-        if (!failsToFreeze) Images.PausedUntil = world.Timeline.Now + CopyPause.Usual;
+        if (!failsToFreeze && world.Plan.Mutant != Mutant.PartnersAreNotCompared) Images.PausedUntil = world.Timeline.Now + CopyPause.Usual;
         try
         {
             await work();

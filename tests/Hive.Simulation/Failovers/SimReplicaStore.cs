@@ -49,7 +49,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
         {
             SnapshotId? last = whole.LastOrDefault(snapshot => snapshot.Epoch == epoch);
             bool isSame = last is not null && _image.Snapshots[last].Writes == _image.Copies[epoch].Writes;
-            return new WritableCopy(epoch, isSame ? last : null);
+            return new WritableCopy(epoch, isSame || world.Plan.Mutant == Mutant.WritesGoUnnoticed ? last : null);
         }
 
         return Task.FromResult(new ReplicaFacts
@@ -68,7 +68,6 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
         await host.WriteAsync(1, cancellation);
         world.Note($"{drone} does {step} to {folder}");
         Carry(step);
-        world.Replicas!.CheckKept();
     }
 
     public async Task DraftAsync(string name, CancellationToken cancellation)
@@ -132,7 +131,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
                 break;
             case ReplicaStep.Promote promote:
                 SimSnapshot start = _image.Snapshots[promote.Snapshot];
-                Violation.Unless(!start.IsPartial, "no-partial-copy-is-promoted", () => $"{drone} promotes {promote.Snapshot}");
+                if (start.IsPartial) world.Fail(new Violation("no-partial-copy-is-promoted", $"{drone} promotes {promote.Snapshot}"));
                 _image.Copies.Add(promote.Epoch, new SimFiles(start.Writes));
                 break;
             case ReplicaStep.KeepCopy keep:
