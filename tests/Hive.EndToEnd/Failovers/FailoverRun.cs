@@ -57,11 +57,15 @@ internal sealed class FailoverRun(RackOptions options, Action<string> say)
     /// <summary>The disks are small. Nothing may be left behind.</summary>
     private static async Task RemoveDeletedAsync(StandbyShop shop)
     {
-        ToolResult list = await shop.Owner.TypeAsync("volume", "list", "-o", "json");
-        foreach (JsonNode? row in JsonNode.Parse(list.Must().Output)!.AsArray())
+        // The list is not of one moment, so a volume that is just being deleted can look left behind.
+        static bool IsLeftBehind(JsonNode row) => $"{row["state"]}" == "LeftBehind";
+        JsonNode[] rows = await shop.ListVolumesAsync();
+        if (rows.Any(IsLeftBehind)) rows = await shop.ListVolumesAsync();
+        Assert.DoesNotContain(rows, IsLeftBehind);
+
+        foreach (JsonNode row in rows.Where(row => $"{row["state"]}" == "Deleted"))
         {
-            Assert.False($"{row!["state"]}" == "LeftBehind", row.ToJsonString());
-            if ($"{row["state"]}" == "Deleted") await shop.HiveAsync("volume", "remove", $"{row["volume"]}", "--yes");
+            await shop.HiveAsync("volume", "remove", $"{row["volume"]}", "--yes");
         }
     }
 

@@ -7,7 +7,7 @@ namespace Hive.EndToEnd.Failovers;
 /// <param name="LossSeconds">The longest time from the first lost order to the last. Zero allows no loss.</param>
 internal sealed record FailoverStep(string Name, int OutageSeconds, int LossSeconds, Func<StandbyShop, Task> RunAsync)
 {
-    public static IReadOnlyList<FailoverStep> All { get; } =
+    private static readonly FailoverStep[] Seeded =
     [
         new("primary-power", 30, 15, shop => MachineFaults.CutPowerAsync(shop, shop.Primary, inTransfer: false)),
         new("primary-power-in-transfer", 30, 15, shop => MachineFaults.CutPowerAsync(shop, shop.Primary, inTransfer: true)),
@@ -28,10 +28,20 @@ internal sealed record FailoverStep(string Name, int OutageSeconds, int LossSeco
         new("use-like-local", 5, 0, VolumeWork.UseLikeLocalAsync),
     ];
 
-    /// <summary>All steps in a random order, again and again.</summary>
+    /// <summary>The further steps take minutes, and run only by their names.</summary>
+    public static IReadOnlyList<FailoverStep> All { get; } =
+    [
+        .. Seeded,
+        new("size-limits", 30, 0, SizeLimits.RunAsync),
+        new("two-claims", 30, 15, TwoClaims.RunAsync),
+        new("restore-node", 30, 15, Restores.RestoreNodeAsync),
+        new("restore-cluster", 600, 600, Restores.RestoreClusterAsync),
+    ];
+
+    /// <summary>The seeded steps in a random order, again and again.</summary>
     public static IEnumerable<FailoverStep> Draw(int seed)
     {
         var random = new Random(seed);
-        return Enumerable.Repeat(All, int.MaxValue).SelectMany(steps => steps.OrderBy(_ => random.Next()));
+        return Enumerable.Repeat(Seeded, int.MaxValue).SelectMany(steps => steps.OrderBy(_ => random.Next()));
     }
 }

@@ -28,6 +28,21 @@ internal sealed class StandbyShop(Owner owner, Visitor visitor, CancellationToke
     public async Task<string> KubectlAsync(string? input, params string[] words) =>
         (await owner.Rack.KubectlAsync(input, ["-n", Owner.Namespace, .. words])).Must().Output.Trim();
 
+    public Machine MachineOf(string? node) => owner.Rack.Machines.Single(machine => machine.Node == node);
+
+    public Task<string> AddClaimAsync(string name, string more = "", string kind = "standby") => KubectlAsync($$"""
+        apiVersion: v1
+        kind: PersistentVolumeClaim
+        metadata: {name: {{name}} }
+        spec: {storageClassName: {{kind}}, accessModes: [ReadWriteOnce], resources: {requests: {storage: 16Mi} } {{more}} }
+        """, "create", "-f", "-");
+
+    public async Task<JsonNode[]> ListVolumesAsync()
+    {
+        ToolResult list = await owner.TypeAsync("volume", "list", "-o", "json");
+        return [.. JsonNode.Parse(list.Must().Output)!.AsArray().OfType<JsonNode>()];
+    }
+
     public Task<string> InDatabaseAsync(string script) => KubectlAsync(null, "exec", "deployment/db", "--", "sh", "-ec", script);
 
     public Task<JsonNode?> GetAsync(string resource) => owner.Rack.View.GetAsync($"/api/v1/namespaces/{Owner.Namespace}/{resource}");
@@ -86,8 +101,8 @@ internal sealed class StandbyShop(Owner owner, Visitor visitor, CancellationToke
             return pods.Length >= 5 && pods.All(pod => pod.IsReady) ? null : "a pod is not ready";
         });
         await UntilServingAsync();
-        Primary = owner.Rack.Machines.Single(machine => machine.Node == record.Primary);
-        Standby = owner.Rack.Machines.Single(machine => machine.Node == record.Standby);
+        Primary = MachineOf(record.Primary);
+        Standby = MachineOf(record.Standby);
         return record;
     }
 

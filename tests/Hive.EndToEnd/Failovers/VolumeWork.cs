@@ -57,15 +57,15 @@ internal static class VolumeWork
     /// <summary>Uses a further claim as one of the class <c>local</c> is used.</summary>
     public static async Task UseLikeLocalAsync(StandbyShop shop)
     {
-        await AddClaimAsync(shop, "notes");
+        await shop.AddClaimAsync("notes");
         string written = await shop.RunWithAsync("notes", "echo first >/sub/note; busybox stat -c %g /data/sub/note", "{fsGroup: 7}");
         Assert.Equal("7", written);
 
         string archive = Path.Combine(shop.Owner.Share, $"{Guid.NewGuid():N}.tar");
         await shop.HiveAsync("volume", "save", "notes", archive);
-        await AddClaimAsync(shop, "loaded");
+        await shop.AddClaimAsync("loaded");
         await shop.HiveAsync("volume", "load", "loaded", archive);
-        await AddClaimAsync(shop, "cloned", ", dataSource: {kind: PersistentVolumeClaim, name: loaded}");
+        await shop.AddClaimAsync("cloned", ", dataSource: {kind: PersistentVolumeClaim, name: loaded}");
         Assert.Equal("first", await shop.RunWithAsync("cloned", "cat /sub/note"));
         await shop.KubectlAsync(null, "delete", "pvc", "loaded", "cloned");
 
@@ -83,11 +83,4 @@ internal static class VolumeWork
 
     private static string UndoIn(string output) =>
         output.Split('\n').Single(line => line.Contains("hive volume rollback orders", StringComparison.Ordinal)).Split(' ')[^1];
-
-    private static Task<string> AddClaimAsync(StandbyShop shop, string name, string more = "") => shop.KubectlAsync($$"""
-        apiVersion: v1
-        kind: PersistentVolumeClaim
-        metadata: {name: {{name}} }
-        spec: {storageClassName: standby, accessModes: [ReadWriteOnce], resources: {requests: {storage: 16Mi} } {{more}} }
-        """, "create", "-f", "-");
 }

@@ -1,0 +1,61 @@
+using System.Text.Json.Nodes;
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.Shop.Steps;
+using Xunit;
+
+namespace Hive.EndToEnd.Failovers;
+
+/// <summary>The ways back from a backup.</summary>
+internal static class Restores
+{
+    private const string ManualClass = """
+        apiVersion: storage.k8s.io/v1
+        kind: StorageClass
+        metadata: {name: manual}
+        provisioner: hive.io/local
+        volumeBindingMode: WaitForFirstConsumer
+        parameters: {hive.io/standby: "true", hive.io/max-loss-seconds: "0"}
+        """;
+
+    /// <summary>A claim that does not fail over gets its backup on another node. The former primary keeps the later write.</summary>
+    public static async Task RestoreNodeAsync(StandbyShop shop)
+    {
+        await shop.KubectlAsync(ManualClass, "apply", "-f", "-");
+        await shop.AddClaimAsync("diary", kind: "manual");
+        await shop.RunWithAsync("diary", "echo saved >/data/note");
+        await Disasters.BackUpAndVerifyAsync(shop.Owner);
+        await shop.RunWithAsync("diary", "echo later >/data/note; sync -f /data");
+        Objects.StandbyRecord before = await shop.UntilProtectedAsync("diary");
+        Machine lost = shop.MachineOf(before.Primary);
+
+        shop.Owner.Rack.View.Avoid(lost.Number);
+        await lost.SufferAsync(Trouble.PowerOff, async () =>
+        {
+            await shop.UntilToldAsync("standby-waits");
+            (await shop.Owner.TypeAsync("backup", "restore", "node", lost.Node, "--yes")).Must();
+        });
+        await shop.SettleAsync();
+        Assert.Equal("saved", await shop.RunWithAsync("diary", "cat /data/note"));
+        await shop.UntilProtectedAsync("diary");
+
+        string kept = Objects.StandbyStorage.KeptFolder(await shop.VolumeOfAsync("diary"), before.Epoch);
+        await shop.HiveAsync("volume", "restore", kept, "--node", lost.Node, "--as", "later");
+        Assert.Equal("later", await shop.RunWithAsync("later", "cat /data/note"));
+        foreach (JsonNode row in (await shop.ListVolumesAsync()).Where(row => $"{row["volume"]} {row["state"]}" == $"{kept} LeftBehind"))
+        {
+            await shop.HiveAsync("volume", "remove", kept, "--node", $"{row["node"]}", "--yes");
+        }
+        await shop.KubectlAsync(null, "delete", "pvc", "diary", "later");
+    }
+
+    /// <summary>All machines are lost. Only orders from after the start of the backup may be missing.</summary>
+    public static async Task RestoreClusterAsync(StandbyShop shop)
+    {
+        int[] lostEarlier = await shop.Visitor.LostOrdersAsync();
+        await Disasters.LoseAllAsync(shop.Owner);
+        await shop.SettleAsync();
+
+        IEnumerable<int> unsaved = shop.Visitor.Since(shop.Owner.LostTimes[^1].From).Select(visit => visit.Order);
+        Assert.Empty((await shop.Visitor.LostOrdersAsync()).Except(lostEarlier).Except(unsaved));
+    }
+}
