@@ -11,15 +11,15 @@ public static class HostClaims
     public static HostHolds Next(HostHolds stored, IEnumerable<Ingress> ingresses, ClusterSettings settings, DateTimeOffset now)
     {
         HashSet<HostHold> named = [.. ingresses.Where(HiveIngress.Serves).SelectMany(ClaimsOf)];
-        HostHold[] given = [.. settings.Get(AcmeSettings.Hosts).Select(grant => new HostHold(grant.Name, grant.Namespace))];
-        HashSet<string> decided = [.. given.Select(hold => hold.Host)];
-        IEnumerable<HostHold> lasting = stored.All.Where(hold => !decided.Contains(hold.Host))
+        IEnumerable<HostHold> lasting = stored.All
             .Select(hold => Aged(hold, named.Contains(hold with { UnusedSince = 0 }), settings, now.ToUnixTimeSeconds()))
             .OfType<HostHold>();
-        var kept = new HostHolds([.. given, .. lasting]);
-        decided.UnionWith(kept.All.Select(hold => hold.Host));
-        IEnumerable<HostHold> added = named.Where(claim =>
-            !decided.Contains(claim.Host) && kept.Allows(claim.Host, claim.Namespace) && !kept.CoversOthers(claim.Host, claim.Namespace));
+
+        // An old Ingress can get new hosts, so all claims count as equally old. A certificate's wildcard covers one label.
+        HostUse[] uses = [.. named.Select(claim => new HostUse(claim.Host, new ObjectMeta { Namespace = claim.Namespace }))];
+        var owners = new HostOwners(settings.Get(AcmeSettings.Hosts), lasting, uses, host => [HostHolds.WildcardOver(host)]);
+        var kept = new HostHolds(owners.Recorded);
+        IEnumerable<HostHold> added = owners.Claimed.Where(claim => !kept.CoversOthers(claim.Host, claim.Namespace));
         return new([.. kept.All.Concat(Fitting(added, kept))
             .OrderBy(hold => hold.Host, StringComparer.Ordinal).ThenBy(hold => hold.Namespace, StringComparer.Ordinal)]);
     }

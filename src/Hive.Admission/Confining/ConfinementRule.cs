@@ -83,12 +83,21 @@ public sealed class ConfinementRule : IAdmissionRule
     /// <summary>Each change of a route counts, because a new path or annotation can take further calls.</summary>
     private static string? FindForeignHost(AdmissionCall call)
     {
-        string[] hosts = [.. RouteHosts.Of(call.New)];
-        if (hosts.Length == 0 || call.Old?.Metadata.DeletionTimestamp is not null) return null;
+        if (!RouteHosts.Of(call.New).Any() || call.Old?.Metadata.DeletionTimestamp is not null) return null;
         IEnumerable<HiveObject> ofGateways = call.New is CustomObject ? call.Cluster.All(call.Kind, "") : GatewaysOf(call.Cluster);
         IEnumerable<HiveObject> routes = ofGateways.Concat(call.Cluster.All<Ingress>());
-        var owners = new HostOwners(call.New.Metadata.Namespace, call.Cluster, routes, RouteHosts.ParentsOf(call.New));
-        return hosts.FirstOrDefault(owners.IsForeign);
+        return ForeignHostsOf(call.New, routes, call.Cluster).FirstOrDefault();
+    }
+
+    private static IEnumerable<string> ForeignHostsOf(HiveObject route, IEnumerable<HiveObject> routes, IClusterReader cluster)
+    {
+        // The namespaces of a route's Gateways hold its hosts only for their certificates.
+        HashSet<string> gateways = [.. RouteHosts.ParentsOf(route)];
+        Secret? secret = cluster.Find<Secret>(AcmeSecrets.Namespace, AcmeSecrets.Hosts);
+        IEnumerable<HostHold> stored = secret is null ? [] : HostHolds.Read(secret).All.Where(hold => !gateways.Contains(hold.Namespace));
+        HostUse[] uses = [.. routes.SelectMany(RouteHosts.Of, (one, host) => new HostUse(host, one.Metadata))];
+        var owners = new HostOwners(cluster.Settings.Get(AcmeSettings.Hosts), stored, uses);
+        return RouteHosts.Of(route).Where(host => host != RouteHosts.All && owners.IsForeign(host, route.Metadata.Namespace));
     }
 
     /// <summary>Hive's Gateways as Ingresses, with the hosts of their listeners and routes. Their holds are stored only later.</summary>
@@ -137,7 +146,7 @@ public sealed class ConfinementRule : IAdmissionRule
     {
         bool IsInvited(Ingress other) => Confinement.SharesHostsWith(own.Metadata, other.Namespace) && !IsOlder(other, own);
         IEnumerable<Ingress> rivals = cluster.All<Ingress>().Where(other => other.Namespace != own.Namespace && !IsInvited(other));
-        return RouteHosts.Of(own).Where(new HostOwners(own.Namespace, cluster, rivals, gateways: []).IsForeign);
+        return ForeignHostsOf(own, rivals, cluster);
     }
 
     private static bool IsOlder(Ingress one, Ingress other) => one.Metadata.CreationTimestamp < other.Metadata.CreationTimestamp;

@@ -33,7 +33,7 @@ public sealed class IngressTable
     internal IEnumerable<IngressRoute> Routes => _hosts.Values.SelectMany(routes => routes);
 
     internal IngressFlaw[] Conflicts => field ??= [.. IngressFlaws.OfRoutes(Ingresses)
-        .Concat(SharedHosts.Among(Ingresses.Select(one => one.Ingress), Grants))
+        .Concat(SharedHosts.Among(Ingresses.Select(one => one.Ingress), Grants, Holds))
         .DistinctBy(flaw => flaw with { Text = "" })];
 
     internal ImmutableArray<IPNetwork> TrustedProxies { get; private init; } = [];
