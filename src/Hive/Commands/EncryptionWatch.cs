@@ -20,12 +20,19 @@ internal static class EncryptionWatch
     /// <summary>Call this while the setting is off. Nodes may still show their proof from the last time that it was on.</summary>
     public static async Task AwaitEndOfProofsAsync(KubernetesClient client, CancellationToken cancellation)
     {
+        async Task<string[]> FindAsync() => FindProven(NodesIn(await client.GetAsync("/api/v1/nodes", cancellation)));
+
         var waited = Stopwatch.StartNew();
-        while (waited.Elapsed < Patience)
+        string[] late = await FindAsync();
+        if (late.Length > 0) await Console.Error.WriteLineAsync("waiting until the nodes have applied the last change of this setting");
+        while (late.Length > 0 && waited.Elapsed < Patience)
         {
-            Node[] nodes = NodesIn(await client.GetAsync("/api/v1/nodes", cancellation));
-            if (!nodes.Where(IsRunning).Any(HasProof)) return;
             await Task.Delay(Round, cancellation);
+            late = await FindAsync();
+        }
+        foreach (string node in late.Take(Named))
+        {
+            ConsoleReporter.Instance.Warn($"the result of {node} may be outdated; run `hive doctor` on its machine");
         }
     }
 
@@ -65,6 +72,8 @@ internal static class EncryptionWatch
 
         return [.. from node in nodes.Where(IsRunning) let cause = Explain(node) where cause is not null select $"{node.Name}: {cause}"];
     }
+
+    private static string[] FindProven(Node[] nodes) => [.. nodes.Where(IsRunning).Where(HasProof).Select(node => node.Name)];
 
     private static Node[] NodesIn(ApiAnswer answer) => [.. (answer.Body?["items"] as JsonArray ?? []).OfType<JsonNode>()
         .Select(item => HiveJson.Read<Node>(HiveJson.WriteNode(item)).Value).OfType<Node>()];
