@@ -27,13 +27,16 @@ internal sealed class ProgramTrial(
         }
         while (true)
         {
-            string? problem = await FindProblemAsync() ?? await serving.FindLossAsync(cancellation);
+            string? ofMembers = await FindProblemAsync();
+            string? problem = ofMembers ?? await serving.FindLossAsync(cancellation);
             await CheckProcessesAsync();
             switch (judge.Look(total.Elapsed, isHealthy: problem is null))
             {
                 case TrialVerdict.Passed:
                     return;
                 case TrialVerdict.Failed:
+                    string? cause = ofMembers is null ? null : await serving.FindBrokenRuntimeAsync(cancellation);
+                    if (cause is not null) problem += $" ({cause})";
                     throw new UpgradeException($"it was not healthy after {times.Timeout.TotalSeconds:0} s: {problem}");
                 case TrialVerdict.CheckAgain:
                     serving.BeginPass();

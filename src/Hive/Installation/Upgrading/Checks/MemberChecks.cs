@@ -14,13 +14,15 @@ internal sealed class MemberChecks(ClusterFile cluster, UpgradeMember member)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(45);
 
+    public const string RuntimeKind = "runtime";
+
     /// <summary>The loops that failed at the first look.</summary>
     private HashSet<string>? _failingBefore;
 
     public IEnumerable<ServingCheck> List()
     {
         yield return new(new(member.IsQueen ? "queen-loops" : "drone-loops", "", member.Name), AskLoopsAsync);
-        if (!member.IsQueen) yield return new(new("runtime", "", member.Name), TryRuntimeAsync);
+        if (!member.IsQueen) yield return new(new(RuntimeKind, "", member.Name), TryRuntimeAsync);
     }
 
     private async Task<CheckResult> AskLoopsAsync(CancellationToken cancellation)

@@ -26,18 +26,21 @@ internal sealed class ServingTrial(Func<CancellationToken, Task<List<ServingChec
 
     private readonly Stopwatch _sinceBaseline = new(), _sinceRound = new();
     private ServingBaseline _baseline = new(new HashSet<CheckId>());
+    private ServingCheck[] _runtimes = [];
 
     public bool HasFreshBaseline => _sinceBaseline.IsRunning && _sinceBaseline.Elapsed < BaselineLife;
 
     /// <summary>Finds out what the machine serves. Returns a summary for the log.</summary>
     public async Task<string> TakeBaselineAsync(IReadOnlyList<string> ignored, CancellationToken cancellation)
     {
-        IEnumerable<ServingCheck> chosen = (await list(cancellation)).Where(check => !check.Id.IsAmong(ignored))
+        List<ServingCheck> all = await list(cancellation);
+        IEnumerable<ServingCheck> chosen = all.Where(check => !check.Id.IsAmong(ignored))
             .GroupBy(check => check.Id.Kind)
             .SelectMany(kind => NodeSight.Share(kind, check => check.Id.Namespace, MostOfKind));
         ConcurrentDictionary<CheckId, CheckResult> results = await RunAsync(chosen, cancellation);
         HashSet<CheckId> served = [.. results.Keys.Where(id => results[id].Problem is null)];
         _baseline = new ServingBaseline(served);
+        _runtimes = [.. all.Where(check => check.Id.Kind == MemberChecks.RuntimeKind && served.Contains(check.Id))];
         _sinceBaseline.Restart();
         IEnumerable<string> counts = served.CountBy(id => id.Kind).Select(kind => $"{kind.Key} {kind.Value}").Order(StringComparer.Ordinal);
         IEnumerable<string> failing = results.Keys.Except(served).Select(id => $"\nfails already: {id} ({results[id].Problem})");
@@ -69,6 +72,17 @@ internal sealed class ServingTrial(Func<CancellationToken, Task<List<ServingChec
         foreach ((CheckId id, CheckResult result) in await RunAsync(due, cancellation)) _baseline.Note(id, result);
         _sinceRound.Restart();
         return _baseline.FindLoss();
+    }
+
+    /// <summary>Finds a runtime that no longer works. A drone without containers shows that only as "not ready".</summary>
+    public async Task<string?> FindBrokenRuntimeAsync(CancellationToken cancellation)
+    {
+        foreach (ServingCheck check in _runtimes)
+        {
+            CheckResult result = await check.RunAsync(cancellation);
+            if (result.Problem is not null) return $"{check.Id}: {result.Problem}";
+        }
+        return null;
     }
 
     /// <summary>The kinds run side by side, so that silent Services do not use up the time of the hosts.</summary>
