@@ -29,7 +29,9 @@ internal sealed record RawMessage(string[] FirstLine, Dictionary<string, string>
         var body = new StringBuilder();
         for (int size = -1; size != 0; await LineAsync(Rest, cancellation))
         {
-            size = Convert.ToInt32(await LineAsync(Rest, cancellation), 16);
+            string line = await LineAsync(Rest, cancellation);
+            if (line.Length == 0) return $"{body} (cut off before its last chunk)";
+            size = Convert.ToInt32(line, 16);
             body.Append(await TakeAsync(size, cancellation));
         }
         return body.ToString();
