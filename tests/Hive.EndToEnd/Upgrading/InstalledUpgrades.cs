@@ -1,3 +1,4 @@
+using System.Globalization;
 using Hive.EndToEnd.World;
 using Xunit;
 
@@ -97,17 +98,22 @@ internal static class InstalledUpgrades
 
         Console.WriteLine((await cluster.UpgradeAsync("--steady 5s", client: UpgradeCluster.EarlierProgram)).Must().All);
 
-        int first = await LevelAtLastPlanAsync(cluster), now = first;
-        await Outages.Suite.Wait.UntilAsync(async () =>
-        {
-            (await cluster.UpgradeAsync("--dry-run")).Must();
-            now = await LevelAtLastPlanAsync(cluster);
-            return now > first ? null : $"the format level is still {now}";
-        }, default);
+        int first = await LevelAtLastPlanAsync(cluster);
+        await Poll.UntilAsync(() => cluster.All.All(machine => LevelOnDisk(cluster, machine) > first), "each queen has raised its level");
+        (await cluster.UpgradeAsync("--dry-run")).Must();
+        int now = await LevelAtLastPlanAsync(cluster);
+        Assert.True(now > first, $"the format level is still {now}");
         await load.CheckAsync();
         Console.WriteLine($"the format level rose from {first} to {now}; none of {load.Requests} requests failed");
         Assert.All(await cluster.DigestsAsync(), runs => Assert.Equal(digest, runs));
         Assert.Equal(containers, await cluster.ContainersAsync());
+    }
+
+    private static int LevelOnDisk(UpgradeCluster cluster, int machine)
+    {
+        string folder = cluster.Machines.FileOf(machine, $"/var/lib/hive/queen-{machine}");
+        string line = File.ReadLines(Directory.EnumerateFiles(folder, "format", SearchOption.AllDirectories).First()).First();
+        return int.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture);
     }
 
     private static async Task<int> LevelAtLastPlanAsync(UpgradeCluster cluster) =>
