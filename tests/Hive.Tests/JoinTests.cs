@@ -135,6 +135,7 @@ public sealed class JoinTests
             (await HiveAsync(cluster, "member", "remove", "queen-2")).Must();
             await second.UntilAsync(
                 lines => lines.Any(said => said.Contains("queen-2 was removed from the cluster", StringComparison.Ordinal)));
+            await second.InterruptAsync();
         }
 
         ToolResult refused = await Tool.RunAsync(Tool.Hive, Join(line[1..], "queen-2", own));
@@ -146,8 +147,6 @@ public sealed class JoinTests
             await UntilVotingAsync(cluster, third);
             await third.InterruptAsync();
         }
-        // The drone may have ended during the trial of its runtime. Only its next start would unmount that.
-        Platform.Mounts.Clear(folder);
         Directory.Delete(folder, recursive: true);
     }
 

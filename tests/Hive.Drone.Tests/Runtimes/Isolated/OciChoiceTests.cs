@@ -38,6 +38,26 @@ public sealed class OciChoiceTests : IDisposable
         Assert.EndsWith("Install the package runc", lack, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Stop_during_the_trial_leaves_no_mount()
+    {
+        await using ProcessRuntime runtime = await OpenAsync(hasRunc: false);
+        string begun = Path.Combine(_folder.Folder, "begun");
+        // This crun needs a moment to end after its file was deleted.
+        string held = $"case \"$*\" in *--bundle*) touch {begun}; while [ -e {begun} ]; do sleep 0.2; done;; esac";
+        await Script.RunAsync(_folder.Folder, $"printf '#!/bin/sh\\n%s\\n' '{held}' >crun");
+        using var stop = new CancellationTokenSource();
+        Task trial = runtime.FindLackAsync(PodFeatures.RuntimeClass, "", stop.Token);
+        await Poll.UntilAsync(() => File.Exists(begun), "the trial runs");
+        Assert.NotEmpty(Platform.Mounts.Below(_folder.Folder));
+
+        await stop.CancelAsync();
+        File.Delete(begun);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => trial);
+        Assert.Empty(Platform.Mounts.Below(_folder.Folder));
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private async Task<ProcessRuntime> OpenAsync(bool hasRunc)

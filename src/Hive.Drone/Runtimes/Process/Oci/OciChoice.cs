@@ -13,6 +13,9 @@ internal sealed class OciChoice(ProcessPaths paths, ProcessOptions options, Func
     /// <summary>crun comes first, because it is smaller and faster.</summary>
     private static readonly string[] Names = ["crun", "runc"];
 
+    /// <summary>The longest time by which a running trial delays the drone's stop.</summary>
+    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
+
     private readonly Dictionary<string, Task<string?>> _trials = new(StringComparer.Ordinal);
     private readonly OciCopies _copies = new(paths, options);
     private string _told = "";
@@ -34,7 +37,7 @@ internal sealed class OciChoice(ProcessPaths paths, ProcessOptions options, Func
         var problems = new List<string>();
         foreach (OciProgram program in installed)
         {
-            if (await TrialOf(program).WaitAsync(cancellation) is not { } problem)
+            if (await AwaitTrialAsync(program, cancellation) is not { } problem)
             {
                 if (handler.Length == 0) Tell(string.Join(", because ", [$"{program.File} isolates containers", .. problems]));
                 return (program, "");
@@ -60,6 +63,21 @@ internal sealed class OciChoice(ProcessPaths paths, ProcessOptions options, Func
     private void Tell(string choice)
     {
         if (Interlocked.Exchange(ref _told, choice) != choice) options.Notice(choice);
+    }
+
+    /// <summary>A cancelled caller still waits for the trial, because the end of the process would leave its mounts behind.</summary>
+    private async Task<string?> AwaitTrialAsync(OciProgram program, CancellationToken cancellation)
+    {
+        Task<string?> running = TrialOf(program);
+        try
+        {
+            return await running.WaitAsync(cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            await Task.WhenAny(running, Task.Delay(StopPatience, CancellationToken.None));
+            throw;
+        }
     }
 
     private Task<string?> TrialOf(OciProgram program)
