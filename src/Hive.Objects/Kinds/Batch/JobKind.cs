@@ -69,30 +69,33 @@ internal sealed class JobKind : KindDefinition<Job>
     protected override void Validate(Job item, FieldErrors errors)
     {
         JobValidation.Validate(item.Spec, "spec", errors);
-        if (item.Spec is { CompletionMode: CompletionMode.Indexed, Completions: > 0 and { } completions }
-            && Names.Label($"{item.Name}-{Number(completions - 1)}") is not null)
+        if (LastHostName(item) is { } host && Names.Label(host) is not null)
         {
             errors.Invalid("metadata.name", item.Name,
                 "with the highest index it must be a DNS label, because it is the host name of a pod");
         }
         if (item.Spec.Selector is null) errors.Required("spec.selector");
-        if (!LabelQuery.TryCompile(item.Spec.Selector, out var query) || !query.Matches(item.Spec.Template.Metadata.Labels))
-        {
-            errors.Invalid("spec.template.metadata.labels", item.Spec.Template.Metadata.Labels,
-                "`selector` does not match template `labels`");
-        }
+        StringMap labels = item.Spec.Template.Metadata.Labels;
+        bool selectsOwnPods = LabelQuery.TryCompile(item.Spec.Selector, out var query) && query.Matches(labels);
+        if (!selectsOwnPods) errors.Invalid("spec.template.metadata.labels", labels, "`selector` does not match template `labels`");
+    }
+
+    /// <summary>The host name of the pod with the highest index. Null if the job has no indexes.</summary>
+    private static string? LastHostName(Job item)
+    {
+        int completions = item.Spec.Completions ?? 0;
+        bool hasIndexes = item.Spec.CompletionMode == CompletionMode.Indexed && completions > 0;
+        return hasIndexes ? $"{item.Name}-{Number(completions - 1)}" : null;
     }
 
     protected override void ValidateNew(Job item, FieldErrors errors)
     {
         var spec = item.Spec;
-        if (spec.ManualSelector == true) return;
+        if (spec.ManualSelector == true || spec.Selector is null) return;
         var generated = StringMap.Of((JobLabels.OldJobName, item.Name), (JobLabels.JobName, item.Name),
             (JobLabels.OldControllerUid, item.Metadata.Uid), (JobLabels.ControllerUid, item.Metadata.Uid));
-        if (spec.Selector is not null && LabelQuery.TryCompile(spec.Selector, out var query) && !query.Matches(generated))
-        {
-            errors.Invalid("spec.selector", spec.Selector, "`selector` not auto-generated");
-        }
+        bool missesGenerated = LabelQuery.TryCompile(spec.Selector, out var query) && !query.Matches(generated);
+        if (missesGenerated) errors.Invalid("spec.selector", spec.Selector, "`selector` not auto-generated");
     }
 
     protected override void ValidateChange(Job updated, Job current, FieldErrors errors)
@@ -105,7 +108,7 @@ internal sealed class JobKind : KindDefinition<Job>
         }
         errors.Immutable("spec", next, old, "selector", "completionMode", "podFailurePolicy", "backoffLimitPerIndex", "managedBy",
             "successPolicy");
-        var allowed = Changeable(current) ? WithPlacementOf(next.Template, old.Template) : old.Template;
+        var allowed = IsSuspendedWithoutPods(current) ? WithPlacementOf(next.Template, old.Template) : old.Template;
         if (!PodTemplates.GiveSamePods(next.Template, allowed)) errors.Invalid("spec.template", next.Template, "field is immutable");
     }
 
@@ -132,8 +135,13 @@ internal sealed class JobKind : KindDefinition<Job>
     }
 
     // While a job is suspended and has no pods, a queue controller may set its resources, node selector and similar fields.
-    private static bool Changeable(Job job) =>
-        job.Spec.Suspend == true && (job.Status.StartTime is null || (job.Status.Active == 0 && Holds(job, JobConditionType.Suspended)));
+    private static bool IsSuspendedWithoutPods(Job job)
+    {
+        if (job.Spec.Suspend != true) return false;
+        bool hasNeverStarted = job.Status.StartTime is null;
+        bool hasStoppedItsPods = job.Status.Active == 0 && Holds(job, JobConditionType.Suspended);
+        return hasNeverStarted || hasStoppedItsPods;
+    }
 
     private static IReadOnlyList<Container> WithResourcesOf(IReadOnlyList<Container> source, IReadOnlyList<Container> containers) =>
         source.Count == containers.Count
@@ -143,12 +151,13 @@ internal sealed class JobKind : KindDefinition<Job>
     private static PodTemplateSpec WithPlacementOf(PodTemplateSpec source, PodTemplateSpec template)
     {
         var affinity = (template.Spec.Affinity ?? new Affinity()) with { NodeAffinity = source.Spec.Affinity?.NodeAffinity };
+        bool hasNoAffinity = source.Spec.Affinity is null && affinity == new Affinity();
         return new PodTemplateSpec
         {
             Metadata = template.Metadata with { Labels = source.Metadata.Labels, Annotations = source.Metadata.Annotations },
             Spec = template.Spec with
             {
-                Affinity = source.Spec.Affinity is null && affinity == new Affinity() ? null : affinity,
+                Affinity = hasNoAffinity ? null : affinity,
                 NodeSelector = source.Spec.NodeSelector,
                 Tolerations = source.Spec.Tolerations,
                 SchedulingGates = source.Spec.SchedulingGates,
