@@ -68,15 +68,16 @@ public static class Deletion
     }
 
     /// <summary>
-    /// The options of a client's request with the kind's default. As in Kubernetes, a Job and a
-    /// ReplicationController leave their pods behind, unless a policy or a finalizer says otherwise.
+    /// The options of a client's request with the kind's default. As in Kubernetes, a
+    /// ReplicationController leaves its pods behind, unless a policy or a finalizer says otherwise.
+    /// A Job does not, because clients of earlier releases stop its pods by such a request.
     /// </summary>
     public static DeleteOptions WithDefaultPolicy(HiveObject value, DeleteOptions options)
     {
         bool isChosen = options.PropagationPolicy is not null
             || options.OrphanDependents is not null
             || value.Metadata.Finalizers.Contains(ForegroundFinalizer);
-        bool orphans = !isChosen && value is Job or ReplicationController;
+        bool orphans = !isChosen && value is ReplicationController;
         return orphans ? options with { PropagationPolicy = DeletionPropagation.Orphan } : options;
     }
 
