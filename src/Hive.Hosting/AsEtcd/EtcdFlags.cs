@@ -36,6 +36,7 @@ internal sealed class EtcdFlags
             foreach (string variable in variables) flags.ReadVariable(variable, environment[variable]);
         }
         flags.ReadGates();
+        flags.DropNeedlessDiscovery();
         flags.CheckUse();
         return flags;
     }
@@ -122,6 +123,20 @@ internal sealed class EtcdFlags
         if (IsOnCommandLine(EtcdFeatureGates.Flag)) throw wrong;
         // Earlier releases passed over this variable and key, so a member that has them still starts.
         Warnings.Add(wrong.Message);
+    }
+
+    /// <summary>
+    /// Only a new member without a list of members needs discovery. Any other starts, as it did in
+    /// earlier releases, which passed over the variable.
+    /// </summary>
+    private void DropNeedlessDiscovery()
+    {
+        const string Flag = "discovery-endpoints";
+        if (!Has(Flag)) return;
+        bool hasData = Directory.Exists(MemberIdentity.FolderIn(EtcdSettings.DataDir(this)));
+        if (!hasData && !Has("initial-cluster")) return;
+        Warnings.Add($"{_given[Flag].Source} has no effect, because this member knows its cluster");
+        _given.Remove(Flag);
     }
 
     private bool IsOnCommandLine(string name) => _given[name].Source == $"--{name}";

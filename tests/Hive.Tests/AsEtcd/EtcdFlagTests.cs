@@ -128,6 +128,18 @@ public sealed class EtcdFlagTests : IDisposable
     }
 
     [Fact]
+    public void Discovery_stops_only_a_member_that_would_found_a_cluster_alone()
+    {
+        const string Variable = "ETCD_DISCOVERY_ENDPOINTS=http://127.0.0.1:1";
+        string data = _scratch["data"];
+
+        Assert.Throws<UsageException>(() => Read($"--data-dir={data}", Variable));
+        Assert.Single(Read($"--data-dir={data} --initial-cluster=default=http://localhost:2380", Variable).Warnings);
+        Directory.CreateDirectory(MemberIdentity.FolderIn(data));
+        Assert.Single(Read($"--data-dir={data}", Variable).Warnings);
+    }
+
+    [Fact]
     public void Configuration_file_of_etcd_3_6_is_read_unless_it_needs_discovery()
     {
         string file = _scratch["etcd.yml"];
