@@ -58,6 +58,9 @@ public abstract record DroneInput
     /// <summary>An object that volumes show may have changed.</summary>
     public sealed record SourceChanged(Volumes.SourceName Source) : DroneInput;
 
+    /// <summary>A pod has got devices, or their health has changed.</summary>
+    public sealed record DevicesChanged(PodUid Pod, IReadOnlyList<AssignedDevice> Devices) : DroneInput;
+
     /// <summary>Time passed.</summary>
     public sealed record Tick : DroneInput;
 }

@@ -118,6 +118,7 @@ public sealed class DroneNode
             case DroneInput.Evicted evicted: TakeEvicted(evicted); break;
             case DroneInput.Conditions conditions: TakeConditions(conditions); break;
             case DroneInput.SourceChanged changed: TakeSource(changed); break;
+            case DroneInput.DevicesChanged changed: TakeDevices(changed); break;
             case DroneInput.Seen seen: TakeSeen(seen); break;
             case DroneInput.Done done: TakeDone(done); break;
             case DroneInput.SessionOpened opened: TakeSession(opened); break;
@@ -367,6 +368,13 @@ public sealed class DroneNode
             state.Memory = OutcomeRules.SourceChanged(state.Desired!.Pod, state.Memory, changed.Source);
             state.Dirty = true;
         }
+    }
+
+    private void TakeDevices(DroneInput.DevicesChanged changed)
+    {
+        if (!_pods.TryGetValue(changed.Pod, out PodState? state)) return;
+        state.Memory = state.Memory with { Devices = changed.Devices };
+        state.Dirty = true;
     }
 
     private void TakeEvicted(DroneInput.Evicted evicted)

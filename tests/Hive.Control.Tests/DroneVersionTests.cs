@@ -25,6 +25,25 @@ public sealed class DroneVersionTests
         Assert.Null(Admit(Samples.Spec() with { NodeName = "old" }));
     }
 
+    [Fact]
+    public void Pod_that_restarts_all_containers_waits_until_a_node_declares_that()
+    {
+        Node node = NodeOf("a", Current);
+        new Drones(_cluster).Join(node);
+        var rule = new ContainerRestartRule { Action = "RestartAllContainers", ExitCodes = new() { Operator = "In", Values = [1] } };
+        Pod pod = Samples.Pod("p");
+        Container container = pod.Spec.Containers[0] with { RestartPolicy = RestartPolicy.Never, RestartPolicyRules = [rule] };
+        _cluster.Put(pod with { Spec = pod.Spec with { Containers = [container] } });
+        _cluster.Settle();
+        Assert.Empty(_cluster.Get<Pod>("default", "p").Spec.NodeName);
+
+        node = _cluster.Get<Node>("", "a");
+        _cluster.Put(node with { Status = node.Status with { DeclaredFeatures = KubeletFeatures.Declared } });
+        _cluster.Settle();
+
+        Assert.Equal("a", _cluster.Get<Pod>("default", "p").Spec.NodeName);
+    }
+
     private static Node NodeOf(string name, string version)
     {
         Node node = Samples.Node(name);

@@ -180,6 +180,7 @@ public sealed class NodeColumns
         var row = new Row(node) { Epoch = epoch, Taints = TaintsOf(node.Value) };
         if (_rows[slot] is not { } old || !old.Node.Value.Metadata.Labels.Equals(node.Value.Metadata.Labels)
             || !old.Taints.SequenceEqual(row.Taints) || old.Node.Value.Spec.Unschedulable != node.Value.Spec.Unschedulable
+            || !old.Node.Value.Status.DeclaredFeatures.SequenceEqual(node.Value.Status.DeclaredFeatures)
             || old.Node.Value.Status.NodeInfo.KubeletVersion != node.Value.Status.NodeInfo.KubeletVersion)
         {
             ShowLabels(slot, node.Value.Metadata.Labels);

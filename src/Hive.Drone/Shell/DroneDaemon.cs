@@ -48,7 +48,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         DroneServer server, DroneLoop loop,
         EventSender events, NodeKeeper keeper, UsageMeter meter, HealthWatch health, LogLinker logs, DevicePlugins plugins,
         CsiVolumes csi, ClaimFolders claims, RuntimeTrial trial, PressureWatch pressure, RecordedImages images, FormerLogs former,
-        VolumeSizes sizes, FileStream @lock)
+        VolumeSizes sizes, DeviceKeeper devices, FileStream @lock)
     {
         (_runtime, _link, _probes, _journal, _server, _loop, _lock, _options) =
             (runtime, link, probes, journal, server, loop, @lock, options);
@@ -70,6 +70,7 @@ public sealed class DroneDaemon : IAsyncDisposable
             new("log-links", logs.RunAsync),
             BackgroundLoop.Every("log-sweep", FormerLogs.SweepEvery, run => Task.Run(former.Sweep, run.Cancellation)),
             new("device-plugins", plugins.RunAsync) { EndsProcess = true },
+            new("device-health", new DeviceHealthWatch(plugins, devices, loop).RunAsync),
             .. csi.Loops,
             new("volume-sweep", run => claims.SweepAsync(options.Log).WaitAsync(run.Cancellation)) { Deadline = TimeSpan.FromHours(1) },
             images.Sweep,
@@ -139,9 +140,10 @@ public sealed class DroneDaemon : IAsyncDisposable
         PodFacts Facts() => new("", description.HostAddress, options.NodeName, room.MilliCpu, room.Memory, room.Storage);
         var sources = new ObjectSources(link, Facts, options.KnownServices);
         var pulled = new PulledImages(Path.Combine(options.DataDirectory, "images"), runtime);
+        var privateImages = PrivateImages.Attach(Path.Combine(options.DataDirectory, "private-images"), runtime, pulled);
         var events = new EventSender(link, options.NodeName, options.Clock);
         var images = new ImageFetcher(
-            runtime, sources, pulled, recorded, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
+            runtime, sources, pulled, privateImages, recorded, peers, new PullEvents(runtime.PullProgressOf, events.Send, options.Clock));
         var imageVolumes = new ImageVolumes(runtime, images, events.Send);
         ThawGuard.Recover(ClaimSnapshots.FreezeRecordsIn(options.DataDirectory));
         var csi = new CsiVolumes(link, options);
@@ -199,7 +201,8 @@ public sealed class DroneDaemon : IAsyncDisposable
         server.FormerLogs = former;
         server.Probes = figures.Probes;
         return new DroneDaemon(options, runtime, link, probes, journal, server, loop, events, keeper, meter, health,
-            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, recorded, former, sizes, own);
+            new LogLinker(loop, figures, paths, options), plugins, csi, volumes.Folders, trial, pressure, recorded, former, sizes,
+            devices, own);
     }
 
     /// <summary>

@@ -92,6 +92,9 @@ internal sealed class DroneLoop
     /// <summary>Passes on the node's bad conditions. False if the loop has no room for an input now.</summary>
     public bool TryTellConditions(ImmutableArray<string> types) => _inputs.Writer.TryWrite(new DroneInput.Conditions(types));
 
+    public ValueTask TellDevicesAsync(PodUid pod, IReadOnlyList<AssignedDevice> devices, CancellationToken cancellation) =>
+        _inputs.Writer.WriteAsync(new DroneInput.DevicesChanged(pod, devices), cancellation);
+
     public ValueTask EvictAsync(PodUid pod, string message, CancellationToken cancellation) =>
         _inputs.Writer.WriteAsync(new DroneInput.Evicted(pod, message), cancellation);
 

@@ -41,6 +41,7 @@ internal static class ContainerStatuses
             Name = container.Name,
             Resources = granted,
             AllocatedResources = granted?.Requests ?? OrdinalMap<Quantity>.Empty,
+            AllocatedResourcesStatus = isInit ? [] : DevicesOf(context, container.Name),
             State = state,
             LastState = last,
             Ready = (done && staysEnded) || ReadinessRules.IsReady(context, container),
@@ -62,6 +63,9 @@ internal static class ContainerStatuses
         string id = seen?.ImageId is { Length: > 0 } known ? known : context.MemoryOf(container).ImageId ?? "";
         return id.Length == 0 ? "" : $"{context.Node.RuntimeName}://{id}";
     }
+
+    private static IReadOnlyList<ResourceStatus> DevicesOf(PlanningContext context, string container) =>
+        ResourceStatuses.OfDevices(context, container) ?? Shown(context, container)?.AllocatedResourcesStatus ?? [];
 
     private static VolumeMountStatus[] MountsOf(PlanningContext context, Container container)
     {

@@ -37,6 +37,7 @@ internal static class StatusRules
         IEnumerable<ContainerStatus> sidecars = inits.Where((_, at) => RestartRule.IsSidecar(pod.Spec.InitContainers[at]));
         if (context.Is(DroneMutant.SidecarsDoNotCountForReadiness)) sidecars = [];
         List<PodCondition> conditions = Conditions(context, before, phase, initialized, [.. sidecars, .. proper], generation);
+        ResourceRequirements? resources = ResourceStatuses.OfPod(context);
         return before with
         {
             ObservedGeneration = generation,
@@ -52,6 +53,8 @@ internal static class StatusRules
             ContainerStatuses = proper,
             EphemeralContainerStatuses = [.. EphemeralRules.Of(pod)
                 .Select(container => ContainerStatuses.Of(context, container, isInit: false) with { Ready = false, Started = null })],
+            Resources = resources,
+            AllocatedResources = resources?.Requests ?? OrdinalMap<Quantity>.Empty,
             QosClass = before.QosClass.Length > 0 ? before.QosClass : PodQos.Of(pod.Spec),
             Conditions = DisruptionRules.WithCondition(context, conditions, Wall.ToTime(context.Now.Wall)),
         };

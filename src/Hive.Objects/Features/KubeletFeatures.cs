@@ -19,28 +19,37 @@ public static class KubeletFeatures
     public static ApiFeature HostnameOverride { get; } =
         new("HostnameOverride", 35, "PodSpec.hostnameOverride") { Level = FormatLevel.Sessions };
 
+    public static ApiFeature RestartAll { get; } = new("RestartAllContainersOnContainerExits", 36);
+
+    public static ApiFeature WebSockets { get; } = new("ExtendWebSocketsToKubelet", 36);
+
+    /// <summary>A drone's <c>status.declaredFeatures</c>, sorted by name. Kubernetes has such names for only a few features.</summary>
+    public static IReadOnlyList<string> Declared { get; } = [WebSockets.Name, RestartAll.Name];
+
     /// <summary>Earlier releases accepted the fields of these features, and dropped them.</summary>
     public static IReadOnlyList<ApiFeature> FormerlyDropped { get; } = [ImageVolume, RestartRules, HostnameOverride];
 
     /// <summary><c>docs/reference/node-features.md</c> says what a drone does about each. A test keeps that page complete.</summary>
     public static IReadOnlyList<ApiFeature> All { get; } =
     [
-        ImageVolume, RestartRules, EnvFiles, HostnameOverride,
+        ImageVolume, RestartRules, EnvFiles, HostnameOverride, RestartAll, WebSockets,
         new("UserNamespacesSupport", 33),
         new("RelaxedEnvironmentVariableValidation", 32),
         new("KubeletCrashLoopBackOffMax", 35),
         new("KubeletEnsureSecretPulledImages", 35),
-        new("RestartAllContainersOnContainerExits", 36),
         new("InPlacePodLevelResourcesVerticalScaling", 36),
         new("InPlacePodVerticalScalingInitContainers", 36),
-        new("ExtendWebSocketsToKubelet", 36),
+        new("NodeDeclaredFeatures", 36),
         new("NodeLogQuery", 36),
         new("ResourceHealthStatus", 36),
+        new("ResourceHealthStatusMessage", 36),
+        new("ReloadKubeletClientCAFile", 36),
     ];
 
     /// <summary>Finds a feature of the pod that the drones of Kubernetes 1.34 lack. Returns null if there is none.</summary>
     public static ApiFeature? NeededBy(PodSpec pod)
     {
+        if (pod.Containers.Any(RestartsAll) || pod.InitContainers.Any(RestartsAll)) return RestartAll;
         if (pod.HostnameOverride is not null) return HostnameOverride;
         if (pod.Volumes.Any(volume => volume.Image is not null)) return ImageVolume;
         if (pod.Containers.Any(container => container.RestartPolicy is not null)) return RestartRules;
@@ -48,12 +57,16 @@ public static class KubeletFeatures
         return pod.Containers.Any(ReadsFile) || pod.InitContainers.Any(ReadsFile) ? EnvFiles : null;
     }
 
-    /// <summary>False if the node reports a version of Kubernetes from before the feature.</summary>
+    /// <summary>False if the node does not declare the feature although it could, or reports a version from before it.</summary>
     public static bool IsKnownTo(Node node, ApiFeature feature)
     {
+        if (Declared.Contains(feature.Name) && !node.Status.DeclaredFeatures.Contains(feature.Name)) return false;
         if (node.Status.NodeInfo.KubeletVersion.Split('.') is not ["v1", var text, ..]) return true;
         return !int.TryParse(text, CultureInfo.InvariantCulture, out int minor) || minor >= feature.Since;
     }
+
+    private static bool RestartsAll(Container container) =>
+        container.RestartPolicyRules.Any(rule => rule.Action == ContainerRestartRuleAction.RestartAllContainers);
 
     private static bool HasOwnInitRules(Container init) =>
         init.RestartPolicy is not (null or RestartPolicy.Always) || init.RestartPolicyRules.Count > 0;

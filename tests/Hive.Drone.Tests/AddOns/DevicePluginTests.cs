@@ -26,6 +26,9 @@ public sealed class DevicePluginTests
         });
         await drone.UntilAsync("first is ready", () => IsReady(drone, "first"));
         Assert.Equal(2, plugin.PreStarts);
+        await HasDevicesAsync(drone, "first", "b Healthy, c Healthy");
+        plugin.List("a", "b!", "c");
+        await HasDevicesAsync(drone, "first", "b Unhealthy, c Healthy");
 
         await drone.StopAsync();
         await plugin.DisposeAsync();
@@ -33,6 +36,7 @@ public sealed class DevicePluginTests
         drone.Queens.Put(Asking("second", 1, "a"));
         await WaitsAsync(drone, "second", "has not registered");
         await ShowsAsync(drone, capacity: 0, allocatable: 0);
+        await HasDevicesAsync(drone, "first", "b Unknown, c Unknown");
         await using var again = new TestPlugin(drone.VarFolder);
         await again.StartAsync("a", "b", "c");
         await drone.UntilAsync("second is ready", () => IsReady(drone, "second"));
@@ -46,6 +50,7 @@ public sealed class DevicePluginTests
         await ShowsAsync(drone, capacity: 3, allocatable: 2);
         again.End();
         await ShowsAsync(drone, capacity: 3, allocatable: 0);
+        await HasDevicesAsync(drone, "third", "c Unhealthy");
     }
 
     [Theory]
@@ -86,6 +91,10 @@ public sealed class DevicePluginTests
 
     private static Task WaitsAsync(DroneUnderTest drone, string pod, string reason) =>
         drone.UntilAsync(reason, () => Of(drone, pod)?.State.Waiting?.Message.Contains(reason, StringComparison.Ordinal) == true);
+
+    private static Task HasDevicesAsync(DroneUnderTest drone, string pod, string expected) => drone.UntilAsync(expected, () =>
+        Of(drone, pod)?.AllocatedResourcesStatus is [{ Name: TestPlugin.Resource } status]
+        && string.Join(", ", status.Resources.Select(device => $"{device.ResourceID} {device.Health}")) == expected);
 
     private static Task ShowsAsync(DroneUnderTest drone, long capacity, long allocatable) =>
         drone.UntilAsync($"{allocatable} of {capacity} devices", () => drone.Queens.Node?.Status is { } status

@@ -90,6 +90,15 @@ public abstract class EnginePodTests(IContainerEngine engine)
     }
 
     [Fact]
+    public async Task Image_that_a_login_pulled_is_closed_to_namespaces_without_a_login()
+    {
+        await using PrivateRegistry registry = await PrivateRegistry.StartAsync(mark: $"{Guid.NewGuid()}");
+        await using DroneUnderTest drone = await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket);
+
+        await new Images.PrivateImageScene(drone, registry).PlayAsync();
+    }
+
+    [Fact]
     public async Task Each_login_of_the_pull_secrets_is_tried_and_a_missing_secret_is_named()
     {
         await using PrivateRegistry registry = await PrivateRegistry.StartAsync();

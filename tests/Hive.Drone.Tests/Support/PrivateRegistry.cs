@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 namespace Hive.Drone.Tests.Support;
 
 /// <summary>A registry on loopback that serves one image with busybox, and demands a login.</summary>
-public sealed class PrivateRegistry(WebApplication server, string manifestDigest) : IAsyncDisposable
+public sealed class PrivateRegistry(WebApplication server, string manifestDigest, string imageId) : IAsyncDisposable
 {
     public const string User = "reader";
     public const string Password = "open sesame";
@@ -23,22 +23,30 @@ public sealed class PrivateRegistry(WebApplication server, string manifestDigest
     /// <summary>The same image by its digest.</summary>
     public string PinnedImage => $"{Host}/team/shell@{manifestDigest}";
 
-    public static async Task<PrivateRegistry> StartAsync()
+    public string ImageId => imageId;
+
+    /// <summary>True if the registry demands no login.</summary>
+    public bool IsPublic { get; set; }
+
+    /// <param name="mark">Gives the image another id than those that an engine has from other tests.</param>
+    public static async Task<PrivateRegistry> StartAsync(string mark = "")
     {
-        Dictionary<string, byte[]> content = await ContentAsync();
+        Dictionary<string, byte[]> content = await ContentAsync(mark);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         WebApplication server = builder.Build();
-        server.Run(http => ServeAsync(http, content));
+        var registry = new PrivateRegistry(server, Digest(content["1"]), Digest(content["config"]));
+        server.Run(http => registry.ServeAsync(http, content));
         await server.StartAsync();
-        return new PrivateRegistry(server, Digest(content["1"]));
+        return registry;
     }
 
     public ValueTask DisposeAsync() => server.DisposeAsync();
 
-    private static async Task ServeAsync(HttpContext http, Dictionary<string, byte[]> content)
+    private async Task ServeAsync(HttpContext http, Dictionary<string, byte[]> content)
     {
-        if (http.Request.Headers.Authorization != "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{Password}")))
+        string login = "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:{Password}"));
+        if (!IsPublic && http.Request.Headers.Authorization != login)
         {
             http.Response.StatusCode = StatusCodes.Status401Unauthorized;
             http.Response.Headers.WWWAuthenticate = "Basic realm=\"private\"";
@@ -57,7 +65,7 @@ public sealed class PrivateRegistry(WebApplication server, string manifestDigest
     }
 
     /// <summary>The layer, the configuration and the manifest by their digests, and the manifest by its tag.</summary>
-    private static async Task<Dictionary<string, byte[]>> ContentAsync()
+    private static async Task<Dictionary<string, byte[]>> ContentAsync(string mark)
     {
         string tar = Path.Combine(Path.GetTempPath(), $"hive-layer-{Guid.NewGuid():n}.tar");
         await BusyboxRoot.WriteAsync(tar);
@@ -65,14 +73,14 @@ public sealed class PrivateRegistry(WebApplication server, string manifestDigest
         File.Delete(tar);
         byte[] config = Encoding.UTF8.GetBytes($$$"""
             {"architecture":"{{{ImagePlatform.OfThisMachine.Architecture}}}","os":"linux","config":{"Env":["PATH=/bin"]},
-             "rootfs":{"type":"layers","diff_ids":["{{{Digest(layer)}}}"]}}
+             "author":"{{{mark}}}","rootfs":{"type":"layers","diff_ids":["{{{Digest(layer)}}}"]}}
             """);
         byte[] manifest = Encoding.UTF8.GetBytes($$"""
             {"schemaVersion":2,"mediaType":"{{ManifestType}}",
              "config":{"mediaType":"application/vnd.oci.image.config.v1+json","digest":"{{Digest(config)}}","size":{{config.Length}}},
              "layers":[{"mediaType":"application/vnd.oci.image.layer.v1.tar","digest":"{{Digest(layer)}}","size":{{layer.Length}}}]}
             """);
-        return new() { [Digest(layer)] = layer, [Digest(config)] = config, [Digest(manifest)] = manifest, ["1"] = manifest };
+        return new(new[] { layer, config, manifest }.ToDictionary(Digest)) { ["1"] = manifest, ["config"] = config };
     }
 
     private static string Digest(byte[] bytes) => "sha256:" + Convert.ToHexStringLower(SHA256.HashData(bytes));

@@ -54,6 +54,13 @@ internal sealed class DeviceKeeper(DevicePlugins plugins, Func<PodUid, string> p
         return (spec, made.Problem);
     }
 
+    public AssignedDevice[] DevicesOf(PodUid pod) =>
+    [
+        .. from assignment in Read(pod).All
+           from id in assignment.Ids.Order(StringComparer.Ordinal)
+           select new AssignedDevice(assignment.Container, assignment.Resource, id, plugins.HealthOf(assignment.Resource, id)),
+    ];
+
     private static (ContainerSpec?, OrderOutcome) Waiting(string problem) =>
         (null, OrderOutcome.Retry("CreateContainerConfigError", problem));
 
@@ -72,7 +79,7 @@ internal sealed class DeviceKeeper(DevicePlugins plugins, Func<PodUid, string> p
     };
 
     /// <summary>A pod keeps its devices between the restarts of its containers, and while it stops.</summary>
-    private static bool HoldsDevices(PodView pod) =>
+    public static bool HoldsDevices(PodView pod) =>
         pod.Observed is null || pod.Observed.Containers.Any(container => container.Phase != ContainerPhase.Exited)
         || (pod.Memory.Record.Terminal is null && pod.Desired is { Pod.Status.Phase: not (PodPhase.Succeeded or PodPhase.Failed) });
 

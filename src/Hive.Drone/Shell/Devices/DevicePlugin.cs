@@ -18,6 +18,7 @@ internal sealed class DevicePlugin : IAsyncDisposable
     private readonly PluginApi.DevicePlugin.DevicePluginClient _client;
     private readonly Task _following;
     private PluginOptions _options = new();
+    private volatile bool _hasListed;
     private volatile int _count;
     private volatile string[] _healthy = [];
 
@@ -31,6 +32,8 @@ internal sealed class DevicePlugin : IAsyncDisposable
 
     /// <summary>The number of all devices, and the ids of the healthy ones. None is healthy while the plugin is away.</summary>
     public (int Count, string[] Healthy) Devices => (_count, _healthy);
+
+    public bool HasListed => _hasListed;
 
     public static GrpcChannel ChannelTo(string socket) => GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
     {
@@ -88,6 +91,7 @@ internal sealed class DevicePlugin : IAsyncDisposable
             {
                 Device[] devices = [.. list.Devices.DistinctBy(device => device.Id)];
                 (_count, _healthy) = (devices.Length, [.. devices.Where(device => device.Health == "Healthy").Select(device => device.Id)]);
+                _hasListed = true;
                 changed("");
             }
         }

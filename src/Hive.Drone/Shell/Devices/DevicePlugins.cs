@@ -20,6 +20,7 @@ internal sealed class DevicePlugins
     private readonly DroneOptions _options;
     private readonly string _namesFile;
     private readonly Lock _gate = new();
+    private readonly TaskCompletionSource _firstResource = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ImmutableSortedDictionary<string, DevicePlugin?> _plugins;
 
     public DevicePlugins(DroneOptions options)
@@ -27,7 +28,11 @@ internal sealed class DevicePlugins
         (_options, _namesFile) = (options, Path.Combine(options.DataDirectory, "device-resources"));
         _plugins = (File.Exists(_namesFile) ? SystemFile.ReadLines(_namesFile) : []).Where(IsResourceName).Distinct()
             .ToImmutableSortedDictionary(name => name, DevicePlugin? (_) => null, StringComparer.Ordinal);
+        if (!_plugins.IsEmpty) _firstResource.SetResult();
     }
+
+    /// <summary>Completes when the node has the resource of a plugin. On most nodes it never does.</summary>
+    public Task FirstResource => _firstResource.Task;
 
     /// <summary>Raised when the devices of a plugin have changed.</summary>
     public event Action? Changed;
@@ -41,6 +46,13 @@ internal sealed class DevicePlugins
         Capacity = sum.Capacity.With(plugin.Key, Quantity.FromValue(plugin.Value?.Devices.Count ?? 0)),
         Allocatable = sum.Allocatable.With(plugin.Key, Quantity.FromValue(plugin.Value?.Devices.Healthy.Length ?? 0)),
     });
+
+    /// <summary>The health of a device. It is unknown until the plugin has listed its devices to this process.</summary>
+    public string HealthOf(string resource, string id)
+    {
+        if (All.GetValueOrDefault(resource) is not { HasListed: true } plugin) return ResourceHealthStatus.Unknown;
+        return plugin.Devices.Healthy.Contains(id) ? ResourceHealthStatus.Healthy : ResourceHealthStatus.Unhealthy;
+    }
 
     /// <summary>Accepts registrations until cancelled.</summary>
     public async Task RunAsync(LoopRun run)
@@ -172,6 +184,7 @@ internal sealed class DevicePlugins
                 Changed?.Invoke();
             })));
         }
+        _firstResource.TrySetResult();
         // The first list may have come before the plugin was entered.
         Changed?.Invoke();
         if (earlier is not null) await earlier.DisposeAsync();

@@ -10,7 +10,8 @@ namespace Hive.Drone.Shell;
 /// of a push goes before any registry. An image that was pushed without a record comes after them.
 /// </summary>
 internal sealed class ImageFetcher(
-    IContainerRuntime runtime, ObjectSources sources, PulledImages pulled, RecordedImages recorded, ImagePeers peers, PullEvents events)
+    IContainerRuntime runtime, ObjectSources sources, PulledImages pulled, PrivateImages privateImages,
+    RecordedImages recorded, ImagePeers peers, PullEvents events)
 {
     public async Task<OrderOutcome> EnsureAsync(Order.EnsureImage order, CancellationToken cancellation)
     {
@@ -27,7 +28,8 @@ internal sealed class ImageFetcher(
         {
             return await events.DuringAsync(order, PullAsync(order, reference, cancellation));
         }
-        if (found is not null && (order.Policy != PullPolicy.Always || found.IsBuiltIn))
+        bool isUsable = found is not null && await IsUsableAsync(order, reference, found, cancellation);
+        if (found is not null && isUsable)
         {
             pulled.Used(found.Id);
             return new OrderOutcome(OrderResult.Done, Value: found.Id, Message: $"Container image \"{name}\" already present on machine");
@@ -41,6 +43,25 @@ internal sealed class ImageFetcher(
     public Task<Order.StartContainer> RefreshAsync(Order.StartContainer order, CancellationToken cancellation) =>
         recorded.RefreshAsync(order, cancellation);
 
+    /// <summary>
+    /// True if the pod may use the node's image without asking the registry. A namespace that has a
+    /// grant needs no Secret, so its containers also start while the queens are away.
+    /// </summary>
+    private async Task<bool> IsUsableAsync(
+        Order.EnsureImage order, ImageReference reference, RuntimeImage image, CancellationToken cancellation)
+    {
+        if (image.IsBuiltIn) return true;
+        if (order.Policy == PullPolicy.Always) return false;
+        ImageGrants? grants = await privateImages.FindGrantsAsync(image.Id, cancellation);
+        if (grants is null || order.Of.IsStatic || grants.HasNamespace(order.Of.Namespace)) return true;
+
+        (PullSecrets secrets, _) = await sources.PullSecretsAsync(order.Of.Pod, cancellation);
+        IEnumerable<string> logins = secrets.For(reference).Select(login => ImageGrants.HashOf(reference, login));
+        if (logins.FirstOrDefault(grants.HasLogin) is not { } accepted) return false;
+        privateImages.Grant(image.Id, order.Of.Namespace, accepted);
+        return true;
+    }
+
     private async Task<OrderOutcome> PullAsync(Order.EnsureImage order, ImageReference reference, CancellationToken cancellation)
     {
         (PullSecrets secrets, IReadOnlyList<OrderWarning> warnings) = await sources.PullSecretsAsync(order.Of.Pod, cancellation);
@@ -51,11 +72,11 @@ internal sealed class ImageFetcher(
         Order.EnsureImage order, ImageReference reference, IReadOnlyList<RegistryCredential> logins, CancellationToken cancellation)
     {
         HostTime begun = HostClock.Now();
-        string? problem = await TryEachAsync(order.Reference, logins, cancellation);
+        (RegistryCredential? accepted, string? problem) = await TryPullAsync(order.Reference, logins, cancellation);
         // Each attempt downloads the image again, so each removes twice as many unused images as the one before.
         for (int count = 1; IsDiskFull(problem) && await RemoveUnusedAsync(count, cancellation); count *= 2)
         {
-            problem = await TryEachAsync(order.Reference, logins, cancellation);
+            (accepted, problem) = await TryPullAsync(order.Reference, logins, cancellation);
         }
         bool fromPeer = problem is not null && await peers.FetchAsync(reference.Name, cancellation);
         if (problem is not null && !fromPeer) return OrderOutcome.Retry(ImageReasons.Pull, problem);
@@ -64,9 +85,16 @@ internal sealed class ImageFetcher(
         {
             return OrderOutcome.Retry(ImageReasons.Pull, $"the runtime pulled {order.Reference}, but cannot find it");
         }
-        if (!fromPeer) pulled.Pulled(image.Id);
+        if (!fromPeer) Record(image.Id, order.Of.Namespace, reference, accepted);
         return new OrderOutcome(OrderResult.Done, Value: image.Id,
             Message: $"Successfully pulled image \"{order.Reference}\" in {took} ({took} including waiting). Image size: {image.Bytes} bytes.");
+    }
+
+    private void Record(string id, string @namespace, ImageReference reference, RegistryCredential? login)
+    {
+        pulled.Pulled(id);
+        if (login is null) privateImages.Forget(id);
+        else privateImages.Grant(id, @namespace, ImageGrants.HashOf(reference, login));
     }
 
     private static bool HasColonInTag(ImageReference reference) =>
@@ -83,20 +111,36 @@ internal sealed class ImageFetcher(
         return removed > 0;
     }
 
-    /// <summary>Null once a login has worked, otherwise all errors. Without logins, pulls anonymously.</summary>
-    private async Task<string?> TryEachAsync(string image, IReadOnlyList<RegistryCredential> logins, CancellationToken cancellation)
+    /// <summary>Without logins, pulls anonymously.</summary>
+    private async Task<PullResult> TryPullAsync(string image, IReadOnlyList<RegistryCredential> logins, CancellationToken cancellation)
     {
-        if (logins.Count == 0) return await runtime.PullImageAsync(image, null, cancellation);
+        if (logins.Count == 0) return new(Login: null, await runtime.PullImageAsync(image, null, cancellation));
+        try
+        {
+            return await privateImages.GuardAsync(image, () => TryEachAsync(image, logins, cancellation), cancellation);
+        }
+        catch (IOException failure)
+        {
+            return new(Login: null, failure.Message);
+        }
+    }
+
+    private async Task<PullResult> TryEachAsync(string image, IReadOnlyList<RegistryCredential> logins, CancellationToken cancellation)
+    {
         var problems = new List<string>();
         foreach (RegistryCredential login in logins.Distinct())
         {
-            if (await runtime.PullImageAsync(image, login, cancellation) is not { } problem) return null;
+            if (await runtime.PullImageAsync(image, login, cancellation) is not { } problem) return new(login, Problem: null);
             problems.Add(problem);
         }
-        return string.Join("; ", problems.Distinct());
+        return new(Login: null, string.Join("; ", problems.Distinct()));
     }
 
     private static string Text(TimeSpan time) => time < TimeSpan.FromSeconds(1)
         ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0}ms")
         : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.###}s");
+
+    /// <param name="Login">The login that the registry has accepted.</param>
+    /// <param name="Problem">The errors of all logins. Null if the pull has worked.</param>
+    private readonly record struct PullResult(RegistryCredential? Login, string? Problem);
 }

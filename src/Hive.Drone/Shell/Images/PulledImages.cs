@@ -14,6 +14,14 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
     /// <summary>The pods of this node. Their images are never removed.</summary>
     public Func<IReadOnlyCollection<PodView>> Pods { get; set; } = () => [];
 
+    /// <summary>Raised with the id of an image that the node no longer has.</summary>
+    public event Action<string>? Removed;
+
+    public static string FileNameOf(string id) => Path.GetFileName(id.Replace(':', '_'));
+
+    /// <summary>True if an earlier pull has brought this image, or a pod uses it.</summary>
+    public bool IsKnown(string id) => File.Exists(PathOf(id)) || Pods().SelectMany(IdsOf).Contains(id);
+
     public void Pulled(string id)
     {
         Directory.CreateDirectory(folder);
@@ -59,7 +67,7 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
             string id = file.Name.Replace('_', ':');
             if (used.Contains(id)) continue;
             if (await runtime.FindImageAsync(id, cancellation) is { } image) unused.Add(image with { Id = id });
-            else file.Delete();
+            else Forget(id, isGone: true);
         }
         return unused;
     }
@@ -69,9 +77,15 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
     {
         if (Pods().SelectMany(IdsOf).Contains(id)) return false;
         bool removed = await runtime.RemoveImageAsync(id, cancellation);
-        File.Delete(PathOf(id));
+        Forget(id, isGone: removed);
         return removed;
     }
 
-    private string PathOf(string id) => Path.Combine(folder, Path.GetFileName(id.Replace(':', '_')));
+    private void Forget(string id, bool isGone)
+    {
+        File.Delete(PathOf(id));
+        if (isGone) Removed?.Invoke(id);
+    }
+
+    private string PathOf(string id) => Path.Combine(folder, FileNameOf(id));
 }

@@ -91,6 +91,7 @@ internal sealed class NodeDescription(DroneOptions options, IContainerRuntime ru
                     .. HostAddress.All.Select(address => new NodeAddress { Type = "InternalIP", Address = address }),
                     new NodeAddress { Type = "Hostname", Address = options.NodeName },
                 ],
+                DeclaredFeatures = KubeletFeatures.Declared,
                 Images = shared.List(),
                 DaemonEndpoints = new NodeDaemonEndpoints { KubeletEndpoint = new DaemonEndpoint { Port = port } },
                 NodeInfo = new NodeSystemInfo
