@@ -39,6 +39,15 @@ public sealed class PushedImageTests
         Assert.Equal(["web:0", "web:2"], ImagesAfter(days: 13));
     }
 
+    [Fact]
+    public void Image_that_only_a_volume_names_stays()
+    {
+        Volume site = new() { Name = "site", Image = new() { Reference = "web:0" } };
+        _cluster.Put(Samples.Pod("p", Samples.Spec("other:1") with { Volumes = [site] }));
+
+        Assert.Equal(["web:0", "web:2"], ImagesAfter(days: 15));
+    }
+
     private string[] ImagesAfter(int days)
     {
         _cluster.Settle();

@@ -27,6 +27,8 @@ public sealed class WorkloadRuleTests
 
     [Theory]
     [InlineData("image", "cannot be pulled: sorry", Waits + "ErrImagePull}}}]}}")]
+    [InlineData("image", "image none:1 cannot be pulled", Pod + "nodeName: n1, volumes: [{name: v, image: {reference: 'none:1'}}]}, "
+        + "status: {containerStatuses: [{name: main, state: {waiting: {message: 'the image of volume v: no', reason: ErrImagePull}}}]}}")]
     [InlineData("cannot-start", "cannot start: sorry", Waits + "CreateContainerError}}}]}}")]
     [InlineData("mount", "no folder", Waits + "ContainerCreating}}}]}}", Told + "FailedMount, message: no folder}")]
     [InlineData("sandbox", "no address", Waits + "ContainerCreating}}}]}}", Told + "FailedCreatePodSandBox, message: no address}")]

@@ -134,7 +134,7 @@ internal static class ContainerStatuses
         }
         foreach ((string name, VolumeMemory volume) in context.Memory.Volumes)
         {
-            if (volume.ImageReason.Length > 0) return Waiting(volume.ImageReason, $"the image of volume {name}: {volume.Problem}");
+            if (volume.ImageReason.Length > 0) return Waiting(volume.ImageReason, MessageParts.VolumeImage(name) + volume.Problem);
         }
         return Waiting(pod.Spec.InitContainers.Count > 0 ? "PodInitializing" : "ContainerCreating", "");
     }

@@ -31,6 +31,9 @@ public static class MessageParts
     /// <summary>In the message of a container that waits for its next pull. The last error follows.</summary>
     public static string LastPull(string reason) => $"{reason}: ";
 
+    /// <summary>Begins the message of a container that waits for the image of a volume.</summary>
+    public static string VolumeImage(string volume) => $"the image of volume {volume}: ";
+
     /// <summary>In a refusal by a LimitRange.</summary>
     public static string Per(string limitType) => $"per {limitType}";
 

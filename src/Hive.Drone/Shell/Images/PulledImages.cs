@@ -48,6 +48,9 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
     public static IEnumerable<string> IdsOf(PodView pod) => (pod.Observed?.Containers ?? []).Select(container => container.ImageId)
         .Concat(pod.Memory.Containers.Values.Select(container => container.ImageId).OfType<string>());
 
+    /// <summary>The names of the images in a pod's volumes.</summary>
+    public static IEnumerable<string> MountedBy(PodView pod) => pod.Desired is { } wanted ? PodSpecs.MountedImagesOf(wanted.Pod.Spec) : [];
+
     /// <summary>The images that no pod here uses or will use. The one that was not used for the longest time comes first.</summary>
     public async Task<List<RuntimeImage>> UnusedAsync(CancellationToken cancellation)
     {
@@ -55,8 +58,7 @@ internal sealed class PulledImages(string folder, IContainerRuntime runtime)
         HashSet<string> used = [.. Pods().SelectMany(IdsOf)];
         IEnumerable<string> awaited = Pods().Where(pod => pod is { Desired: not null, Memory.Record.Stage: < PodStage.Running })
             .SelectMany(pod => PodPlanner.AllContainers(pod.Desired!.Pod)).Select(container => container.Image);
-        IEnumerable<string> mounted = Pods().SelectMany(pod => pod.Desired?.Pod.Spec.Volumes ?? [])
-            .Select(volume => volume.Image?.Reference).OfType<string>();
+        IEnumerable<string> mounted = Pods().SelectMany(MountedBy);
         foreach (string name in awaited.Union(mounted).Where(name => ImageReference.TryParse(name, out _)))
         {
             if (await runtime.FindImageAsync(name, cancellation) is { } image) used.Add(image.Id);

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Hive.Drone.Runtimes;
 using Hive.Images;
 using Hive.Images.Pushed;
+using Hive.Objects;
 
 namespace Hive.Drone.Shell;
 
@@ -79,12 +80,13 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
         }
     }
 
-    /// <summary>Removes all versions of an image, also one that was pushed without a record. Returns false if a container has one.</summary>
+    /// <summary>Removes all versions of an image, also one that was pushed without a record. Returns false if a pod has one.</summary>
     public async Task<bool> TryRemoveAsync(string image, CancellationToken cancellation)
     {
         await _changing.WaitAsync(cancellation);
         try
         {
+            if (IsMounted(image)) return false;
             bool isGone = true;
             foreach (ImageVersion version in _versions.Of(image)) isGone &= await TryRemoveAsync(version, cancellation);
             if (!isGone || !shared.Contains(image)) return isGone;
@@ -157,6 +159,9 @@ internal sealed class PushedVersions(string folder, IContainerRuntime runtime, S
         }
         await runtime.RemoveImageAsync(id, cancellation);
     }
+
+    private bool IsMounted(string image) =>
+        Pods().SelectMany(PulledImages.MountedBy).Select(PushedImages.RecordName).Contains(PushedImages.RecordName(image));
 
     private bool IsInUse(string id) => Pods().SelectMany(PulledImages.IdsOf).Contains(id);
 

@@ -25,8 +25,7 @@ public static class PushedImages
     public static IEnumerable<string> NamedBy(HiveObject holder)
     {
         if (PodSpecs.Of(holder) is not { } pod) return [];
-        IEnumerable<string> images = pod.InitContainers.Concat(pod.Containers).Select(container => container.Image);
-        return images.Select(RecordName).OfType<string>();
+        return PodSpecs.ImagesOf(pod).Select(RecordName).OfType<string>();
     }
 
     public static bool IsDigest(string text) => text.Length == DigestPrefix.Length + 64

@@ -44,7 +44,7 @@ internal sealed class InputNotes(CommandContext context, CopyPlan plan, Cancella
             bool Reads(string path) => uses.Any(use => use.Reads(new FieldChange(path, null, null)));
             yield return new Input(uses.Key, $"{uses.Key}", Reads);
         }
-        foreach (string image in pod.InitContainers.Concat(pod.Containers).Select(container => container.Image).Distinct())
+        foreach (string image in PodSpecs.ImagesOf(pod))
         {
             if (PushedImages.RecordName(image) is not { } record) continue;
             ObjectName name = PastWrite.NameOf(KindOf<PushedImage>.Definition, "", record);

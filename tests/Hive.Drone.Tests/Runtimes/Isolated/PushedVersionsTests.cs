@@ -1,3 +1,4 @@
+using Hive.Drone.Pods;
 using Hive.Drone.Runtimes.Process;
 using Hive.Drone.Shell;
 using Hive.Drone.Tests.Images;
@@ -55,6 +56,19 @@ public sealed class PushedVersionsTests : IAsyncLifetime, IDisposable
         Assert.True(await _versions.TryRemoveAsync("shop:1", default));
 
         Assert.Empty(_versions.Blobs.Reserve(version));
+        Assert.NotNull(await _versions.FindInstalledAsync(Image, version, default));
+    }
+
+    [Fact]
+    public async Task Image_that_a_pod_mounts_is_not_removed()
+    {
+        Digest version = await PushAsync("1");
+        var pod = new Pod { Spec = new() { Volumes = [new() { Image = new() { Reference = Image } }] } };
+        var uid = new PodUid("p");
+        _versions.Pods = () => [new PodView(uid, new(uid, pod, default), PodMemory.New, null)];
+
+        Assert.False(await _versions.TryRemoveAsync(Image, default));
+
         Assert.NotNull(await _versions.FindInstalledAsync(Image, version, default));
     }
 
