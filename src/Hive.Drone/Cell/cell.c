@@ -198,6 +198,8 @@ static char *log_path, *exit_path, *state_path, *deadline_path, *work_directory 
 // With crun or runc, the arguments create the container and start_items start it. members_path lists the processes of its control group.
 static char *start_items[MAX_START + 1], *pid_path, *console_path, *members_path, *memory_score; static int start_count;
 static char *attach_path; static int has_input, input_once, has_terminal;
+// The machine's id of the root of a user namespace. Only pipes of a mapped owner can be opened again there, as /dev/stdout.
+static i64 pipe_owner = -1;
 static i64 user = -1, group = -1; static u64 log_limit, start_before;
 
 // A command inside a running container: a person reads what went wrong, and the exit code is a shell's.
@@ -246,6 +248,7 @@ static void read_spec(const char *path) {
         else if (same(k, "overlay")) overlay = NEXT;
         else if (same(k, "network")) network = NEXT;
         else if (same(k, "merged")) merged = NEXT;
+        else if (same(k, "pipe-owner")) pipe_owner = (i64)parse(NEXT);
         else if (same(k, "uid")) user = (i64)parse(NEXT);
         else if (same(k, "gid")) group = (i64)parse(NEXT);
         else if (same(k, "cgroup") && cgroup_count < MAX_CGROUPS) cgroups[cgroup_count++] = NEXT;
@@ -580,6 +583,12 @@ static i64 start_isolated(int report, const int *standard, int nothing) {
     if (!run_runtime(report, start_items, silent)) { kill_all(child); fail(report, "start", -22); }
     return child;
 }
+static void give_pipe(int report, int fd) {
+    enum { EMPTY_PATH = 0x1000 };
+    if (pipe_owner < 0 || fd < 0) return;
+    i64 e = S(SYS_fchownat, fd, "", pipe_owner, pipe_owner, EMPTY_PATH);
+    if (e < 0) fail(report, "pipe", e);
+}
 static void supervise(int report) {
     int in[2] = { -1, -1 }, out[2], err[2]; i64 e;
     S(SYS_setsid); S(SYS_prctl, 36, 1);
@@ -587,6 +596,7 @@ static void supervise(int report) {
     join_groups();
     if ((e = S(SYS_pipe2, out, O_CLOEXEC)) < 0 || (e = S(SYS_pipe2, err, O_CLOEXEC)) < 0) fail(report, "pipe", e);
     if (has_input && !has_terminal && (e = S(SYS_pipe2, in, O_CLOEXEC)) < 0) fail(report, "pipe", e);
+    give_pipe(report, in[0]); give_pipe(report, out[1]); give_pipe(report, err[1]);
     open_log(); if (log_fd < 0) fail(report, log_path, log_fd);
     reserve_file(state_path); reserve_file(exit_path);
     listen_for_clients();

@@ -74,8 +74,13 @@ public sealed class ProcessRuntime : IContainerRuntime
     public Task<string?> FindLackAsync(PodFeatures feature, string handler, CancellationToken cancellation) =>
         _plainFeatures.FindLackAsync(feature, handler, cancellation);
 
-    public IFeatureSource For(Pod pod, IEnumerable<Container> containers) =>
-        !Confinement.IsConfined(pod) && containers.Any(container => _plainImages.Has(container.Image)) ? _plainFeatures : _isolatedFeatures;
+    public IFeatureSource For(Pod pod, IEnumerable<Container> containers)
+    {
+        bool getsOwnUsers = pod.Spec.HostUsers == false && _isolated.IsInstalled
+            && containers.All(container => container.Image != BuiltInImages.Host);
+        if (getsOwnUsers || Confinement.IsConfined(pod)) return _isolatedFeatures;
+        return containers.Any(container => _plainImages.Has(container.Image)) ? _plainFeatures : _isolatedFeatures;
+    }
 
     /// <param name="hasPodNetwork">True if sandboxes have an address and get their own network
     /// namespaces.</param>

@@ -27,7 +27,7 @@ internal sealed record ContainerPlace(string Root, string ControlGroup, Containe
     public IReadOnlyList<MountSpec> DefaultMounts { get; init; } = [];
 
     /// <summary>A mount for each <c>VOLUME</c> of the image. Their targets contain no links.</summary>
-    public IReadOnlyList<MountSpec> ImageVolumes { get; init; } = [];
+    public IReadOnlyList<MountSpec> DeclaredVolumes { get; init; } = [];
 
     /// <summary>Each with its path in the container.</summary>
     public IReadOnlyList<(DeviceFile Device, bool ReadOnly)> Devices { get; init; } = [];

@@ -28,33 +28,32 @@ internal sealed class MappedViews(ContainerId container, PodUsers users)
 
     public string[] OfLayers(IEnumerable<string> layers) => [.. layers.Select(layer => Mapped(layer, "the image"))];
 
-    public ContainerSpec Of(ContainerSpec spec) => spec with { Mounts = [.. spec.Mounts.Select(Of)] };
+    public ContainerSpec OfVolumes(ContainerSpec spec) => spec with { Mounts = [.. spec.Mounts.Select(OfMount)] };
 
     /// <summary>The root and the image's <c>VOLUME</c>s come from <see cref="OfLayers"/>, so their ids are already mapped.</summary>
-    public ContainerPlace Of(ContainerPlace place, ContainerSpec spec)
+    public ContainerPlace OfPlace(ContainerPlace place, ContainerSpec spec)
     {
         var defaults = place.DefaultMounts.ExceptBy(spec.Mounts.Select(mount => mount.Target), mount => mount.Target);
         return place with
         {
             Users = users,
             IsInUserNamespace = true,
-            Root = OfOverlay(place.Root),
-            DefaultMounts = [.. defaults.Select(Of)],
-            ImageVolumes = [.. place.ImageVolumes.Select(mount => mount with { Source = OfOverlay(mount.Source) })],
+            Root = Unmapped(place.Root),
+            DefaultMounts = [.. defaults.Select(OfMount)],
+            DeclaredVolumes = [.. place.DeclaredVolumes.Select(mount => mount with { Source = Unmapped(mount.Source) })],
         };
+    }
+
+    /// <summary>Gives a folder that the drone has created to the pod's root, because the machine's root is unknown in the pod.</summary>
+    public void GiveToPod(string folder)
+    {
+        if (HostCalls.GroupOf(folder) == 0) HostCalls.GiveTo(folder, users.Root);
     }
 
     private static string FolderOf(ContainerId container) => Path.Combine(Parent, Path.GetFileName(container.ToString()));
 
-    private MountSpec Of(MountSpec mount) =>
+    private MountSpec OfMount(MountSpec mount) =>
         mount with { Source = mount.IsImage ? Unmapped(mount.Source) : Mapped(mount.Source, mount.Target) };
-
-    /// <summary>A folder that the drone has created belongs to the machine's root, who is unknown in the pod.</summary>
-    private string OfOverlay(string folder)
-    {
-        if (HostCalls.GroupOf(folder) == 0) HostCalls.GiveTo(folder, users.Root);
-        return Unmapped(folder);
-    }
 
     private string Mapped(string source, string what)
     {

@@ -34,11 +34,12 @@ internal static class OciBundle
         Overlay.Mount(bundle, views?.OfLayers(image.Layers) ?? image.Layers);
         // runc refuses a root whose path has a link, and the data folder may be one.
         string root = RootedPath.Resolve("", Overlay.Merged(bundle));
+        views?.GiveToPod(root);
         var user = ContainerUser.Of(spec, image.Defaults.User, ReadIn(root, "/etc/passwd"), ReadIn(root, "/etc/group"));
         ContainerPlace place = join(new ContainerPlace(root, controlGroup, user)
         {
             DefaultMounts = [.. DefaultMounts(bundle, spec)],
-            ImageVolumes = [.. ImageVolumes(bundle, spec, image.Defaults)],
+            DeclaredVolumes = [.. DeclaredVolumes(bundle, spec, image.Defaults, views)],
             Devices = [.. DevicesOf(spec)],
             AvailableCapabilities = BoundingSet,
             HasSeccomp = KernelFeatures.SeccompLack is null,
@@ -46,7 +47,7 @@ internal static class OciBundle
             IsArm = RuntimeInformation.ProcessArchitecture == Architecture.Arm64,
             IsInUserNamespace = UserNamespace.IsNested,
         });
-        if (views is not null) (spec, place) = (views.Of(spec), views.Of(place, spec));
+        if (views is not null) (spec, place) = (views.OfVolumes(spec), views.OfPlace(place, spec));
         // The configuration contains the variables, which may include secrets.
         WholeFiles.Write(Path.Combine(bundle, OciProgram.Configuration),
             Encoding.UTF8.GetBytes(OciConfiguration.Of(spec, image.Defaults, place).ToJsonString()),
@@ -73,13 +74,14 @@ internal static class OciBundle
         if (File.Exists(Resolver)) yield return new MountSpec(Resolver, Resolver, true, false);
     }
 
-    private static IEnumerable<MountSpec> ImageVolumes(string bundle, ContainerSpec spec, ImageDefaults image)
+    private static IEnumerable<MountSpec> DeclaredVolumes(string bundle, ContainerSpec spec, ImageDefaults image, MappedViews? views)
     {
         string root = Overlay.Merged(bundle);
         string[] covered = [.. KernelFolders, .. spec.Mounts.Select(mount => mount.Target)];
         foreach (string inside in image.Volumes.Select(volume => RootedPath.Resolve(root, volume)).Distinct())
         {
             if (inside.Length == 0 || File.Exists(root + inside) || covered.Any(folder => IsWithin(inside, folder))) continue;
+            CreateFolder(root + inside, views);
             yield return new MountSpec(PrepareVolume(bundle, inside), inside, false, true);
         }
     }
@@ -91,11 +93,19 @@ internal static class OciBundle
     /// </summary>
     private static string PrepareVolume(string bundle, string inside)
     {
-        string folder = Directory.CreateDirectory(Overlay.Merged(bundle) + inside).FullName;
+        string folder = Overlay.Merged(bundle) + inside;
         if (Directory.EnumerateFileSystemEntries(folder).Any()) return folder;
         // This makes the kernel copy the folder to the changes, with its owner.
         File.SetUnixFileMode(folder, File.GetUnixFileMode(folder));
         return Overlay.Changes(bundle) + inside;
+    }
+
+    private static void CreateFolder(string folder, MappedViews? views)
+    {
+        if (Directory.Exists(folder)) return;
+        CreateFolder(Path.GetDirectoryName(folder)!, views);
+        Directory.CreateDirectory(folder);
+        views?.GiveToPod(folder);
     }
 
     private static bool IsWithin(string path, string folder) =>

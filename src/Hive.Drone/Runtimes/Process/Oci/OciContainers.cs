@@ -143,6 +143,7 @@ internal sealed class OciContainers
         string bundle = _paths.Container(id), number = Path.Combine(bundle, OciProgram.ProcessNumber);
         CellSpec cell = CellSpec.Supervising(_paths, id, spec).Add("cwd", bundle).Add("env", "PATH=" + ContainerProgram.UsualPath)
             .Add("pidfile", number).Add("console", OciProgram.Console).Add("members", Path.Combine(groups[0], "cgroup.procs"));
+        if (PodUsers.Of(_paths, spec) is { } users) cell.Add("pipe-owner", FormattableString.Invariant($"{users.Root}"));
         string[] console = spec.Tty ? ["--console-socket", OciProgram.Console] : [];
         string[] create = program.Line(bundle, ["create", "--bundle", bundle, "--pid-file", number, .. console, id.ToString()]);
         foreach (string word in AppArmor.WithoutStacking(bundle, create)) cell.Add("arg", word);

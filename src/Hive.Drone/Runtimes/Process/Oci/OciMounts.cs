@@ -28,7 +28,7 @@ internal static class OciMounts
             .Select(mount => (mount.Target, Entry(mount.Target, mount.Type, mount.Type, mount.Options.Split(','))))
             .Concat(place.DefaultMounts.Where(mount => IsFree(mount.Target)).Concat(spec.Mounts).Select(Bind));
         // The image's volumes come first. A link can lead a volume of the pod into one of them, which must not cover it.
-        var ofImage = place.ImageVolumes.OrderBy(mount => mount.Target.Length).Select(Bind);
+        var ofImage = place.DeclaredVolumes.OrderBy(mount => mount.Target.Length).Select(Bind);
         return Items(ofImage.Concat(all.OrderBy(mount => mount.Target.Count(c => c == '/'))).Select(mount => mount.Entry));
     }
 
