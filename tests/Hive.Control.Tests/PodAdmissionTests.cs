@@ -10,6 +10,21 @@ public sealed class PodAdmissionTests
     private readonly Cluster _cluster = Cluster.Leading();
 
     [Fact]
+    public void Mutating_policy_applies_to_webhook_configurations_but_not_to_policies()
+    {
+        var rule = new NamedRuleWithOperations { Operations = ["CREATE"], ApiGroups = ["*"], ApiVersions = ["*"], Resources = ["*"] };
+        var named = new ObjectMeta { Name = "p" };
+        var policy = new MutatingAdmissionPolicy { Metadata = named, Spec = new() { MatchConstraints = new() { ResourceRules = [rule] } } };
+        _cluster.Put(policy);
+        _cluster.Put(new MutatingAdmissionPolicyBinding { Metadata = named, Spec = new() { PolicyName = "p" } });
+        Admission.AdmissionCall Creation(HiveObject item) =>
+            new(KindCatalog.BuiltIn.Of(item)!, null, item, "", new("ann", []), new ViewReader(_cluster.View, []), "", default);
+
+        Assert.Single(Admission.MutatingPolicies.For(Creation(new MutatingWebhookConfiguration { Metadata = named })));
+        Assert.Empty(Admission.MutatingPolicies.For(Creation(policy)));
+    }
+
+    [Fact]
     public void Validating_policy_judges_the_pod_that_a_mutating_policy_has_changed_once()
     {
         var rule = new NamedRuleWithOperations { Operations = ["CREATE"], ApiGroups = [""], ApiVersions = ["v1"], Resources = ["pods"] };

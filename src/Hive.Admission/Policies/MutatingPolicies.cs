@@ -12,7 +12,9 @@ public static class MutatingPolicies
     public static IReadOnlyList<PolicyInvocation> For(AdmissionCall call)
     {
         // Policies do not apply to policies, so that a wrong one can always be removed.
-        if (call.IsShown || call.IsDelete || call.Kind.Group == "admissionregistration.k8s.io") return [];
+        bool isPolicy = call.New is MutatingAdmissionPolicy or MutatingAdmissionPolicyBinding
+            or ValidatingAdmissionPolicy or ValidatingAdmissionPolicyBinding;
+        if (call.IsShown || call.IsDelete || isPolicy) return [];
         MutatingAdmissionPolicyBinding[] bindings = [.. call.Cluster.All<MutatingAdmissionPolicyBinding>()];
         return bindings.Length == 0 ? [] : InOrder(call, bindings);
     }

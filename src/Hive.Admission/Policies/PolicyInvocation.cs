@@ -39,9 +39,11 @@ public sealed class PolicyInvocation(AdmissionCall call, MutatingAdmissionPolicy
         (string, object?)[] known = PolicyInputs.Variables(call, version, Parameter);
         var variables = new CelVariables(WithObject(document, known));
         var budget = new CelBudget(CelProgram.ObjectUnits);
-        bool matches = AdmissionRequests.Meets(_expressions.Conditions, variables, budget, out string error);
-        _isPassedOver = !matches || error.Length > 0;
-        if (_isPassedOver) return matches ? Failure(error) : null;
+        bool hasFalseCondition = !AdmissionRequests.Meets(_expressions.Conditions, variables, budget, out string error);
+        _isPassedOver = hasFalseCondition || error.Length > 0;
+        // A false condition wins over another one that cannot be evaluated.
+        if (hasFalseCondition) return null;
+        if (error.Length > 0) return Failure(error);
         foreach (NamedProgram mutation in _expressions.Mutations)
         {
             object? result = Evaluate(mutation, WithObject(document, known), budget);

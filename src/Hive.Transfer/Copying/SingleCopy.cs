@@ -111,7 +111,10 @@ internal sealed class SingleCopy(CopyStep step, CopyChoices choices, CopyTarget 
         SavedObject sent = _reduced ?? (isWhole ? CopyForms.Portable(Saved) : CopyForms.Held(Saved));
         if (owners is { Count: > 0 }) sent.Metadata["ownerReferences"] = owners;
         ApiAnswer answer = await target.SendAsync(Requests.Create(sent, isWhole));
+        string? change = answer is { Ok: true, Body: { } created } ? RepeatedMutations.FindChange(sent, created) : null;
+        if (change is not null) Lose(change);
         if (answer.Reason == "AlreadyExists") await MeetAsync();
+        else if (RepeatedMutations.ExplainRefusal(sent, answer) is { } refusal) End(CopyOutcome.Failed, refusal);
         else if (answer.Code == 422 && CopyForms.GiveUpAllocation(sent, answer.Body) is { } loss)
         {
             Lose(loss);
