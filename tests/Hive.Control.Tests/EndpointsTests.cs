@@ -122,6 +122,21 @@ public sealed class EndpointsTests
     }
 
     [Fact]
+    public void Named_port_of_an_init_container_counts_only_for_a_sidecar()
+    {
+        static Container Init(string name, string policy, int port) =>
+            new() { Name = name, RestartPolicy = policy, Ports = [new() { Name = "side", Port = port }] };
+        Container[] inits = [Init("once", RestartPolicy.Never, 81), Init("proxy", RestartPolicy.Always, 82)];
+        _cluster.Put(Samples.Service("web", new ServicePort { Name = "http", Port = 80, TargetPort = "side", Protocol = "TCP" }));
+        Running("a", "10.42.0.1");
+
+        _cluster.Change<Pod>("default", "a", pod => pod with { Spec = pod.Spec with { InitContainers = inits } });
+        _cluster.Settle();
+
+        Assert.Equal(82, Assert.Single(Slices).Ports[0].Port);
+    }
+
+    [Fact]
     public void Slice_has_at_most_100_pods_and_a_change_of_one_pod_writes_one_slice()
     {
         _cluster.Put(Samples.Service("web"));

@@ -144,7 +144,8 @@ public static class ServiceTargets
 
     private static int Named(Pod pod, string name, string protocol)
     {
-        foreach (var container in pod.Spec.Containers.Concat(pod.Spec.InitContainers.Where(one => one.RestartPolicy is not null)))
+        var sidecars = pod.Spec.InitContainers.Where(one => one.RestartPolicy == RestartPolicy.Always);
+        foreach (var container in pod.Spec.Containers.Concat(sidecars))
         {
             foreach (var port in container.Ports)
             {
