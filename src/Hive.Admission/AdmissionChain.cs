@@ -23,6 +23,7 @@ public sealed class AdmissionChain(
     public static AdmissionChain Standard(ServiceNetwork services) => new(
     [
         new NamespaceLifecycle(),
+        new EarlierDrones(),
         new ServiceAccounts(),
         new PodTolerations(),
         new RuntimeClasses(),

@@ -44,6 +44,25 @@ public sealed class DroneVersionTests
         Assert.Equal("a", _cluster.Get<Pod>("default", "p").Spec.NodeName);
     }
 
+    [Theory]
+    [InlineData(Earlier, null)]
+    [InlineData(Current, "a")]
+    public void Existing_workload_gets_a_formerly_dropped_field_only_when_all_drones_know_it(string version, string? expected)
+    {
+        _cluster.Put(NodeOf("first", Current));
+        _cluster.Put(NodeOf("second", version));
+        Deployment stored = Samples.Deployment("web", 1);
+        PodTemplateSpec template = stored.Spec.Template with { Spec = Samples.Spec() with { HostnameOverride = "a" } };
+        Deployment applied = stored with { Spec = stored.Spec with { Template = template } };
+        var call = new AdmissionCall(
+            KindOf<Deployment>.Definition, stored, applied, "", new Writer("ann", []), new ViewReader(_cluster.View, []), "", default);
+
+        Assert.Null(AdmissionChain.Standard(ServiceNetwork.Default).Prepare(call));
+
+        Assert.Equal(expected, PodSpecs.Of(call.New)!.HostnameOverride);
+        Assert.Equal(expected is null, call.Warnings.Any(text => text.Contains("node second", StringComparison.Ordinal)));
+    }
+
     private static Node NodeOf(string name, string version)
     {
         Node node = Samples.Node(name);

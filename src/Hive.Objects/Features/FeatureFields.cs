@@ -3,6 +3,8 @@ namespace Hive.Objects;
 /// <summary>Finds and drops the fields of <see cref="ApiFeatures"/>, at any depth of a built-in object.</summary>
 public static class FeatureFields
 {
+    private static readonly Func<string, bool> EveryPart = _ => true;
+
     /// <summary>The fields of features that a write uses, and that the stored object does not use yet.</summary>
     /// <param name="current">Null for a creation.</param>
     public static IReadOnlyList<(ApiFeature Feature, string Path)> NewIn(object item, object? current)
@@ -13,41 +15,51 @@ public static class FeatureFields
         return before is null ? uses : uses.FindAll(use => !before.Contains(use.Feature));
     }
 
-    /// <summary>Drops the fields of features that are off or misused, unless the stored object uses the feature.</summary>
+    /// <summary>Drops the fields of features that are off, unless the stored object uses them. Also drops misused fields.</summary>
     internal static T DropDisabled<T>(T item, T? current) where T : class
     {
-        var uses = NewIn(item, current);
-        if (uses.Count == 0) return item;
-        HashSet<ApiFeature> dropped = [.. uses.Select(use => use.Feature)];
-        dropped.RemoveWhere(feature => feature.IsOn && FindFault(item, current, feature) is null);
-        return dropped.Count == 0 ? item : (T)Without(TypeSchema.Of(typeof(T)), item, dropped);
+        foreach (Drop drop in DropsOf(item, current))
+        {
+            item = (T)Without(TypeSchema.Of(typeof(T)), item, drop.Feature, drop.IsChosen);
+        }
+        return item;
     }
 
     /// <summary>Says what <see cref="DropDisabled"/> drops, and why.</summary>
-    internal static IEnumerable<string> DropWarnings(object item, object? current)
+    internal static IEnumerable<string> DropWarnings(object item, object? current) =>
+        DropsOf(item, current).SelectMany(drop => drop.Warnings);
+
+    private static Drop[] DropsOf(object item, object? current) =>
+        Find(TypeSchema.Of(item.GetType()), item) is { } uses ? DropsAmong(uses, item, current) : [];
+
+    private static Drop[] DropsAmong(List<(ApiFeature Feature, string Path)> uses, object item, object? current) =>
+        [.. uses.GroupBy(use => use.Feature, use => use.Path).Select(paths => FindDrop(paths.Key, paths, item, current)).OfType<Drop>()];
+
+    /// <summary>Returns null if the write keeps all fields of the feature.</summary>
+    private static Drop? FindDrop(ApiFeature feature, IEnumerable<string> paths, object item, object? current)
     {
-        foreach (var paths in NewIn(item, current).GroupBy(use => use.Feature, use => use.Path))
+        if (feature.IsOn && !KubeletFeatures.FormerlyDropped.Contains(feature)) return null;
+        bool isNew = NewIn(item, current).Any(use => use.Feature == feature);
+        if (!feature.IsOn) return isNew ? new Drop(feature, EveryPart, paths.Select(path => Warning(feature, path))) : null;
+
+        // A pod or Job that lost such a field in an earlier release must still accept its own manifest.
+        if (isNew && current is Pod or Job)
         {
-            if (!paths.Key.IsOn)
-            {
-                foreach (var path in paths) yield return Warning(paths.Key, path);
-            }
-            else if (FindFault(item, current, paths.Key) is { } fault)
-            {
-                yield return $"{string.Join(", ", paths)}: dropped, because Kubernetes would refuse {fault}";
-            }
+            return new Drop(feature, EveryPart, [InPlaceOfRefusal(paths, "to add it to an existing pod or Job")]);
         }
+        IReadOnlyList<StatusCause> faults = MisusedFields.FaultsOf(item, current, feature);
+        if (faults.Count == 0) return null;
+        bool IsFaulty(string part) => MisusedFields.HasFault(faults, part);
+        IEnumerable<string> faulty = paths.Where(path => path.Split('.') is [.., var part, _] && IsFaulty(part));
+        return new Drop(feature, IsFaulty, [InPlaceOfRefusal(faulty, FieldErrors.Describe(faults))]);
     }
 
-    /// <summary>A pod or Job that lost such a field in an earlier release must still accept its own manifest.</summary>
-    private static string? FindFault(object item, object? current, ApiFeature feature) =>
-        current is Pod or Job && KubeletFeatures.FormerlyDropped.Contains(feature)
-            ? "to add it to an existing pod or Job"
-            : KubeletFieldValidation.FindFault(item, feature);
+    private static string InPlaceOfRefusal(IEnumerable<string> paths, string refused) =>
+        $"{string.Join(", ", paths)}: dropped, because Kubernetes would refuse {refused}";
 
     /// <summary>The object without the fields of one feature.</summary>
     public static HiveObject Without(HiveObject item, ApiFeature feature) =>
-        (HiveObject)Without(TypeSchema.Of(item.GetType()), item, [feature]);
+        (HiveObject)Without(TypeSchema.Of(item.GetType()), item, feature, EveryPart);
 
     internal static string Warning(ApiFeature feature, string path) => feature.Lack is { } lack
         ? $"{path}: dropped, because the feature {feature.Name} is off in Hive: {lack}"
@@ -102,14 +114,14 @@ public static class FeatureFields
         }
     }
 
-    private static object Without(TypeSchema schema, object owner, HashSet<ApiFeature> features)
+    private static object Without(TypeSchema schema, object owner, ApiFeature dropped, Func<string, bool> isChosen)
     {
-        if (owner is PodSpec spec && features.Contains(KubeletFeatures.RestartRules)) owner = WithoutRestartPolicies(spec);
-        var copy = schema.Clone(owner is PodSpec pod && features.Contains(KubeletFeatures.ImageVolume) ? WithoutImages(pod) : owner);
+        if (owner is PodSpec pod && KubeletFeatures.FormerlyDropped.Contains(dropped)) return MisusedFields.Without(pod, dropped, isChosen);
+        var copy = schema.Clone(owner);
         foreach (var (field, feature) in schema.FeatureCarriers.Where(carrier => !carrier.Field.IsEmpty(copy)))
         {
-            if (feature is null) field.ChangeObjects(copy, (type, value) => Without(type, value, features));
-            else if (features.Contains(feature)) field.Set(copy, field.Get(schema.Create()));
+            if (feature is null) field.ChangeObjects(copy, (type, value) => Without(type, value, dropped, isChosen));
+            else if (feature == dropped) field.Set(copy, field.Get(schema.Create()));
         }
         return copy;
     }
@@ -122,22 +134,10 @@ public static class FeatureFields
         return [.. places.Select(one => (KubeletFeatures.RestartRules, $"{one.Path}.restartPolicy"))];
     }
 
-    private static PodSpec WithoutRestartPolicies(PodSpec spec) => spec with
-    {
-        Containers = PodContainers.Each(spec.Containers, one => one with { RestartPolicy = null }),
-        InitContainers = PodContainers.Each(spec.InitContainers, one => HasInitPolicy(one) ? one with { RestartPolicy = null } : one),
-    };
-
     private static bool HasPolicy(Container container) => container.RestartPolicy is not null;
 
     private static bool HasInitPolicy(Container container) => container.RestartPolicy is not (null or RestartPolicy.Always);
 
-    // A volume without its source would be an emptyDir, so the whole volume goes, with its mounts.
-    private static PodSpec WithoutImages(PodSpec spec)
-    {
-        var names = spec.Volumes.Where(volume => volume.Image is not null).Select(volume => volume.Name).ToHashSet(StringComparer.Ordinal);
-        spec = spec with { Volumes = [.. spec.Volumes.Where(volume => volume.Image is null)] };
-        return PodContainers.Change(spec,
-            one => one with { VolumeMounts = [.. one.VolumeMounts.Where(mount => !names.Contains(mount.Name))] });
-    }
+    /// <param name="IsChosen">Chooses the parts of a pod that lose the feature, such as <c>containers[1]</c>.</param>
+    private sealed record Drop(ApiFeature Feature, Func<string, bool> IsChosen, IEnumerable<string> Warnings);
 }

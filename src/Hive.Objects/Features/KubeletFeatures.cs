@@ -5,19 +5,22 @@ namespace Hive.Objects;
 /// <summary>The rows of <see cref="ApiFeatures"/> that a node carries out.</summary>
 public static class KubeletFeatures
 {
-    public static ApiFeature ImageVolume { get; } = new("ImageVolume", 35, "Volume.image") { Level = FormatLevel.Sessions };
+    /// <summary>The format level of the first release that stores these fields. It is named after another of its additions.</summary>
+    private const FormatLevel FirstLevel = FormatLevel.Sessions;
+
+    public static ApiFeature ImageVolume { get; } = new("ImageVolume", 35, "Volume.image") { Level = FirstLevel };
 
     /// <summary>It also has each <c>restartPolicy</c> of a container that does not make a sidecar.</summary>
     public static ApiFeature RestartRules { get; } =
         new("ContainerRestartRules", 35, "Container.restartPolicyRules", "EphemeralContainer.restartPolicyRules")
         {
-            Level = FormatLevel.Sessions,
+            Level = FirstLevel,
         };
 
-    public static ApiFeature EnvFiles { get; } = new("EnvFiles", 35, "EnvVarSource.fileKeyRef") { Level = FormatLevel.Sessions };
+    public static ApiFeature EnvFiles { get; } = new("EnvFiles", 35, "EnvVarSource.fileKeyRef") { Level = FirstLevel };
 
     public static ApiFeature HostnameOverride { get; } =
-        new("HostnameOverride", 35, "PodSpec.hostnameOverride") { Level = FormatLevel.Sessions };
+        new("HostnameOverride", 35, "PodSpec.hostnameOverride") { Level = FirstLevel };
 
     public static ApiFeature RestartAll { get; } = new("RestartAllContainersOnContainerExits", 36);
 
