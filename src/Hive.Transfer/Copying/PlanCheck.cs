@@ -68,6 +68,7 @@ internal sealed class PlanCheck
         ApiAnswer answer = await _target.TryAsync(requests.Create(sent, isWhole: false));
         if (answer.Code == 403 && saved.IsRevision) return step.Stopped(CopyAction.Derive);
         if (CopyForms.GiveUpAllocation(sent, answer.Body) is { } loss) return step with { Note = loss };
+        if (RepeatedMutations.ExplainRefusal(sent, answer) is { } refusal) return step.Stopped(CopyAction.Refuse, refusal);
         return answer.Reason == "AlreadyExists" ? step : Judge(step, answer);
     }
 
