@@ -9,7 +9,7 @@ internal static class SizeLimits
     public static async Task RunAsync(StandbyShop shop)
     {
         await shop.AddClaimAsync("plain", kind: "local");
-        await shop.RunWithAsync("plain", "head -c 20000000 /dev/zero >/data/large");
+        await shop.RunWithAsync("plain", "head -c 20000000 /dev/urandom >/data/large");
         await CheckQuotaAsync(shop);
 
         string archive = Path.Combine(shop.Owner.Share, $"{Guid.NewGuid():N}.tar");
