@@ -22,8 +22,8 @@ internal sealed partial class Differences
         {
             return false;
         }
-        // Hive drops a misused field that its earlier releases dropped unchecked.
-        if (!kube.Ok && hive.Warnings.Any(text => text.Contains("because Kubernetes would refuse", StringComparison.Ordinal))) return false;
+        if (!kube.Ok && hive.Warnings.Any(WarningInPlaceOfRefusal().IsMatch)) return false;
+        if (hive.Ok && !kube.Ok && RefusesEmptyList(request, kube.Message)) return false;
         if (kube.Code != hive.Code)
         {
             return Add(request, [$"kube {kube.Code} {(kube.Ok ? "" : kube.Message)}", $"hive {hive.Code} {(hive.Ok ? "" : hive.Message)}"]);
@@ -40,6 +40,15 @@ internal sealed partial class Differences
 
     public void MustBeNone() => Assert.True(_found.Count == 0,
         $"{_found.Count} differences with HIVE_PEER_SEED={Seeds.Number}:\n{string.Join('\n', _found.OrderBy(text => text.Length).Take(MostShown))}");
+
+    /// <summary>Kubernetes forbids a few lists even if they are empty. For Hive, an empty list is absent.</summary>
+    private static bool RefusesEmptyList(string request, string message)
+    {
+        Match forbidden = OnlyForbiddenField().Match(message);
+        string field = forbidden.Groups["field"].Value;
+        string[] emptied = [$"\"{field}\":[]", $".{field}: []"];
+        return forbidden.Success && emptied.Any(edit => request.Contains(edit, StringComparison.Ordinal));
+    }
 
     private static JsonObject Plain(JsonNode body)
     {
@@ -94,6 +103,13 @@ internal sealed partial class Differences
 
     [GeneratedRegex(@"^EndpointSlice\S+ \S+ is invalid: ports\[\d+\]\.port:|is invalid: webhooks\[\d+\]\.clientConfig\.service\.name")]
     private static partial Regex RefusedOnlyByHive();
+
+    /// <summary>Earlier releases accepted these mistakes, so Hive only warns.</summary>
+    [GeneratedRegex("because Kubernetes would refuse|finds its target only with an API group")]
+    private static partial Regex WarningInPlaceOfRefusal();
+
+    [GeneratedRegex(@"is invalid: \w\S*\.(?<field>\w+): Forbidden: ")]
+    private static partial Regex OnlyForbiddenField();
 
     private bool Add(string request, string[] lines)
     {
