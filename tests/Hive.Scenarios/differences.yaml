@@ -28,10 +28,6 @@ deliberate:
   documented: Endpoints that a user wrote stay
   scenarios: endpoints/manual-addresses
   lines: ['adds Endpoints db: .*', 'lacks Requests: DELETE endpoints .*']
-- reason: The pod may have got another node, and nothing is reserved for it any more.
-  documented: A binding clears `nominatedNodeName`
-  scenarios: scheduler/preempts
-  lines: ['lacks Pod b: status.nominatedNodeName .*']
 - reason: A write of the pod would wake the scheduler at once, and it would ask the webhook without a pause.
   documented: A refused binding gives an event, but no condition
   scenarios: scheduler/binding-is-refused
@@ -78,10 +74,6 @@ deliberate:
 - reason: Stopping pods still take room, and the next version of Kubernetes counts them too.
   documented: "`terminatingReplicas`"
   lines: ['adds (Deployment|ReplicaSet) \S+: (status.terminatingReplicas \d+|owner \S+ \S+ status.terminatingReplicas)']
-- reason: Kubernetes does the same from 1.35 on. These recordings are of 1.34 without that gate.
-  documented: A pod gets the zone and region of its node
-  scenarios: endpoints/hints-(follow-the-distribution|need-readiness)
-  lines: ['adds Pod web: metadata.labels.topology.kubernetes.io/zone a']
 - reason: The queens and the drone must agree on it while they cannot talk.
   documented: the annotation `hive.io/fenced`
   lines: ['adds Pod \S+: metadata.annotations.hive.io/fenced false']
