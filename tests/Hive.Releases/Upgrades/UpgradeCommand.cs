@@ -4,8 +4,8 @@ using Hive.EndToEnd.World;
 
 namespace Hive.Releases.Upgrades;
 
-/// <summary>An upgrade of three queens of a release, which run when <paramref name="RunAsync"/> begins.</summary>
-internal sealed record Scene(string Release, int Drones, Func<TestCluster, Task> RunAsync);
+/// <summary>An upgrade of the queens of a release, which run when <paramref name="RunAsync"/> begins.</summary>
+internal sealed record Scene(string Release, int Drones, Func<TestCluster, Task> RunAsync, int Queens = 3);
 
 /// <summary><c>./test upgrade</c>: runs the scenes one after another, and ends with one line of counts.</summary>
 internal static class UpgradeCommand
@@ -15,6 +15,7 @@ internal static class UpgradeCommand
     public static IReadOnlyDictionary<string, Scene> Scenes { get; } = Programs.Releases
         .Select(release => (Name: release, Scene: new Scene(release, 0, RollingUpgrade.RunAsync)))
         .Append((Name: "service", Scene: new Scene(Programs.Last, 1, ServiceScene.RunAsync)))
+        .Append((Name: "workloads", Scene: new Scene("e58f03fe", 1, WorkloadScene.RunAsync, Queens: 1)))
         .Append((Name: "moves", Scene: new Scene(Programs.Last, 0, MoveScene.RunAsync)))
         .Append((Name: "unrecorded", Scene: new Scene("e58f03fe", 0, MoveScene.UpgradeUnrecordedAsync)))
         .ToDictionary(entry => entry.Name, entry => entry.Scene);
@@ -44,7 +45,7 @@ internal static class UpgradeCommand
         {
             // A low number, so that snapshots are taken and sent while the releases are mixed.
             var settings = new JsonObject { ["snapshotEntries"] = 1000 };
-            cluster = await TestCluster.CreateAsync(await Programs.OfAsync(scene.Release), settings, queens: 3, scene.Drones);
+            cluster = await TestCluster.CreateAsync(await Programs.OfAsync(scene.Release), settings, scene.Queens, scene.Drones);
             await cluster.StartAllAsync();
             await scene.RunAsync(cluster);
             return null;
