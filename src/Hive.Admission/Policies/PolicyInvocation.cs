@@ -12,7 +12,6 @@ public sealed class PolicyInvocation(AdmissionCall call, MutatingAdmissionPolicy
     private static readonly ConditionalWeakTable<MutatingAdmissionPolicySpec, MutationExpressions> Compiled = [];
 
     private readonly MutationExpressions _expressions = Compiled.GetValue(policy.Spec, MutationExpressions.Of);
-    private bool _isPassedOver;
 
     /// <summary>True if only the API server can run the policy, because it asks the authorizer.</summary>
     public bool NeedsRights => _expressions.UsesAuthorizer;
@@ -26,7 +25,9 @@ public sealed class PolicyInvocation(AdmissionCall call, MutatingAdmissionPolicy
 
     internal (string Binding, string? Parameter) Key => (binding, Parameter?.Name);
 
-    internal bool RunsAgain => policy.Spec.ReinvocationPolicy == ReinvocationPolicyType.IfNeeded && !_isPassedOver;
+    internal bool RunsAgain => policy.Spec.ReinvocationPolicy == ReinvocationPolicyType.IfNeeded && !IsPassedOver;
+
+    private bool IsPassedOver { get; set; }
 
     private string Author => $"policy '{policy.Name}' with binding '{binding}'";
 
@@ -40,7 +41,7 @@ public sealed class PolicyInvocation(AdmissionCall call, MutatingAdmissionPolicy
         var variables = new CelVariables(WithObject(document, known));
         var budget = new CelBudget(CelProgram.ObjectUnits);
         bool hasFalseCondition = !AdmissionRequests.Meets(_expressions.Conditions, variables, budget, out string error);
-        _isPassedOver = hasFalseCondition || error.Length > 0;
+        IsPassedOver = hasFalseCondition || error.Length > 0;
         // A false condition wins over another one that cannot be evaluated.
         if (hasFalseCondition) return null;
         if (error.Length > 0) return Failure(error);
