@@ -16,6 +16,7 @@ public sealed class DashboardTests
     public async Task Pages_tell_the_truth_from_a_healthy_cluster_to_one_without_a_majority()
     {
         Needs.Root();
+        Needs.Installed("busybox");
         Needs.Installed("chromium-headless-shell", "gcc", "kubectl", Path.Combine(Tool.Installed, "node_modules", "playwright-core"));
         string clients = Path.Combine(Tool.Repository, "tests", "Hive.EndToEnd", "Clients");
         string pictures = Directory.CreateDirectory(Path.Combine(Tool.Repository, "artifacts", "dashboard")).FullName;

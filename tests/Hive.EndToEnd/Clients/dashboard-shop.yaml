@@ -41,7 +41,7 @@ spec:
             - |
               [ "$DATABASE" = db ] || { echo "cannot reach the database $DATABASE"; exit 3; }
               printf '\033[32mINFO\033[0m listening <b>on 8080</b>\n'
-              exec sleep 3000
+              exec busybox httpd -f -p 8080
 ---
 apiVersion: apps/v1
 kind: StatefulSet
