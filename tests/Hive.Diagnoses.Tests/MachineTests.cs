@@ -113,7 +113,7 @@ public sealed class MachineTests
     }
 
     [Fact]
-    public void Planned_restarts_of_a_drone_are_no_failure()
+    public void Planned_restarts_of_a_drone_are_no_trouble()
     {
         HiveObject node = Node($"{{type: Ready, status: 'True', lastTransitionTime: {_world.Stamp}}}");
         for (int restart = 0; restart < 3; restart++)
@@ -121,7 +121,10 @@ public sealed class MachineTests
             _world.Record(EntryType.NodeLost, node);
             _world.SummarizeLast(NodeAbsences.Announced);
         }
-        Expect("node-was-lost", Warning);
+        Assert.Empty(Why(ClusterFacts.None));
+
+        _world.Record(EntryType.NodeLost, node);
+        Assert.Equal("node n1 was lost 1 time in the last 10 min", Expect("node-was-lost", Warning).Cause);
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 namespace Hive.Diagnoses;
 
-/// <summary>A node is ready now, but was lost a moment ago, or again and again.</summary>
+/// <summary>A node is ready now, but was lost a moment ago, or again and again. Planned restarts do not count.</summary>
 internal static class FlappingNodeRule
 {
     private const int ManyLosses = 3;
@@ -15,13 +15,12 @@ internal static class FlappingNodeRule
             TimeSpan back = cluster.Age(node.Status.Conditions.Find("Ready")!.LastTransitionTime);
             if (back > Recently) continue;
             losses ??= LossesOf(cluster, past).ToLookup(entry => entry.Subject!.Name);
-            int count = losses[node.Name].Count();
+            int count = losses[node.Name].Count(loss => loss.Summary != NodeAbsences.Announced);
             if (count == 0) continue;
             string cause = $"node {node.Name} was lost {Words.Count(count, "time")} in the last {Words.Span(Window)}";
-            int unplanned = losses[node.Name].Count(loss => loss.Summary != NodeAbsences.Announced);
-            Finding finding = unplanned >= ManyLosses
+            Finding finding = count >= ManyLosses
                 ? new Finding("node-flapping", cause, "Check its cable, its power and its load, and that no other machine has its address.")
-                : new Finding("node-was-lost", cause, "If that was no restart, check its network.") { Severity = Severity.Warning };
+                : new Finding("node-was-lost", cause, "Check its power and its network.") { Severity = Severity.Warning };
             yield return new Trouble(cluster.NameOf(node), $"back for {Words.Span(back)}", finding);
         }
     }
