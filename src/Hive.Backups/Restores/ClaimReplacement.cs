@@ -53,7 +53,8 @@ internal sealed class ClaimReplacement(KubernetesClient client, ChosenBackup bac
         await _objects.UntilAsync(
             async () => (await _objects.FindAsync<PersistentVolumeClaim>(claim.Namespace, claim.Name))?.Metadata.Uid != claim.Metadata.Uid,
             VolumeObjects.Patience, $"the claim {claim.Name} is still being deleted; delete the pods that name it, and run this again");
-        backup.Reporter.Say($"{claim.Namespace}/{claim.Name}: deleted, with the volume {claim.Spec.VolumeName}");
+        backup.Reporter.Say($"{claim.Namespace}/{claim.Name}: the former claim is deleted. "
+            + $"`hive volume list` shows how long its volume {claim.Spec.VolumeName} is kept.");
         backup.Reporter.Say($"The copy is in the volume {volume.Name}. If the next step fails, repeating this command finishes it.");
         return volume;
     }

@@ -7,12 +7,12 @@ namespace Hive.Objects;
 public static class AcmeSettings
 {
     public static readonly Setting<bool> AcceptTerms = new("acmeAcceptTerms", "false", "true or false",
-        "Accepts the terms of the authority in acmeDirectory. Hive then orders and renews the certificates of Ingresses.",
+        "Accepts the terms of the CA in acmeDirectory. Hive then orders and renews the certificates of Ingresses.",
         (text, out isOn) => (isOn = text == "true") || text == "false")
     { IsForDrones = true };
 
     public static readonly Setting<string> Directory = OidcSettings.Text("acmeDirectory", "https://acme-v02.api.letsencrypt.org/directory",
-        "an https URL", "The directory of the ACME authority. A change orders all certificates again.",
+        "an https URL", "The directory of the ACME CA. A change orders all certificates again.",
         text => OidcSettings.IsWord(text) && Uri.TryCreate(text, UriKind.Absolute, out Uri? url)
             && url is { Scheme: "https", UserInfo: "" });
 
@@ -24,8 +24,8 @@ public static class AcmeSettings
     public static readonly Setting<string> Email = OidcSettings.Text("acmeEmail", "", "a mail address", "The contact of the ACME account.",
         text => text.Length == 0 || (OidcSettings.IsWord(text) && Names.IsMailAddress(text)));
 
-    public static readonly Setting<string> Profile = OidcSettings.Word("acmeProfile", "", "a profile of the authority, such as shortlived",
-        "The kind of certificate that the next orders ask for. Without it, the authority chooses.");
+    public static readonly Setting<string> Profile = OidcSettings.Word("acmeProfile", "", "a profile of the CA, such as shortlived",
+        "The kind of certificate that the next orders ask for. Without it, the CA chooses.");
 
     public static readonly Setting<string> SelfCheck = OidcSettings.Text("acmeSelfCheck", "names", "names or nodes",
         "What the leader calls before it orders: each host by its name, or only the nodes.", text => text is "names" or "nodes");
@@ -45,10 +45,10 @@ public static class AcmeSettings
         entry => DnsForwarder.Read(entry) is { Zone: "" } resolver ? resolver.Server.ToString() : null);
 
     public static readonly Setting<int> OrderLimit = Limit("acmeOrderLimit", "300",
-        "The orders that the authority allows in three hours. Namespaces share them.");
+        "The orders that the CA allows in three hours. Namespaces share them.");
 
     public static readonly Setting<int> DomainLimit = Limit("acmeDomainLimit", "50",
-        "The new certificates that the authority allows for one domain in a week. Its namespaces share them.");
+        "The new certificates that the CA allows for one domain in a week. Its namespaces share them.");
 
     public static ImmutableArray<Setting> All { get; } =
         [AcceptTerms, Directory, Authority, Email, SelfCheck, Hosts, DnsProvider, DnsZones, DnsResolvers, OrderLimit, DomainLimit, Profile];

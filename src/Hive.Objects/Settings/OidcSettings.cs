@@ -17,7 +17,7 @@ public static class OidcSettings
         "The id that the provider has for this cluster. Tokens must have it as an audience.");
 
     public static readonly Setting<string> Authority = Text("oidcAuthority", "", "certificates in PEM, such as \"$(cat ca.crt)\"",
-        "The authority of the provider's certificate. Without it, those of the queen's machine are trusted.", AreCertificates) with
+        "The CA of the provider's certificate. Without it, those of the queen's machine are trusted.", AreCertificates) with
     { Longest = 256 * 1024 };
 
     public static readonly Setting<string> UsernameClaim = Text("oidcUsernameClaim", "sub", "a claim, such as email",

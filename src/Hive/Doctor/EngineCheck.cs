@@ -41,6 +41,8 @@ internal sealed class EngineCheck : ICheck
             RuntimeChoice.Docker => ($"Docker at {place.DockerSocket}", "start or mend Docker, or set another \"runtime\" for the drone"),
             RuntimeChoice.Containerd =>
                 ($"containerd at {place.ContainerdSocket}", "start or mend containerd, or set another \"runtime\" for the drone"),
+            _ when Environment.IsPrivilegedProcess =>
+                ("the process runtime", "install crun or runc, or fix the named cause. Until then, this node runs only built-in images"),
             _ => ("the process runtime", "to run the images of registries, run the drone and this command as root, with crun or runc"),
         };
         string found = string.Join("; ", [$"{drone} takes {runtime}", .. forecast.Notices]);

@@ -127,6 +127,7 @@ internal static class ClusterRestore
         }
         File.Delete(mark);
         Console.WriteLine($"The cluster is restored{(isComplete ? "" : ", except for the data of the claims that wait")}. "
+            + "Its pods are starting; `hive get pods -A` shows them. "
             + "`hive node remove NAME` clears the nodes that will not come back.");
         return 0;
     }

@@ -28,7 +28,7 @@ internal static class RepositoryOptions
             "File with the repository's password (default: the variable RESTIC_PASSWORD or RESTIC_PASSWORD_FILE)"),
         FileOf(RepositoryAccess.SshKey, "For SFTP: file with a private key that has no passphrase"),
         FileOf(RepositoryAccess.KnownHosts, "For SFTP: file with the server's key, from ssh-keyscan"),
-        FileOf(RepositoryAccess.Authority, "For S3: file with the authority of the server's certificate"),
+        FileOf(RepositoryAccess.Authority, "For S3: file with the CA of the server's certificate"),
     ];
 
     public static Command WithCredentials(Command command)

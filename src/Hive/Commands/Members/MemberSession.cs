@@ -141,7 +141,7 @@ internal sealed class MemberSession(CommandContext context, EtcdClient client, s
     {
         if (member.Name.Length == 0) return;
         bool hasEnded = hasAnswered && await RemovedMember.AwaitEndAsync(member, cancellation);
-        if (!hasEnded) Tell($"{member.Name} was not seen to end. It has no vote any more; stop it if it still runs");
+        if (!hasEnded) Tell($"{member.Name} has not confirmed that it stopped. It has no vote any more; stop it if it still runs");
         string unit = SystemdUnits.Instance(SystemdUnits.Queen, member.Name);
         Tell($"If it is installed as a service, run {ShellCommand.Cite($"systemctl disable --now {unit}")} on its machine");
     }
