@@ -68,7 +68,8 @@ internal sealed class LogEndpoint(IContainerRuntime runtime, TimeProvider clock)
         }
         context.Response.ContentType = "text/plain";
         context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
-        await context.Response.StartAsync(context.RequestAborted);
+        // A queen waits only a few seconds for the headers, and StartAsync would keep them until the first line.
+        await context.Response.Body.FlushAsync(context.RequestAborted);
         return context.Response.Body;
     }
 

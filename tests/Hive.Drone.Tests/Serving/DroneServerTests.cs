@@ -48,6 +48,20 @@ public sealed class DroneServerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Log_request_is_answered_before_the_first_line()
+    {
+        _drone.Queens.Put(TestPods.Shell("silent", "exec sleep 600"));
+        await _drone.UntilAsync("running", () => _drone.Queens.StatusOf("silent").Phase == PodPhase.Running);
+        using HttpClient queen = Queen();
+
+        using HttpResponseMessage answer = await queen
+            .GetAsync(Secure("/containerLogs/default/silent/main?follow=true"), HttpCompletionOption.ResponseHeadersRead)
+            .WaitAsync(Poll.Limit);
+
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    [Fact]
     public async Task Task_with_an_id_is_printed_only_once()
     {
         using HttpClient queen = Queen();

@@ -117,7 +117,8 @@ internal sealed class PodRun(KubernetesClient client, PodWatcher watcher, PodCas
     private async Task<string[]> OutputOfAsync(string container)
     {
         var opened = await client.OpenAsync(HttpMethod.Get, $"{Path}/log?container={container}", null, "", "*/*", default);
-        using HttpResponseMessage response = opened.Response ?? throw new IOException(opened.Problem);
+        using HttpResponseMessage? response = opened.Response;
+        if (response is null) return [$"no log: {opened.Problem}"];
         if (!response.IsSuccessStatusCode) return [$"no log: {(int)response.StatusCode}"];
         return (await response.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
