@@ -4,6 +4,7 @@ using Hive.Api.Verbs;
 using Hive.Api.Webhooks;
 using Hive.Objects;
 using Hive.Store;
+using Microsoft.AspNetCore.Http;
 
 namespace Hive.Api.Drones;
 
@@ -65,10 +66,14 @@ internal sealed class DnsForwardEndpoint(ObjectStorage storage, StoreClient stor
         if (denied is not null) return denied;
         Outcome<StoreSnapshot> fresh = await store.FreshAsync(request.Cancellation);
         if (!fresh.TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
-        foreach (Node node in storage.Scan<Node>(at, "").Where(CanForward))
+        StatusError? failure = StatusErrors.Unavailable("the cluster's DNS runs on the nodes, and no node of this release is ready");
+        Node[] ready = [.. storage.Scan<Node>(at, "").Where(CanForward)];
+        foreach (DroneAddress drone in ready.Select(DroneAddress.Of).OfType<DroneAddress>())
         {
-            if (DroneAddress.Of(node) is { } drone) return await tunnel.RunAsync(call, drone, "/portforward/dns");
+            failure = await tunnel.RunAsync(call, drone, "/portforward/dns");
+            bool isNodeUnavailable = failure?.Code == StatusCodes.Status503ServiceUnavailable;
+            if (!isNodeUnavailable) break;
         }
-        return StatusErrors.Unavailable("the cluster's DNS runs on the nodes, and no node of this release is ready");
+        return failure;
     }
 }
