@@ -25,6 +25,34 @@ public sealed class DroneVersionTests
         Assert.Null(Admit(Samples.Spec() with { NodeName = "old" }));
     }
 
+    [Theory]
+    [InlineData(Earlier, false)]
+    [InlineData(Current, true)]
+    public void Ephemeral_container_may_read_a_file_only_on_a_current_node(string version, bool isAccepted)
+    {
+        _cluster.Put(NodeOf("a", version));
+        var running = new Pod { Spec = Samples.Spec() with { NodeName = "a" } };
+        PodSpec debugged = running.Spec with { EphemeralContainers = [new() { Env = SpecWith("EnvFiles").Containers[0].Env }] };
+
+        Assert.Equal(isAccepted, Admit(debugged, running) is null);
+        Assert.Null(Admit(debugged with { ActiveDeadlineSeconds = 1 }, running with { Spec = debugged }));
+    }
+
+    [Theory]
+    [InlineData(Earlier, "process://0.2.0", "")]
+    [InlineData(Earlier, "containerd://2.0.0", "a")]
+    [InlineData(Current, "process://0.3.0", "a")]
+    public void Pod_with_a_user_namespace_avoids_an_earlier_process_runtime(string version, string runtime, string expected)
+    {
+        new Drones(_cluster).Join(NodeOf("a", version, runtime));
+        Pod pod = Samples.Pod("p");
+
+        _cluster.Put(pod with { Spec = pod.Spec with { HostUsers = false } });
+        _cluster.Settle();
+
+        Assert.Equal(expected, _cluster.Get<Pod>("default", "p").Spec.NodeName);
+    }
+
     [Fact]
     public void Pod_that_restarts_all_containers_waits_until_a_node_declares_that()
     {
@@ -63,10 +91,10 @@ public sealed class DroneVersionTests
         Assert.Equal(expected is null, call.Warnings.Any(text => text.Contains("node second", StringComparison.Ordinal)));
     }
 
-    private static Node NodeOf(string name, string version)
+    private static Node NodeOf(string name, string version, string runtime = "")
     {
         Node node = Samples.Node(name);
-        return node with { Status = node.Status with { NodeInfo = new() { KubeletVersion = version } } };
+        return node with { Status = node.Status with { NodeInfo = new() { KubeletVersion = version, ContainerRuntimeVersion = runtime } } };
     }
 
     private static PodSpec SpecWith(string feature) => feature switch
@@ -77,6 +105,6 @@ public sealed class DroneVersionTests
         _ => new() { Containers = [new() { Env = [new() { ValueFrom = new() { FileKeyRef = new() } }] }] },
     };
 
-    private Status? Admit(PodSpec spec) => new DroneVersions().Admit(new AdmissionCall(
-        KindOf<Pod>.Definition, null, new Pod { Spec = spec }, "", new Writer("ann", []), new ViewReader(_cluster.View, []), "", default));
+    private Status? Admit(PodSpec spec, Pod? old = null) => new DroneVersions().Admit(new AdmissionCall(
+        KindOf<Pod>.Definition, old, new Pod { Spec = spec }, "", new Writer("ann", []), new ViewReader(_cluster.View, []), "", default));
 }

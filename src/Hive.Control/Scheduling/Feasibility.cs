@@ -57,7 +57,10 @@ public static class Feasibility
         if (row.Node.Value.Spec.Unschedulable && !ToleratesCordon(shape)) return Verdict.Cordoned;
         if (FirstUntolerated(row, shape) is not null) return Verdict.Taint;
         if (!NodeMatching.Matches(row.Node.Value, shape)) return Verdict.Selector;
-        if (shape.NewestFeature is { } feature && !KubeletFeatures.IsKnownTo(row.Node.Value, feature)) return Verdict.OldDrone;
+        foreach (ApiFeature feature in shape.NewFeatures)
+        {
+            if (!KubeletFeatures.IsKnownTo(row.Node.Value, feature)) return Verdict.OldDrone;
+        }
         return shape.Volumes?.Judge(row.Node.Value) ?? Verdict.Fits;
     }
 

@@ -181,7 +181,8 @@ public sealed class NodeColumns
         if (_rows[slot] is not { } old || !old.Node.Value.Metadata.Labels.Equals(node.Value.Metadata.Labels)
             || !old.Taints.SequenceEqual(row.Taints) || old.Node.Value.Spec.Unschedulable != node.Value.Spec.Unschedulable
             || !old.Node.Value.Status.DeclaredFeatures.SequenceEqual(node.Value.Status.DeclaredFeatures)
-            || old.Node.Value.Status.NodeInfo.KubeletVersion != node.Value.Status.NodeInfo.KubeletVersion)
+            || old.Node.Value.Status.NodeInfo.KubeletVersion != node.Value.Status.NodeInfo.KubeletVersion
+            || old.Node.Value.Status.NodeInfo.ContainerRuntimeVersion != node.Value.Status.NodeInfo.ContainerRuntimeVersion)
         {
             ShowLabels(slot, node.Value.Metadata.Labels);
         }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Hive.Objects;
 
 namespace Hive.Control.Scheduling;
@@ -32,8 +33,7 @@ public sealed class PodShape
         EphemeralBytes = requests.TryGetValue(Ephemeral, out var ephemeral) ? ephemeral.Value : 0;
         Extended = [.. requests.Where(request => request.Key is not (Cpu or Memory or Ephemeral))
             .Select(request => (request.Key, request.Value.Value))];
-        bool hasOwnResources = pod.Spec.Resources?.Requests.Count > 0;
-        NewestFeature = KubeletFeatures.NeededBy(pod.Spec) ?? (hasOwnResources ? ApiFeatures.PodLevelResources : null);
+        NewFeatures = [.. KubeletFeatures.NeededBy(pod.Spec)];
         NodeSelector = pod.Spec.NodeSelector;
         Affinity = pod.Spec.Affinity;
         Tolerations = pod.Spec.Tolerations;
@@ -70,8 +70,8 @@ public sealed class PodShape
 
     public int Priority { get; }
 
-    /// <summary>A feature of the pod that older drones ignore. Null if every drone can run the pod.</summary>
-    public ApiFeature? NewestFeature { get; }
+    /// <summary>The pod's features that an earlier drone may lack.</summary>
+    public ImmutableArray<ApiFeature> NewFeatures { get; }
 
     /// <summary>Required affinity: pods that must be in the same domain.</summary>
     public IReadOnlyList<PodTerm> AffinityTerms { get; }
