@@ -47,6 +47,20 @@ public sealed class NodeRestrictionTests(ApiFixture api) : IClassFixture<ApiFixt
         await ApiFixture.SendAsync(drone, HttpMethod.Get, "/api/v1/namespaces/default/secrets/wanted", null, HttpStatusCode.Forbidden);
     }
 
+    [Fact]
+    public async Task Drone_reads_only_the_namespaces_of_its_pods()
+    {
+        const string Spaces = "/api/v1/namespaces";
+        (HttpClient drone, _) = await RegisterAsync("tenant");
+        await ApiFixture.SendAsync(drone, HttpMethod.Get, $"{Spaces}/default", null, HttpStatusCode.Forbidden);
+
+        await api.PostAsync(Pods, $$$"""{"metadata":{"name":"tenant"},"spec":{"nodeName":"tenant",{{{Containers}}}}}""");
+
+        await ApiFixture.SendAsync(drone, HttpMethod.Get, $"{Spaces}/default", null, HttpStatusCode.OK);
+        await ApiFixture.SendAsync(drone, HttpMethod.Get, $"{Spaces}/kube-system", null, HttpStatusCode.Forbidden);
+        await ApiFixture.SendAsync(drone, HttpMethod.Get, Spaces, null, HttpStatusCode.Forbidden);
+    }
+
     [Theory]
     [InlineData("secrets",
         """ "containers":[{"name":"c","image":"i","env":[{"name":"E","valueFrom":{"secretKeyRef":{"name":"s","key":"k"}}}]}] """)]

@@ -24,6 +24,8 @@ public sealed class NodeRestriction(INodeWorld world)
         ("", "endpoints", "get") or ("", "events", "create" or "update" or "patch") => new(true),
         ("", "services", _) or ("node.k8s.io", "runtimeclasses", _) or ("storage.k8s.io", "csidrivers", _) => new(request.IsRead),
         ("discovery.k8s.io", "endpointslices", _) or ("networking.k8s.io", "ingresses", _) => new(request.IsRead),
+        // The age of a namespace decides whether its pods may use a private image.
+        ("", "namespaces", "get") when world.IsRelated(node, request.Resource, "", request.Name) => new(true),
         // The labels of namespaces decide which routes a Gateway admits.
         (GatewayApi.Group, GatewayApi.Gateways or GatewayApi.Routes or GatewayApi.Grants, _) or ("", "namespaces", _) =>
             new(request.IsRead && world.IsRelated(node, GatewayApi.Classes, "", "")),

@@ -14,6 +14,7 @@ public sealed class StoredNodeWorld(ObjectStorage storage, ServedResources serve
         {
             GatewayApi.Classes => new StoredRoutes(storage, served.Current, at).State.GatewayClasses.Count > 0,
             "pods" => storage.Find<Pod>(at, @namespace, name)?.Value.Spec.NodeName == node,
+            "namespaces" => PodsOf(at, node, name).Any(),
             "volumeattachments" => storage.Find<VolumeAttachment>(at, "", name)?.Value.Spec.NodeName == node,
             "persistentvolumes" => storage.Find<PersistentVolume>(at, "", name) is { } volume && IsClaimed(at, node, volume.Value),
             PodReferences.Secrets when AcmeSecrets.IsReserved(@namespace, name) => name is AcmeSecrets.Hosts or AcmeSecrets.Challenges,
@@ -29,8 +30,12 @@ public sealed class StoredNodeWorld(ObjectStorage storage, ServedResources serve
         volume.Spec.ClaimRef is { } claim && IsReferredTo(at, node, PodReferences.Claims, claim.Namespace, claim.Name);
 
     private bool IsReferredTo(StoreSnapshot at, string node, string resource, string @namespace, string name) =>
-        @namespace.Length > 0 && storage.Scan<Pod>(at, @namespace)
-            .Any(pod => pod.Spec.NodeName == node && !MirrorPod.Is(pod) && PodReferences.Of(pod).Contains((resource, name)));
+        PodsOf(at, node, @namespace).Any(pod => PodReferences.Of(pod).Contains((resource, name)));
+
+    /// <summary>Leaves out mirror pods, because a node creates them itself.</summary>
+    private IEnumerable<Pod> PodsOf(StoreSnapshot at, string node, string @namespace) => @namespace.Length == 0
+        ? []
+        : storage.Scan<Pod>(at, @namespace).Where(pod => pod.Spec.NodeName == node && !MirrorPod.Is(pod));
 
     /// <summary>True if a node needs the Secret to mount the volume. The Secrets of a driver's controller do not count.</summary>
     private static bool Needs(PersistentVolumeSpec volume, string @namespace, string name)

@@ -1,4 +1,5 @@
 using Hive.Drone.Shell;
+using Hive.Objects;
 using Xunit;
 
 namespace Hive.Drone.Tests.Images;
@@ -7,6 +8,8 @@ namespace Hive.Drone.Tests.Images;
 public sealed class PrivateImageTests : IDisposable
 {
     private const string Name = "registry.test/shop:1", Id = "sha256:1";
+
+    private static readonly ImageGrant Shop = new("shop", "hash", new Time(1_800_000_000));
 
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-private-").FullName;
     private readonly Dictionary<string, string> _runtime = [];
@@ -49,7 +52,7 @@ public sealed class PrivateImageTests : IDisposable
 
         await PullAsync();
 
-        Assert.Equal(("shop", "hash"), Assert.Single((await Open().FindGrantsAsync(Id, default))!.Entries));
+        Assert.Equal(Shop, Assert.Single((await Open().FindGrantsAsync(Id, default))!.Entries));
     }
 
     [Fact]
@@ -74,9 +77,18 @@ public sealed class PrivateImageTests : IDisposable
     public void Oldest_namespace_makes_room()
     {
         ImageGrants grants = Enumerable.Range(0, ImageGrants.MostNamespaces + 1)
-            .Aggregate(ImageGrants.None, (sum, number) => sum.With($"n{number}", "hash"));
+            .Aggregate(ImageGrants.None, (sum, number) => sum.With(Shop with { Namespace = $"n{number}" }));
 
-        Assert.Equal((false, true), (grants.HasNamespace("n0"), grants.HasNamespace("n1")));
+        Assert.Null(grants.Find("n0"));
+        Assert.NotNull(grants.Find("n1"));
+    }
+
+    [Fact]
+    public void Pull_of_an_older_pod_keeps_newer_pods_covered()
+    {
+        ImageGrant older = Shop with { NewestPod = Shop.NewestPod.AddSeconds(-1) };
+
+        Assert.Equal(Shop, ImageGrants.None.With(Shop).With(older).Find("shop"));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -87,7 +99,7 @@ public sealed class PrivateImageTests : IDisposable
     {
         PrivateImages images = Open();
         await images.GuardAsync(Name, () => Task.FromResult(_runtime[Name] = Id), default);
-        images.Grant(Id, "shop", "hash");
+        images.Grant(Id, Shop);
         return images;
     }
 }

@@ -37,6 +37,7 @@ public sealed partial class QueensInMemory : IQueenLink
     public SortedDictionary<string, PersistentVolumeClaim> Claims { get; } = new(StringComparer.Ordinal);
     public SortedDictionary<string, PersistentVolume> Volumes { get; } = new(StringComparer.Ordinal);
     public SortedDictionary<string, RuntimeClass> RuntimeClasses { get; } = new(StringComparer.Ordinal);
+    public SortedDictionary<string, Namespace> Namespaces { get; } = new(StringComparer.Ordinal);
     public IReadOnlyList<Event> Events => _events.ToArray();
     public IReadOnlyList<PodStatus> History => [.. _history];
     public IReadOnlyList<string> Removed => _removed.ToArray();
@@ -267,6 +268,7 @@ public sealed partial class QueensInMemory : IQueenLink
     public Task<LinkAnswer<PersistentVolumeClaim>> GetClaimAsync(
         string @namespace, string name, CancellationToken cancellation) => Find(Claims, name);
     public Task<LinkAnswer<PersistentVolume>> GetPersistentVolumeAsync(string name, CancellationToken cancellation) => Find(Volumes, name);
+    public Task<LinkAnswer<Namespace>> GetNamespaceAsync(string name, CancellationToken cancellation) => Find(Namespaces, name);
     public Task<LinkAnswer<RuntimeClass>> GetRuntimeClassAsync(string name, CancellationToken cancellation) => Find(RuntimeClasses, name);
     public Task<LinkAnswer<ImmutableArray<Service>>> ListServicesAsync(string @namespace, CancellationToken cancellation) =>
         Task.FromResult(LinkAnswer<ImmutableArray<Service>>.Of([]));

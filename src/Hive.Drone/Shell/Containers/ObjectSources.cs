@@ -92,4 +92,8 @@ internal sealed class ObjectSources(IQueenLink link, Func<PodFacts> node, Func<s
         }
         return (logins, warnings);
     }
+
+    /// <summary>Asks the queens for the pod's namespace. Returns null if they do not give it.</summary>
+    public async Task<Namespace?> FindNamespaceAsync(Pod pod, CancellationToken cancellation) =>
+        (await link.GetNamespaceAsync(pod.Namespace, cancellation)).Value;
 }

@@ -44,8 +44,8 @@ internal sealed class ImageFetcher(
         recorded.RefreshAsync(order, cancellation);
 
     /// <summary>
-    /// True if the pod may use the node's image without asking the registry. A namespace that has a
-    /// grant needs no Secret, so its containers also start while the queens are away.
+    /// True if the pod may use the node's image without asking the registry. A pod that a grant
+    /// covers needs no other object, so its containers also start while the queens are away.
     /// </summary>
     private async Task<bool> IsUsableAsync(
         Order.EnsureImage order, ImageReference reference, RuntimeImage image, CancellationToken cancellation)
@@ -53,13 +53,28 @@ internal sealed class ImageFetcher(
         if (image.IsBuiltIn) return true;
         if (order.Policy == PullPolicy.Always) return false;
         ImageGrants? grants = await privateImages.FindGrantsAsync(image.Id, cancellation);
-        if (grants is null || order.Of.IsStatic || grants.HasNamespace(order.Of.Namespace)) return true;
+        if (grants is null || order.Of.IsStatic) return true;
+        Pod pod = order.Of.Pod;
+        if (grants.Find(pod.Namespace)?.Covers(pod) == true) return true;
 
-        (PullSecrets secrets, _) = await sources.PullSecretsAsync(order.Of.Pod, cancellation);
-        IEnumerable<string> logins = secrets.For(reference).Select(login => ImageGrants.HashOf(reference, login));
-        if (logins.FirstOrDefault(grants.HasLogin) is not { } accepted) return false;
-        privateImages.Grant(image.Id, order.Of.Namespace, accepted);
+        string? login = await FindAcceptedLoginAsync(pod, reference, grants, cancellation);
+        if (login is null) return false;
+        privateImages.Grant(image.Id, ImageGrant.For(pod, login));
         return true;
+    }
+
+    /// <summary>Finds the hash of an accepted login that the pod's namespace has shown, or that the pod has.</summary>
+    private async Task<string?> FindAcceptedLoginAsync(
+        Pod pod, ImageReference reference, ImageGrants grants, CancellationToken cancellation)
+    {
+        if (grants.Find(pod.Namespace) is { } grant)
+        {
+            Namespace? space = await sources.FindNamespaceAsync(pod, cancellation);
+            if (space is not null && grant.Covers(space)) return grant.Login;
+        }
+        (PullSecrets secrets, _) = await sources.PullSecretsAsync(pod, cancellation);
+        IEnumerable<string> logins = secrets.For(reference).Select(login => ImageGrants.HashOf(reference, login));
+        return logins.FirstOrDefault(grants.HasLogin);
     }
 
     private async Task<OrderOutcome> PullAsync(Order.EnsureImage order, ImageReference reference, CancellationToken cancellation)
@@ -85,16 +100,16 @@ internal sealed class ImageFetcher(
         {
             return OrderOutcome.Retry(ImageReasons.Pull, $"the runtime pulled {order.Reference}, but cannot find it");
         }
-        if (!fromPeer) Record(image.Id, order.Of.Namespace, reference, accepted);
+        if (!fromPeer) Record(image.Id, order.Of.Pod, reference, accepted);
         return new OrderOutcome(OrderResult.Done, Value: image.Id,
             Message: $"Successfully pulled image \"{order.Reference}\" in {took} ({took} including waiting). Image size: {image.Bytes} bytes.");
     }
 
-    private void Record(string id, string @namespace, ImageReference reference, RegistryCredential? login)
+    private void Record(string id, Pod pod, ImageReference reference, RegistryCredential? login)
     {
         pulled.Pulled(id);
         if (login is null) privateImages.Forget(id);
-        else privateImages.Grant(id, @namespace, ImageGrants.HashOf(reference, login));
+        else privateImages.Grant(id, ImageGrant.For(pod, ImageGrants.HashOf(reference, login)));
     }
 
     private static bool HasColonInTag(ImageReference reference) =>

@@ -6,8 +6,8 @@ using Hive.Objects;
 
 namespace Hive.Drone.Shell;
 
-/// <summary>The namespaces that may use one private image, each with the hash of its last accepted login.</summary>
-internal sealed record ImageGrants(ImmutableArray<(string Namespace, string Login)> Entries)
+/// <summary>The namespaces that may use one private image.</summary>
+internal sealed record ImageGrants(ImmutableArray<ImageGrant> Entries)
 {
     /// <summary>The oldest namespace beyond this number must show its login again.</summary>
     public const int MostNamespaces = 1000;
@@ -15,11 +15,7 @@ internal sealed record ImageGrants(ImmutableArray<(string Namespace, string Logi
     public static ImageGrants None { get; } = new([]);
 
     /// <summary>A damaged line grants nothing.</summary>
-    public static ImageGrants Parse(IEnumerable<string> lines)
-    {
-        IEnumerable<string[]> pairs = lines.Select(line => line.Split(' ')).Where(words => words.Length == 2);
-        return new([.. pairs.Select(words => (words[0], words[1]))]);
-    }
+    public static ImageGrants Parse(IEnumerable<string> lines) => new([.. lines.Select(ImageGrant.Parse).OfType<ImageGrant>()]);
 
     public static string HashOf(ImageReference image, RegistryCredential login)
     {
@@ -27,15 +23,19 @@ internal sealed record ImageGrants(ImmutableArray<(string Namespace, string Logi
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
     }
 
-    public bool HasNamespace(string name) => Entries.Any(entry => entry.Namespace == name);
+    public ImageGrant? Find(string space) => Entries.FirstOrDefault(entry => entry.Namespace == space);
 
     public bool HasLogin(string hash) => Entries.Any(entry => entry.Login == hash);
 
-    public ImageGrants With(string @namespace, string login)
+    public ImageGrants With(ImageGrant grant)
     {
-        var others = Entries.Where(entry => entry.Namespace != @namespace);
-        return new([.. others.TakeLast(MostNamespaces - 1), (@namespace, login)]);
+        if (Find(grant.Namespace) is { } former && former.NewestPod > grant.NewestPod)
+        {
+            grant = grant with { NewestPod = former.NewestPod };
+        }
+        var others = Entries.Where(entry => entry.Namespace != grant.Namespace);
+        return new([.. others.TakeLast(MostNamespaces - 1), grant]);
     }
 
-    public string ToText() => string.Concat(Entries.Select(entry => $"{entry.Namespace} {entry.Login}\n"));
+    public string ToText() => string.Concat(Entries.Select(entry => entry.ToLine()));
 }

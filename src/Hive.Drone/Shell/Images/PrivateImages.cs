@@ -73,13 +73,13 @@ internal sealed class PrivateImages
     }
 
     /// <summary>Lets a namespace use an image. An open image stays open.</summary>
-    public void Grant(string id, string @namespace, string login)
+    public void Grant(string id, ImageGrant grant)
     {
         lock (_gate)
         {
             ImageGrants? grants = Read(id);
-            if (grants is null || grants.Entries.Contains((@namespace, login))) return;
-            WholeFiles.Write(FileOf(id), grants.With(@namespace, login).ToText());
+            if (grants is null || grants.Entries.Contains(grant)) return;
+            WholeFiles.Write(FileOf(id), grants.With(grant).ToText());
         }
     }
 

@@ -176,6 +176,9 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
     public Task<LinkAnswer<PersistentVolume>> GetPersistentVolumeAsync(string name, CancellationToken cancellation) =>
         GetAsync<PersistentVolume>($"/api/v1/persistentvolumes/{Uri.EscapeDataString(name)}", cancellation);
 
+    public Task<LinkAnswer<Namespace>> GetNamespaceAsync(string name, CancellationToken cancellation) =>
+        GetAsync<Namespace>($"/api/v1/namespaces/{Uri.EscapeDataString(name)}", cancellation);
+
     public Task<LinkAnswer<RuntimeClass>> GetRuntimeClassAsync(string name, CancellationToken cancellation) =>
         GetAsync<RuntimeClass>($"/apis/node.k8s.io/v1/runtimeclasses/{Uri.EscapeDataString(name)}", cancellation);
 

@@ -42,6 +42,7 @@ public interface IQueenLink : IStorageLink, IAsyncDisposable
     Task WatchAsync(Volumes.SourceName source, Action changed, CancellationToken cancellation);
 
     Task<LinkAnswer<Node>> GetNodeAsync(string name, CancellationToken cancellation);
+    Task<LinkAnswer<Namespace>> GetNamespaceAsync(string name, CancellationToken cancellation);
     Task<LinkAnswer<ConfigMap>> GetConfigMapAsync(string space, string name, CancellationToken cancellation);
     Task<LinkAnswer<Secret>> GetSecretAsync(string space, string name, CancellationToken cancellation);
     Task<LinkAnswer<PersistentVolumeClaim>> GetClaimAsync(string space, string name, CancellationToken cancellation);
