@@ -73,7 +73,7 @@ internal static class EtcdConfigFile
             return;
         }
         // In the file, this duration is a number of nanoseconds.
-        bool isNanoseconds = flag.Key == "experimental-watch-progress-notify-interval" && text.Length > 0 && text.All(char.IsAsciiDigit);
+        bool isNanoseconds = flag.Key == EtcdFlagTable.WatchProgress && text.Length > 0 && text.All(char.IsAsciiDigit);
         flags.Set(flag, isNanoseconds ? text + "ns" : text, source);
     }
 }

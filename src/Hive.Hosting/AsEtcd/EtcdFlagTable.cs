@@ -7,6 +7,8 @@ internal static class EtcdFlagTable
 {
     private const string Experimental = "experimental-";
 
+    public const string WatchProgress = "experimental-watch-progress-notify-interval";
+
     /// <summary>Flags that etcd 3.6 takes with and without the prefix <c>experimental-</c>.</summary>
     private static readonly string[] Renamed =
     [
@@ -22,7 +24,7 @@ internal static class EtcdFlagTable
     [
         .. Of(Honoured, "", "name=default", "config-file", "version=false", "initial-cluster", "initial-cluster-state=new",
             "initial-cluster-token=etcd-cluster", "advertise-client-urls", "max-concurrent-streams", "auth-token-ttl=300",
-            "log-level=info", "experimental-watch-progress-notify-interval"),
+            "log-level=info", WatchProgress),
         .. Of(Honoured, "Hive's files are in its subfolder `hive`", "data-dir"),
         .. Of(Honoured, "`http` and `https`, no Unix sockets", "listen-client-urls=http://localhost:2379", "listen-metrics-urls"),
         .. Of(Honoured, "these addresses and those of `--listen-client-urls` all serve both gRPC and HTTP", "listen-client-http-urls"),
@@ -47,7 +49,7 @@ internal static class EtcdFlagTable
             "auth-token=simple"),
         .. Of(Honoured, "`default`, `stderr`, `stdout` and `systemd/journal` all mean standard error. Files are refused",
             "log-outputs=default"),
-        .. Of(Honoured, "a gate counts as the switch of etcd 3.5 that it replaces. None of these has an effect", EtcdFeatureGates.Flag),
+        .. Of(Honoured, "each gate is checked, and then treated like the switch of etcd 3.5 that it replaces", EtcdFeatureGates.Flag),
 
         .. Of(Unused, "Hive sends a heartbeat every 50 ms, and has its own limits for connections", "heartbeat-interval=100",
             "initial-election-tick-advance=true", "raft-read-timeout=5s", "raft-write-timeout=5s"),

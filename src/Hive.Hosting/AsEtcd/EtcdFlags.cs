@@ -45,6 +45,13 @@ internal sealed class EtcdFlags
     /// <param name="source">How the user wrote the flag, for messages.</param>
     public void Set(EtcdFlag flag, string value, string source)
     {
+        // Earlier releases passed over the variables and keys with the names of 3.6, so a member that has them still starts.
+        bool wasUnknown = flag.Name != flag.Key && source != $"--{flag.Name}";
+        if (wasUnknown && IsMalformed(flag, value))
+        {
+            Warnings.Add($"{source} has no effect, because \"{value}\" is no valid value");
+            return;
+        }
         _given[flag.Key] = (value, source);
         if (value.Length == 0) _given.Remove(flag.Key);
         else if (flag.IsSwitch) _given[flag.Key] = (SwitchValue(value) ?? throw Wrong(flag.Name, "it needs true or false"), source);
@@ -73,13 +80,22 @@ internal sealed class EtcdFlags
     /// <summary>A duration in Go's form, such as <c>1h30m</c>.</summary>
     /// <param name="text">A part of the flag's value. Null: all of it.</param>
     public TimeSpan Span(string name, string? text = null) =>
-        Duration.TryParse(text ?? this[name], out Duration span) && span.Nanoseconds >= 0
-            ? TimeSpan.FromTicks(span.Nanoseconds / TimeSpan.NanosecondsPerTick)
-            : throw Wrong(name, "it needs a duration such as 30s or 1h");
+        ParseSpan(text ?? this[name]) ?? throw Wrong(name, "it needs a duration such as 30s or 1h");
 
     /// <summary>An error that names the flag as the user wrote it, and its value.</summary>
     public UsageException Wrong(string name, string reason) =>
         new($"{(_given.TryGetValue(Known(name).Key, out var given) ? given.Source : "--" + name)} is \"{this[name]}\": {reason}");
+
+    private static bool IsMalformed(EtcdFlag flag, string value)
+    {
+        if (value.Length == 0) return false;
+        if (flag.IsSwitch) return SwitchValue(value) is null;
+        return flag.Key == EtcdFlagTable.WatchProgress && ParseSpan(value) is null;
+    }
+
+    private static TimeSpan? ParseSpan(string text) => Duration.TryParse(text, out Duration span) && span.Nanoseconds >= 0
+        ? TimeSpan.FromTicks(span.Nanoseconds / TimeSpan.NanosecondsPerTick)
+        : null;
 
     private static EtcdFlag Known(string name) => EtcdFlagTable.Find(name) ?? throw Invariant.Fail($"no flag {name}");
 

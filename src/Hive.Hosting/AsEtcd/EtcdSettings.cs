@@ -112,7 +112,7 @@ internal static class EtcdSettings
 
     private static EtcdLimits Limits(EtcdFlags flags)
     {
-        const string Streams = "max-concurrent-streams", Progress = "experimental-watch-progress-notify-interval";
+        const string Streams = "max-concurrent-streams", Progress = EtcdFlagTable.WatchProgress;
         var usual = new EtcdLimits();
         // etcd's shortest interval.
         TimeSpan shortest = TimeSpan.FromMilliseconds(100), progress = flags.Has(Progress) ? flags.Span(Progress) : TimeSpan.Zero;

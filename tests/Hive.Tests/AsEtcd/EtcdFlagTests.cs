@@ -139,6 +139,18 @@ public sealed class EtcdFlagTests : IDisposable
         Assert.Single(Read($"--data-dir={data}", Variable).Warnings);
     }
 
+    [Theory]
+    [InlineData("ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL=5")]
+    [InlineData("ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION=yes")]
+    public void Malformed_variable_with_a_name_of_etcd_3_6_only_gets_a_warning(string variable)
+    {
+        EtcdFlags flags = Read("--name=default", variable);
+
+        Assert.Equal(Server(Read("--name=default")).Limits.WatchProgressInterval, Server(flags).Limits.WatchProgressInterval);
+        Assert.False(flags.IsOn("peer-skip-client-san-verification"));
+        Assert.Contains("no valid value", Assert.Single(flags.Warnings), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Configuration_file_of_etcd_3_6_is_read_unless_it_needs_discovery()
     {
