@@ -9,7 +9,7 @@ public sealed class PrivateImageTests : IDisposable
 {
     private const string Name = "registry.test/shop:1", Id = "sha256:1";
 
-    private static readonly ImageGrant Shop = new("shop", "hash", new Time(1_800_000_000));
+    private static readonly ImageGrant Shop = new("shop", "registry.test/shop", "hash", new Time(1_800_000_000));
 
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-private-").FullName;
     private readonly Dictionary<string, string> _runtime = [];
@@ -53,6 +53,18 @@ public sealed class PrivateImageTests : IDisposable
         await PullAsync();
 
         Assert.Equal(Shop, Assert.Single((await Open().FindGrantsAsync(Id, default))!.Entries));
+    }
+
+    [Theory]
+    [InlineData("registry.test/shop", true)]
+    [InlineData("registry.test/copy", false)]
+    public async Task Only_its_own_repository_opens_an_image(string repository, bool isOpen)
+    {
+        PrivateImages images = await PullAsync();
+
+        images.OpenIfFrom(Id, repository);
+
+        Assert.Equal(isOpen, await images.FindGrantsAsync(Id, default) is null);
     }
 
     [Fact]

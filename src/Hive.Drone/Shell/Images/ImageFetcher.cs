@@ -57,24 +57,24 @@ internal sealed class ImageFetcher(
         Pod pod = order.Of.Pod;
         if (grants.Find(pod.Namespace)?.Covers(pod) == true) return true;
 
-        string? login = await FindAcceptedLoginAsync(pod, reference, grants, cancellation);
-        if (login is null) return false;
-        privateImages.Grant(image.Id, ImageGrant.For(pod, login));
+        ImageGrant? grant = await FindGrantAsync(pod, reference, grants, cancellation);
+        if (grant is null) return false;
+        privateImages.Grant(image.Id, ImageGrant.For(pod, grant.Repository, grant.Login));
         return true;
     }
 
-    /// <summary>Finds the hash of an accepted login that the pod's namespace has shown, or that the pod has.</summary>
-    private async Task<string?> FindAcceptedLoginAsync(
+    /// <summary>Finds a grant of the pod's namespace, or one for a login that the pod has.</summary>
+    private async Task<ImageGrant?> FindGrantAsync(
         Pod pod, ImageReference reference, ImageGrants grants, CancellationToken cancellation)
     {
         if (grants.Find(pod.Namespace) is { } grant)
         {
             Namespace? space = await sources.FindNamespaceAsync(pod, cancellation);
-            if (space is not null && grant.Covers(space)) return grant.Login;
+            if (space is not null && grant.Covers(space)) return grant;
         }
         (PullSecrets secrets, _) = await sources.PullSecretsAsync(pod, cancellation);
         IEnumerable<string> logins = secrets.For(reference).Select(login => ImageGrants.HashOf(reference, login));
-        return logins.FirstOrDefault(grants.HasLogin);
+        return grants.FindByLogin([.. logins]);
     }
 
     private async Task<OrderOutcome> PullAsync(Order.EnsureImage order, ImageReference reference, CancellationToken cancellation)
@@ -108,8 +108,9 @@ internal sealed class ImageFetcher(
     private void Record(string id, Pod pod, ImageReference reference, RegistryCredential? login)
     {
         pulled.Pulled(id);
-        if (login is null) privateImages.Forget(id);
-        else privateImages.Grant(id, ImageGrant.For(pod, ImageGrants.HashOf(reference, login)));
+        if (login is null) privateImages.OpenIfFrom(id, reference.Repository);
+        string hash = login is null ? "" : ImageGrants.HashOf(reference, login);
+        privateImages.Grant(id, ImageGrant.For(pod, reference.Repository, hash));
     }
 
     private static bool HasColonInTag(ImageReference reference) =>

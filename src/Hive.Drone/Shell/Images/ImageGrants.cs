@@ -25,7 +25,9 @@ internal sealed record ImageGrants(ImmutableArray<ImageGrant> Entries)
 
     public ImageGrant? Find(string space) => Entries.FirstOrDefault(entry => entry.Namespace == space);
 
-    public bool HasLogin(string hash) => Entries.Any(entry => entry.Login == hash);
+    public ImageGrant? FindByLogin(IEnumerable<string> hashes) => Entries.FirstOrDefault(entry => hashes.Contains(entry.Login));
+
+    public bool AreAllFrom(string repository) => Entries.All(entry => entry.Repository == repository);
 
     public ImageGrants With(ImageGrant grant)
     {

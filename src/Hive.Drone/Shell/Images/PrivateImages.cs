@@ -39,7 +39,7 @@ internal sealed class PrivateImages
             (await runtime.FindImageAsync(name, cancellation))?.Id;
 
         var images = new PrivateImages(folder, FindIdAsync, pulled.IsKnown);
-        pulled.Removed += images.Forget;
+        pulled.Removed += images.DeleteGrants;
         return images;
     }
 
@@ -83,8 +83,19 @@ internal sealed class PrivateImages
         }
     }
 
-    /// <summary>Deletes the grants of an image that was removed, or that a registry served without a login.</summary>
-    public void Forget(string id)
+    /// <summary>
+    /// Opens an image to all pods, because a repository has served it without a login. Another
+    /// repository than that of the grants proves nothing, because a pull skips the layers that the node has.
+    /// </summary>
+    public void OpenIfFrom(string id, string repository)
+    {
+        lock (_gate)
+        {
+            if (Read(id)?.AreAllFrom(repository) == true) File.Delete(FileOf(id));
+        }
+    }
+
+    private void DeleteGrants(string id)
     {
         lock (_gate)
         {
@@ -105,7 +116,7 @@ internal sealed class PrivateImages
             string? id = await _findId(note.Name, cancellation);
             lock (_gate)
             {
-                if (id is not null && id != note.FormerId) Close(id);
+                if (id is not null && id != note.FormerId) CloseIfNew(id);
                 if (!hadEnded) continue;
                 File.Delete(note.File);
                 _notes = _notes.Remove(note);
@@ -113,7 +124,7 @@ internal sealed class PrivateImages
         }
     }
 
-    private void Close(string id)
+    private void CloseIfNew(string id)
     {
         if (_isKnown(id) || File.Exists(FileOf(id))) return;
         WholeFiles.Write(FileOf(id), ImageGrants.None.ToText());
