@@ -119,6 +119,9 @@ public sealed class AdmissionCall(
     /// <summary>True if a policy was left out, because the call has no <see cref="Rights"/>.</summary>
     internal bool AwaitsRights { get; set; }
 
+    /// <summary>How often mutating policies have run for this call.</summary>
+    public int PolicyRuns { get; internal set; }
+
     /// <summary>Annotations for the audit log.</summary>
     public SortedDictionary<string, string> Annotations { get; } = new(StringComparer.Ordinal);
 

@@ -51,6 +51,12 @@ public sealed record ControlLimits
     public int WritesPerPlan { get; init; } = 256;
 
     /// <summary>
+    /// Runs of mutating policies after which a plan creates no further pod. Each takes about a
+    /// millisecond, during which other keys wait.
+    /// </summary>
+    public int PolicyRunsPerPlan { get; init; } = 64;
+
+    /// <summary>
     /// Maximum number of runs of one key within a second of log time. Above it the key must pause,
     /// so that a controller that works against itself cannot fill the log.
     /// </summary>

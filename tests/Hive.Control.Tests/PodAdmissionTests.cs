@@ -51,6 +51,26 @@ public sealed class PodAdmissionTests
         Assert.Equal(["x", "x"], _cluster.View.All<Pod>().Select(pod => pod.Value.Spec.Hostname));
     }
 
+    [Fact]
+    public void Many_mutating_policies_divide_the_pods_among_several_plans()
+    {
+        var rule = new NamedRuleWithOperations { Operations = ["CREATE"], ApiGroups = [""], ApiVersions = ["v1"], Resources = ["pods"] };
+        var pods = new MatchResources { ResourceRules = [rule] };
+        _cluster.Put(new MutatingAdmissionPolicy { Metadata = new() { Name = "p" }, Spec = new() { MatchConstraints = pods } });
+        for (int i = 0; i < 32; i++)
+        {
+            _cluster.Put(new MutatingAdmissionPolicyBinding { Metadata = new() { Name = $"b{i}" }, Spec = new() { PolicyName = "p" } });
+        }
+        ReplicaSet set = Samples.ReplicaSet("web", 6);
+        // No later write changes the revision of a pod that names its node.
+        PodTemplateSpec template = set.Spec.Template with { Spec = set.Spec.Template.Spec with { NodeName = "n1" } };
+
+        _cluster.Put(set with { Spec = set.Spec with { Template = template } });
+        _cluster.Settle();
+
+        Assert.Equal([2, 2, 2], _cluster.View.All<Pod>().CountBy(pod => pod.ModifiedAt).Select(plan => plan.Value));
+    }
+
     [Theory]
     [InlineData(null, "a")]
     [InlineData("own", "own")]

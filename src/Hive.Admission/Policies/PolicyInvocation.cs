@@ -25,8 +25,10 @@ public sealed class PolicyInvocation(AdmissionCall call, MutatingAdmissionPolicy
 
     internal (string Binding, string? Parameter) Key => (binding, Parameter?.Name);
 
+    /// <summary>Also true without a <see cref="Run"/>, because a controller's plan may have made the first run.</summary>
     internal bool RunsAgain => policy.Spec.ReinvocationPolicy == ReinvocationPolicyType.IfNeeded && !IsPassedOver;
 
+    /// <summary>True after a run in which the match conditions did not hold.</summary>
     private bool IsPassedOver { get; set; }
 
     private string Author => $"policy '{policy.Name}' with binding '{binding}'";
@@ -34,6 +36,7 @@ public sealed class PolicyInvocation(AdmissionCall call, MutatingAdmissionPolicy
     /// <summary>Makes the policy's changes. Returns null if the write may continue.</summary>
     public Status? Run(out ObjectChange change)
     {
+        call.PolicyRuns++;
         change = new ObjectChange(call, version, Author);
         if (BindingProblem is not null) return Failure($"failed to configure binding: {BindingProblem}", StatusReason.Forbidden);
         JsonObject document = change.Shown ?? throw Invariant.Fail("a mutating policy got a deletion");

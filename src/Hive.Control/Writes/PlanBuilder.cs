@@ -39,6 +39,7 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     private readonly SortedSet<string> _asks = new(StringComparer.Ordinal);
     private LogTime? _lookAgainAt;
     private long _bytes;
+    private int _policyRunsOfPods;
 
     /// <summary>Only the first <see cref="_counted"/> are in <see cref="_bytes"/>. Most plans end before their size is needed.</summary>
     private readonly List<HiveObject> _replacements = [];
@@ -57,6 +58,9 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
     /// True if the plan has reached its maximum size. The rest follows in the next reconcile.
     /// </summary>
     public bool IsFull => _writes.Count >= ControlLimits.Default.WritesPerPlan || CountBytes() >= ControlLimits.Default.PlanBytes;
+
+    /// <summary>False if the plan is full, or if its pods have used up its runs of mutating policies.</summary>
+    public bool HasRoomForPod => !IsFull && _policyRunsOfPods < ControlLimits.Default.PolicyRunsPerPlan;
 
     /// <summary>True if the writes do not depend on each other. A refusal then cancels only its own write.</summary>
     public bool IsDivisible { get; init; }
@@ -157,7 +161,11 @@ public sealed class PlanBuilder(IView view, Stamp now, string component)
         _bumps.UnionWith(call.Bumps);
         int bytes = sibling?.Bytes ?? ObjectCodec.Encode(call.New).Length;
         _bytes += bytes;
-        if (value is Pod pod) _lastPod = (pod, owners, bytes);
+        if (value is Pod pod)
+        {
+            _lastPod = (pod, owners, bytes);
+            _policyRunsOfPods += call.PolicyRuns;
+        }
         _created.Add(call.New);
         if (WebhookOrder.IsNeeded(call)) _forWebhooks.Add(key);
         Add(new Write.Create(key, call.New, value) { Writer = Writer });

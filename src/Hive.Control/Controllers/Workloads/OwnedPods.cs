@@ -75,7 +75,7 @@ public sealed class OwnedPods
     /// </summary>
     public bool MayCreate(PodTemplateSpec template)
     {
-        if (_plan.IsFull)
+        if (!_plan.HasRoomForPod)
         {
             _plan.LookAgainNow();
             return false;
