@@ -49,6 +49,7 @@ public sealed class AdmissionChain(
         new AdmissionPolicies(),
         new CustomFinalizers(),
         new RolloutOverlapWarning(),
+        new RestartPolicyWarning(),
         new MemberPortWarning(),
         new SubresourceWarnings(),
     ],
@@ -117,7 +118,10 @@ public sealed class AdmissionChain(
     /// </summary>
     public Status? Check(AdmissionCall call) => checks.Select(check => check.Admit(call)).FirstOrDefault(refused => refused is not null);
 
-    /// <summary>Runs the mutating policies in a controller's plan, so that quotas and checks judge the changed object.</summary>
+    /// <summary>
+    /// Runs the mutating policies in a controller's plan, so that quotas and checks judge the changed object.
+    /// A plan cannot ask the authorizer. So the API server runs the policies that do, when it reviews the plan.
+    /// </summary>
     private Status? Mutate(AdmissionCall call)
     {
         HiveObject before = call.New;

@@ -30,7 +30,7 @@ internal sealed partial class Differences
         }
         if (!kube.Ok) return true;
         static JsonNode Warned(ApiAnswer answer) =>
-            string.Join(", ", answer.Warnings.Where(text => !text.Contains(" pods are requested, but ", StringComparison.Ordinal))
+            string.Join(", ", answer.Warnings.Where(text => !OwnWarning().IsMatch(text))
                 .Where(text => !text.Contains(": dropped, because ", StringComparison.Ordinal))
                 .Select(text => text.Split(": ")[0]).Distinct().Order());
         return Add(request, [.. Between(Plain(kube.Body!), Plain(hive.Body!), ""), .. Between(Warned(kube), Warned(hive), "warnings")]);
@@ -103,6 +103,10 @@ internal sealed partial class Differences
 
     [GeneratedRegex(@"^EndpointSlice\S+ \S+ is invalid: ports\[\d+\]\.port:|is invalid: webhooks\[\d+\]\.clientConfig\.service\.name")]
     private static partial Regex RefusedOnlyByHive();
+
+    /// <summary>Advice that only Hive gives.</summary>
+    [GeneratedRegex(" pods are requested, but | has its own restartPolicy ")]
+    private static partial Regex OwnWarning();
 
     /// <summary>Earlier releases accepted these mistakes, so Hive only warns.</summary>
     [GeneratedRegex("because Kubernetes would refuse|finds its target only with an API group")]

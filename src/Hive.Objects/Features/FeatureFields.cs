@@ -47,10 +47,15 @@ public static class FeatureFields
         {
             return new Drop(feature, EveryPart, [InPlaceOfRefusal(paths, "to add it to an existing pod or Job")]);
         }
+        return FindMisuse(feature, paths, item, current);
+    }
+
+    private static Drop? FindMisuse(ApiFeature feature, IEnumerable<string> paths, object item, object? current)
+    {
         IReadOnlyList<StatusCause> faults = MisusedFields.FaultsOf(item, current, feature);
         if (faults.Count == 0) return null;
         bool IsFaulty(string part) => MisusedFields.HasFault(faults, part);
-        IEnumerable<string> faulty = paths.Where(path => path.Split('.') is [.., var part, _] && IsFaulty(part));
+        IEnumerable<string> faulty = paths.Where(path => IsFaulty(MisusedFields.PartOf(path)));
         return new Drop(feature, IsFaulty, [InPlaceOfRefusal(faulty, FieldErrors.Describe(faults))]);
     }
 

@@ -84,9 +84,9 @@ public static class KubeletFeatures
     private static bool RestartsAll(Container container) =>
         container.RestartPolicyRules.Any(rule => rule.Action == ContainerRestartRuleAction.RestartAllContainers);
 
-    private static bool HasOwnRules(Container container) => container.RestartPolicy is not null;
+    internal static bool HasOwnRules(Container container) => container.RestartPolicy is not null;
 
-    private static bool HasOwnInitRules(Container init) =>
+    internal static bool HasOwnInitRules(Container init) =>
         init.RestartPolicy is not (null or RestartPolicy.Always) || init.RestartPolicyRules.Count > 0;
 
     private static bool ReadsFile(PodSpec pod) =>

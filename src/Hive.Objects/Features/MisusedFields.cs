@@ -6,13 +6,20 @@ namespace Hive.Objects;
 /// </summary>
 internal static class MisusedFields
 {
-    /// <summary>Finds the faults that a write brings. A stored object that already has one keeps its fields.</summary>
+    /// <summary>Finds the faults for which a write loses fields. Validation judges all others.</summary>
     public static IReadOnlyList<StatusCause> FaultsOf(object item, object? current, ApiFeature feature)
     {
         IReadOnlyList<StatusCause> faults = KubeletFieldValidation.FaultsOf(item, feature);
         if (faults.Count == 0 || current is null) return faults;
-        return KubeletFieldValidation.FaultsOf(current, feature).Count > 0 ? [] : faults;
+        bool wasFaulty = KubeletFieldValidation.FaultsOf(current, feature).Count > 0;
+        IEnumerable<string> faulty = PartsWith(feature, item).Where(part => HasFault(faults, part.Path)).Select(part => part.Name);
+        // A typo must not remove a field that works.
+        bool breaksStoredPart = PartsWith(feature, current).Any(part => faulty.Contains(part.Name));
+        return wasFaulty || breaksStoredPart ? [] : faults;
     }
+
+    /// <summary>The part of the pod that has a field: <c>volumes[1]</c> for <c>spec.volumes[1].image</c>.</summary>
+    public static string PartOf(string field) => field.Split('.') is [.., var part, _] ? part : "";
 
     /// <summary>True if a fault lies in this part of the pod, such as <c>containers[1]</c>.</summary>
     public static bool HasFault(IReadOnlyList<StatusCause> faults, string part) =>
@@ -24,6 +31,19 @@ internal static class MisusedFields
         if (feature == KubeletFeatures.ImageVolume) return WithoutImages(spec, isChosen);
         if (feature == KubeletFeatures.RestartRules) return WithoutRestartRules(spec, isChosen);
         return feature == KubeletFeatures.HostnameOverride ? spec with { HostnameOverride = null } : spec;
+    }
+
+    private static IEnumerable<(string Path, string Name)> PartsWith(ApiFeature feature, object item)
+    {
+        if (item is not HiveObject whole || PodSpecs.Of(whole) is not { } spec) return [];
+        if (feature == KubeletFeatures.HostnameOverride) return spec.HostnameOverride is null ? [] : [("spec", "")];
+        if (feature == KubeletFeatures.ImageVolume)
+        {
+            return spec.Volumes.At("volumes").Where(one => one.Item.Image is not null).Select(one => (one.Path, one.Item.Name));
+        }
+        var main = spec.Containers.At("containers").Where(one => KubeletFeatures.HasOwnRules(one.Item));
+        var init = spec.InitContainers.At("initContainers").Where(one => KubeletFeatures.HasOwnInitRules(one.Item));
+        return main.Concat(init).Select(one => (one.Path, one.Item.Name));
     }
 
     private static PodSpec WithoutRestartRules(PodSpec spec, Func<string, bool> isChosen)
