@@ -29,6 +29,8 @@ public static class StandbyLimits
 
     public const int UndoPoints = 10;
 
+    public const int PendingRollbackSeconds = 24 * 3600;
+
     public const int HourlySnapshots = 24;
 
     /// <summary>After a restore, the serial rises beyond the records that only former standbys have seen.</summary>

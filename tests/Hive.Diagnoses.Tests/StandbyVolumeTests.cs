@@ -41,13 +41,36 @@ public sealed class StandbyVolumeTests
         Assert.Empty(Why(Well with { LastFailover = failover with { UnixSeconds = now - 90_000 } }));
     }
 
-    private IReadOnlyList<Diagnosis> Why(StandbyRecord record)
+    [Fact]
+    public void Interrupted_rollback_says_how_to_finish()
     {
-        HiveObject claim = _world.Put("{kind: PersistentVolumeClaim, metadata: {name: c}, spec: {volumeName: v}, status: {phase: Bound}}");
+        long now = _world.Now.ToUnixTimeSeconds();
+        var pending = new PendingRollback(new SnapshotId(7, 1, 5), "417", now - 60);
+
+        Diagnosis found = Assert.Single(Why(Well with { PendingRollback = pending }));
+
+        Assert.Matches("--to 417.*hive volume rollback c -n .* --to 7-1-5", found.Remedy);
+        Assert.Empty(Why(Well with { PendingRollback = pending with { UnixSeconds = now } }));
+        Assert.Empty(Why(Well with { PendingRollback = pending, Change = new(StandbyChangeKind.Rollback) }));
+    }
+
+    [Theory]
+    [InlineData(89, null)]
+    [InlineData(91, "claim-outgrown")]
+    public void Claim_that_is_nearly_full_is_a_warning(int mebibytes, string? rule) =>
+        Assert.Equal(rule, Why(Well, new FolderSize("n1", "v", mebibytes << 20)).SingleOrDefault()?.Rule);
+
+    private IReadOnlyList<Diagnosis> Why(StandbyRecord record, params FolderSize[] folders)
+    {
+        HiveObject claim = _world.Put("{kind: PersistentVolumeClaim, metadata: {name: c}, "
+            + "spec: {volumeName: v, resources: {requests: {storage: 100Mi}}}, status: {phase: Bound}}");
         _world.Put($$"""
             {kind: PersistentVolume, metadata: {name: v, annotations: {hive.io/standby: '{{StandbyJson.Write(record)}}'} },
-              spec: {csi: {driver: hive.io/local, volumeHandle: v}, claimRef: {namespace: {{claim.Metadata.Namespace}}, name: c} } }
+              spec: {csi: {driver: hive.io/local, volumeHandle: v}, claimRef: {namespace: {{claim.Metadata.Namespace}}, name: c},
+                nodeAffinity: {required:
+                  {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [n1]}]}]} } } }
             """);
-        return Diagnoser.Examine(new ClusterView(_world, _world.Now), _world).Diagnoses;
+        var volumes = new VolumeFacts { Folders = folders.ToLookup(folder => folder.Name) };
+        return Diagnoser.Examine(new ClusterView(_world, _world.Now) { Facts = new() { Volumes = volumes } }, _world).Diagnoses;
     }
 }

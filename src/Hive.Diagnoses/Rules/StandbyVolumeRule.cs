@@ -5,6 +5,9 @@ internal static class StandbyVolumeRule
 {
     private const int LongestProblem = 600;
 
+    /// <summary>A running command orders the rollback of the files within this time.</summary>
+    private const int RollbackSeconds = 30;
+
     /// <summary>Explains a pod that waits for such a volume.</summary>
     public static Finding? Examine(PodCase pod)
     {
@@ -30,6 +33,10 @@ internal static class StandbyVolumeRule
                 yield return new Trouble(name, "cannot be used", Unusable(cluster, claim, outage));
             }
             if (record.Problem is { StopsPods: false } risk) yield return new Trouble(name, "is not protected", Unprotected(claim, risk));
+            if (FindInterruptedRollback(cluster, claim, record) is { } rollback)
+            {
+                yield return new Trouble(name, "has not gone back with its objects", rollback);
+            }
             if (record.LastFailover is { } last && cluster.Now.ToUnixTimeSeconds() - last.UnixSeconds < DiagnosisLimits.Habit.TotalSeconds)
             {
                 yield return new Trouble(name, "went back in a failover", WentBack(claim, volume, last));
@@ -62,6 +69,17 @@ internal static class StandbyVolumeRule
 
         // The deadline is the end of the loss that its class allows.
         return new Finding("standby-late", cause, Remedy) { Severity = Severity.Warning, HasDeadline = true };
+    }
+
+    private static Finding? FindInterruptedRollback(ClusterView cluster, PersistentVolumeClaim claim, StandbyRecord record)
+    {
+        if (record.PendingRollback is not { UnixSeconds: { } began } pending) return null;
+        bool isUnderWay = record.Change is not null || cluster.Now.ToUnixTimeSeconds() - began < RollbackSeconds;
+        if (isUnderWay) return null;
+
+        string cause = $"a rollback with --with-data has ended before claim {claim.Name} went back to {pending.Goal.Taken}";
+        string remedy = $"{pending.DescribeRemedy(claim.Namespace, claim.Name)}. Otherwise this warning ends after a day.";
+        return new Finding("standby-rollback", cause, remedy) { Severity = Severity.Warning, HasDeadline = true };
     }
 
     private static Finding WentBack(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFailover failover)

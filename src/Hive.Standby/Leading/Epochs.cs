@@ -7,7 +7,7 @@ public static class Epochs
     public static StandbyRecord FromFolder(StandbyRecord record, string node)
     {
         StandbyRecord next = Begin(record, node, start: null);
-        return next with { Origin = next.Epoch, UndoPoints = [] };
+        return next with { Origin = next.Epoch, UndoPoints = [], PendingRollback = null };
     }
 
     /// <summary>The standby has all writes, and the two nodes exchange their roles.</summary>
@@ -26,7 +26,7 @@ public static class Epochs
     internal static StandbyRecord AfterRollback(StandbyRecord record, SnapshotId goal, SnapshotId final)
     {
         Invariant.Check(final.Epoch == record.Epoch);
-        StandbyRecord next = Begin(record, record.Primary, goal) with { Final = final };
+        StandbyRecord next = Begin(record, record.Primary, goal) with { Final = final, PendingRollback = null };
         return RolloutWatch.Add(next, new UndoPoint(final, 0, 0));
     }
 

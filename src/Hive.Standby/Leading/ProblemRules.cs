@@ -26,12 +26,7 @@ internal static class ProblemRules
     {
         StandbyRecord record = volume.Record;
         ReplicaReport? primary = volume.ReportOf(record.Primary);
-        if (record.IsUnconfirmed)
-        {
-            string doubt = $"the cluster was restored, and {RestoreRules.FindMissingWitness(volume)} has not said which copy is the newest";
-            bool isUsable = primary is { IsBroken: false } && (primary.HasImage || primary.HasFolder || !record.IsStarted);
-            return Outage(group, doubt, isUsable ? record.Primary : FailoverRules.FindOffer(volume, group));
-        }
+        if (record.IsUnconfirmed) return ExplainDoubt(volume, group);
         if (!group.PrimaryNode.IsFenced && !volume.IsAiling)
         {
             bool podsWait = !record.IsStarted || record.Change is not null;
@@ -49,6 +44,20 @@ internal static class ProblemRules
         return Outage(group, $"{cause}, and the failover waits, because {obstacle}", offer);
     }
 
+    private static StandbyProblem ExplainDoubt(VolumeStanding volume, VolumeGroup group)
+    {
+        string? witness = RestoreRules.FindMissingWitness(volume);
+        string? offer = CanPrimaryGoOn(volume) ? volume.Record.Primary : FailoverRules.FindOffer(volume, group);
+        return Outage(group, $"the cluster was restored, and {witness} has not said which copy is the newest", offer);
+    }
+
+    private static bool CanPrimaryGoOn(VolumeStanding volume)
+    {
+        if (volume.ReportOf(volume.Record.Primary) is not { IsBroken: false } primary) return false;
+        bool hasData = primary.HasImage || primary.HasFolder;
+        return hasData || !volume.Record.IsStarted;
+    }
+
     private static StandbyProblem Outage(VolumeGroup group, string text, string? offer)
     {
         if (offer is not null && FailoverRules.DescribeLoss(group, offer) is { } loss) text += $". {loss}";
@@ -60,15 +69,28 @@ internal static class ProblemRules
         StandbyRecord record = volume.Record;
         if (!record.IsStarted || record.IsEnded) return null;
 
-        bool isUnwell = group.Now - volume.Watch.WellAt > StandbyLimits.LateAfterSeconds;
-        bool isLate = record.HasCopy
-            ? record.LateSince is not null
-            : group.Now - volume.Watch.ProtectedAt > StandbyLimits.LateAfterSeconds;
-        bool wasKnown = record.Problem is { StopsPods: false } && (!record.HasCopy || volume.ReportOf(record.Standby) is null);
-        if (isUnwell || isLate || wasKnown) return ExplainLag(volume, group);
+        if (IsStandbyLate(volume, group) || DoesWarningStay(volume)) return ExplainLag(volume, group);
         if (group.Obstacle is { } obstacle && record.Change is null) return $"it cannot fail over, because {obstacle}";
         string? troubled = record.Nodes.FirstOrDefault(node => volume.ReportOf(node)?.Problem is not null);
         return troubled is null ? null : $"on {troubled}, {volume.ReportOf(troubled)!.Problem}";
+    }
+
+    private static bool IsStandbyLate(VolumeStanding volume, VolumeGroup group)
+    {
+        bool IsLongAgo(long time) => group.Now - time > StandbyLimits.LateAfterSeconds;
+
+        if (IsLongAgo(volume.Watch.WellAt)) return true;
+        if (volume.Record.HasCopy) return volume.Record.LateSince is not null;
+        return IsLongAgo(volume.Watch.ProtectedAt);
+    }
+
+    /// <summary>A new leader or standby restarts the timers. That must not end a warning.</summary>
+    private static bool DoesWarningStay(VolumeStanding volume)
+    {
+        StandbyRecord record = volume.Record;
+        bool hasWarning = record.Problem is { StopsPods: false };
+        bool hasRecovered = record.HasCopy && volume.ReportOf(record.Standby) is not null;
+        return hasWarning && !hasRecovered;
     }
 
     private static string ExplainLag(VolumeStanding volume, VolumeGroup group)

@@ -7,7 +7,11 @@ internal static class ProgressRules
     {
         if (volume.Record.IsEnded) return null;
         if (volume.Record.Change?.Kind == StandbyChangeKind.ToLocal) return End(volume);
-        return Start(volume) ?? NoteCopy(volume) ?? NoteLag(volume, group) ?? ForgetRetired(volume);
+        return Start(volume)
+            ?? NoteCopy(volume)
+            ?? NoteLag(volume, group)
+            ?? ForgetRetired(volume)
+            ?? RollbackRules.AgePending(volume.Record, group.UnixSeconds);
     }
 
     private static StandbyRecord? End(VolumeStanding volume)

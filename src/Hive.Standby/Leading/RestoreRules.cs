@@ -33,6 +33,7 @@ internal static class RestoreRules
             Prepared = null,
 
             // The restored cluster counts these revisions a second time.
+            PendingRollback = null,
             UndoPoints = [.. record.UndoPoints.Select(point => point with { From = 0, Until = 0 })],
         };
     }

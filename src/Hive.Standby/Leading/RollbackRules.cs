@@ -17,6 +17,16 @@ internal static class RollbackRules
         return areSaved ? [.. group.Volumes.Zip(goals, Finish)] : null;
     }
 
+    /// <summary>Gives a pending rollback the leader's time, and lets it expire. Returns null for no change.</summary>
+    public static StandbyRecord? AgePending(StandbyRecord record, long unixSeconds)
+    {
+        if (record.PendingRollback is not { } pending) return null;
+        if (pending.UnixSeconds is null) return record with { PendingRollback = pending with { UnixSeconds = unixSeconds } };
+
+        bool hasExpired = unixSeconds - pending.UnixSeconds > StandbyLimits.PendingRollbackSeconds;
+        return hasExpired ? record.Next() with { PendingRollback = null } : null;
+    }
+
     private static bool IsRollingBack(VolumeStanding volume) => volume.Record.Change?.Kind == StandbyChangeKind.Rollback;
 
     private static bool CanRollBack(VolumeStanding volume) => !volume.IsAiling && (volume.Record.IsSettled || IsRollingBack(volume));

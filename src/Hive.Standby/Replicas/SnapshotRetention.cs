@@ -33,7 +33,7 @@ public static class SnapshotRetention
     /// <summary>The snapshots to which a user may return.</summary>
     public static IEnumerable<SnapshotId> Marked(StandbyRecord record)
     {
-        SnapshotId?[] pending = [record.Prepared?.Snapshot, record.Change?.Snapshot];
+        SnapshotId?[] pending = [record.Prepared?.Snapshot, record.PendingRollback?.Goal, record.Change?.Snapshot];
         return record.UndoPoints.Select(point => point.Snapshot).Concat(pending.OfType<SnapshotId>());
     }
 

@@ -5,6 +5,9 @@ namespace Hive.Transfer.Volumes;
 /// <summary>Takes the files of a claim of the class <c>standby</c> back to a snapshot. The present files become a snapshot too.</summary>
 internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
 {
+    /// <summary>The leader usually notes a rollout within a second.</summary>
+    private static readonly TimeSpan NoteTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>The other claims of its pods. The leader takes them back to the same moment.</summary>
     public IReadOnlyList<string> Partners { get; init; } = [];
 
@@ -37,6 +40,7 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
     /// <exception cref="VolumeFailure">There is no such snapshot, or the claim cannot go back now.</exception>
     public static async Task<DataRollback> PlanAsync(StandbyClaim claim, Moment moment, SnapshotId? named = null)
     {
+        if (moment.Revision is { } revision) await AwaitUndoPointAsync(claim, revision);
         (StandbyRecord record, IReadOnlyList<SnapshotId> snapshots) = await ListAsync(claim);
         bool isResumed = named is not null && record.Change?.Snapshot == named;
         if (!isResumed) claim.DemandSettled(record);
@@ -53,6 +57,21 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
             if (!theirs.Any(goal.SharesMomentWith)) throw NoSnapshot(partner, $"{partner.Name} shares a pod with {claim.Name}, and");
         }
         return new DataRollback(claim, goal) { Partners = [.. partners.Select(partner => partner.Name)] };
+    }
+
+    /// <summary>After an interrupted rollback, the version before the last change may be the faulty one again.</summary>
+    public static async Task DemandNonePendingAsync(StandbyClaim claim)
+    {
+        if ((await claim.ReadRecordAsync()).PendingRollback is not { } pending) return;
+        string remedy = pending.DescribeRemedy(claim.Namespace, claim.Name);
+        throw new VolumeFailure($"an earlier rollback of {claim.Name} is unfinished, so --with-data needs --to. {remedy}");
+    }
+
+    /// <summary>Records the goal, which also keeps its snapshot. The files do not change.</summary>
+    public Task AnnounceAsync(Moment moment)
+    {
+        string to = moment.Time is { } time ? $"{time.UtcDateTime:O}" : $"{moment.Revision}";
+        return Claim.UpdateAsync(record => Claim.DemandSettled(record).Next() with { PendingRollback = new(Goal, to) });
     }
 
     public async Task RunAsync()
@@ -73,6 +92,19 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
             throw new VolumeFailure($"the files of {Claim.Name} have not gone back, because its node has failed or lost the snapshot");
         }
         Claim.Reporter.Say($"{Claim.Name} has its files of {Goal.Taken}. To undo that: {CommandFor(final)}");
+    }
+
+    /// <summary>A script may undo a rollout before the leader has made its snapshot an undo point.</summary>
+    private static Task AwaitUndoPointAsync(StandbyClaim claim, long revision)
+    {
+        long began = TimeProvider.System.GetTimestamp();
+        async Task<bool> IsOverAsync()
+        {
+            bool isAwaited = (await claim.ReadRecordAsync()).Prepared?.Revision <= revision;
+            return !isAwaited || TimeProvider.System.GetElapsedTime(began) > NoteTimeout;
+        }
+
+        return claim.Objects.UntilAsync(IsOverAsync, TimeSpan.MaxValue, "");
     }
 
     private static VolumeFailure NoSnapshot(StandbyClaim claim, string subject)

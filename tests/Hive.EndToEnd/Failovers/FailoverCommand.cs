@@ -49,8 +49,10 @@ internal static class FailoverCommand
             Say($"FAILED: {failure.Message}");
             broken = 1;
         }
-        Console.WriteLine($"{run.Passed} passed, {run.TooSlow + broken} failed, 0 skipped");
-        return Math.Min(1, run.TooSlow + broken);
+        foreach (string excess in run.TooSlow) Say($"FAILED: {excess}");
+        int failed = run.TooSlow.Count + broken;
+        Console.WriteLine($"{run.Passed} passed, {failed} failed, 0 skipped");
+        return Math.Min(1, failed);
     }
 
     private static void Say(string text) => Console.WriteLine($"{DateTime.Now.ToString("T", CultureInfo.InvariantCulture)} {text}");

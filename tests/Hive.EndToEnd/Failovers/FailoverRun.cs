@@ -15,7 +15,8 @@ internal sealed class FailoverRun(RackOptions options, Action<string> say)
 
     public int Passed { get; private set; }
 
-    public int TooSlow { get; private set; }
+    /// <summary>Describes each step that has only exceeded a limit.</summary>
+    public List<string> TooSlow { get; } = [];
 
     public async Task RunAsync(IEnumerable<FailoverStep> steps, CancellationToken cancellation)
     {
@@ -72,7 +73,8 @@ internal sealed class FailoverRun(RackOptions options, Action<string> say)
     private async Task RunAsync(StandbyShop shop, FailoverStep step)
     {
         StandbyRecord before = await shop.SettleAsync();
-        say($"== step {Passed + TooSlow + 1}: {step.Name}, with the primary {before.Primary} and the standby {before.Standby}");
+        int number = Passed + TooSlow.Count + 1;
+        say($"== step {number}: {step.Name}, with the primary {before.Primary} and the standby {before.Standby}");
         TimeSpan start = Period.Now;
         await step.RunAsync(shop);
         StandbyRecord after = await shop.SettleAsync();
@@ -83,7 +85,8 @@ internal sealed class FailoverRun(RackOptions options, Action<string> say)
         _lost.UnionWith(missing);
         Visit[] lost = [.. shop.Visitor.Since(TimeSpan.Zero).Where(visit => missing.Contains(visit.Order))];
         double loss = lost.Length == 0 ? 0 : (lost[^1].At - lost[0].At).TotalSeconds;
-        say($"{step.Name}: no order for {outage:0.0} s; {lost.Length} orders of {loss:0.0} s are lost");
+        string cost = $"{step.Name}: no order for {outage:0.0} s; {lost.Length} orders of {loss:0.0} s are lost";
+        say(cost);
 
         Assert.True(step.LossSeconds > 0 || lost.Length == 0, $"{step.Name} may lose no order");
         Assert.Equal("ok", await shop.KubectlAsync(null, "exec", "deployment/worker", "--", "shop", "check"));
@@ -97,7 +100,6 @@ internal sealed class FailoverRun(RackOptions options, Action<string> say)
             Passed++;
             return;
         }
-        say($"FAILED: {step.Name} may cost {step.OutageSeconds} s, and the orders of {step.LossSeconds} s");
-        TooSlow++;
+        TooSlow.Add($"step {number}, {cost}. The limits are {step.OutageSeconds} s and {step.LossSeconds} s");
     }
 }

@@ -13,18 +13,21 @@ namespace Hive.Commands.TimeTravel;
 /// usually runs in another workload than the database.
 /// </summary>
 /// <param name="only">The names of claims. Empty for all.</param>
-internal sealed class DataUndo(CommandContext context, string[] only, CancellationToken cancellation)
+/// <param name="hasMoment">True if the user has given <c>--to</c>.</param>
+internal sealed class DataUndo(CommandContext context, string[] only, bool hasMoment, CancellationToken cancellation)
 {
     /// <summary>Restores the objects first, so that the newer program does not start on the older files.</summary>
     public async Task<int> RunAsync(UndoDialog dialog, CopyPlan plan, IReadOnlyList<RollbackTarget> targets)
     {
-        List<DataRollback> rollbacks = await PlanAsync(targets);
+        Moment moment = targets.Select(target => target.Moment).MinBy(one => one.Revision);
+        List<DataRollback> rollbacks = await PlanAsync(targets, moment);
         rollbacks.ForEach(StandbyCommands.Show);
         if (dialog.IsDryRun) return await dialog.RunAsync(context, plan, cancellation);
         if (!dialog.Yes && !Confirmation.Ask("Take these files back, after the objects?", "nothing was restored"))
         {
             return CommandContext.Misused;
         }
+        dialog = dialog with { BeforeWrites = () => Task.WhenAll(rollbacks.Select(rollback => rollback.AnnounceAsync(moment))) };
         int code = await dialog.RunAsync(context, plan, cancellation);
         Task[] runs = code == 0 ? [.. rollbacks.Select(rollback => rollback.RunAsync())] : [];
         try
@@ -41,11 +44,10 @@ internal sealed class DataUndo(CommandContext context, string[] only, Cancellati
         }
     }
 
-    private async Task<List<DataRollback>> PlanAsync(IReadOnlyList<RollbackTarget> targets)
+    private async Task<List<DataRollback>> PlanAsync(IReadOnlyList<RollbackTarget> targets, Moment moment)
     {
         string[] spaces = [.. targets.Select(target => target.Key.IsNamespace ? target.Key.Name : target.Key.Namespace).Distinct()];
         if (spaces is not [{ Length: > 0 } space]) throw new UsageException("--with-data needs objects of one namespace");
-        Moment moment = targets.Select(target => target.Moment).MinBy(one => one.Revision);
 
         var objects = new VolumeObjects(context.Client, cancellation);
         PersistentVolumeClaim[] claims = await objects.ListAsync<PersistentVolumeClaim>(space);
@@ -67,6 +69,7 @@ internal sealed class DataUndo(CommandContext context, string[] only, Cancellati
                 continue;
             }
             var standby = new StandbyClaim(context.Client, space, claim.Name, ConsoleReporter.Instance, cancellation);
+            if (!hasMoment) await DataRollback.DemandNonePendingAsync(standby);
             rollbacks.Add(await DataRollback.PlanAsync(standby, moment));
         }
         return rollbacks.Count > 0

@@ -85,7 +85,7 @@ internal static class RollbackCommands
             var notes = new InputNotes(context, plan, cancellation);
             foreach (RollbackTarget target in targets) await notes.PrintAsync(target);
             int code = parsed.GetValue(WithData)
-                ? await new DataUndo(context, claims, cancellation).RunAsync(dialog, plan, targets)
+                ? await new DataUndo(context, claims, hasMoment: past is not null, cancellation).RunAsync(dialog, plan, targets)
                 : await dialog.RunAsync(context, plan, cancellation);
             return await RolloutWait.FinishAsync(context, code, TargetsOf(plan), wait, cancellation);
         }));

@@ -10,6 +10,9 @@ namespace Hive.Commands.TimeTravel;
 /// <param name="NewVolumes">A claim whose former volume is gone may get an empty one.</param>
 internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
 {
+    /// <summary>Runs after the user's consent, and before the first write.</summary>
+    public Func<Task>? BeforeWrites { get; init; }
+
     public static string Question(int restorations, int deletions) =>
         deletions == 0 ? $"Restore {Count(restorations)}?"
         : restorations == 0 ? $"Delete {Count(deletions)}?"
@@ -39,6 +42,7 @@ internal sealed record UndoDialog(bool IsDryRun, bool Yes, bool NewVolumes)
             if (changes.All(step => step.Action is CopyAction.Create or CopyAction.Finish)) plan = PlanPreview.AskForRights(plan);
             else if (!Confirmation.Ask(Question(restorations, deletions), "nothing was restored")) return CommandContext.Misused;
         }
+        if (BeforeWrites is not null) await BeforeWrites();
         IReadOnlyList<CopyResult> results;
         using (var progress = new CountProgress("restored", "objects"))
         {

@@ -68,6 +68,9 @@ public sealed record StandbyRecord
     /// <summary>It becomes an undo point when the leader sees the rollout.</summary>
     public PreparedSnapshot? Prepared { get; init; }
 
+    /// <summary>It stays until the files have gone back, or for a day.</summary>
+    public PendingRollback? PendingRollback { get; init; }
+
     /// <summary>Why the volume is not protected, or cannot be used.</summary>
     public StandbyProblem? Problem { get; init; }
 
@@ -137,6 +140,18 @@ public sealed record UndoPoint(SnapshotId Snapshot, long From, long Until);
 /// <param name="Templates">A hash of the namespace's pod templates at <paramref name="Revision"/>.</param>
 /// <param name="Revision">Was read after the snapshot.</param>
 public sealed record PreparedSnapshot(SnapshotId Snapshot, string Templates, long Revision);
+
+/// <summary><c>hive rollback --with-data</c> notes this before it changes an object, so that an interruption shows.</summary>
+/// <param name="To">The value of <c>--to</c> with which the command reaches the same goal again.</param>
+/// <param name="UnixSeconds">When the leader first saw it. Null until then.</param>
+public sealed record PendingRollback(SnapshotId Goal, string To, long? UnixSeconds = null)
+{
+    public string DescribeRemedy(string space, string claim)
+    {
+        string files = ShellCommand.Cite($"hive volume rollback {claim} -n {space} --to {Goal.ToString()}");
+        return $"To finish it, repeat that command with --to {To}. If the objects are back already, {files} is enough";
+    }
+}
 
 /// <param name="StopsPods">True if the volume cannot be used.</param>
 /// <param name="Offer">The node whose copy a user could accept.</param>

@@ -1,0 +1,144 @@
+namespace Hive.Standby.Tests;
+
+/// <summary>Single decisions of the leader. The primary is a, and the standby b.</summary>
+public sealed class PrimaryPlannerTests
+{
+    private const long Now = 100_000;
+
+    private static readonly StandbyRecord Well =
+        StandbyRecord.New("a", 60, default(Time).AddSeconds(1)) with { Standby = "b", IsStarted = true, HasCopy = true };
+
+    private static readonly StandbyRecord Data = Well with { Partners = ["log"] }, Log = Well with { Partners = ["data"] };
+
+    [Fact]
+    public void Partners_fail_over_to_their_last_common_moment()
+    {
+        StandbyRecord[] next = Plan(Volume(Data, null, Copy(1, 2, 3)), Volume(Log, null, Copy(1, 2)));
+
+        Assert.All(next, record => Assert.Equal(("b", At(2)), (record.Primary, record.Base)));
+    }
+
+    [Fact]
+    public void Partners_without_a_common_moment_wait_for_a_user()
+    {
+        StandbyRecord next = Plan(Volume(Data, null, Copy(3)), Volume(Log, null, Copy(2)))[0];
+
+        Assert.Equal(("a", "b"), (next.Primary, next.Problem!.Offer));
+        Assert.Contains("different moments", next.Problem.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(60, "b")]
+    [InlineData(61, "a")]
+    public void Late_standby_takes_over_only_within_the_allowed_loss(int seconds, string primary) =>
+        Assert.Equal(primary, Plan(Volume(Well with { LateSince = Now - seconds }, null, Copy(1)))[0].Primary);
+
+    [Fact]
+    public void New_partner_needs_a_new_copy() =>
+        Assert.False(Plan(Volume(Well, Serving(1), Copy(1)) with { WantedPartners = ["log"] })[0].HasCopy);
+
+    [Fact]
+    public void Standby_that_has_lost_the_last_snapshot_of_an_idle_volume_has_no_copy() =>
+        Assert.False(Plan(Volume(Well, Serving(1, 2) with { IsIdle = true }, Copy(1)))[0].HasCopy);
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void Rollback_takes_all_partners_or_none(int oldestOfLog, bool goesBack)
+    {
+        var change = new StandbyChange(StandbyChangeKind.Rollback, At(1));
+        VolumeStanding data = Volume(Data with { Change = change }, Serving(1, 3), Copy(3));
+
+        StandbyRecord[] next = Plan(data, Volume(Log, Serving(oldestOfLog, 3), Copy(3)));
+
+        Assert.All(next, record => Assert.Equal(goesBack ? change : null, record.Change));
+    }
+
+    [Fact]
+    public void Pending_rollback_ends_when_the_files_go_back()
+    {
+        StandbyRecord record = Well with { PendingRollback = new(At(1), "7", Now), Change = new(StandbyChangeKind.Rollback, At(1)) };
+
+        Assert.Null(Plan(Volume(record, Serving(1, 2), Copy(2)))[0].PendingRollback);
+        Assert.NotNull(Plan(Volume(record, null, Copy(2)))[0].PendingRollback);
+    }
+
+    [Theory]
+    [InlineData(null, Now)]
+    [InlineData(Now - 80_000, Now - 80_000)]
+    [InlineData(Now - 90_000, null)]
+    public void Pending_rollback_lasts_a_day_by_the_clock_of_the_leader(long? before, long? after)
+    {
+        StandbyRecord record = Well with { PendingRollback = new(At(1), "7", before) };
+
+        Assert.Equal(after, Plan(Volume(record, Serving(1), Copy(1)))[0].PendingRollback?.UnixSeconds);
+    }
+
+    [Fact]
+    public void Restored_record_offers_a_primary_that_has_become_a_folder()
+    {
+        var folder = new ReplicaReport { Snapshots = [], HasFolder = true };
+
+        Assert.Equal("a", Plan(Volume(Well with { IsUnconfirmed = true }, folder, Copy(1)))[0].Problem!.Offer);
+    }
+
+    [Fact]
+    public void Warning_about_a_silent_standby_stays_under_a_new_leader()
+    {
+        StandbyRecord record = Well with { Problem = new("its standby b does not answer") };
+
+        Assert.Equal(record.Problem, Plan(Volume(record, Serving(1), null))[0].Problem);
+        Assert.Null(Plan(Volume(record, Serving(1), Copy(1)))[0].Problem);
+    }
+
+    [Fact]
+    public void Change_to_local_does_not_wait_for_a_broken_standby()
+    {
+        StandbyRecord ended = Well with { IsEnded = true };
+        ReplicaReport folder = Copy() with { HasImage = false, HasFolder = true };
+
+        Assert.False(PrimaryPlanner.IsFinished(Volume(ended, folder, Copy(1))));
+        Assert.True(PrimaryPlanner.IsFinished(Volume(ended, folder, Copy(1) with { IsBroken = true })));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void Idle_report_holds_until_its_drone_restarts(long process, bool holds)
+    {
+        var known = new KnownReports();
+        var order = new ReplicaOrder("data", Well, 1);
+        Dictionary<string, ReplicaReport> first = new() { ["data"] = Serving(1) with { IsIdle = true } }, none = [];
+        known.Note([order], new HashSet<string>(), new(first, 1) { Process = 1 }, TimeSpan.Zero);
+
+        known.Note([], new HashSet<string> { "data" }, new(none, 1) { Process = process }, TimeSpan.FromSeconds(10));
+
+        Assert.Equal(holds, known.IsIdle(order));
+        Assert.False(known.IsIdle(order with { Bytes = 2 }));
+    }
+
+    private static SnapshotId At(int number) => new(Well.Epoch, number, number);
+
+    private static ReplicaReport Copy(params int[] numbers) =>
+        new() { Record = Well, HasImage = true, Snapshots = [.. numbers.Select(At)] };
+
+    private static ReplicaReport Serving(params int[] numbers) =>
+        Copy(numbers) with { IsServing = true, Current = At(numbers[^1]), LagSeconds = 1 };
+
+    /// <param name="primary">Null if that node is fenced.</param>
+    private static VolumeStanding Volume(StandbyRecord record, ReplicaReport? primary, ReplicaReport? standby)
+    {
+        Dictionary<string, ReplicaReport> reports = [];
+        if (primary is not null) reports["a"] = primary;
+        if (standby is not null) reports["b"] = standby;
+        string name = record.Partners is ["data"] ? "log" : "data";
+        return new VolumeStanding(name, record, reports, new LagWatch()) { WantedPartners = record.Partners };
+    }
+
+    private static StandbyRecord[] Plan(params VolumeStanding[] volumes)
+    {
+        var standby = new NodeStanding("b") { MayWrite = true, Suits = true, IsOpen = true };
+        NodeStanding primary = volumes[0].ReportOf("a") is null ? new("a") { IsFenced = true } : standby with { Name = "a" };
+        return PrimaryPlanner.Plan(new VolumeGroup(volumes, [primary, standby], Now, Now)) ?? [.. volumes.Select(volume => volume.Record)];
+    }
+}
