@@ -22,7 +22,9 @@ public static partial class BtrfsCalls
     private static void Call(string verb, string folder, Func<int, int> call)
     {
         int opened = open(folder, ReadOnlyCloseOnExec);
-        bool isDone = opened >= 0 && call(opened) == 0;
+
+        // On Linux 6.1, a successful GetSubvolumeInfo may return 1.
+        bool isDone = opened >= 0 && call(opened) >= 0;
         int error = Marshal.GetLastPInvokeError();
         if (opened >= 0) _ = close(opened);
         if (!isDone) throw new IOException($"cannot {verb} {folder}: {Marshal.GetPInvokeErrorMessage(error)}", error);
