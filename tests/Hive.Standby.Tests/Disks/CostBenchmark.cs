@@ -7,7 +7,7 @@ namespace Hive.Standby.Tests.Disks;
 internal static class CostBenchmark
 {
     private const string Disk = "/var/tmp";
-    private const int IdleVolumes = 20, PgbenchSeconds = 20;
+    private const int IdleVolumes = 20, PgbenchSeconds = 20, PgbenchTrials = 3;
 
     private static readonly Dictionary<string, Func<Task>> Parts = new()
     {
@@ -32,32 +32,51 @@ internal static class CostBenchmark
     {
         using var pair = new ReplicaPair(Disk) { Bytes = 2L << 30 };
         await pair.StartAsync();
-        double plain = await PgbenchAsync(Directory.CreateDirectory(Path.Combine(pair.Home, "plain")).FullName);
+        string folder = Directory.CreateDirectory(Path.Combine(pair.Home, "plain")).FullName;
+        await PgbenchAsync(folder, "-q -i -s 10");
+        await PgbenchAsync(pair.PrimaryStore.Folder, "-q -i -s 10");
 
-        Task<double> copied = PgbenchAsync(pair.PrimaryStore.Folder);
+        List<double> ratios = [];
+        while (ratios.Count < PgbenchTrials)
+        {
+            // A trial does not pay for the transfer of earlier writes.
+            await TimeRoundAsync(pair);
+            double plain = await MeasureRateAsync(folder);
+            Task<double> copied = MeasureRateAsync(pair.PrimaryStore.Folder);
+            double longest = await SendUntilAsync(pair, copied);
+            double rate = await copied;
+            ratios.Add(rate / plain);
+            Console.WriteLine($"{plain:0}/s in a folder, {rate:0}/s with a standby. The longest transfer took {longest:0.0} s");
+        }
+        Console.WriteLine($"pgbench, 8 clients: {ratios.Order().ElementAt(PgbenchTrials / 2):0.00} of a folder's rate, as the median");
+    }
+
+    /// <summary>Returns the seconds of the longest round.</summary>
+    private static async Task<double> SendUntilAsync(ReplicaPair pair, Task work)
+    {
         double longest = 0;
         using var period = new PeriodicTimer(TimeSpan.FromSeconds(StandbyLimits.SnapshotEverySeconds));
-        while (await period.WaitForNextTickAsync() && !copied.IsCompleted) longest = Math.Max(longest, await TimeRoundAsync(pair));
-        double rate = await copied;
-        Console.WriteLine($"pgbench, 8 clients: {plain:0}/s in a folder, {rate:0}/s with a standby ({rate / plain:0.00})");
-        Console.WriteLine($"the longest snapshot with its transfer took {longest:0.0} s");
+        while (await period.WaitForNextTickAsync() && !work.IsCompleted) longest = Math.Max(longest, await TimeRoundAsync(pair));
+        return longest;
     }
 
-    private static async Task<double> PgbenchAsync(string folder)
+    private static async Task<double> MeasureRateAsync(string folder)
     {
-        string rate = await ReplicaPair.ShellAsync(folder, $$"""
-            PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
-            export PGHOST=@hive-standby-$$
-            run() { setpriv --reuid postgres --regid postgres --clear-groups "$@"; }
-            chown postgres .
-            run initdb --no-locale db >/dev/null
-            run pg_ctl -s -D db -l log -o "-h '' -k $PGHOST" start
-            trap 'run pg_ctl -s -D db stop -m immediate' EXIT
-            run pgbench -q -i -s 10 postgres 2>/dev/null
-            run pgbench -c 8 -T {{PgbenchSeconds}} postgres | sed -n 's/^tps = \([0-9.]*\).*/\1/p'
-            """);
-        return double.Parse(rate, CultureInfo.InvariantCulture);
+        string output = await PgbenchAsync(folder, $"-c 8 -T {PgbenchSeconds}");
+        return double.Parse(output.Split("tps = ")[1].Split(' ')[0], CultureInfo.InvariantCulture);
     }
+
+    private static Task<string> PgbenchAsync(string folder, string options) => ReplicaPair.ShellAsync(folder, $$"""
+        PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
+        export PGHOST=@hive-standby-$$
+        run() { setpriv --reuid postgres --regid postgres --clear-groups "$@"; }
+        chown postgres .
+        [ -d db ] || run initdb --no-locale --no-sync db >/dev/null
+        sync -f .
+        run pg_ctl -s -D db -l log -o "-h '' -k $PGHOST" start
+        trap 'run pg_ctl -s -D db stop' EXIT
+        run pgbench {{options}} postgres
+        """);
 
     private static async Task MeasureTransferAsync(int gigabytes)
     {
