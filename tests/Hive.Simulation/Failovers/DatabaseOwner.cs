@@ -62,7 +62,9 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
 
     private void Write() => world.Timeline.After(WriteLedger.Period, () =>
     {
-        if (BusyClaims > 0) world.Replicas!.Write(random.Below(BusyClaims));
+        // Snapshots of different moments show only if both claims are written between them.
+        int first = BusyClaims > 0 ? random.Below(BusyClaims) : 0;
+        for (int next = 0; next < BusyClaims; next++) world.Replicas!.Write((first + next) % BusyClaims);
         Write();
     });
 

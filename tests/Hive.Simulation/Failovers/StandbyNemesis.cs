@@ -19,6 +19,9 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
     /// <summary>Longer than a session and its kill budget.</summary>
     private static readonly TimeSpan RestoreTakes = TimeSpan.FromSeconds(8);
 
+    /// <summary>Long enough for a failover. The second outage begins shortly before the first one ends.</summary>
+    private static readonly TimeSpan OutageTakes = TimeSpan.FromSeconds(35), Overlap = TimeSpan.FromSeconds(1);
+
     private readonly List<Stored<PersistentVolume>[]> _backups = [];
     private readonly List<Action> _repairs = [];
 
@@ -35,7 +38,7 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
         (Faults.FullImages, drone => ForAWhile(isOn => drone.Disk.Claims.Images.IsFull = isOn)),
         (Faults.FullImages, drone => ForAWhile(isOn => drone.Disk.Claims.Images.IsShortOfRoom = isOn)),
         (Faults.LostImages, LoseDisk),
-        (Faults.OldRecords, _ => Restore()),
+        (Faults.OldRecords, _ => RestoreSomehow()),
     ];
 
     public void Start() => world.Timeline.After(random.Between(TimeSpan.Zero, LongestCalm), () =>
@@ -93,14 +96,42 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
         images.Clear();
     }
 
-    private void Restore()
+    private void RestoreSomehow()
+    {
+        if (Strikes % 2 == 0) RestoreAcrossFailover();
+        else Restore(random.Pick(_backups));
+    }
+
+    /// <summary>The restored record names a primary that has missed its failover, and the node that knows better is off.</summary>
+    private void RestoreAcrossFailover()
+    {
+        Stored<PersistentVolume>[] backup = _backups[^1];
+        CutPowerOfPrimary();
+        world.Timeline.After(OutageTakes - Overlap, () =>
+        {
+            if (world.IsHealed) return;
+            CutPowerOfPrimary();
+            Restore(backup);
+        });
+    }
+
+    private void CutPowerOfPrimary()
+    {
+        string? node = LocalStorage.NodeOf(world.Witness.View.All<PersistentVolume>().First().Value);
+        SimDrone primary = world.Drones.First(drone => drone.Name == node);
+        primary.PowerOff();
+        world.Timeline.After(OutageTakes, primary.Start);
+        _repairs.Add(primary.Start);
+    }
+
+    private void Restore(Stored<PersistentVolume>[] backup)
     {
         if (world.AreQueensAway) return;
         world.AreQueensAway = true;
         world.Timeline.After(RestoreTakes, () =>
         {
             foreach (SimDrone drone in world.Drones) world.Log.Apply(new MutateCommand(new DeleteOperation(Sessions.Key(drone.Name))));
-            foreach (Stored<PersistentVolume> saved in random.Pick(_backups))
+            foreach (Stored<PersistentVolume> saved in backup)
             {
                 StandbyRecord record = StandbyStorage.RecordOf(saved.Value)!;
                 if (world.Plan.Mutant != Mutant.RestoredRecordIsTrusted) record = record with { IsUnconfirmed = true, Accepted = null };
