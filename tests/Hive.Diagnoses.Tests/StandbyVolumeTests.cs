@@ -49,9 +49,20 @@ public sealed class StandbyVolumeTests
 
         Diagnosis found = Assert.Single(Why(Well with { PendingRollback = pending }));
 
+        Assert.Equal("standby-rollback", found.Rule);
         Assert.Matches("--to 417.*hive volume rollback c -n .* --to 7-1-5", found.Remedy);
         Assert.Empty(Why(Well with { PendingRollback = pending with { UnixSeconds = now } }));
         Assert.Empty(Why(Well with { PendingRollback = pending, Change = new(StandbyChangeKind.Rollback) }));
+    }
+
+    [Fact]
+    public void Removed_primary_is_no_reason_to_delete_the_claim()
+    {
+        _world.Put("{kind: Pod, metadata: {name: p}, spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]}}");
+
+        Diagnosis found = Assert.Single(Why(Well with { Primary = "gone", HasCopy = true }));
+
+        Assert.StartsWith("Keep the claim", found.Remedy, StringComparison.Ordinal);
     }
 
     [Theory]

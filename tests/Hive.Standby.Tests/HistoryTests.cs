@@ -62,6 +62,21 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public void Rollouts_do_not_displace_the_snapshot_that_undoes_a_rollback()
+    {
+        StandbyRecord record = Fresh with { UndoPoints = [new(At(0), 0, 0)] };
+        var watch = new RolloutWatch();
+        for (int rollout = 1; rollout < 20; rollout++)
+        {
+            watch.Reported(At(rollout));
+            watch.Read(rollout, Templates($"{rollout}"), prepared: null);
+            while (watch.Complete(record) is { } next) record = next;
+        }
+
+        Assert.Equal((At(0), StandbyLimits.UndoPoints + 1), (record.UndoPoints[0].Snapshot, record.UndoPoints.Count));
+    }
+
+    [Fact]
     public void Standby_keeps_the_last_moment_that_its_partner_has()
     {
         var state = new ReplicaFacts { Snapshots = [.. Enumerable.Range(0, 20).Select(At)], Common = At(5), IsShortOfRoom = true };

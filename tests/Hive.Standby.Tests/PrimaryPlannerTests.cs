@@ -55,6 +55,31 @@ public sealed class PrimaryPlannerTests
     }
 
     [Fact]
+    public void Rollback_that_cannot_save_the_present_files_lets_the_pods_start_again()
+    {
+        StandbyRecord record = Well with { Change = new(StandbyChangeKind.Rollback, At(1)) };
+
+        StandbyRecord next = Plan(Volume(record, Serving(1) with { Current = null, Problem = "a subvolume" }, Copy(1)))[0];
+
+        Assert.Equal((true, Well.Epoch), (next.IsSettled, next.Epoch));
+    }
+
+    [Theory]
+    [InlineData(null, 1)]
+    [InlineData("Job", 1)]
+    [InlineData("ReplicaSet", 0)]
+    public void Partners_divide_only_if_each_has_its_own_application(string? ownerOfLog, int partners)
+    {
+        static PersistentVolume Named(string folder) =>
+            new() { Spec = new() { Csi = new() { Driver = LocalStorage.Provisioner, VolumeHandle = folder } } };
+        static Pod[] PodsOf(string? kind) =>
+            kind is null ? [] : [new() { Metadata = new() { Uid = kind, OwnerReferences = [new() { Kind = kind, Controller = true }] } }];
+        var data = new UsedVolume(Named("data"), Data, PodsOf("StatefulSet"));
+
+        Assert.Equal(partners, VolumeUsers.PartnersOf(data, [data, new(Named("log"), Log, PodsOf(ownerOfLog))]).Length);
+    }
+
+    [Fact]
     public void Pending_rollback_ends_when_the_files_go_back()
     {
         StandbyRecord record = Well with { PendingRollback = new(At(1), "7", Now), Change = new(StandbyChangeKind.Rollback, At(1)) };

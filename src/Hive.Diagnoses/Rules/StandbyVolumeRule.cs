@@ -15,8 +15,10 @@ internal static class StandbyVolumeRule
         foreach (string name in PodClaims.Of(pod.Pod))
         {
             if (pod.Space.Find<PersistentVolumeClaim>(name) is not { } claim) continue;
-            StandbyProblem? problem = StandbyStorage.RecordOf(VolumeOf(pod.Cluster, claim))?.Problem;
-            if (problem is { StopsPods: true }) return Unusable(pod.Cluster, claim, problem);
+            if (StandbyStorage.RecordOf(VolumeOf(pod.Cluster, claim)) is not { } record) continue;
+            if (record.Problem is { StopsPods: true } problem) return Unusable(pod.Cluster, claim, problem);
+            bool isPrimaryRemoved = pod.Cluster.Lacks<Node>("", record.Primary);
+            if (isPrimaryRemoved && record.Standby is not null) return AwaitsFence(claim, record);
         }
         return null;
     }
@@ -61,6 +63,11 @@ internal static class StandbyVolumeRule
             Would = $"wait for claim {claim.Name}",
         };
     }
+
+    private static Finding AwaitsFence(PersistentVolumeClaim claim, StandbyRecord record) => new(
+        "standby-waits",
+        $"claim {claim.Name} waits until its pods on the removed node {record.Primary} are certainly dead",
+        $"Keep the claim. The failover to {record.Standby} begins about three minutes after the removal.");
 
     private static Finding Unprotected(PersistentVolumeClaim claim, StandbyProblem problem)
     {

@@ -223,8 +223,7 @@ public sealed class DroneDaemon : IAsyncDisposable
     {
         bool isShutdown = !_options.RemovePodsAtExit && await _options.MachineStops();
         var departure = new NodeDeparture(_loop, _keeper, _link, _options);
-        if (isShutdown) await departure.ShutDownAsync();
-        if (isShutdown) await _standby.HandOverAsync();
+        if (isShutdown) await _standby.HandOverAsync(departure.ShutDownAsync());
         await _loops.DisposeAsync();
         if (_options.RemovePodsAtExit)
         {

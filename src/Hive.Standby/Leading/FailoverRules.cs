@@ -7,7 +7,7 @@ internal static class FailoverRules
     public static StandbyRecord[]? FailOver(VolumeGroup group)
     {
         bool isAiling = group.Volumes.Any(volume => volume.IsAiling);
-        bool isWell = !isAiling && group.Volumes.All(volume => volume.PrimaryReport is not null) && !group.PrimaryNode.IsFenced;
+        bool isWell = !isAiling && group.Volumes.All(volume => volume.CurrentPrimaryReport is not null) && !group.PrimaryNode.IsFenced;
 
         // A user's consent holds for one failure.
         bool isConsentOver = group.Accepted is not null && (isWell || group.Accepted == group.PrimaryNode.Name);

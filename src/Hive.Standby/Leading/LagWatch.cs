@@ -20,10 +20,10 @@ public sealed class LagWatch
             ProtectedAt = record.LateSince ?? group.Now;
             WellAt = group.Now;
         }
-        if (volume.PrimaryReport?.LagSeconds is { } lag) ProtectedAt = group.Now - lag;
+        if (volume.CurrentPrimaryReport?.LagSeconds is { } lag) ProtectedAt = group.Now - lag;
 
         bool answers = volume.ReportOf(record.Standby) is { IsBroken: false, HasFolder: false };
-        bool receives = volume.ReportOf(record.Primary)?.TransferProblem is null;
+        bool receives = volume.LastPrimaryReport?.TransferProblem is null;
         if (answers && receives && group.Takes(record.Standby)) WellAt = group.Now;
     }
 }

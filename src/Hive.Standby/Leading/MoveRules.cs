@@ -6,7 +6,8 @@ internal static class MoveRules
     /// <summary>Returns null if the records stay as they are.</summary>
     public static StandbyRecord[]? Advance(VolumeGroup group)
     {
-        if (group.Target == group.PrimaryNode.Name) return Cancel(group);
+        bool hasUserCancelled = group.Target == group.PrimaryNode.Name;
+        if (hasUserCancelled) return Cancel(group);
         if (group.Volumes.All(IsMoving)) return Finish(group);
         if (group.Volumes.Any(IsMoving)) return Cancel(group);
         if (group.Volumes.Any(volume => volume.Record.Change is not null) || !ShouldBegin(group)) return null;
@@ -19,10 +20,11 @@ internal static class MoveRules
 
     private static bool ShouldBegin(VolumeGroup group)
     {
-        if (group.Volumes.Any(volume => volume.PrimaryReport is null)) return false;
+        if (group.Volumes.Any(volume => volume.CurrentPrimaryReport is null)) return false;
         if (group.Volumes.Any(volume => volume.IsAiling))
         {
-            bool needsRemount = group.Obstacle is null && group.Volumes.Any(volume => volume.PrimaryReport!.NeedsRemount);
+            // The move only stops the pods. A failover follows, or a new mount, after which the volume may stay.
+            bool needsRemount = group.Obstacle is null && group.Volumes.Any(volume => volume.CurrentPrimaryReport!.NeedsRemount);
             return needsRemount || FailoverRules.FindObstacle(group) is null;
         }
         if (!CanDeliver(group)) return false;
@@ -34,20 +36,20 @@ internal static class MoveRules
     }
 
     private static bool CanDeliver(VolumeGroup group) => group.Takes(group.Standby) && group.Volumes.All(volume =>
-        volume.Record.HasCopy && volume.IsCopySeen && volume.ReportOf(volume.Record.Primary) is { TransferProblem: null, Problem: null });
+        volume.Record.HasCopy && volume.IsCopySeen && volume.LastPrimaryReport is { TransferProblem: null, Problem: null });
 
     private static StandbyRecord[]? Finish(VolumeGroup group)
     {
-        if (group.Volumes.Any(volume => volume.PrimaryReport is null || volume.IsAiling)) return null;
+        if (group.Volumes.Any(volume => volume.CurrentPrimaryReport is null || volume.IsAiling)) return null;
 
         // The application must not wait for a standby.
         if (!CanDeliver(group)) return Cancel(group);
         if (!group.Volumes.All(IsDelivered)) return null;
-        return group.Each(volume => Epochs.AfterMove(volume.Record, volume.PrimaryReport!.Current!));
+        return group.Each(volume => Epochs.AfterMove(volume.Record, volume.CurrentPrimaryReport!.Current!));
     }
 
     private static bool IsDelivered(VolumeStanding volume) =>
-        volume.IsReleased && volume.PrimaryReport!.Current is { } final && volume.NewestOn(volume.Record.Standby) == final;
+        volume.IsReleased && volume.CurrentPrimaryReport!.Current is { } final && volume.NewestOn(volume.Record.Standby) == final;
 
     private static StandbyRecord[] Cancel(VolumeGroup group) =>
         group.Each(volume => volume.Record.Next() with { Change = IsMoving(volume) ? null : volume.Record.Change, Target = null });

@@ -7,7 +7,7 @@ internal static class PartnerRules
     public static StandbyRecord[]? Update(VolumeGroup group)
     {
         // Pods come and go during a move or a failure, which must not divide the group.
-        bool isCalm = group.Volumes.All(volume => volume.Record.IsSettled && volume.PrimaryReport is { IsServing: true });
+        bool isCalm = group.Volumes.All(volume => volume.Record.IsSettled && volume.CurrentPrimaryReport is { IsServing: true });
         return isCalm ? group.TryEach(Update) : null;
     }
 

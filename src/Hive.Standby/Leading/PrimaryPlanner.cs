@@ -19,7 +19,7 @@ public static class PrimaryPlanner
     public static bool IsFinished(VolumeStanding volume)
     {
         if (!volume.Record.IsEnded || volume.Record.IsUnconfirmed) return false;
-        bool hasPrimaryFollowed = volume.PrimaryReport is { IsBroken: false };
+        bool hasPrimaryFollowed = volume.CurrentPrimaryReport is { IsBroken: false };
         return hasPrimaryFollowed && !volume.Reports.Values.Any(IsRemovingImage);
     }
 

@@ -25,7 +25,7 @@ internal static class ProblemRules
     private static StandbyProblem? FindOutage(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
-        ReplicaReport? primary = volume.ReportOf(record.Primary);
+        ReplicaReport? primary = volume.LastPrimaryReport;
         if (record.IsUnconfirmed) return ExplainDoubt(volume, group);
         if (!group.PrimaryNode.IsFenced && !volume.IsAiling)
         {
@@ -53,7 +53,7 @@ internal static class ProblemRules
 
     private static bool CanPrimaryGoOn(VolumeStanding volume)
     {
-        if (volume.ReportOf(volume.Record.Primary) is not { IsBroken: false } primary) return false;
+        if (volume.LastPrimaryReport is not { IsBroken: false } primary) return false;
         bool hasData = primary.HasImage || primary.HasFolder;
         return hasData || !volume.Record.IsStarted;
     }
@@ -97,7 +97,7 @@ internal static class ProblemRules
     {
         StandbyRecord record = volume.Record;
         if (record.Standby is not { } node) return "no other node can hold its standby and run its pods";
-        if (volume.ReportOf(record.Primary) is not { } primary) return $"the drone of {record.Primary} does not answer";
+        if (volume.LastPrimaryReport is not { } primary) return $"the drone of {record.Primary} does not answer";
         if (volume.ReportOf(node) is not { } standby) return $"its standby {node} does not answer";
         if (standby.HasFolder) return $"its standby {node} has another folder of this name";
         if (primary.Problem is { } own) return $"on {record.Primary}, {own}";

@@ -16,7 +16,7 @@ internal static class ProgressRules
 
     private static StandbyRecord? End(VolumeStanding volume)
     {
-        if (volume.PrimaryReport is not { IsBroken: false } primary) return null;
+        if (volume.CurrentPrimaryReport is not { IsBroken: false } primary) return null;
         bool hasNoData = volume.Record is { IsStarted: false, Base: null } && !primary.HasImage;
         return primary.HasFolder || hasNoData ? volume.Record.Next() with { IsEnded = true } : null;
     }
@@ -24,7 +24,7 @@ internal static class ProgressRules
     private static StandbyRecord? Start(VolumeStanding volume)
     {
         StandbyRecord record = volume.Record;
-        if (volume.PrimaryReport is not { IsBroken: false } primary) return null;
+        if (volume.CurrentPrimaryReport is not { IsBroken: false } primary) return null;
 
         // The volume was lost, and a user has loaded other data.
         if (primary.HasFolder && (record.IsStarted || record.Base is not null)) return Epochs.FromFolder(record, record.Primary);
@@ -39,14 +39,14 @@ internal static class ProgressRules
         if (volume.CurrentReportOf(record.Standby) is not { IsBroken: false }) return null;
         if (record.HasCopy) return volume.IsCopySeen && !HasLostSnapshots(volume) ? null : record.Next() with { HasCopy = false };
         if (!volume.IsCopySeen || HasLostSnapshots(volume)) return null;
-        if (volume.PrimaryReport?.LagSeconds is not { } lag) return null;
+        if (volume.CurrentPrimaryReport?.LagSeconds is not { } lag) return null;
         long? lateSince = lag > StandbyLimits.LateAfterSeconds ? volume.Watch.ProtectedAt : null;
         return record.Next() with { HasCopy = true, LateSince = lateSince };
     }
 
     /// <summary>True if the standby's disk has gone back. An idle primary would never send its last snapshot again.</summary>
     private static bool HasLostSnapshots(VolumeStanding volume) =>
-        volume.PrimaryReport is { IsIdle: true, Current: { } sent }
+        volume.CurrentPrimaryReport is { IsIdle: true, Current: { } sent }
         && volume.NewestOn(volume.Record.Standby)?.Order.CompareTo(sent.Order) < 0;
 
     private static StandbyRecord? NoteLag(VolumeStanding volume, VolumeGroup group)
@@ -59,7 +59,7 @@ internal static class ProgressRules
             bool isLate = group.Now - protectedAt > StandbyLimits.LateAfterSeconds;
             return isLate ? record.Next() with { LateSince = protectedAt } : null;
         }
-        if (volume.PrimaryReport?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2) return record.Next() with { LateSince = null };
+        if (volume.CurrentPrimaryReport?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2) return record.Next() with { LateSince = null };
 
         // A slow standby still advances.
         return protectedAt - since > StandbyLimits.LateAfterSeconds ? record.Next() with { LateSince = protectedAt } : null;

@@ -7,13 +7,13 @@ internal static class RollbackRules
     public static StandbyRecord[]? Advance(VolumeGroup group)
     {
         if (group.Volumes.FirstOrDefault(IsRollingBack)?.Record.Change?.Snapshot is not { } moment) return null;
-        if (group.Volumes.Any(volume => volume.PrimaryReport is null)) return null;
+        if (group.Volumes.Any(volume => volume.CurrentPrimaryReport is null)) return null;
 
-        SnapshotId[]? goals = Moments.Find([.. group.Volumes.Select(volume => volume.PrimaryReport!.Snapshots)], moment);
+        SnapshotId[]? goals = Moments.Find([.. group.Volumes.Select(volume => volume.CurrentPrimaryReport!.Snapshots)], moment);
         if (goals is null || !group.Volumes.All(CanRollBack)) return group.TryEach(Cancel);
         if (!group.Volumes.All(IsRollingBack)) return [.. group.Volumes.Zip(goals, Begin)];
 
-        bool areSaved = group.Volumes.All(volume => volume.IsReleased && volume.PrimaryReport!.Current is not null);
+        bool areSaved = group.Volumes.All(volume => volume.IsReleased && volume.CurrentPrimaryReport!.Current is not null);
         return areSaved ? [.. group.Volumes.Zip(goals, Finish)] : null;
     }
 
@@ -29,13 +29,19 @@ internal static class RollbackRules
 
     private static bool IsRollingBack(VolumeStanding volume) => volume.Record.Change?.Kind == StandbyChangeKind.Rollback;
 
-    private static bool CanRollBack(VolumeStanding volume) => !volume.IsAiling && (volume.Record.IsSettled || IsRollingBack(volume));
+    private static bool CanRollBack(VolumeStanding volume)
+    {
+        // The pods would wait for ever for the snapshot of the present files.
+        bool failsToSave = volume.CurrentPrimaryReport is { Current: null, Problem: not null };
+        if (volume.IsAiling || (volume.IsReleased && failsToSave)) return false;
+        return volume.Record.IsSettled || IsRollingBack(volume);
+    }
 
     private static StandbyRecord Begin(VolumeStanding volume, SnapshotId goal) =>
         volume.Record.Next() with { Change = new StandbyChange(StandbyChangeKind.Rollback, goal) };
 
     private static StandbyRecord Finish(VolumeStanding volume, SnapshotId goal) =>
-        Epochs.AfterRollback(volume.Record, goal, volume.PrimaryReport!.Current!);
+        Epochs.AfterRollback(volume.Record, goal, volume.CurrentPrimaryReport!.Current!);
 
     private static StandbyRecord? Cancel(VolumeStanding volume) =>
         IsRollingBack(volume) ? volume.Record.Next() with { Change = null } : null;

@@ -12,14 +12,18 @@ public sealed record TemplateSet(IReadOnlySet<string> Each, string Hash);
 public sealed class RolloutWatch
 {
     private TemplateSet? _templates;
+
+    /// <summary>Was reported after the last read, so it may be newer than a rollout that the next read shows.</summary>
     private SnapshotId? _reported;
 
     /// <summary>The newest snapshot that is older than the last read.</summary>
     private SnapshotId? _certain;
     private long _lastRollout;
+
+    /// <summary>Stays until the record has it.</summary>
     private UndoPoint? _found;
 
-    /// <summary>Call this after each read of the store.</summary>
+    /// <summary>Each round calls this after its read of the store, then <see cref="Reported"/>, then <see cref="Complete"/>.</summary>
     public void Read(long revision, TemplateSet templates, PreparedSnapshot? prepared)
     {
         if (_templates is null)
@@ -52,8 +56,16 @@ public sealed class RolloutWatch
         return _found is null ? next : Add(next, _found);
     }
 
-    internal static StandbyRecord Add(StandbyRecord record, UndoPoint point) =>
-        record with { UndoPoints = [.. record.UndoPoints.Append(point).TakeLast(StandbyLimits.UndoPoints)] };
+    /// <summary>Rollouts displace no point of a rollback, which is the only copy of the undone writes.</summary>
+    internal static StandbyRecord Add(StandbyRecord record, UndoPoint point)
+    {
+        UndoPoint[] all = [.. record.UndoPoints, point];
+        IEnumerable<UndoPoint> ofSameKind = all.Where(one => IsOfRollout(one) == IsOfRollout(point));
+        return record with { UndoPoints = [.. all.Except(ofSameKind.SkipLast(StandbyLimits.UndoPoints))] };
+    }
+
+    /// <summary>False for the point of a rollback, and for one whose revisions a restore has made void.</summary>
+    internal static bool IsOfRollout(UndoPoint point) => point.Until > 0;
 
     private static SnapshotId? Newer(SnapshotId? one, SnapshotId? other) => new[] { one, other }.MaxBy(snapshot => snapshot?.Order);
 

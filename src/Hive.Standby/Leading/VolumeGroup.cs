@@ -29,12 +29,16 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     public IReadOnlyList<string> WantedPartners { get; init; } = [];
 
     /// <summary>The primary's report, if it was made under the present record.</summary>
-    public ReplicaReport? PrimaryReport => CurrentReportOf(Record.Primary);
+    public ReplicaReport? CurrentPrimaryReport => CurrentReportOf(Record.Primary);
 
     /// <summary>True if no container runs on the volume, and none can start.</summary>
-    public bool IsReleased => Record.Change is not null && PrimaryReport is { IsHeld: false };
+    public bool IsReleased => Record.Change is not null && CurrentPrimaryReport is { IsHeld: false };
 
-    public bool IsAiling => ReportOf(Record.Primary) is { IsBroken: true } || PrimaryReport is { IsLost: true };
+    /// <summary>The primary's report under any record.</summary>
+    public ReplicaReport? LastPrimaryReport => ReportOf(Record.Primary);
+
+    /// <summary>A broken image is broken under any record. Whether data is missing depends on the present one.</summary>
+    public bool IsAiling => LastPrimaryReport is { IsBroken: true } || CurrentPrimaryReport is { IsLost: true };
 
     public ReplicaReport? ReportOf(string? node) => node is null ? null : Reports.GetValueOrDefault(node);
 

@@ -31,7 +31,7 @@ public static class VolumeUsers
     {
         StandbyRecord record = volume.Record;
         if (pod.Spec.NodeName.Length == 0 || record.IsUnconfirmed || FindObstacle(pod) is not null) return false;
-        bool holdsFormerData = !record.IsStarted && volume.PrimaryReport is { IsHeld: true, IsServing: false };
+        bool holdsFormerData = !record.IsStarted && volume.CurrentPrimaryReport is { IsHeld: true, IsServing: false };
         return pod.Spec.NodeName != record.Primary || record.Change is not null || holdsFormerData;
     }
 
@@ -62,12 +62,15 @@ public static class VolumeUsers
     private static bool MoveTogether(UsedVolume one, UsedVolume other) =>
         one.Record.Primary == other.Record.Primary && (SharePod(one, other) || ArePartners(one, other));
 
-    /// <summary>Partners stay together between two pods.</summary>
+    /// <summary>A gap between two pods does not divide partners, nor a pod that looks at one of them.</summary>
     private static bool StayPartners(UsedVolume one, UsedVolume other)
     {
-        bool areUnused = one.Pods.Count == 0 && other.Pods.Count == 0;
-        return areUnused ? ArePartners(one, other) : SharePod(one, other);
+        if (SharePod(one, other)) return true;
+        bool areUsedApart = one.Pods.Any(IsLasting) && other.Pods.Any(IsLasting);
+        return ArePartners(one, other) && !areUsedApart;
     }
+
+    private static bool IsLasting(Pod pod) => pod.Metadata.OwnerReferences.Any(owner => owner is { Controller: true, Kind: not "Job" });
 
     private static bool ArePartners(UsedVolume one, UsedVolume other) =>
         one.Record.Partners.Contains(other.Folder) || other.Record.Partners.Contains(one.Folder);

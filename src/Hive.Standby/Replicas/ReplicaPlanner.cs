@@ -13,7 +13,14 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
     public static SnapshotId? CommonParent(IEnumerable<SnapshotId> own, IEnumerable<SnapshotId> theirs) =>
         own.Intersect(theirs).MaxBy(snapshot => snapshot.Order);
 
-    public bool MayReceive(SnapshotId snapshot) => record.Standby == node && snapshot.Epoch == record.Epoch;
+    /// <summary>An undo point of an earlier epoch must not become the node's newest snapshot, which a failover would take.</summary>
+    public bool MayReceive(SnapshotId snapshot, IEnumerable<SnapshotId> present)
+    {
+        if (record.Standby != node) return false;
+        if (snapshot.Epoch == record.Epoch) return true;
+        bool isEarlier = record.Origin <= snapshot.Epoch && snapshot.Epoch < record.Epoch;
+        return isEarlier && present.Any(one => one.Epoch == record.Epoch);
+    }
 
     public bool IsServing(ReplicaFacts state) =>
         IsPrimary && state.LinkedEpoch == record.Epoch && state.CopyOf(record.Epoch) is not null;

@@ -8,7 +8,9 @@ public static class SnapshotRetention
     /// <summary>Finds a snapshot to delete. Returns null if all stay.</summary>
     public static SnapshotId? FindSurplus(StandbyRecord record, ReplicaFacts state)
     {
-        if (state.Snapshots.Where(snapshot => snapshot.Epoch < record.Origin).ToArray() is [var replaced, _, ..]) return replaced;
+        // Of the data that a backup has replaced, only the last snapshot stays.
+        SnapshotId[] replaced = [.. state.Snapshots.Where(snapshot => snapshot.Epoch < record.Origin)];
+        if (replaced.Length > 1) return replaced[0];
 
         SnapshotId[] all = [.. state.Snapshots.Where(snapshot => snapshot.Epoch >= record.Origin)];
         SnapshotId[] optional = [.. all.SkipLast(1).Where(snapshot => !IsNeeded(snapshot, record, state))];
@@ -26,7 +28,8 @@ public static class SnapshotRetention
         if (unwanted is not null || !state.IsShortOfRoom) return unwanted;
 
         // After a rollback, only the final snapshot has the later writes.
-        bool UndoesRollback(SnapshotId snapshot) => snapshot == record.Final && record.Final != record.Base;
+        bool UndoesRollback(SnapshotId snapshot) =>
+            record.UndoPoints.Any(point => point.Snapshot == snapshot && !RolloutWatch.IsOfRollout(point));
         return optional.OrderBy(UndoesRollback).FirstOrDefault();
     }
 

@@ -17,6 +17,7 @@ internal sealed class ClassChange(StandbyClaim claim)
                 ? first
                 : throw new VolumeFailure($"the volume of {claim.Name} has changed meanwhile; repeat this command"));
         }
+        await CancelFailingChangeAsync();
         StandbyRecord? after = await claim.CompleteChangeAsync(record => record is null or { Change: null, IsUnconfirmed: false });
         bool isLocalAgain = after is null;
         if (isLocalAgain) throw new VolumeFailure($"another command has given {claim.Name} the class local");
@@ -41,6 +42,19 @@ internal sealed class ClassChange(StandbyClaim claim)
         StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Change != change);
         if (after is not null) throw new VolumeFailure($"a failover has ended the change of {claim.Name}; repeat this command");
         claim.Reporter.Say($"{claim.Name} has the class local, with no standby and no snapshots");
+    }
+
+    /// <summary>This is the way back from a change to local that cannot finish.</summary>
+    private async Task CancelFailingChangeAsync()
+    {
+        static bool IsBecomingLocal(StandbyRecord? record) =>
+            record is { Change.Kind: StandbyChangeKind.ToLocal, IsStarted: true, IsEnded: false, IsUnconfirmed: false };
+
+        StandbyRecord present = await claim.ReadRecordAsync();
+        if (!IsBecomingLocal(present)) return;
+        (ReplicaReport? report, _) = await claim.AskAsync(present.Primary);
+        bool isFailing = report is { Problem: not null, HasFolder: false } && IsBecomingLocal(report.Record);
+        if (isFailing) await claim.UpdateAsync(record => IsBecomingLocal(record) ? record.Next() with { Change = null } : record);
     }
 
     private async Task<StandbyRecord> PlanAsync(PersistentVolume volume)

@@ -11,6 +11,11 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
     /// <summary>The other claims of its pods. The leader takes them back to the same moment.</summary>
     public IReadOnlyList<string> Partners { get; init; } = [];
 
+    /// <summary>Why the goal may not fit the restored objects, with the snapshot to take then. Null if there is no such doubt.</summary>
+    public (string Reason, SnapshotId Other)? Doubt { get; init; }
+
+    public bool IsDone { get; private set; }
+
     /// <summary>True while the leader has the order. It then carries that out without this command.</summary>
     private bool _isUnderWay;
 
@@ -30,6 +35,22 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
         return snapshots.FirstOrDefault(snapshot => snapshot == point?.Snapshot);
     }
 
+    /// <inheritdoc cref="Doubt"/>
+    public static (string Reason, SnapshotId Other)? FindDoubt(
+        StandbyRecord record, IReadOnlyList<SnapshotId> snapshots, Moment moment, SnapshotId goal)
+    {
+        bool PrecedesRollout(SnapshotId snapshot) => record.UndoPoints.Any(point => point.Until > 0 && point.Snapshot == snapshot);
+
+        if (moment.Time is null)
+        {
+            SnapshotId? earlier = snapshots.TakeWhile(snapshot => snapshot != goal).LastOrDefault(PrecedesRollout);
+            return earlier is null ? null : ("if an earlier rollout, such as a Job, ran the migration, these files have it", earlier);
+        }
+        SnapshotId? next = snapshots.SkipWhile(snapshot => snapshot != goal).ElementAtOrDefault(1);
+        if (next is null || !PrecedesRollout(goal)) return null;
+        return ("these files are from before a rollout, so they may be older than the restored version", next);
+    }
+
     public static async Task<(StandbyRecord Record, IReadOnlyList<SnapshotId> Snapshots)> ListAsync(StandbyClaim claim)
     {
         StandbyRecord record = await claim.ReadRecordAsync();
@@ -45,6 +66,10 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
         bool isResumed = named is not null && record.Change?.Snapshot == named;
         if (!isResumed) claim.DemandSettled(record);
         await claim.CheckPodsAsync();
+        if ((await claim.AskAsync(record.Primary)).Report is { Current: null, Problem: { } problem })
+        {
+            throw new VolumeFailure($"the present files of {claim.Name} cannot be saved: {problem}. Nothing was changed");
+        }
 
         SnapshotId? goal = named ?? Choose(record, snapshots, moment);
         if (goal is null || !snapshots.Contains(goal)) throw NoSnapshot(claim, $"the claim {claim.Name}");
@@ -56,7 +81,11 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
             (_, IReadOnlyList<SnapshotId> theirs) = await ListAsync(partner);
             if (!theirs.Any(goal.SharesMomentWith)) throw NoSnapshot(partner, $"{partner.Name} shares a pod with {claim.Name}, and");
         }
-        return new DataRollback(claim, goal) { Partners = [.. partners.Select(partner => partner.Name)] };
+        return new DataRollback(claim, goal)
+        {
+            Partners = [.. partners.Select(partner => partner.Name)],
+            Doubt = FindDoubt(record, snapshots, moment, goal),
+        };
     }
 
     /// <summary>After an interrupted rollback, the version before the last change may be the faulty one again.</summary>
@@ -89,8 +118,10 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
         bool beginsWithGoal = after?.Epoch != before.Epoch && after?.Base == Goal;
         if (!beginsWithGoal || after?.Final is not { } final)
         {
-            throw new VolumeFailure($"the files of {Claim.Name} have not gone back, because its node has failed or lost the snapshot");
+            throw new VolumeFailure($"the files of {Claim.Name} have not gone back, because its node has failed, "
+                + "has lost the snapshot, or cannot save the present files");
         }
+        IsDone = true;
         Claim.Reporter.Say($"{Claim.Name} has its files of {Goal.Taken}. To undo that: {CommandFor(final)}");
     }
 
@@ -113,6 +144,6 @@ internal sealed record DataRollback(StandbyClaim Claim, SnapshotId Goal)
         return new VolumeFailure($"{subject} has no snapshot of that moment; {list} shows what it has. Nothing was changed");
     }
 
-    private string CommandFor(SnapshotId snapshot) =>
+    public string CommandFor(SnapshotId snapshot) =>
         $"{ShellCommand.Of($"hive volume rollback {Claim.Name} -n {Claim.Namespace} --to {snapshot.ToString()}")}";
 }

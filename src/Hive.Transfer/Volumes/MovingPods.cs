@@ -35,13 +35,19 @@ internal sealed class MovingPods(KubernetesClient client, IReporter reporter, Ca
         volume = await CreateAgainAsync(claim, volume);
         Pod[] pods = [.. (await _objects.UsersAsync(claim)).Where(pod => pod.Spec.NodeName == node)];
         volume = await _stopped.NoteAsync(volume, pods.Where(pod => pod.Metadata.DeletionTimestamp is null));
+        await DeleteAsync(pods);
+        return await CreateAgainAsync(claim, volume);
+    }
+
+    /// <summary>Returns when the pods have ended.</summary>
+    public async Task DeleteAsync(Pod[] pods)
+    {
         foreach (Pod pod in pods)
         {
             reporter.Say($"stopping the pod {pod.Name}");
             await _objects.DeleteAsync(pod);
         }
         foreach (Pod pod in pods) await UntilAsync(pod, now => now?.Metadata.Uid != pod.Metadata.Uid || HasEnded(now));
-        return await CreateAgainAsync(claim, volume);
     }
 
     /// <summary>Creates the pods that the volume lists as stopped. Returns the volume as it is afterwards.</summary>

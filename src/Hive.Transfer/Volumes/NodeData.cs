@@ -35,13 +35,17 @@ internal static class NodeData
     {
         PersistentVolume[] here = [.. volumes.Where(volume => IsOn(volume, node))];
         DeletedVolume[] kept = [.. deleted.Where(one => one.Node == node)];
-        IEnumerable<string?> known = here.Select(LocalStorage.FolderOf).Concat(kept.Select(one => one.Folder));
+        PersistentVolume[] copied = [.. volumes.Where(volume => HasCopyOn(volume, node))];
+        IEnumerable<string?> known = here.Concat(copied).Select(LocalStorage.FolderOf).Concat(kept.Select(one => one.Folder));
         List<string> lines = [];
         void Add(string what, IEnumerable<string?> names, string consequence)
         {
             if (string.Join(", ", names) is { Length: > 0 } all) lines.Add($"That machine has {what}: {all}. {consequence}");
         }
-        string[] claims = [.. here.Select(ClaimOf).OfType<string>()];
+        PersistentVolume[] failingOver = [.. here.Where(volume => StandbyStorage.RecordOf(volume) is { HasCopy: true })];
+        Add("a copy of these claims of the class standby", failingOver.Concat(copied).Select(volume => ClaimOf(volume) ?? volume.Name),
+            "Keep its data folder until `hive volume list` shows each on two other nodes.");
+        string[] claims = [.. here.Except(failingOver).Select(ClaimOf).OfType<string>()];
         Add("the data of these claims", claims, wayBack?.Invoke(claims) is { } way
             ? $"{way}. Otherwise their pods wait until it joins again."
             : "Hive knows no backup of them. Their pods wait until it joins again, or until you delete the claims.");
@@ -70,6 +74,9 @@ internal static class NodeData
 
     private static string? ClaimOf(PersistentVolume? volume) =>
         volume?.Spec.ClaimRef is { } claim ? $"{claim.Namespace}/{claim.Name}" : null;
+
+    private static bool HasCopyOn(PersistentVolume volume, string node) =>
+        StandbyStorage.RecordOf(volume) is { } record && record.Primary != node && record.Nodes.Contains(node);
 
     private static bool IsOn(PersistentVolume volume, string node) => volume.Spec.NodeAffinity?.Required is { } required
         && required.NodeSelectorTerms.SelectMany(term => term.MatchExpressions).Any(rule => rule.Values.Contains(node));

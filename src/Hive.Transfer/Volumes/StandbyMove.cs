@@ -15,7 +15,7 @@ internal sealed class StandbyMove(StandbyClaim claim)
             await claim.UpdateAsync(record => claim.DemandSettled(record) with { Target = node });
             claim.Reporter.Say($"copying {claim.Name} to {node}. Its pods stop only for the last changes");
         }
-        StandbyRecord? after = await claim.CompleteChangeAsync(IsMoveOver);
+        StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Target is null && !IsBeingPromoted(record));
         if (after?.Primary != node || after.LastFailover != before.LastFailover)
         {
             string why = ShellCommand.Cite($"hive why -n {claim.Namespace}");
@@ -24,6 +24,7 @@ internal sealed class StandbyMove(StandbyClaim claim)
         claim.Reporter.Say($"{claim.Name} is on {node}");
     }
 
+    /// <summary>The primary as the target tells the leader to end the move of all partners.</summary>
     public async Task CancelAsync()
     {
         StandbyRecord after = await claim.UpdateAsync(record => record.Target is null
@@ -51,15 +52,11 @@ internal sealed class StandbyMove(StandbyClaim claim)
         await claim.UpdateAsync(record => record.Problem == shown
             ? record with { Accepted = shown.Offer }
             : throw new VolumeFailure($"the state of {claim.Name} has changed meanwhile; repeat this command"));
-        StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Accepted is null);
+        StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Accepted is null && !IsBeingPromoted(record));
         claim.Reporter.Say($"{claim.Name} is on {after?.Primary}");
     }
 
-    private static bool IsMoveOver(StandbyRecord? record)
-    {
-        bool isBeingPromoted = record is { IsStarted: false, Base: not null };
-        return record?.Target is null && !isBeingPromoted;
-    }
+    private static bool IsBeingPromoted(StandbyRecord? record) => record is { IsStarted: false, Base: not null };
 
     private async Task CheckAsync(string node)
     {

@@ -13,6 +13,7 @@ internal static class VolumeWork
     public static async Task DrainAsync(StandbyShop shop)
     {
         (await shop.Owner.TypeAsync("node", "drain", shop.Primary.Node)).Must();
+        Assert.NotEqual(shop.Primary.Node, (await shop.UntilRecordAsync(_ => true)).Primary);
         await shop.UntilMovedAsync();
         (await shop.Owner.TypeAsync("node", "uncordon", shop.Primary.Node)).Must();
     }
@@ -82,5 +83,5 @@ internal static class VolumeWork
     }
 
     private static string UndoIn(string output) =>
-        output.Split('\n').Single(line => line.Contains("hive volume rollback orders", StringComparison.Ordinal)).Split(' ')[^1];
+        output.Split('\n').Single(line => line.Contains("undo that: hive volume rollback orders", StringComparison.Ordinal)).Split(' ')[^1];
 }

@@ -11,6 +11,7 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
 
     private readonly Dictionary<string, Replica> _replicas = [];
     private readonly Dictionary<string, ReplicaSite> _sites = [];
+    private ReplicaRound? _round;
 
     /// <param name="parent">A folder on the disk that gets the images. Null keeps them in memory.</param>
     public ReplicaPair(string? parent = null)
@@ -32,6 +33,9 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
 
     /// <summary>Each stream loses this number of its last bytes.</summary>
     public int MissingBytes { get; set; }
+
+    /// <summary>Runs in the middle of each transfer, with the primary's round.</summary>
+    public Func<ReplicaRound, Task>? DuringTransfer { get; set; }
 
     public int Calls { get; private set; }
 
@@ -62,7 +66,8 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     {
         var order = new ReplicaOrder(Name, Record, Bytes, new ReplicaPeer(Record.Standby!, "", 0));
         await new ReplicaRound([(Standby, order)], _sites[Record.Standby!]).RunAsync(default);
-        await new ReplicaRound([(Primary, order)], _sites[Record.Primary]).RunAsync(default);
+        _round = new ReplicaRound([(Primary, order)], _sites[Record.Primary]);
+        await _round.RunAsync(default);
     }
 
     public Task FailOverAsync()
@@ -103,6 +108,7 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     {
         using var stream = new MemoryStream();
         await write(stream);
+        if (DuringTransfer is not null) await DuringTransfer(_round!);
         LastStreamBytes = stream.Length;
         stream.SetLength(stream.Length - MissingBytes);
         stream.Position = 0;

@@ -75,6 +75,58 @@ public sealed class ReplicaTests
     }
 
     [Fact]
+    public async Task Standby_gets_a_missing_undo_point_once()
+    {
+        using var pair = new ReplicaPair();
+        await pair.RunAsync("echo before >file");
+        await pair.StartAsync();
+        SnapshotId point = pair.Primary.Report!.Current!;
+        await pair.FailOverAsync();
+        await pair.RunAsync("echo after >file");
+        pair.StandbyStore.Image.Remove();
+        pair.Record = pair.Record.Next() with { UndoPoints = [new(point, 1, 2)] };
+
+        await pair.RoundAsync();
+
+        Assert.Equal("before", await ReplicaPair.ShellAsync(pair.StandbyStore.FilesOf($"{point}"), "cat file"));
+        int calls = pair.Calls;
+        await pair.RoundAsync();
+        Assert.Equal(calls, pair.Calls);
+        await pair.FailOverAsync();
+        Assert.Equal("after", await pair.RunAsync("cat file"));
+    }
+
+    [Fact]
+    public async Task Size_beyond_the_largest_file_of_the_disk_stops_no_transfer()
+    {
+        using var pair = new ReplicaPair("/var/tmp");
+        await pair.StartAsync();
+        await pair.RunAsync("echo text >file");
+        pair.Bytes = 50L << 40;
+
+        await pair.RoundAsync();
+
+        await pair.FailOverAsync();
+        Assert.Equal("text", await pair.RunAsync("cat file"));
+    }
+
+    [Fact]
+    public async Task Rollout_gets_its_snapshot_during_a_transfer()
+    {
+        using var pair = new ReplicaPair();
+        SnapshotId? taken = null;
+        pair.DuringTransfer = async round =>
+        {
+            await pair.RunAsync("echo later >file");
+            taken = await round.TrySnapshotDuringTransferAsync(pair.Primary, default);
+        };
+
+        await pair.StartAsync();
+
+        Assert.Equal("later", await ReplicaPair.ShellAsync(pair.PrimaryStore.FilesOf($"{taken}"), "cat file"));
+    }
+
+    [Fact]
     public async Task Idle_volume_makes_no_snapshot_and_no_call()
     {
         using var pair = new ReplicaPair();

@@ -133,6 +133,8 @@ public sealed class ClaimAccountTests
         Assert.Matches("without a claim: v", Assert.Single(NodeData.Describe("n1", [], [], folders)));
         Assert.Matches("may hold volumes", Assert.Single(NodeData.Describe("n1", [], [], null)));
         Assert.Matches("can be deleted", Assert.Single(NodeData.Describe("n2", [Volume(Used)], [deleted], [])));
+        PersistentVolume copied = StandbyStorage.With(Volume(Used), StandbyRecord.New("n1", 60, default) with { Standby = "n2" });
+        Assert.Matches("a copy of these claims", Assert.Single(NodeData.Describe("n2", [copied], [], folders)));
     }
 
     private static T Read<T>(string line) where T : HiveObject, new() => VolumeObjects.Read<T>(Saved.Read("v1 " + line)[0].Json);

@@ -24,6 +24,8 @@ internal sealed class BtrfsImage(string home)
     /// <summary>The space that the image takes on the node's disk.</summary>
     public long UsedBytes => DiskCalls.FactsOf(_file)?.Bytes ?? 0;
 
+    public long Length => Exists ? new FileInfo(_file).Length : 0;
+
     public string PathOf(string name) => Path.Combine(Root, name);
 
     public string[] Names() => IsMounted ? [.. Directory.GetFileSystemEntries(Root).Select(entry => Path.GetFileName(entry))] : [];
@@ -33,7 +35,7 @@ internal sealed class BtrfsImage(string home)
         Invariant.Check(!Exists);
         string unfinished = _file + WholeFiles.Unfinished;
         File.Delete(unfinished);
-        SetLength(unfinished, FileMode.CreateNew, bytes);
+        Extend(unfinished, FileMode.CreateNew, bytes);
         await BtrfsPrograms.RunAsync("mkfs.btrfs", ["-q", "-m", "single", unfinished], cancellation);
         WholeFiles.Place(unfinished, _file, overwrite: false);
         _grownTo = 0;
@@ -62,7 +64,7 @@ internal sealed class BtrfsImage(string home)
     public async Task GrowAsync(long bytes, CancellationToken cancellation)
     {
         if (bytes <= _grownTo) return;
-        if (new FileInfo(_file).Length < bytes) SetLength(_file, FileMode.Open, bytes);
+        Extend(_file, FileMode.Open, bytes);
         await BtrfsPrograms.RunAsync("losetup", ["--set-capacity", await DeviceAsync(cancellation)], cancellation);
         await BtrfsAsync(["filesystem", "resize", "max", Root], cancellation);
         _grownTo = bytes;
@@ -146,18 +148,22 @@ internal sealed class BtrfsImage(string home)
     private static Task<string> BtrfsAsync(string[] arguments, CancellationToken cancellation) =>
         BtrfsPrograms.RunAsync("btrfs", arguments, cancellation);
 
-    private static void SetLength(string path, FileMode mode, long bytes)
+    /// <summary>Takes less if the disk allows no such file. A claim cannot shrink, so a mistyped size must not stop its volume.</summary>
+    private static void Extend(string path, FileMode mode, long bytes)
     {
         using var file = new FileStream(path, mode, FileAccess.Write, FileShare.ReadWrite);
-        try
+        while (file.Length < bytes)
         {
-            file.SetLength(bytes);
+            try
+            {
+                file.SetLength(bytes);
+                file.Flush(flushToDisk: true);
+            }
+            catch (ArgumentOutOfRangeException)
+            {
+                bytes /= 2;
+            }
         }
-        catch (ArgumentOutOfRangeException)
-        {
-            throw new VolumeException($"the node's disk allows no file of {bytes >> 30} GiB, which the image needs; choose a smaller size");
-        }
-        file.Flush(flushToDisk: true);
     }
 
     /// <summary>These programs fail on a standby, which has no quotas, and for groups that are still in use.</summary>

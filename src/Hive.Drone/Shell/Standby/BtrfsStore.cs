@@ -121,7 +121,7 @@ internal sealed class BtrfsStore : IReplicaStore
     public bool IsShortOfRoom()
     {
         if (_reclaimedAt is { } at && _clock.GetElapsedTime(at) < ReclaimTime) return false;
-        bool isImageShort = DiskCalls.SpaceAt(Image.Root)?.AvailableBytes < ImageBytes / 3;
+        bool isImageShort = DiskCalls.SpaceAt(Image.Root)?.AvailableBytes < Image.Length / 3;
         return isImageShort || ClaimSnapshots.IsNearEviction(_home);
     }
 

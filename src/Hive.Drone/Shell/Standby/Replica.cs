@@ -96,7 +96,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     /// <exception cref="IOException">The snapshot is not wanted here, or has not arrived whole.</exception>
     public async Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation)
     {
-        bool isWanted = _report is not null && IsOrderStored && Planner.MayReceive(snapshot);
+        bool isWanted = _report is not null && IsOrderStored && Planner.MayReceive(snapshot, _report.Snapshots);
         if (!isWanted) throw new VolumeException($"{site.Node} is not the standby of this epoch");
         try
         {

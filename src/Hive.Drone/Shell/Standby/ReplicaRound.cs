@@ -8,27 +8,69 @@ namespace Hive.Drone.Shell;
 internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder Order)> members, ReplicaSite site)
 {
     private readonly Replica[] _replicas = [.. members.Select(member => member.Replica)];
+    private readonly SnapshotId[] _marked = [.. members.SelectMany(member => SnapshotRetention.Marked(member.Order.Record))];
+    private readonly Gates _snapshots = new();
+
+    /// <summary>The primaries whose transfers run, each with the snapshots that it had before.</summary>
+    private (Replica Replica, IReadOnlyList<SnapshotId> Snapshots)[] _sending = [];
 
     /// <summary>Takes the node's role, sends what is new, and frees room. A failure becomes part of the reports.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         long asOf = site.Clock.GetTimestamp();
-        Replica[] saved = await SnapshotAsync(cancellation);
-        foreach (Replica primary in _replicas.Where(replica => replica.Report!.IsServing))
+        await _snapshots.RunAsync("", () => PrepareTransfersAsync(cancellation));
+        try
         {
-            await primary.ReportFailureAsync(primary.Store.LimitAsync(cancellation), cancellation);
+            await DeliverAsync(asOf, cancellation);
         }
-        await DeliverAsync([.. saved.Where(replica => replica.Report!.IsServing)], asOf, cancellation);
+        finally
+        {
+            await _snapshots.RunAsync("", EndTransfersAsync);
+        }
 
         SnapshotId[]? common = IsWholeGroup(_replicas) ? Moments.FindNewest([.. _replicas.Select(one => one.Report!.Snapshots)]) : null;
-        SnapshotId[] marked = [.. members.SelectMany(member => SnapshotRetention.Marked(member.Order.Record))];
-        foreach ((int at, Replica replica) in _replicas.Index()) await replica.EndRoundAsync(common?[at], marked, cancellation);
+        foreach ((int at, Replica replica) in _replicas.Index()) await replica.EndRoundAsync(common?[at], _marked, cancellation);
     }
 
     /// <summary>The first part of a round. Returns the primaries whose newest snapshot has all earlier writes.</summary>
     public async Task<Replica[]> SnapshotAsync(CancellationToken cancellation)
     {
         foreach ((Replica replica, ReplicaOrder order) in members) await replica.BeginRoundAsync(order, cancellation);
+        return await SaveAsync(cancellation);
+    }
+
+    /// <summary>Takes a snapshot beside the round's transfers, which may last long. Returns null if they are over.</summary>
+    public async Task<SnapshotId?> TrySnapshotDuringTransferAsync(Replica wanted, CancellationToken cancellation)
+    {
+        SnapshotId? snapshot = null;
+        await _snapshots.RunAsync("", async () =>
+        {
+            if (_sending.Length == 0) return;
+            foreach ((Replica replica, _) in _sending) await replica.ReportFailureAsync(replica.ObserveAsync(cancellation), cancellation);
+            Replica[] saved = await SaveAsync(cancellation);
+            if (saved.Contains(wanted)) snapshot = wanted.Report!.Snapshots[^1];
+        });
+        return snapshot;
+    }
+
+    private async Task PrepareTransfersAsync(CancellationToken cancellation)
+    {
+        Replica[] saved = await SnapshotAsync(cancellation);
+        foreach (Replica primary in _replicas.Where(replica => replica.Report!.IsServing))
+        {
+            await primary.ReportFailureAsync(primary.Store.LimitAsync(cancellation), cancellation);
+        }
+        _sending = [.. saved.Where(replica => replica.Report!.IsServing).Select(replica => (replica, replica.Report!.Snapshots))];
+    }
+
+    private Task EndTransfersAsync()
+    {
+        _sending = [];
+        return Task.CompletedTask;
+    }
+
+    private async Task<Replica[]> SaveAsync(CancellationToken cancellation)
+    {
         Replica[] primaries = [.. _replicas.Where(replica => replica.CanProtect)];
         if (primaries.Length == 0 || AreSaved(primaries)) return primaries;
 
@@ -43,15 +85,19 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
     private static bool IsWholeGroup(Replica[] replicas) =>
         replicas.All(replica => replica.Order.Record.Partners.Count == replicas.Length - 1);
 
-    private static async Task DeliverAsync(Replica[] saved, long asOf, CancellationToken cancellation)
+    private async Task DeliverAsync(long asOf, CancellationToken cancellation)
     {
-        bool isProtected = IsWholeGroup(saved);
-        foreach (Replica replica in saved)
+        bool isProtected = IsWholeGroup([.. _sending.Select(one => one.Replica)]);
+        foreach ((Replica replica, IReadOnlyList<SnapshotId> own) in _sending)
         {
-            isProtected &= await replica.Sender.TryDeliverAsync(replica.Order, replica.Report!.Snapshots, cancellation);
+            isProtected &= await replica.Sender.TryDeliverAsync(replica.Order, own, cancellation);
         }
         if (!isProtected) return;
-        foreach (Replica replica in saved) replica.Sender.NoteProtected(asOf);
+        foreach ((Replica replica, _) in _sending) replica.Sender.NoteProtected(asOf);
+        foreach ((Replica replica, IReadOnlyList<SnapshotId> own) in _sending)
+        {
+            await replica.Sender.SendUndoPointsAsync(replica.Order, own, _marked, cancellation);
+        }
     }
 
     private async Task TakeAsync(Replica[] primaries, CancellationToken cancellation)

@@ -8,7 +8,10 @@ namespace Hive.Drone.Shell;
 internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, ReplicaSite site)
 {
     private const long Never = long.MinValue;
+    private const int UndoPointAttempts = 3;
 
+    /// <summary>The attempts that are left for each undo point. A standby that has deleted one for room does not get it again.</summary>
+    private Dictionary<SnapshotId, int> _attempts = [];
     private long _protectedAt = Never;
     private bool _sendsWhole;
     private long _notBefore;
@@ -55,6 +58,31 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
         _deliveredAt = site.Clock.GetTimestamp();
         Delivered = snapshot;
         return true;
+    }
+
+    /// <summary>Sends the older snapshots to which a user may return, so that an undo also works after a move or a failover.</summary>
+    public async Task SendUndoPointsAsync(
+        ReplicaOrder order, IReadOnlyList<SnapshotId> own, SnapshotId[] marked, CancellationToken cancellation)
+    {
+        if (order.Peer is not { } peer) return;
+        SnapshotId[] points = [.. own.Where(snapshot => marked.Any(snapshot.SharesMomentWith)).Reverse()];
+        _attempts = points.ToDictionary(point => point, point => _attempts.GetValueOrDefault(point, UndoPointAttempts));
+
+        long began = site.Clock.GetTimestamp();
+        foreach (SnapshotId point in points.Where(point => _attempts[point] > 0))
+        {
+            string? problem = await TrySendAsync(peer, order.Folder, point, own, cancellation);
+            _attempts[point] = problem is null ? 0 : _attempts[point] - 1;
+            if (problem is not null)
+            {
+                site.Log.ReplicaFails(order.Folder, problem);
+                return;
+            }
+
+            // New writes come first, unless a move waits for the end of this round.
+            bool isNextRoundDue = site.Clock.GetElapsedTime(began).TotalSeconds > StandbyLimits.SnapshotEverySeconds;
+            if (isNextRoundDue && order.Record.Target is null) return;
+        }
     }
 
     /// <summary>The standby has all writes from before this timestamp, also those of the volume's partners.</summary>

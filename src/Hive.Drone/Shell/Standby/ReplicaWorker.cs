@@ -17,6 +17,7 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(1);
     private readonly ReplicaTurns _turns = new(site.Clock);
     private readonly Lock _gate = new();
+    private volatile ReplicaRound? _lastRound;
 
     public Replica Replica { get; } = new(store, site);
 
@@ -49,7 +50,7 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
             long began = site.Clock.GetTimestamp();
             ReplicaWorker[] group = FindGroup();
             bool leadsGroup = group[0] == this;
-            if (leadsGroup) await WithRoundAsync(group, (round, stop) => round.RunAsync(stop), cancellation);
+            if (leadsGroup) await WithRoundAsync(group, RunRoundAsync, cancellation);
 
             TimeSpan pause = PauseOf(group, site.Clock.GetElapsedTime(began));
             using ITimer alarm = site.Clock.CreateTimer(_ => _wake.Writer.TryWrite(true), null, pause, Timeout.InfiniteTimeSpan);
@@ -60,7 +61,10 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     /// <summary>Returns a snapshot with all writes from before this call. Returns null if this node can take none.</summary>
     public async Task<SnapshotId?> TrySnapshotAsync(CancellationToken cancellation)
     {
-        SnapshotId? snapshot = null;
+        ReplicaRound? last = FindGroup()[0]._lastRound;
+        SnapshotId? snapshot = last is null ? null : await last.TrySnapshotDuringTransferAsync(Replica, cancellation);
+        if (snapshot is not null) return snapshot;
+
         async Task TakeAsync(ReplicaRound round, CancellationToken stop)
         {
             Replica[] saved = await round.SnapshotAsync(stop);
@@ -107,6 +111,12 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
         group is [var first, .. var others]
             ? first._turns.TryRunAsync(stop => InTurnsAsync(others, work, stop), isReceiving: false, cancellation)
             : work(cancellation);
+
+    private Task RunRoundAsync(ReplicaRound round, CancellationToken cancellation)
+    {
+        _lastRound = round;
+        return round.RunAsync(cancellation);
+    }
 
     private Task WithRoundAsync(ReplicaWorker[] group, Func<ReplicaRound, CancellationToken, Task> use, CancellationToken cancellation)
     {

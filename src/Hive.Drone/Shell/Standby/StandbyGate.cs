@@ -70,6 +70,9 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
         }
         if (record.ObstacleOn(node) is { } obstacle) return record.Problem is { } problem ? $"{obstacle}: {problem.Text}" : obstacle;
 
+        // After a cancelled change to the class local, the drone may still be copying the files.
+        if (replica?.Report?.Record?.Change is { Kind: StandbyChangeKind.ToLocal } change) return change.Describe();
+
         bool isServed = replica?.Report is { IsServing: true } report && report.Record?.Epoch == record.Epoch;
         return isServed && LocalStorage.NodeOf(volume) == node ? null : $"has no usable copy on {node} now";
     }

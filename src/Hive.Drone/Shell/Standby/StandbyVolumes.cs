@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Hive.Objects;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
+using Hive.Standby;
 
 namespace Hive.Drone.Shell;
 
@@ -11,6 +12,9 @@ internal sealed class StandbyVolumes
 {
     /// <summary>With the time that pods get to stop, this stays below the 60 s of the unit.</summary>
     private static readonly TimeSpan HandOverTimeout = TimeSpan.FromSeconds(10), HandOverPoll = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>A running transfer may also use the time that the pods have left. This counts from the start of the shutdown.</summary>
+    private static readonly TimeSpan LastTransferTimeout = TimeSpan.FromSeconds(55);
 
     private readonly ReplicaSite _site;
     private readonly Channel<bool> _added = Channel.CreateBounded<bool>(1);
@@ -117,13 +121,19 @@ internal sealed class StandbyVolumes
         return isWitness ? Task.CompletedTask : worker.RemoveAsync();
     }
 
-    /// <summary>Sends the last writes before the machine shuts down. Call it after the pods have stopped.</summary>
-    public async Task HandOverAsync()
+    /// <summary>Waits until the pods have stopped for a shutdown of the machine, and sends their last writes.</summary>
+    public async Task HandOverAsync(Task podsStop)
     {
+        long shutdownBegan = _site.Clock.GetTimestamp();
+        await podsStop;
         long began = _site.Clock.GetTimestamp();
         foreach (ReplicaWorker worker in _workers.Values) worker.Wake();
-        while (_workers.Values.Any(MayStillMove) && _site.Clock.GetElapsedTime(began) < HandOverTimeout)
+        while (true)
         {
+            ReplicaWorker[] left = [.. _workers.Values.Where(IsPrimaryWithCopy)];
+            bool awaitsLeader = left.Length > 0 && _site.Clock.GetElapsedTime(began) < HandOverTimeout;
+            bool awaitsTransfer = left.Any(IsCatchingUp) && _site.Clock.GetElapsedTime(shutdownBegan) < LastTransferTimeout;
+            if (!awaitsLeader && !awaitsTransfer) return;
             await Task.Delay(HandOverPoll, _site.Clock);
         }
     }
@@ -131,7 +141,10 @@ internal sealed class StandbyVolumes
     private static ReplicaReport ReportWithoutRecord(IReplicaStore store) =>
         new() { Snapshots = [], HasImage = store.HasImage, HasFolder = store.HasPlainFolder, IsIdle = true };
 
-    private static bool MayStillMove(ReplicaWorker worker) => worker.Replica.Report is { IsServing: true, Record.HasCopy: true };
+    private static bool IsPrimaryWithCopy(ReplicaWorker worker) => worker.Replica.Report is { IsServing: true, Record.HasCopy: true };
+
+    private static bool IsCatchingUp(ReplicaWorker worker) => worker.Order?.Peer is not null
+        && worker.Replica.Report is { LagSeconds: > StandbyLimits.IdleLagSeconds, Problem: null, TransferProblem: null };
 
     private ReplicaWorker Open(string name)
     {

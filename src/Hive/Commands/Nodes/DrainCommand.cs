@@ -7,6 +7,7 @@ using Hive.Context;
 using Hive.Objects;
 using Hive.Primitives;
 using Hive.Terminal;
+using Hive.Transfer.Volumes;
 
 namespace Hive.Commands.Nodes;
 
@@ -57,8 +58,10 @@ internal sealed class DrainCommand(KubernetesClient client, string node, bool lo
             if (!list.Ok) return Fail([list.Message]);
             DrainPlan plan = DrainPlan.Of(PodsIn(list), losesPods, losesFiles);
             if (plan.Refusals.Count > 0) return Fail(plan.Refusals);
-            if (plan.Evicted.Count == 0) break;
-            if (isLate) return Fail(plan.Evicted.Select(Straggler));
+            List<string> volumes = plan.Evicted.Count == 0 ? await new StandbyDrain(client, node, cancellation).FindUnfinishedAsync() : [];
+            if (plan.Evicted.Count == 0 && volumes.Count == 0) break;
+            if (isLate) return Fail(plan.Evicted.Select(Straggler).Concat(volumes));
+            volumes.ForEach(Say);
             foreach (Pod pod in plan.Evicted.Where(pod => pod.Metadata.DeletionTimestamp is null))
             {
                 string? refusal = await EvictAsync(pod, cancellation);

@@ -53,7 +53,9 @@ internal static class NodeCommands
             bool isReady = answer.Ok && IsReady(answer.Body);
             if (isReady)
             {
-                await StopPodsAsync(context, node, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
+                var limit = TimeSpan.FromSeconds(parsed.GetValue(timeout));
+                await StopPodsAsync(context, node, limit, cancellation);
+                await new StandbyDrain(context.Client, node, cancellation).AwaitAsync(limit);
             }
             BackupHealth? backups = await ReadBackupsAsync(context, cancellation);
             string? WayBack(string[] claims) => RestoreAdvice.For(node, claims, backups, TimeProvider.System.GetUtcNow());

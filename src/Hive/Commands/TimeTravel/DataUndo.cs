@@ -16,12 +16,12 @@ namespace Hive.Commands.TimeTravel;
 /// <param name="hasMoment">True if the user has given <c>--to</c>.</param>
 internal sealed class DataUndo(CommandContext context, string[] only, bool hasMoment, CancellationToken cancellation)
 {
-    /// <summary>Restores the objects first, so that the newer program does not start on the older files.</summary>
+    /// <summary>Restores the objects and stops the newer program first, so that it never runs on the older files.</summary>
     public async Task<int> RunAsync(UndoDialog dialog, CopyPlan plan, IReadOnlyList<RollbackTarget> targets)
     {
         Moment moment = targets.Select(target => target.Moment).MinBy(one => one.Revision);
         List<DataRollback> rollbacks = await PlanAsync(targets, moment);
-        rollbacks.ForEach(StandbyCommands.Show);
+        rollbacks.ForEach(Show);
         if (dialog.IsDryRun) return await dialog.RunAsync(context, plan, cancellation);
         if (!dialog.Yes && !Confirmation.Ask("Take these files back, after the objects?", "nothing was restored"))
         {
@@ -29,20 +29,34 @@ internal sealed class DataUndo(CommandContext context, string[] only, bool hasMo
         }
         dialog = dialog with { BeforeWrites = () => Task.WhenAll(rollbacks.Select(rollback => rollback.AnnounceAsync(moment))) };
         int code = await dialog.RunAsync(context, plan, cancellation);
-        Task[] runs = code == 0 ? [.. rollbacks.Select(rollback => rollback.RunAsync())] : [];
         try
         {
-            await Task.WhenAll(runs);
-            return code;
+            if (code != 0) return code;
+            await StopUndoneVersionsAsync(plan);
+            await Task.WhenAll(rollbacks.Select(rollback => rollback.RunAsync()));
+            return 0;
         }
         finally
         {
-            foreach (DataRollback left in rollbacks.Where((_, at) => runs.ElementAtOrDefault(at)?.IsCompletedSuccessfully != true))
+            foreach (DataRollback left in rollbacks.Where(rollback => !rollback.IsDone))
             {
                 Console.WriteLine($"! claim {left.Claim.Name}: {left.DescribeUnfinished()}");
             }
         }
     }
+
+    private static void Show(DataRollback rollback)
+    {
+        StandbyCommands.Show(rollback);
+        if (rollback.Doubt is not var (reason, other)) return;
+        Console.WriteLine($"! claim {rollback.Claim.Name}: {reason}. For the files of {other.Taken}: {rollback.CommandFor(other)}");
+    }
+
+    /// <summary>Also covers unchanged objects, which an interrupted command may have restored.</summary>
+    private Task StopUndoneVersionsAsync(CopyPlan plan) => Task.WhenAll(
+        from step in plan.Steps
+        where step.Action is CopyAction.Replace or CopyAction.Keep
+        select new UndoneVersions(context.Client, step.Object, ConsoleReporter.Instance, cancellation).StopAsync());
 
     private async Task<List<DataRollback>> PlanAsync(IReadOnlyList<RollbackTarget> targets, Moment moment)
     {

@@ -91,7 +91,7 @@ internal static class StandbyCommands
     {
         string time = MomentText.Show(rollback.Goal.Taken.ToDateTimeOffset(), seconds: true);
         Console.WriteLine($"~ claim {rollback.Claim.Name}: its pods restart with the files of {time}. "
-            + "Later writes go to a snapshot, which stays while the node has room");
+            + "Later writes go to a snapshot, which stays for ten rollbacks while the node has room");
         foreach (string partner in rollback.Partners)
         {
             Console.WriteLine($"~ claim {partner}: goes back to the same moment, because it shares a pod with {rollback.Claim.Name}");
