@@ -33,7 +33,7 @@ internal sealed record FailoverStep(string Name, int OutageSeconds, int LossSeco
     [
         .. Seeded,
         new("size-limits", 30, 0, SizeLimits.RunAsync),
-        new("interrupted-undo", 60, 60, InterruptedUndo.RunAsync),
+        new("interrupted-undo", 60, 600, InterruptedUndo.RunAsync),
         new("rolling-undo", 30, 0, RollingUndo.RunAsync),
         new("two-claims", 30, 15, TwoClaims.RunAsync),
         new("restore-node", 30, 15, Restores.RestoreNodeAsync),

@@ -12,6 +12,8 @@ internal static class MachineFaults
         if (inTransfer) await BeginTransferAsync(shop);
         await machine.SufferAsync(Trouble.Unplugged, async () =>
         {
+            if (inTransfer) (await shop.Primary.RunAsync("tc qdisc delete dev eth0 root")).Must();
+
             // The disk takes no further write, so all that was not synced is lost.
             await machine.SufferAsync(Trouble.DiskReadOnly, () => Task.CompletedTask, Parts.Drone);
             await machine.SufferAsync(Trouble.PowerOff, () => UntilHandledAsync(shop, machine));
@@ -69,6 +71,8 @@ internal static class MachineFaults
         string mount = (await shop.Standby.RunAsync($"findmnt -nlo TARGET -t btrfs | grep {volume}/mount$")).Must().Output.Trim();
         bool IsPartial(string snapshot) => !File.Exists(snapshot + ".whole") && File.Exists($"{snapshot}/{volume}/ballast");
 
+        // At full speed, the transfer could end between two looks, or before the cut.
+        (await shop.Primary.RunAsync("tc qdisc add dev eth0 root tbf rate 200mbit burst 256k latency 20ms")).Must();
         await shop.InDatabaseAsync("for round in 1 2 3 4; do head -c 30000000 /dev/zero >/data/ballast; sleep 5; done >/dev/null 2>&1 &");
         await Poll.UntilAsync(() => Directory.GetDirectories(shop.Standby.Root + mount).Any(IsPartial), "a transfer is under way");
     }
