@@ -7,11 +7,11 @@ namespace Hive.EndToEnd.Upgrading;
 /// <summary><c>./test installed [SCENE...]</c>: the long checks of <c>hive upgrade</c>, on machines with systemd.</summary>
 internal static class InstalledUpgrades
 {
-    private const string Release = "e58f03fe", RemovedQueen = "removed-queen";
+    private const string Release = "e58f03fe", RemovedQueen = "removed-queen", Quick = "quick";
 
     public static async Task<int> RunAsync(string[] names, CancellationToken cancellation)
     {
-        string[] known = [.. ChangedProgram.All.Keys, RemovedQueen, Release];
+        string[] known = [.. ChangedProgram.All.Keys, RemovedQueen, Quick, Release];
         if (names.Except(known).Any())
         {
             await Console.Error.WriteLineAsync($"the scenes are: {string.Join(' ', known)}");
@@ -19,7 +19,11 @@ internal static class InstalledUpgrades
         }
         Needs.Root();
         string[] scenes = names.Length == 0 ? known : [.. known.Intersect(names)];
-        int passed = await PlayAsync(new UpgradeCluster { Size = 2 }, [.. scenes.Except([Release])], cancellation);
+        int passed = await PlayAsync(new UpgradeCluster { Size = 2 }, [.. scenes.Except([Quick, Release])], cancellation);
+        if (scenes.Contains(Quick))
+        {
+            passed += await PlayAsync(new UpgradeCluster { Size = 3, Release = await BuildQuickAsync() }, [Quick], cancellation);
+        }
         if (scenes.Contains(Release))
         {
             passed += await PlayAsync(new UpgradeCluster { Size = 3, Release = await FindReleaseAsync() }, [Release], cancellation);
@@ -41,7 +45,7 @@ internal static class InstalledUpgrades
                 Console.WriteLine($"== {scene}");
                 await (scene switch
                 {
-                    Release => FromReleaseAsync(cluster),
+                    Release or Quick => ToNativeAsync(cluster, raisesLevel: scene == Release),
                     RemovedQueen => AfterRemovalAsync(cluster),
                     _ => ToBrokenAsync(cluster, ChangedProgram.All[scene]),
                 });
@@ -89,7 +93,7 @@ internal static class InstalledUpgrades
         Assert.Equal(before, await cluster.KeptDigestAsync(1));
     }
 
-    private static async Task FromReleaseAsync(UpgradeCluster cluster)
+    private static async Task ToNativeAsync(UpgradeCluster cluster, bool raisesLevel)
     {
         Assert.False(ChangedProgram.IsManaged, "an upgrade sends one file; set HIVE_PROGRAM to a native program");
         string digest = await cluster.BuildAsync();
@@ -98,15 +102,21 @@ internal static class InstalledUpgrades
 
         Console.WriteLine((await cluster.UpgradeAsync("--steady 5s", client: UpgradeCluster.EarlierProgram)).Must().All);
 
+        if (raisesLevel) await CheckLevelRisesAsync(cluster);
+        await load.CheckAsync();
+        Console.WriteLine($"none of {load.Requests} requests failed");
+        Assert.All(await cluster.DigestsAsync(), runs => Assert.Equal(digest, runs));
+        Assert.Equal(containers, await cluster.ContainersAsync());
+    }
+
+    private static async Task CheckLevelRisesAsync(UpgradeCluster cluster)
+    {
         int first = await LevelAtLastPlanAsync(cluster);
         await Poll.UntilAsync(() => cluster.All.All(machine => LevelOnDisk(cluster, machine) > first), "each queen has raised its level");
         (await cluster.UpgradeAsync("--dry-run")).Must();
         int now = await LevelAtLastPlanAsync(cluster);
         Assert.True(now > first, $"the format level is still {now}");
-        await load.CheckAsync();
-        Console.WriteLine($"the format level rose from {first} to {now}; none of {load.Requests} requests failed");
-        Assert.All(await cluster.DigestsAsync(), runs => Assert.Equal(digest, runs));
-        Assert.Equal(containers, await cluster.ContainersAsync());
+        Console.WriteLine($"the format level rose from {first} to {now}");
     }
 
     private static int LevelOnDisk(UpgradeCluster cluster, int machine)
@@ -118,6 +128,13 @@ internal static class InstalledUpgrades
 
     private static async Task<int> LevelAtLastPlanAsync(UpgradeCluster cluster) =>
         (int)(await cluster.Client.UntilAsync("/hive/v1/upgrade", _ => true, "it answers"))["record"]!["level"]!;
+
+    private static async Task<string> BuildQuickAsync()
+    {
+        string script = Path.Combine(Tool.Repository, "hive");
+        ToolResult folder = await Tool.RunAsync(script, ["release", "--quick"], timeout: TimeSpan.FromHours(1));
+        return Path.Combine(folder.Must().Output.Trim(), "hive");
+    }
 
     private static async Task<string> FindReleaseAsync()
     {
