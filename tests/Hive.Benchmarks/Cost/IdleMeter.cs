@@ -16,6 +16,7 @@ internal sealed class IdleMeter(IReadOnlyList<int> processes, int machines)
         return
         [
             ("resident MiB", ProcessTable.ResidentMebibytes(processes) / machines),
+            ("anonymous MiB", ProcessTable.AnonymousMebibytes(processes) / machines),
             ("% of a core", 100 * ((ProcessTable.ProcessorTime(processes) - _processor) / passed) / machines),
             ("GB written a day", (ProcessTable.WrittenBytes(processes) - _written) / 1e9 / passed.TotalDays / machines),
         ];

@@ -57,7 +57,7 @@ internal static class EdgeComparison
                     cancellation.ThrowIfCancellationRequested();
                     (long answers, double took, TimeSpan processor) = await load(server);
                     table.Add($"{name}, a second", side, answers / took);
-                    table.Add($"{name}, processor µs", side, processor.TotalMicroseconds / answers);
+                    table.Add($"{name}, CPU µs", side, processor.TotalMicroseconds / answers);
                 }
             }
         }

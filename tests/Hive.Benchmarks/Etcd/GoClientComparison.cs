@@ -57,7 +57,7 @@ internal static partial class GoClientComparison
                 TimeSpan before = targets[side].ProcessorTime.GetValueOrDefault();
                 table.Add($"{load.Name}, a second", side, await MeasureAsync(program, targets[side], load));
                 TimeSpan used = targets[side].ProcessorTime.GetValueOrDefault() - before;
-                table.Add($"{load.Name}, processor µs", side, used.TotalMicroseconds / load.Requests);
+                table.Add($"{load.Name}, CPU µs", side, used.TotalMicroseconds / load.Requests);
             }
         }
         table.Print();

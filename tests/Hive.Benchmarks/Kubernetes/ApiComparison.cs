@@ -88,7 +88,7 @@ internal static class ApiComparison
                 double result = await figure.Run(loads[side]);
                 if (round == 0) continue;
                 table.Add($"{figure.Name}, {(figure.IsRate ? "a second" : "ms")}", side, result);
-                if (figure.IsRate) table.Add($"{figure.Name}, processor µs", side, loads[side].ProcessorPerPod.TotalMicroseconds);
+                if (figure.IsRate) table.Add($"{figure.Name}, CPU µs", side, loads[side].ProcessorPerPod.TotalMicroseconds);
             }
         }
     }

@@ -25,6 +25,10 @@ internal static class ProcessTable
     public static double ResidentMebibytes(IEnumerable<int> processes) =>
         processes.Sum(process => Field(process, "status", "VmRSS:")) / 1024.0;
 
+    /// <summary>The resident memory without the pages of files, which the kernel can drop and read again.</summary>
+    public static double AnonymousMebibytes(IEnumerable<int> processes) =>
+        processes.Sum(process => Field(process, "status", "RssAnon:")) / 1024.0;
+
     /// <summary>The bytes that the processes have caused to be written to a disk.</summary>
     public static long WrittenBytes(IEnumerable<int> processes) => processes.Sum(process => Field(process, "io", "write_bytes:"));
 

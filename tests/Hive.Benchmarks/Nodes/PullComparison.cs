@@ -12,7 +12,7 @@ internal static class PullComparison
                  a pod with a new image of 313 MiB from a local registry, beside `ctr image pull`; as root, with tests/isolated
         """;
 
-    private const string Time = "a new image, s", Processor = "a new image, processor s";
+    private const string Time = "a new image, s", Processor = "a new image, CPU s";
     private const int Own = 0, Peer = 1;
 
     public static async Task<int> RunAsync(string[] args, CancellationToken cancellation)

@@ -71,7 +71,7 @@ internal static class AddressMoves
         Assert.Contains($"Location: https://{Visitor.Host}/", answer.All, StringComparison.Ordinal);
     }
 
-    private static async Task<Machine> HolderWithoutDatabaseAsync(Owner owner)
+    public static async Task<Machine> HolderWithoutDatabaseAsync(Owner owner)
     {
         ToolResult list = await owner.Rack.KubectlAsync(null, "get", "pods", "-n", Owner.Namespace, "-o", "json");
         JsonNode pods = JsonNode.Parse(list.Must().Output)!;
