@@ -29,7 +29,6 @@ internal sealed class FailoverRun(RackOptions options, Action<string> say)
         {
             System.Net.IPAddress address = await Shop.Steps.AddressMoves.SetUpAsync(owner);
             using X509Certificate2 certificate = await owner.OpenShopAsync();
-            if (options.Runtime == Runtime.Containerd) await SyncImagesAsync(rack);
             await using var visitor = new Visitor(rack.Site, address, certificate, Caller.Timeout);
             var shop = new StandbyShop(owner, visitor, cancellation);
             foreach (FailoverStep step in steps) await RunAsync(shop, step);
@@ -42,12 +41,6 @@ internal sealed class FailoverRun(RackOptions options, Action<string> say)
             say((await rack.KubectlAsync(null, "get", "pods,events", "-o", "wide", "-n", Owner.Namespace)).Output);
             throw;
         }
-    }
-
-    /// <summary>An image that containerd has just unpacked may not survive a power cut. docs/reference/runtimes.md says so.</summary>
-    private static async Task SyncImagesAsync(Rack rack)
-    {
-        foreach (Machine machine in rack.Machines) (await machine.RunAsync($"sync -f {machine.Disk}")).Must();
     }
 
     /// <summary>Starts PostgreSQL on the files that the former primary has kept.</summary>

@@ -32,6 +32,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
     private readonly RuntimeNode _node;
     private readonly string _socketPath, _logs;
     private PodConfigs _configs;
+    private LayerSync _layers = new(root: null);
 
     /// <summary>Does not ask containerd yet.</summary>
     /// <param name="folder">For the logs of containers.</param>
@@ -68,6 +69,7 @@ public sealed class ContainerdRuntime : IContainerRuntime
         string usual = (string?)settings?["containerd"]?["defaultRuntimeName"] is { Length: > 0 } name ? name : "runc";
         bool isSystemd = (bool?)settings?["containerd"]?["runtimes"]?[usual]?["options"]?["SystemdCgroup"] == true;
         if (isSystemd) _configs = new PodConfigs(_node, _logs, ProcessIds.Slice);
+        _layers = new LayerSync((string?)settings?["containerdRootDir"]);
         Version = version;
         return null;
     }, cancellation);
@@ -140,13 +142,17 @@ public sealed class ContainerdRuntime : IContainerRuntime
     public Task<RuntimeImage?> FindImageAsync(string reference, CancellationToken cancellation) =>
         _images.FindImageAsync(reference, cancellation);
 
-    public Task<string?> PullImageAsync(string reference, RegistryCredential? credential, CancellationToken cancellation) =>
-        _images.PullAsync(reference, credential, cancellation);
+    public async Task<string?> PullImageAsync(string reference, RegistryCredential? credential, CancellationToken cancellation) =>
+        await _images.PullAsync(reference, credential, cancellation) ?? await _layers.SyncAsync(cancellation);
 
     public Task<Stream?> ExportImageAsync(string reference, CancellationToken cancellation) =>
         _images.ExportImageAsync(reference, cancellation);
 
-    public Task<string?> ImportImageAsync(Stream images, CancellationToken cancellation) => _images.ImportAsync(images, cancellation);
+    public Task<string?> ImportImageAsync(Stream images, CancellationToken cancellation)
+    {
+        _layers.ForgetImages();
+        return _images.ImportAsync(images, cancellation);
+    }
 
     public Task<bool> RemoveImageAsync(string id, CancellationToken cancellation) => _images.RemoveAsync(id, cancellation);
 
@@ -193,6 +199,8 @@ public sealed class ContainerdRuntime : IContainerRuntime
         {
             return OrderOutcome.Retry(created.Code == StatusCode.NotFound ? ImageReasons.Pull : ContainerFailed, created.Message);
         }
+        string? unsynced = await _layers.SyncOnceAsync(spec.ImageId, cancellation);
+        if (unsynced is not null) return OrderOutcome.Retry(ContainerFailed, unsynced);
         if (spec.StartBefore is { } end && HostClock.Now() >= end) return OrderOutcome.TooLate;
         LimitProcesses(id, spec, isStarted: false);
         ContainerdAnswer<Cri.Empty> started = await StartAsync(id, spec.StartBefore, cancellation);
