@@ -128,11 +128,14 @@ public sealed class JoinTests
             await first.InterruptAsync();
         }
 
+        async Task<int> CountQueensAsync() => (await client.GetAsync("/hive/v1/queens", default)).Body!["queens"]!.AsArray().Count;
         string[] withoutToken = [.. line[1..4], .. line[6..]];
         await using (var second = new Running(Tool.Start(Tool.Hive, Join(withoutToken, "queen-2", own))))
         {
             await UntilVotingAsync(cluster, second);
+            Assert.Equal(2, await CountQueensAsync());
             (await HiveAsync(cluster, "member", "remove", "queen-2")).Must();
+            Assert.Equal(1, await CountQueensAsync());
             await second.UntilAsync(
                 lines => lines.Any(said => said.Contains("queen-2 was removed from the cluster", StringComparison.Ordinal)));
             await second.InterruptAsync();

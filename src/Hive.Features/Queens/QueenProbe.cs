@@ -27,6 +27,7 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
     private readonly Lock _gate = new();
     private HttpClient? _client;
     private Task<ProbedQueen[]>? _round;
+    private MemberId[] _membersOfRound = [];
     private volatile ProbedQueen[]? _last;
     private long _endedAt;
 
@@ -38,9 +39,13 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
     {
         lock (_gate)
         {
-            if (_round is null || (_round.IsCompleted && time.GetElapsedTime(_endedAt) > limits.QueenProbePause))
+            QueenStatus own = queen.Status;
+            MemberId[] members = [.. own.Members.Select(member => member.Id)];
+            bool isExpired = _round is { IsCompleted: true } && time.GetElapsedTime(_endedAt) > limits.QueenProbePause;
+            if (_round is null || isExpired || !members.SequenceEqual(_membersOfRound))
             {
-                _round = AskAllAsync(_client ??= Connect());
+                _membersOfRound = members;
+                _round = AskAllAsync(_client ??= Connect(), own);
             }
             return _round.WaitAsync(cancellation);
         }
@@ -61,9 +66,8 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
         lock (_gate) _client?.Dispose();
     }
 
-    private async Task<ProbedQueen[]> AskAllAsync(HttpClient client)
+    private async Task<ProbedQueen[]> AskAllAsync(HttpClient client, QueenStatus own)
     {
-        QueenStatus own = queen.Status;
         ProbedQueen[] all = await Task.WhenAll(own.Members.OrderBy(member => member.Name, StringComparer.Ordinal).Select(
             member => member.Id == own.Self ? Task.FromResult(Self(member, own)) : AskAsync(client, member)));
         _last = all;
