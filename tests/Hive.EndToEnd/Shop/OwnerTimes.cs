@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Hive.EndToEnd.Shop;
 
-/// <summary>The section <c>owner</c> of <c>./test measure</c>: the waits that the shop's visitor sees.</summary>
+/// <summary><c>./test owner-times</c> measures the waits that the shop's visitor sees.</summary>
 internal sealed class OwnerTimes(StandbyShop shop, FigureTable table)
 {
     private const int Rounds = 3;
