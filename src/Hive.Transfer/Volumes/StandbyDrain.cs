@@ -5,9 +5,11 @@ using Hive.Objects.Contracts;
 namespace Hive.Transfer.Volumes;
 
 /// <summary>Tells whether a drained node can be switched off without a loss in its volumes of the class <c>standby</c>.</summary>
-internal sealed class StandbyDrain(KubernetesClient client, string node, CancellationToken cancellation)
+/// <param name="warn">Is told once of each risk that waiting does not end.</param>
+internal sealed class StandbyDrain(KubernetesClient client, string node, Action<string> warn, CancellationToken cancellation)
 {
     private readonly VolumeObjects _objects = new(client, cancellation);
+    private readonly HashSet<string> _warnings = [];
 
     /// <summary>True if the pods have let go of the volume, and the standby has their last write.</summary>
     public static bool IsDelivered(ReplicaReport? primary, ReplicaReport? standby) =>
@@ -30,10 +32,30 @@ internal sealed class StandbyDrain(KubernetesClient client, string node, Cancell
     /// <summary>Describes each volume that still needs the node.</summary>
     public async Task<List<string>> FindUnfinishedAsync()
     {
+        try
+        {
+            return await DescribeWorkAsync();
+        }
+        catch (VolumeFailure refusal) when (refusal.Code == 403)
+        {
+            // The rights to cordon and to evict are enough for a drain.
+            WarnOnce($"this command cannot wait for volumes of the class standby: {refusal.Message}. "
+                + $"If {node} has any, let an administrator check `hive volume list` before you switch it off");
+            return [];
+        }
+    }
+
+    private void WarnOnce(string warning)
+    {
+        if (_warnings.Add(warning)) warn(warning);
+    }
+
+    private async Task<List<string>> DescribeWorkAsync()
+    {
         List<string> unfinished = [];
         foreach (PersistentVolume volume in await ListVolumesAsync())
         {
-            if (StandbyStorage.RecordOf(volume) is not { IsStarted: true, Standby: not null } record || record.Primary != node) continue;
+            if (StandbyStorage.RecordOf(volume) is not { IsStarted: true } record || record.Primary != node) continue;
             if (volume is not { Status.Phase: PersistentVolumePhase.Bound, Spec.ClaimRef: { } claim }) continue;
             if (await FindWorkAsync(volume, claim, record) is { } work) unfinished.Add($"the claim {claim.Namespace}/{claim.Name} {work}");
         }
@@ -49,15 +71,25 @@ internal sealed class StandbyDrain(KubernetesClient client, string node, Cancell
 
     private async Task<string?> FindWorkAsync(PersistentVolume volume, ObjectReference claim, StandbyRecord record)
     {
+        string name = $"{claim.Namespace}/{claim.Name}";
+        if (record.Standby is null)
+        {
+            WarnOnce($"the claim {name} has no standby, so its data stays on {node} alone. `hive why` names the reason");
+            return null;
+        }
         if (record.Change is { } change) return change.Describe();
         Pod[] users = await _objects.UsersAsync(await _objects.GetAsync<PersistentVolumeClaim>(claim.Namespace, claim.Name));
 
         // A drain leaves the pods of DaemonSets, which go on writing.
-        if (users.Any(pod => pod.Spec.NodeName == node && pod.Metadata.DeletionTimestamp is null)) return null;
+        if (users.Any(pod => pod.Spec.NodeName == node && pod.Metadata.DeletionTimestamp is null))
+        {
+            WarnOnce($"a pod on {node} still uses the claim {name}. Stop it first, or the standby may lack its last writes");
+            return null;
+        }
         bool willMove = users.Length > 0 && record.Problem is null;
         if (willMove) return "is being moved";
 
-        bool isDelivered = IsDelivered(await TryAskAsync(volume, node), await TryAskAsync(volume, record.Standby!));
+        bool isDelivered = IsDelivered(await TryAskAsync(volume, node), await TryAskAsync(volume, record.Standby));
         return isDelivered ? null : $"has writes that {record.Standby} has not confirmed";
     }
 

@@ -51,6 +51,7 @@ internal sealed class DrainCommand(KubernetesClient client, string node, bool lo
         ApiAnswer cordon = await CordonCommands.SetAsync(client, node, isClosed: true, cancellation);
         if (!cordon.Ok) return CommandContext.Complain(cordon, "");
         Say($"{node} is cordoned");
+        var standbys = new StandbyDrain(client, node, ConsoleReporter.Instance.Warn, cancellation);
         long begun = Stopwatch.GetTimestamp();
         for (bool isLate = false; ; isLate = Stopwatch.GetElapsedTime(begun) >= timeout)
         {
@@ -58,7 +59,7 @@ internal sealed class DrainCommand(KubernetesClient client, string node, bool lo
             if (!list.Ok) return Fail([list.Message]);
             DrainPlan plan = DrainPlan.Of(PodsIn(list), losesPods, losesFiles);
             if (plan.Refusals.Count > 0) return Fail(plan.Refusals);
-            List<string> volumes = plan.Evicted.Count == 0 ? await new StandbyDrain(client, node, cancellation).FindUnfinishedAsync() : [];
+            List<string> volumes = plan.Evicted.Count == 0 ? await standbys.FindUnfinishedAsync() : [];
             if (plan.Evicted.Count == 0 && volumes.Count == 0) break;
             if (isLate) return Fail(plan.Evicted.Select(Straggler).Concat(volumes));
             volumes.ForEach(Say);

@@ -55,7 +55,7 @@ internal static class NodeCommands
             {
                 var limit = TimeSpan.FromSeconds(parsed.GetValue(timeout));
                 await StopPodsAsync(context, node, limit, cancellation);
-                await new StandbyDrain(context.Client, node, cancellation).AwaitAsync(limit);
+                await new StandbyDrain(context.Client, node, ConsoleReporter.Instance.Warn, cancellation).AwaitAsync(limit);
             }
             BackupHealth? backups = await ReadBackupsAsync(context, cancellation);
             string? WayBack(string[] claims) => RestoreAdvice.For(node, claims, backups, TimeProvider.System.GetUtcNow());
