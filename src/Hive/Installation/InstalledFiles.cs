@@ -84,7 +84,7 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
     /// <summary>A program that is not compiled ahead of time needs the assemblies beside it.</summary>
     private void PlaceAssemblies(string executable, string library, string command)
     {
-        CopyFolder(Path.GetDirectoryName(executable)!, library);
+        ManagedProgram.Copy(executable, library);
         WholeFiles.ReplaceFolder(library, Real(Library));
         File.CreateSymbolicLink(command, ".." + InLibrary);
         WholeFiles.Rename(command, Real(Command));
@@ -113,6 +113,24 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
     {
         if (File.Exists(Real(PreviousProgram))) WholeFiles.Rename(Real(PreviousProgram), Real(KeptProgram));
     }
+
+    /// <summary>
+    /// Replaces the outdated executable that upgrades of a quick build leave in <c>lib</c> with a link.
+    /// The assemblies stay, because pods of that build may still load them.
+    /// </summary>
+    public void LinkLibraryToCommand()
+    {
+        string inLibrary = Real(prefix + InLibrary);
+        bool areTwoPrograms = IsRegularFile(inLibrary) && IsRegularFile(Real(Command));
+        if (!areTwoPrograms) return;
+
+        string link = inLibrary + WholeFiles.Unfinished;
+        File.Delete(link);
+        File.CreateSymbolicLink(link, "../.." + InBin);
+        WholeFiles.Rename(link, inLibrary);
+    }
+
+    private static bool IsRegularFile(string path) => new FileInfo(path) is { Exists: true, LinkTarget: null };
 
     public void RemoveTrialPods()
     {
@@ -204,14 +222,4 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         (prefix + "/share/fish/vendor_completions.d/hive.fish", ShellCompletion.Script("fish")),
         .. ManualPages.All(commands).Select(page => ($"{prefix}/share/man/man1/{page.Name}.1", page.Text)),
     ];
-
-    private static void CopyFolder(string from, string to)
-    {
-        WholeFiles.CreateFolder(to);
-        foreach (string file in Directory.EnumerateFiles(from).Where(file => !file.EndsWith(".pdb", StringComparison.Ordinal)))
-        {
-            File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
-        }
-        foreach (string folder in Directory.EnumerateDirectories(from)) CopyFolder(folder, Path.Combine(to, Path.GetFileName(folder)));
-    }
 }

@@ -3,6 +3,7 @@ using Hive.Client.Kubernetes;
 using Hive.Configuration;
 using Hive.Context;
 using Hive.Features.Upgrades;
+using Hive.Installation;
 using Hive.Platform;
 using Hive.Terminal;
 using Hive.Upgrades;
@@ -49,6 +50,10 @@ internal sealed class GivenPrograms
     {
         using FileStream file = UserFile.Open(path);
         if (!file.CanSeek) throw new UsageException($"{path} is a pipe; write the program to a file first");
+        if (ManagedProgram.IsQuickLauncher(path))
+        {
+            throw new UsageException($"{path} is only one file of a quick build. Run that build's `./hive install` on each machine");
+        }
         Span<byte> header = stackalloc byte[Executable.HeaderBytes];
         int count = file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false);
         string? problem = Executable.Examine(header[..count], file.Length, out string architecture);
