@@ -42,7 +42,16 @@ internal sealed class DeletedVolumes(KubernetesClient client, CancellationToken 
             async () => (await _objects.GetAsync<PersistentVolumeClaim>(space, newName)).Status.Phase == PersistentVolumeClaimPhase.Bound,
             VolumeObjects.Patience, $"the claim {newName} is not bound yet; "
                 + $"{ShellCommand.Cite($"hive describe pvc {newName} -n {space}")} says why");
+        await WarnOfSilentNodeAsync(volume, reporter);
         return claim;
+    }
+
+    private async Task WarnOfSilentNodeAsync(PersistentVolume volume, IReporter reporter)
+    {
+        if (LocalStorage.NodeOf(volume) is not { } holder) return;
+        ApiAnswer answer = await client.GetAsync(VolumeObjects.PathOf<Node>("", holder), cancellation);
+        bool isSilent = answer.Ok && VolumeObjects.IsSilent(VolumeObjects.Read<Node>(answer.Body));
+        if (isSilent) reporter.Warn($"the data is on {holder}, which does not answer. Pods of the claim may have to wait for that node");
     }
 
     /// <summary>Reserves the former volume of a deleted claim for the next claim of that name.</summary>

@@ -29,18 +29,22 @@ internal sealed class EngineCheck : ICheck
                 own ?? scratch,
                 drone?.Socket ?? RuntimeCatalog.DockerSocket, drone?.Socket ?? RuntimeCatalog.ContainerdSocket,
                 HasPodNetwork: Environment.IsPrivilegedProcess && MachineCheck.HasNft);
-            findings.Add(Judge(drone?.Name ?? "a new drone", place, await RuntimeForecast.MakeAsync(place, scratch, cancellation)));
+            RuntimeForecast forecast = await RuntimeForecast.MakeAsync(place, scratch, cancellation);
+            findings.Add(Judge(drone?.Name ?? "a new drone", place, forecast, disk));
         }
         return findings;
     }
 
-    private static Finding Judge(string drone, RuntimePlace place, RuntimeForecast forecast)
+    private static Finding Judge(string drone, RuntimePlace place, RuntimeForecast forecast, string disk)
     {
         (string runtime, string advice) = forecast.Runtime switch
         {
             RuntimeChoice.Docker => ($"Docker at {place.DockerSocket}", "start or mend Docker, or set another \"runtime\" for the drone"),
             RuntimeChoice.Containerd =>
                 ($"containerd at {place.ContainerdSocket}", "start or mend containerd, or set another \"runtime\" for the drone"),
+            _ when forecast.Problem?.Contains("overlay", StringComparison.Ordinal) == true => ("the process runtime",
+                $"this was tried in {disk}. A drone's data needs a file system that supports overlayfs, such as ext4 or XFS. "
+                + $"An installed drone uses {InstalledPaths.StateFolder}"),
             _ when Environment.IsPrivilegedProcess =>
                 ("the process runtime", "install crun or runc, or fix the named cause. Until then, this node runs only built-in images"),
             _ => ("the process runtime", "to run the images of registries, run the drone and this command as root, with crun or runc"),

@@ -18,7 +18,7 @@ internal sealed class VersionCheck : ICheck
     {
         if (patient.Profile is null)
         {
-            return [new Finding("cluster", Verdict.Ok, "this user has no cluster yet; start one with `hive dev` or `hive up`")];
+            return [new Finding("cluster", Verdict.Ok, "this user has no cluster yet; `hive dev`, `hive up` or `hive install` starts one")];
         }
         var queens = await QueenCalls.AskAllAsync(patient.Profile, "/version", async answer =>
         {

@@ -63,6 +63,7 @@ internal static class NodeRestoreCommand
             Console.WriteLine("Nothing was changed.");
             return plan.Refused.Count > 0 ? CommandContext.Failed : 0;
         }
+        if (plan.Groups.Count > 0) Console.WriteLine("The pods will lack all that was written after these copies.");
         if (plan.Groups.Count > 0 && !parsed.GetValue(Yes) && !Ask(plan, node.Name)) return CommandContext.Misused;
 
         await new NodeRestore(context.Client, backup, node, cancellation).RunAsync(plan, patience);
@@ -79,7 +80,6 @@ internal static class NodeRestoreCommand
 
     private static bool Ask(NodeRestorePlan plan, string node)
     {
-        Console.WriteLine("The pods will lack all that was written after these copies.");
         string question = plan.NodeAnswers ? $"Is the disk of {node} lost, and not only unmounted?" : $"Is {node} switched off?";
         return Confirmation.Ask(question, "nothing was restored");
     }
