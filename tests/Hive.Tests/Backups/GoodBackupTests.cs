@@ -36,6 +36,7 @@ public sealed partial class GoodBackupTests(BackedUpCluster hive) : IClassFixtur
         await hive.Cluster.StopAsync("queen-1");
         hive.Cluster.Start("queen-1");
         await hive.Cluster.UntilServingAsync("queen-1");
+        await Poll.UntilAsync(async () => await MetricAsync("damaged") is not null, "the restarted queen reports on its backups");
         Assert.Equal((1, 1), (await MetricAsync("damaged"), await MetricAsync("failed")));
         Assert.Equal(["bad", Exposed], await DoctorAsync());
 
