@@ -19,7 +19,7 @@ public sealed class RouteReferenceTests
             ["routes, and what they read or write", "role in the cluster", "role in a namespace", "also", "cost", "audit"], rows);
         Route planning = Routes.All.First(route => route.Rule == RouteRule.Writers);
 
-        new ReferencePage("../security").MustContain("routes", $"{table}\nThe writers are {Roles(planning, inCluster: false)}.\n");
+        new ReferencePage("routes").MustContain("routes", $"{table}\nThe writers are {Roles(planning, inCluster: false)}.\n");
     }
 
     private static string Describe(Route route) =>
