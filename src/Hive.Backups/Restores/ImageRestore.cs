@@ -42,7 +42,7 @@ internal sealed class ImageRestore(KubernetesClient client, ChosenBackup backup,
     public async Task AwaitNodeAsync(TimeSpan patience)
     {
         if (!Open.Any()) return;
-        backup.Reporter.Say("Waiting for a node, which gets the pushed images");
+        backup.Reporter.Say("The pushed images are loaded as soon as the first node is ready");
         await _objects.UntilAsync(HasReadyNodeAsync, patience, "no node is ready. Run this command again to go on");
     }
 

@@ -110,6 +110,7 @@ internal static class ClusterRestore
             using KubernetesClient client = KubernetesClient.Connect(ClientProfile.Load(ClusterCertificates.ProfileOf(cluster)));
             var images = new ImageRestore(client, backup, cancellation);
             images.WarnOfUnsaved(saved);
+            NameAwaitedNodes(backup.Manifest, nodes);
             await images.AwaitNodeAsync(patience);
             await images.RunAsync();
             ClaimAccount account = await new VolumeRestore(client, backup, cancellation)
@@ -130,6 +131,14 @@ internal static class ClusterRestore
             + "Its pods are starting; `hive get pods -A` shows them. "
             + "`hive node remove NAME` clears the nodes that will not come back.");
         return 0;
+    }
+
+    private static void NameAwaitedNodes(BackupManifest manifest, Dictionary<string, string> renamed)
+    {
+        IEnumerable<string> targets = manifest.Volumes.Select(copy => renamed.GetValueOrDefault(copy.Node, copy.Node));
+        var names = new SortedSet<string>(targets, StringComparer.Ordinal);
+        if (names.Count == 0) return;
+        Console.WriteLine($"The volumes go to these nodes: {string.Join(", ", names)}. Let the missing ones join with `--drone NAME`.");
     }
 
     private static bool IsLostHere(ClusterFile cluster, QueenEntry queen) =>
