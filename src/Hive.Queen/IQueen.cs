@@ -97,6 +97,13 @@ public sealed record QueenStatus(
     /// <summary>The lowest format level that the members have announced.</summary>
     public FormatLevel Level { get; init; } = FormatTable.Newest;
 
+    /// <summary>
+    /// The highest level whose data this member may hold. It decides which objects can be used, because
+    /// <see cref="Level"/> falls while a new member has not run yet. A new folder begins at
+    /// <see cref="FormatLevel.Rebuild"/>.
+    /// </summary>
+    public FormatLevel ReachedLevel { get; init; } = FormatTable.Newest;
+
     /// <summary><inheritdoc cref="IQueen.IsRebuilding"/></summary>
     public bool IsRebuilding { get; init; }
 

@@ -144,6 +144,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 Digest = _comparison.Agreement,
                 DifferingMembers = differences.Length,
                 Level = view.Level,
+                ReachedLevel = _storage.Level > view.Level ? _storage.Level : view.Level,
                 IsRebuilding = view.Rebuild is not null,
                 IsSpaceLow = _space.IsLow,
                 Space = _space.Space,

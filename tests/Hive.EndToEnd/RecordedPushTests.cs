@@ -49,6 +49,17 @@ public sealed class RecordedPushTests : IAsyncLifetime
         await RemovalWaitsForThePodsAsync();
     }
 
+    [Fact]
+    public async Task Push_is_recorded_while_a_new_queen_has_not_run_yet()
+    {
+        var added = await _cluster.Store.AddMemberAsync(["https://127.0.0.1:1"], learner: true, default);
+        Assert.Equal(2, added.Members.Count);
+
+        await PushAsync(1);
+
+        Assert.Single((await _cluster.Client.GetAsync("/apis/images.hive.io/v1/pushedimages", default)).Body!.Items());
+    }
+
     private async Task RemovalWaitsForThePodsAsync()
     {
         Assert.Matches($"{Image} .* hive-admin +default/pod/run-1", await HiveAsync("image", "list"));

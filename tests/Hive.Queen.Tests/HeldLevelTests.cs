@@ -14,6 +14,7 @@ public sealed class HeldLevelTests
 
         await cluster.Eventually(() => cluster[0].Status.Members.Count(member => member.Entries > 0) == 3, "all have announced a level");
         Assert.Equal(FormatLevel.Authors, cluster[0].Status.Level);
+        Assert.Equal(FormatLevel.Authors, cluster[0].Status.ReachedLevel);
         string stated = await File.ReadAllTextAsync(Path.Combine(cluster.DirectoryOf(0), "format"));
         Assert.DoesNotContain($"level {(int)FormatTable.Newest}", stated, StringComparison.Ordinal);
 

@@ -39,10 +39,10 @@ internal sealed class FeatureLevels(IQueen queen) : IAdmissionRule
         return null;
     }
 
-    // The cluster's level falls while a new member has not run yet. That is no reason to refuse what the cluster already stores.
+    // The level never falls, so writes need not ask for the status once it is the newest.
     private FormatLevel Reached()
     {
-        if (_reached < FormatTable.Newest && queen.Status.Level is var level && level > _reached) _reached = level;
+        if (_reached < FormatTable.Newest) _reached = queen.Status.ReachedLevel;
         return _reached;
     }
 

@@ -124,11 +124,15 @@ internal sealed class ImageEndpoint(ObjectStorage storage, StoreClient store, Im
     private StatusError? Refusal(ApiRequest request, StoreSnapshot at, string image, string digest)
     {
         bool mayWrite = records.MayWrite(request, at);
-        if (digest.Length > 0 && !(mayWrite && records.AreKnownToAllQueens))
+        bool hasRecord = records.Find(at, image) is not null;
+
+        // A restored cluster has records before all its queens have run.
+        bool canRecord = hasRecord || records.AreKnownToAllQueens;
+        if (digest.Length > 0 && !(mayWrite && canRecord))
         {
             return StatusErrors.NotImplemented("a record needs queens of version 0.3.0, and the right to push to all nodes");
         }
-        if (mayWrite || request.IsMethod("GET") || records.Find(at, image) is null) return null;
+        if (mayWrite || request.IsMethod("GET") || !hasRecord) return null;
         return new StatusError(403, "Forbidden", $"{image} was pushed for all nodes, and you may push only to some; choose another name");
     }
 

@@ -18,7 +18,7 @@ internal sealed class ImageRecords(IQueen queen, ObjectStorage storage, StoreCli
     private static KindDefinition Kind => KindOf<PushedImage>.Definition;
 
     /// <summary>A queen of an earlier release would not tell drones of a record.</summary>
-    public bool AreKnownToAllQueens => queen.Status.Level >= FormatLevel.Sessions;
+    public bool AreKnownToAllQueens => queen.Status.ReachedLevel >= FormatLevel.Sessions;
 
     /// <summary>A record decides for all nodes, so its writer needs the right to push to each of them.</summary>
     public bool MayWrite(ApiRequest request, StoreSnapshot at) => storage.Scan<Node>(at, "")

@@ -160,7 +160,7 @@ internal sealed partial class StandbyKeeper
     /// <summary>No node gets the label before all queens know the class, and no volume is made without the label.</summary>
     private async Task LabelAsync(StandbyCluster cluster, Node node, string? problem)
     {
-        if (_services.Queen.Status.Level < FormatLevel.Sessions && !StandbyStorage.CanHold(node))
+        if (_services.Queen.Status.ReachedLevel < FormatLevel.Sessions && !StandbyStorage.CanHold(node))
         {
             problem ??= "not every queen has run this release";
         }

@@ -76,7 +76,7 @@ internal sealed class UpgradeEndpoint(IQueen queen, UpgradeRecords records, Prog
             return StatusErrors.BadRequest($"there is no queen or drone \"{unknown}\" to skip; `hive status` lists them");
         }
         string attempt = RandomNumberGenerator.GetHexString(12, lowercase: true);
-        UpgradeRecord? planned = UpgradePlanner.Plan(view.Record, wish, attempt, (int)queen.Status.Level);
+        UpgradeRecord? planned = UpgradePlanner.Plan(view.Record, wish, attempt, (int)queen.Status.ReachedLevel);
         return planned is null ? OtherFiles : view with { Record = planned };
     }
 

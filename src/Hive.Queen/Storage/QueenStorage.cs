@@ -39,6 +39,9 @@ internal sealed class QueenStorage : IDisposable
     public EndMark Mark { get; }
     public Roster Roster { get; }
 
+    /// <summary>The level that the folder states. It only rises, so any thread may read it.</summary>
+    public FormatLevel Level => _level.Level ?? FormatLevel.First;
+
     /// <summary>The members of its roster, if that was newer than its log at the start.</summary>
     public Raft.Membership LaterMembers { get; private set; } = Raft.Membership.Empty;
 
