@@ -14,6 +14,9 @@ internal sealed class OwnerTimes(StandbyShop shop, FigureTable table)
 {
     private const int Rounds = 3;
 
+    /// <summary>A request that hangs hides a recovery for this long.</summary>
+    private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(1);
+
     public static async Task<int> RunAsync(CancellationToken cancellation)
     {
         Needs.Root();
@@ -27,16 +30,17 @@ internal sealed class OwnerTimes(StandbyShop shop, FigureTable table)
         using var owner = new Owner(rack, Console.WriteLine) { VolumeOptions = "{x-hive: {class: standby, size: 200m}}" };
         IPAddress address = await AddressMoves.SetUpAsync(owner);
         using X509Certificate2 certificate = await owner.OpenShopAsync();
-        await using var visitor = new Visitor(rack.Site, address, certificate, Caller.Timeout);
 
         var table = new FigureTable("Hive");
-        var times = new OwnerTimes(new StandbyShop(owner, visitor, cancellation), table);
-        for (int round = 0; round < Rounds; round++)
+        async Task MeasureAsync(TimeSpan patience, Func<OwnerTimes, Task> roundAsync)
         {
-            await times.ShipAsync();
-            await times.CutHolderAsync();
-            await times.CutDatabaseAsync();
+            await using var visitor = new Visitor(rack.Site, address, certificate, patience);
+            var times = new OwnerTimes(new StandbyShop(owner, visitor, cancellation), table);
+            for (int round = 0; round < Rounds; round++) await roundAsync(times);
         }
+
+        await MeasureAsync(Caller.Timeout, times => times.ShipAsync());
+        await MeasureAsync(ShortPatience, times => times.CutEachAsync());
         table.Print();
         return 0;
     }
@@ -51,6 +55,23 @@ internal sealed class OwnerTimes(StandbyShop shop, FigureTable table)
         Visit[] visits = shop.Visitor.Since(start);
         Assert.All(visits, visit => Assert.True(visit.Ok, visit.Text));
         Add("a changed file is live, s", start);
+    }
+
+    private async Task CutEachAsync()
+    {
+        await CutHolderAsync();
+        await CutDatabaseAsync();
+        await CutAllAsync();
+    }
+
+    /// <summary>The power returns at once.</summary>
+    private async Task CutAllAsync()
+    {
+        await shop.SettleAsync();
+        TimeSpan start = Period.Now;
+        await shop.Owner.Rack.AllSufferAsync(Trouble.PowerOff, () => Task.CompletedTask);
+        await shop.SettleAsync();
+        Add("power cut, all machines, s", start);
     }
 
     private async Task CutHolderAsync()
