@@ -32,26 +32,6 @@ internal sealed class StandbyDrain(KubernetesClient client, string node, Action<
     /// <summary>Describes each volume that still needs the node.</summary>
     public async Task<List<string>> FindUnfinishedAsync()
     {
-        try
-        {
-            return await DescribeWorkAsync();
-        }
-        catch (VolumeFailure refusal) when (refusal.Code == 403)
-        {
-            // The rights to cordon and to evict are enough for a drain.
-            WarnOnce($"this command cannot wait for volumes of the class standby: {refusal.Message}. "
-                + $"If {node} has any, let an administrator check `hive volume list` before you switch it off");
-            return [];
-        }
-    }
-
-    private void WarnOnce(string warning)
-    {
-        if (_warnings.Add(warning)) warn(warning);
-    }
-
-    private async Task<List<string>> DescribeWorkAsync()
-    {
         List<string> unfinished = [];
         foreach (PersistentVolume volume in await ListVolumesAsync())
         {
@@ -64,9 +44,24 @@ internal sealed class StandbyDrain(KubernetesClient client, string node, Action<
 
     private async Task<PersistentVolume[]> ListVolumesAsync()
     {
-        Node present = await _objects.GetAsync<Node>("", node);
-        bool canSend = StandbyStorage.CanHold(present) && !VolumeObjects.IsSilent(present);
-        return canSend ? await _objects.ListAsync<PersistentVolume>() : [];
+        try
+        {
+            Node present = await _objects.GetAsync<Node>("", node);
+            bool canSend = StandbyStorage.CanHold(present) && !VolumeObjects.IsSilent(present);
+            return canSend ? await _objects.ListAsync<PersistentVolume>() : [];
+        }
+        catch (VolumeFailure refusal) when (refusal.Code == 403)
+        {
+            // The rights to cordon and to evict are enough for a drain.
+            WarnOnce($"this command cannot wait for volumes of the class standby: {refusal.Message}. "
+                + $"If {node} has any, their last writes may be only on its disk");
+            return [];
+        }
+    }
+
+    private void WarnOnce(string warning)
+    {
+        if (_warnings.Add(warning)) warn(warning);
     }
 
     private async Task<string?> FindWorkAsync(PersistentVolume volume, ObjectReference claim, StandbyRecord record)
@@ -83,7 +78,7 @@ internal sealed class StandbyDrain(KubernetesClient client, string node, Action<
         // A drain leaves the pods of DaemonSets, which go on writing.
         if (users.Any(pod => pod.Spec.NodeName == node && pod.Metadata.DeletionTimestamp is null))
         {
-            WarnOnce($"a pod on {node} still uses the claim {name}. Stop it first, or the standby may lack its last writes");
+            WarnOnce($"a pod on {node} still uses the claim {name}, so the standby may lack its last writes");
             return null;
         }
         bool willMove = users.Length > 0 && record.Problem is null;

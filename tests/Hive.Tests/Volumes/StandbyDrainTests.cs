@@ -17,13 +17,21 @@ public sealed class StandbyDrainTests : HttpMessageHandler
     [Theory]
     [InlineData("nodes/n1")]
     [InlineData("persistentvolumes")]
-    [InlineData("namespaces/shop/persistentvolumeclaims/orders")]
     public async Task Role_that_may_only_drain_gets_a_warning(string forbidden)
     {
         AddUsedVolume(standby: "n2");
         _answers.Remove(forbidden);
 
         Assert.Contains("cannot wait", await DrainAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Known_volume_that_cannot_be_checked_stops_the_command()
+    {
+        AddUsedVolume(standby: "n2");
+        _answers.Remove("namespaces/shop/pods");
+
+        await Assert.ThrowsAsync<VolumeFailure>(DrainAsync);
     }
 
     [Theory]
