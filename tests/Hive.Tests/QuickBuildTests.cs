@@ -21,8 +21,9 @@ public sealed class QuickBuildTests : IDisposable
         foreach (string name in ProgramFiles.Concat(["ada.yaml", "private.dll", "shop/.env"]))
         {
             File.WriteAllText($"{_root}/quick/{name}", name == "hive.deps.json" ? Manifest : "quick");
-            File.SetUnixFileMode($"{_root}/quick/{name}", UnixFileMode.UserRead);
+            File.SetUnixFileMode($"{_root}/quick/{name}", UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
+        File.Copy(typeof(UsageException).Assembly.Location, $"{_root}/quick/hive.dll", overwrite: true);
         _files = new InstalledFiles(_root, "/usr/local", HiveCommandLine.Create());
         _files.WriteProgram($"{_root}/quick/hive");
     }
@@ -47,7 +48,7 @@ public sealed class QuickBuildTests : IDisposable
 
         UsageException refusal = Assert.Throws<UsageException>(() => _files.WriteProgram($"{_root}/quick/hive"));
 
-        Assert.Contains("lacks hive.dll", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("hive.dll is missing", refusal.Message, StringComparison.Ordinal);
         Assert.True(File.Exists($"{Library}/hive.dll"));
     }
 
@@ -62,14 +63,31 @@ public sealed class QuickBuildTests : IDisposable
     }
 
     [Fact]
+    public void Launcher_without_its_folder_proves_no_version()
+    {
+        File.Copy(Path.ChangeExtension(typeof(GivenPrograms).Assembly.Location, null), $"{_root}/alone");
+        var programs = new GivenPrograms([$"{_root}/alone"]);
+
+        Assert.Throws<UsageException>(programs.RefuseLaunchers);
+    }
+
+    [Fact]
+    public void Truncated_assembly_is_not_installed()
+    {
+        File.WriteAllBytes($"{_root}/quick/hive.dll", File.ReadAllBytes($"{Library}/hive.dll")[..^100]);
+
+        Assert.Throws<UsageException>(() => _files.WriteProgram($"{_root}/quick/hive"));
+    }
+
+    [Fact]
     public void Path_in_the_library_follows_an_upgrade_of_the_command()
     {
-        _files.LinkLibraryToCommand();
+        _files.RemoveOutdatedLibrary();
         Assert.Equal("quick", File.ReadAllText($"{Library}/hive"));
 
         File.Delete(_files.Real(_files.Command));
         File.WriteAllText(_files.Real(_files.Command), "native");
-        _files.LinkLibraryToCommand();
-        Assert.Equal("native", File.ReadAllText($"{Library}/hive"));
+        _files.RemoveOutdatedLibrary();
+        Assert.Equal("native", File.ReadAllText(Assert.Single(Directory.GetFiles(Library))));
     }
 }

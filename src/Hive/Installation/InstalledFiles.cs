@@ -59,9 +59,7 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         // A package has installed this program, so it must not be replaced here.
         if (IsPackaged && PrefixOf(executable) == OfPackage) return;
         if (Path.GetFullPath(executable) == Real(prefix + InLibrary)) return;
-        string library = Real(Library) + WholeFiles.Unfinished, command = Real(Command) + WholeFiles.Unfinished;
-        FileTree.Delete(library);
-        WholeFiles.CreateFolder(library);
+        string library = BeginLibrary(), command = Real(Command) + WholeFiles.Unfinished;
         WholeFiles.CreateFolder(Path.GetDirectoryName(command)!);
         File.Delete(command);
         if (RuntimeFeature.IsDynamicCodeSupported) PlaceAssemblies(executable, library, command);
@@ -77,6 +75,11 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         File.Copy(executable, command);
         File.SetUnixFileMode(command, (UnixFileMode)0b111_101_101);
         WholeFiles.Place(command, Real(Command));
+        LinkLibraryToCommand(library);
+    }
+
+    private void LinkLibraryToCommand(string library)
+    {
         File.CreateSymbolicLink(Path.Combine(library, "hive"), "../.." + InBin);
         WholeFiles.ReplaceFolder(library, Real(Library));
     }
@@ -114,20 +117,20 @@ internal sealed class InstalledFiles(string root, string prefix, System.CommandL
         if (File.Exists(Real(PreviousProgram))) WholeFiles.Rename(Real(PreviousProgram), Real(KeptProgram));
     }
 
-    /// <summary>
-    /// Replaces the outdated executable that upgrades of a quick build leave in <c>lib</c> with a link.
-    /// The assemblies stay, because pods of that build may still load them.
-    /// </summary>
-    public void LinkLibraryToCommand()
+    /// <summary>Removes the folder of a quick build, once upgrades have put a native executable in the place of the command.</summary>
+    public void RemoveOutdatedLibrary()
     {
-        string inLibrary = Real(prefix + InLibrary);
-        bool areTwoPrograms = IsRegularFile(inLibrary) && IsRegularFile(Real(Command));
-        if (!areTwoPrograms) return;
+        bool areTwoPrograms = IsRegularFile(Real(prefix + InLibrary)) && IsRegularFile(Real(Command));
+        if (areTwoPrograms) LinkLibraryToCommand(BeginLibrary());
+    }
 
-        string link = inLibrary + WholeFiles.Unfinished;
-        File.Delete(link);
-        File.CreateSymbolicLink(link, "../.." + InBin);
-        WholeFiles.Rename(link, inLibrary);
+    /// <summary>Returns an empty folder that is to replace the one in <c>lib</c>.</summary>
+    private string BeginLibrary()
+    {
+        string library = Real(Library) + WholeFiles.Unfinished;
+        FileTree.Delete(library);
+        WholeFiles.CreateFolder(library);
+        return library;
     }
 
     private static bool IsRegularFile(string path) => new FileInfo(path) is { Exists: true, LinkTarget: null };

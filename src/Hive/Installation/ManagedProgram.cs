@@ -1,3 +1,4 @@
+using System.Reflection.PortableExecutable;
 using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Platform;
@@ -8,7 +9,7 @@ namespace Hive.Installation;
 internal static class ManagedProgram
 {
     /// <summary>A launcher has about 80 kB, and a native executable more than 50 MB.</summary>
-    private const int LargestLauncher = 1 << 20;
+    public const int LargestLauncher = 1 << 20;
 
     private const UnixFileMode RunnableByAll = (UnixFileMode)0b111_101_101;
 
@@ -31,7 +32,7 @@ internal static class ManagedProgram
     {
         string folder = Path.GetDirectoryName(launcher)!;
         string[] names = [Manifest, "hive.runtimeconfig.json", .. ReadManifest(folder).Distinct()];
-        string? missing = names.FirstOrDefault(name => !File.Exists(Path.Combine(folder, name)));
+        string? missing = names.FirstOrDefault(name => !IsWhole(Path.Combine(folder, name)));
         if (missing is not null) throw Incomplete(folder, missing);
 
         CopyFile(launcher, Path.Combine(toFolder, "hive"));
@@ -52,8 +53,25 @@ internal static class ManagedProgram
                select Path.GetFileName(file.Key);
     }
 
+    /// <summary>The runtime loads most assemblies only at their first use, so a running installer proves little.</summary>
+    private static bool IsWhole(string path)
+    {
+        if (!File.Exists(path)) return false;
+        if (Path.GetExtension(path) != ".dll") return true;
+
+        using FileStream file = UserFile.Open(path);
+        try
+        {
+            return new PEHeaders(file).SectionHeaders.All(section => section.PointerToRawData + section.SizeOfRawData <= file.Length);
+        }
+        catch (BadImageFormatException)
+        {
+            return false;
+        }
+    }
+
     private static UsageException Incomplete(string folder, string missing) =>
-        new($"{folder} lacks {missing}. Copy the whole folder of the build again");
+        new($"{Path.Combine(folder, missing)} is missing or truncated. Copy the whole folder of the build again");
 
     private static void CopyFile(string from, string to)
     {

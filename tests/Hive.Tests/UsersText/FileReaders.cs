@@ -95,6 +95,7 @@ internal static class FileReaders
     {
         ["ArchiveCommands"] = "an archive is no text",
         ["SnapshotFile"] = "a snapshot is no text",
+        ["ManagedProgram"] = "an assembly is no text",
         ["GivenPrograms"] = "an executable is no text",
         ["SecretInput"] = "a secret may be binary, so no encoding is wrong",
         ["KvCommands"] = "a value is stored byte for byte",

@@ -46,14 +46,23 @@ internal sealed class GivenPrograms
         }
     }
 
+    /// <summary>Call this before equal digests are taken for equal versions. All managed builds have the same launcher.</summary>
+    public void RefuseLaunchers()
+    {
+        foreach ((string file, Executable content) in _files)
+        {
+            if (content.Bytes <= ManagedProgram.LargestLauncher) throw OnlyLauncher(file);
+        }
+    }
+
+    private static UsageException OnlyLauncher(string path) =>
+        new($"{path} is only one file of a quick build. Run `./hive install` in that build's folder, on each machine");
+
     private static Executable Examine(string path)
     {
         using FileStream file = UserFile.Open(path);
         if (!file.CanSeek) throw new UsageException($"{path} is a pipe; write the program to a file first");
-        if (ManagedProgram.IsQuickLauncher(path))
-        {
-            throw new UsageException($"{path} is only one file of a quick build. Run that build's `./hive install` on each machine");
-        }
+        if (ManagedProgram.IsQuickLauncher(path)) throw OnlyLauncher(path);
         Span<byte> header = stackalloc byte[Executable.HeaderBytes];
         int count = file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false);
         string? problem = Executable.Examine(header[..count], file.Length, out string architecture);

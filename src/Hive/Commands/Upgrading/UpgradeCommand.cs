@@ -81,7 +81,7 @@ internal static class UpgradeCommand
         bool isStarted = false;
         try
         {
-            if (!Review(await progress.SurveyAsync(record)) || parsed.GetValue(DryRun)) return 0;
+            if (!Review(await progress.SurveyAsync(record), programs) || parsed.GetValue(DryRun)) return 0;
             if (!parsed.GetValue(Yes) && !Confirmation.Ask("Upgrade these machines?", "nothing was changed")) return CommandContext.Failed;
             await programs.SendAsync(context.Settings, cancellation);
             string backup = await UpgradeBackup.MakeAsync(context, parsed.GetValue(Snapshots), record.Attempt, cancellation);
@@ -96,7 +96,7 @@ internal static class UpgradeCommand
     }
 
     /// <summary>Prints the plan. Returns false if there is nothing to do.</summary>
-    private static bool Review(UpgradeView view)
+    private static bool Review(UpgradeView view, GivenPrograms programs)
     {
         UpgradeRecord record = view.Record!;
         UpgradePlanText.Print(view);
@@ -105,6 +105,7 @@ internal static class UpgradeCommand
         if (obstacles.Length > 0) throw new UpgradeException("nothing was changed. Mend these machines, or add --skip NAME for each");
         bool isDone = record.Machines.All(one => record.IsUpgraded(one.Report) || record.Skips(one.Report.Members[0]));
         if (!isDone || record.IsUnfinished()) return true;
+        programs.RefuseLaunchers();
         Console.WriteLine("There is nothing to upgrade.");
         return false;
     }

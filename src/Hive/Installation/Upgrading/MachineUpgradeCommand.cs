@@ -31,6 +31,6 @@ internal static class MachineUpgradeCommand
     {
         files.KeepPreviousProgram();
         files.WriteTexts();
-        files.LinkLibraryToCommand();
+        files.RemoveOutdatedLibrary();
     }
 }
