@@ -15,6 +15,9 @@ internal static class TestRun
     /// <summary>Begins the reason of a test that the quick run leaves out on every machine.</summary>
     public const string OnlyInFull = "only in full: ";
 
+    /// <summary>The trait of the tests that <c>./test full</c> leaves to <c>./test long</c>.</summary>
+    public const string Length = "Length", Minutes = "minutes";
+
     private static readonly AsyncLocal<RunningClass?> Running = new();
 
     /// <summary>Whether this is <c>./test</c>, which uses nothing but the SDK.</summary>

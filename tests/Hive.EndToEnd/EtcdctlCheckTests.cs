@@ -4,6 +4,7 @@ using Xunit;
 namespace Hive.EndToEnd;
 
 /// <summary>The load tests of etcdctl against a queen. One of them always takes a minute.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class EtcdctlCheckTests
 {
     [Fact]

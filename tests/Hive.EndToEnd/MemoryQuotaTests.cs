@@ -8,6 +8,7 @@ using Xunit;
 namespace Hive.EndToEnd;
 
 /// <summary>Three queens with 256 MiB of heap each, and clients that never stop writing.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class MemoryQuotaTests : IAsyncLifetime
 {
     private const string Refusal = "database space exceeded";

@@ -24,13 +24,13 @@ internal sealed class Commands : IDisposable
         { time env --default-signal=INT,QUIT "$@" >"$log" 2>&1 </dev/null; } 2>&1
         """;
 
+    private static readonly PosixSignal[] Interruptions = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP];
     private static readonly Stopwatch Clock = Stopwatch.StartNew();
 
     private readonly HashSet<Process> _running = [];
     private readonly PosixSignalRegistration[] _signals;
 
-    public Commands() => _signals =
-        [.. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM }.Select(signal => PosixSignalRegistration.Create(signal, _ => KillAll()))];
+    public Commands() => _signals = [.. Interruptions.Select(signal => PosixSignalRegistration.Create(signal, _ => KillAll()))];
 
     /// <summary>The time since the runner began.</summary>
     public static TimeSpan Elapsed => Clock.Elapsed;

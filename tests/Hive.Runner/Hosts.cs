@@ -71,7 +71,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
             .. variables, .. IsolationOf(project, tmp), "timeout", "--foreground", Limit,
             "dotnet", "test", Path.Combine(project.Folder, project.Name + ".dll"), "--nologo",
             "--results-directory", logs, "--logger", $"trx;LogFileName={Path.GetFileName(trx)}", .. request.Words,
-            .. project.Remainder?.Filter ?? [],
+            .. project.Remainder?.Filter ?? request.WithoutLongTests,
         ]);
         await commands.RunAsync(Path.Combine(logs, "clean-up.log"), ["rm", "-rf", "--one-file-system", tmp]);
 

@@ -22,6 +22,7 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
         }
         if (!isSkippingAllowed && Count(Outcome.Skipped) > 0) to.WriteLine("A skipped test fails this run.");
         if (request.Mode == Mode.Quick) WriteLeftOut(to);
+        if (request.WithoutLongTests.Length > 0) to.WriteLine("\nThe longest tests of clusters did not run. `./test long` runs them.");
         to.WriteLine();
         to.WriteLine($"{Count(Outcome.Passed)} passed, {Count(Outcome.Failed)} failed, {Count(Outcome.Skipped)} skipped");
     }
@@ -74,7 +75,7 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
 
     private void WriteLeftOut(TextWriter to)
     {
-        to.WriteLine("\nOnly `./test full` builds the native executable, checks the sources with analyzers, and runs these tests:");
+        to.WriteLine("\nOnly `./test full` builds the native executable and checks the sources. It and `./test long` run these tests:");
         IEnumerable<IGrouping<string, TestResult>> needs = _tests[Outcome.OnlyInFull].GroupBy(test => test.Detail);
         foreach (IGrouping<string, TestResult> need in needs.OrderByDescending(need => need.Count()))
         {

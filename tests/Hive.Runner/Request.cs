@@ -29,6 +29,9 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
 
     public bool IsFiltered => Words.Any(word => word.StartsWith("--filter", StringComparison.Ordinal));
 
+    /// <summary>The further arguments with which <c>dotnet test</c> leaves out the long tests, unless the caller has chosen tests.</summary>
+    public string[] WithoutLongTests => IsNative && !IsFiltered ? ["--filter", $"{TestRun.Length}!={TestRun.Minutes}"] : [];
+
     /// <summary>The folder for the logs and results of this run.</summary>
     public string Logs => LogsOf(Mode == Mode.Rest ? Mode.Full : Mode) + (IsDelayed ? "-races" : "");
 
@@ -42,6 +45,7 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
             ["fast", .. var rest] => new(Mode.Quick, rest),
             ["full", .. var rest] => new(Mode.Full, rest),
             ["races", .. var rest] => Parse(rest) is { Mode: not (Mode.Lint or Mode.Rest) } run ? run with { IsDelayed = true } : null,
+            ["long"] => new(Mode.Full, ["--filter", $"{TestRun.Length}={TestRun.Minutes}"]),
             ["rest"] => new(Mode.Rest, []),
             ["lint", ..] => new(Mode.Lint, []),
             [] or [['-', ..], ..] => new(Mode.Quick, words),

@@ -104,6 +104,18 @@ public sealed class VerdictTests
     }
 
     [Theory]
+    [InlineData("full", "--filter Length!=minutes")]
+    [InlineData("rest", "--filter Length!=minutes")]
+    [InlineData("long", "--filter Length=minutes")]
+    [InlineData("full --filter X", "--filter X")]
+    public void Long_tests_are_exactly_those_that_a_full_run_leaves_out(string command, string filter)
+    {
+        Request request = Request.Parse(command.Split(' '))!;
+
+        Assert.Equal(filter, string.Join(' ', request.Words.Concat(request.WithoutLongTests)));
+    }
+
+    [Theory]
     [InlineData("", "Quick")]
     [InlineData("fast", "Quick")]
     [InlineData("--filter X", "Chosen")]

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Hive.EndToEnd.Alerting;
 
 /// <summary>Debian's Alertmanager and aiosmtpd as receivers. <c>HIVE_CHURN_SECONDS</c> sets the length of the churn.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class DeadNodeAlertTests(ITestOutputHelper output)
 {
     [Fact]

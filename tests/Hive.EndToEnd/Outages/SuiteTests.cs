@@ -26,6 +26,7 @@ public sealed class SuiteTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(TestRun.Length, TestRun.Minutes)]
     public async Task Stalled_leader_and_copied_drone_stop_no_change_and_fail_no_request()
     {
         var options = new RackOptions(Runtime.Process, Tool.Hive, TestLogs.CreateFolder("half-faults"), ("nodeTimeout", "1m"));

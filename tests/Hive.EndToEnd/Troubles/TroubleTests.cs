@@ -10,6 +10,7 @@ using Xunit.Abstractions;
 namespace Hive.EndToEnd.Troubles;
 
 /// <summary>Makes all troubles side by side on one cluster, and checks what the command and the page say about them.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class TroubleTests(ITestOutputHelper output)
 {
     private const string Backups = """
