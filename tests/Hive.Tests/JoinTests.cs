@@ -23,11 +23,11 @@ public sealed class JoinTests
         // As in a cloud, the line has another address than the queens' cluster file.
         string inner = line[2];
         line[2] = $"localhost:{inner.Split(':')[^1]}";
-        string[] Join(string name, string[] words, string? data = null) =>
-            [.. words, "--name", name, "--data", Path.Combine(folder, data ?? name), "--listen", TestCluster.FreeAddresses(1)[0],
+        string[] Join(string name, string[] words, string? data = null, string option = "--name") =>
+            [.. words, option, name, "--data", Path.Combine(folder, data ?? name), "--listen", TestCluster.FreeAddresses(1)[0],
                 "--runtime", "process"];
 
-        await using (var first = new Running(Tool.Start(Tool.Hive, Join("joined-1", line[1..]))))
+        await using (var first = new Running(Tool.Start(Tool.Hive, Join("joined-1", line[1..], option: "--drone"))))
         {
             await UntilReadyAsync(client, "joined-1", true, first);
 

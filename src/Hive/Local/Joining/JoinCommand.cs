@@ -3,6 +3,7 @@ using Hive.Configuration;
 using Hive.Context;
 using Hive.Hosting;
 using Hive.Installation;
+using Hive.Terminal;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Hive.Local.Joining;
@@ -35,7 +36,7 @@ internal static class JoinCommand
     };
     private static readonly Option<string?> Drone = new("--drone")
     {
-        Description = "With --queen: also run pods on this machine, as a node with this name",
+        Description = "With --queen: also run pods on this machine, as a node with this name. Otherwise the same as --name",
     };
     private static readonly Option<string?> Listen = new("--listen")
     {
@@ -75,9 +76,10 @@ internal static class JoinCommand
         {
             bool installs = parsed.GetValue(Install);
             if (installs) InstallCommand.CheckMachine();
-            var place = new JoinPlace(Path.GetFullPath(parsed.GetValue(Data) ?? DefaultFolder()),
-                parsed.GetValue(Name) ?? Environment.MachineName.ToLowerInvariant());
             bool isQueen = parsed.GetValue(AsQueen);
+            string? name = parsed.GetValue(Name) ?? (isQueen ? null : parsed.GetValue(Drone));
+            var place = new JoinPlace(Path.GetFullPath(parsed.GetValue(Data) ?? DefaultFolder()),
+                name ?? Environment.MachineName.ToLowerInvariant());
             string? wanted = parsed.GetValue(isQueen ? Drone : Name);
             if (place.HasJoined) place.CheckIsSame(parsed.GetValue(Authority), isQueen ? place.Name : null, wanted);
             else if (installs) JoinPlace.CheckKeepsDrone(isQueen ? wanted : place.Name);
@@ -113,7 +115,9 @@ internal static class JoinCommand
             {
                 await DroneRejoin.RunAsync(place, parsed.GetValue(Listen), () => FindAsync(parsed, place, cancellation), cancellation);
             }
-            KeepAddresses(parsed, ClusterOption.Load(installs ? file : place.ClusterFile), installs);
+            ClusterFile present = ClusterOption.Load(installs ? file : place.ClusterFile);
+            WarnOfUnusedOptions(parsed, present);
+            KeepAddresses(parsed, present, installs);
             if (installs) return await InstallAsync(parsed, file, queen: null, cancellation);
             TellHowToGoOn();
             ClusterFile cluster = ClusterOption.Load(place.ClusterFile);
@@ -126,6 +130,19 @@ internal static class JoinCommand
     {
         int code = await InstallCommand.OfJoinedAsync(parsed, file, cancellation);
         return code != 0 ? code : await JoinWatch.AwaitAsync(ClusterOption.Load(InstalledPaths.ClusterFile), queen, cancellation);
+    }
+
+    /// <summary>A drone does not refuse these, because its owner may start it with the same line each time.</summary>
+    private static void WarnOfUnusedOptions(ParseResult parsed, ClusterFile cluster)
+    {
+        foreach (Option<string?> option in new[] { Peer, Etcd, Api })
+        {
+            if (parsed.GetValue(option) is not null) ConsoleReporter.Instance.Warn($"{option.Name} has no effect without --queen");
+        }
+        if (parsed.GetValue(Drone) is { } wanted && cluster.Drones is [var drone] && drone.Name != wanted)
+        {
+            ConsoleReporter.Instance.Warn($"--drone has no effect, because this node has the name {drone.Name}");
+        }
     }
 
     /// <summary>In a cloud, the cluster file has only the queens' private addresses. So the drone also gets those of the line.</summary>
