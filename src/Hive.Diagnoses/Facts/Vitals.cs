@@ -29,7 +29,8 @@ public static class Vitals
     public static Vital? OfQueen(QueenFacts queen)
     {
         const string Look = "run `hive doctor` on its machine, and read its log: `journalctl -u hive-queen@NAME`";
-        string found = $"{$"{queen.Name} {queen.Address}".TrimEnd()}: {string.Join("; ", queen.Problems.DefaultIfEmpty(queen.State))}";
+        string name = queen is { Name: "", Address: "" } ? "a new member in `hive member list`" : queen.Name;
+        string found = $"{$"{name} {queen.Address}".TrimEnd()}: {string.Join("; ", queen.Problems.DefaultIfEmpty(queen.State))}";
         return queen.State switch
         {
             QueenFacts.NotAnswering => new("queen-down", queen.IsExcused ? Severity.Warning : Severity.Failure, "does not answer", found,

@@ -69,7 +69,7 @@ internal sealed class StandbyDrain(KubernetesClient client, string node, Action<
         string name = $"{claim.Namespace}/{claim.Name}";
         if (record.Standby is null)
         {
-            WarnOnce($"the claim {name} has no standby, so its data stays on {node} alone. `hive why` names the reason");
+            WarnOnce($"the claim {name} has no standby ({record.Problem?.Text ?? "none is chosen yet"}), so its data stays on {node} alone");
             return null;
         }
         if (record.Change is { } change) return change.Describe();

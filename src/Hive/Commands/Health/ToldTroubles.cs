@@ -33,7 +33,7 @@ internal sealed class ToldTroubles(ApiAnswer why)
     public Finding OfWorkloads()
     {
         static Finding Unknown(string reason) =>
-            new("workloads", Verdict.Warning, TerminalText.Line($"unknown: {reason}"), "see `hive why`");
+            new("workloads", Verdict.Warning, TerminalText.Line($"unknown: {reason.TrimEnd('.')}"), "see `hive why`");
         if (!why.Ok) return Unknown(why.Message);
         JsonNode[] found = [.. _all.Where(one => !IsOfMachine(one) || (IsOfNode(one) && !IsWarning(one)))];
         if (found.Length == 0)
