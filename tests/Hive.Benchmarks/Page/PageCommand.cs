@@ -14,11 +14,14 @@ internal static class PageCommand
     /// <summary>Has every load of the Ingress, so that those where Hive is behind are among them.</summary>
     private static readonly (string Section, string Row)[] Headlines =
     [
+        ("owner", "a changed file is live, s"),
+        ("owner", "power cut, the address's machine, s"), ("owner", "power cut, the database's machine, s"),
+        ("owner", "power cut, all machines, s"),
         ("go-client", "puts, 1 client, a second"), ("go-client", "puts, 1,000 clients, a second"),
         ("go-client", "linearizable gets, 1,000 clients, a second"),
         ("cost", "queen, resident MiB"), ("cost", "drone, resident MiB"),
         ("nodes", "until it is ready, ms"),
-        ("failover", "leader killed: gap in writes, ms"),
+        ("elections", "leader killed: gap in writes, ms"),
         ("edge", "1 kB by HTTP, a second"), ("edge", "1 kB by TLS, a second"),
         ("edge", "1 MB by TLS, a second"), ("edge", "new TLS connection, a second"),
     ];
