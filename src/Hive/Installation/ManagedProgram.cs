@@ -2,6 +2,7 @@ using System.Reflection.PortableExecutable;
 using System.Text.Json.Nodes;
 using Hive.Configuration;
 using Hive.Platform;
+using Hive.Primitives;
 
 namespace Hive.Installation;
 
@@ -45,7 +46,7 @@ internal static class ManagedProgram
         if (!File.Exists(path)) throw Incomplete(folder, Manifest);
 
         // The runtime has parsed this file before it started the program.
-        JsonObject targets = JsonNode.Parse(SystemFile.ReadBytes(path))!["targets"]!.AsObject();
+        JsonObject targets = DeepJson.Parse(SystemFile.ReadBytes(path))!["targets"]!.AsObject();
         return from target in targets
                from library in target.Value!.AsObject()
                from kind in KindsOfFiles
