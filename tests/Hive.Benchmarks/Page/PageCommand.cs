@@ -21,7 +21,7 @@ internal static class PageCommand
         ("go-client", "linearizable gets, 1,000 clients, a second"),
         ("cost", "queen, resident MiB"), ("cost", "drone, resident MiB"),
         ("nodes", "until it is ready, ms"),
-        ("elections", "leader killed: gap in writes, ms"),
+        ("failover", "leader killed: gap in writes, ms"),
         ("edge", "1 kB by HTTP, a second"), ("edge", "1 kB by TLS, a second"),
         ("edge", "1 MB by TLS, a second"), ("edge", "new TLS connection, a second"),
     ];
