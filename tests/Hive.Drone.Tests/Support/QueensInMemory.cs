@@ -174,6 +174,8 @@ public sealed partial class QueensInMemory : IQueenLink
         return Unreachable ? Away<TimeSpan>() : Task.FromResult(LinkAnswer<TimeSpan>.Of(SessionLife));
     }
 
+    public bool IsQueenSlow { get; set; }
+
     /// <summary>The number of the drone's newest renewal.</summary>
     public long LastRenewal { get; private set; }
 
