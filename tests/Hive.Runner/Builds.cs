@@ -21,10 +21,6 @@ internal sealed class Builds(Request request, Commands commands, Results results
 
     private static readonly string[] Build = [.. Collector, "dotnet", "build", "-c", "Release", "-v", "quiet", "-nologo", "-clp:NoSummary"];
 
-    /// <summary>Gives a command only the CPU time that others leave. Linux may share the CPUs by session first, and then by process.</summary>
-    private static readonly string[] LowestPriority =
-        ["setsid", "--wait", "sh", "-c", "echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 env \"$@\"", "sh"];
-
     public Task<bool> BuildManagedAsync() =>
         BuildAsync("the build", [.. Build, "Hive.sln", "-p:HiveNative=false", "--artifacts-path", Managed]);
 
@@ -63,11 +59,7 @@ internal sealed class Builds(Request request, Commands commands, Results results
 
     /// <summary>Builds all projects with the analyzers, in a folder of their own.</summary>
     public Task AnalyzeAsync() => CheckAsync("the C#",
-    [
-        .. Build, "Hive.sln", "-p:HiveNative=false", "-p:RunAnalyzers=true", "--artifacts-path", "artifacts/analyzed",
-        // The compiler's server keeps the priority of the build that has started it, so other builds must not share this one.
-        "-p:SharedCompilationId=hive-analyzers-" + Environment.UserName,
-    ]);
+        [.. Build, "Hive.sln", "-p:HiveNative=false", "-p:RunAnalyzers=true", "--artifacts-path", "artifacts/analyzed"]);
 
     public async Task CheckSourcesAsync()
     {
@@ -110,10 +102,10 @@ internal sealed class Builds(Request request, Commands commands, Results results
         return ended.ExitCode == 0;
     }
 
-    /// <summary>A check counts as one test. It has no deadline, so it runs while the tests wait.</summary>
+    /// <summary>A check counts as one test.</summary>
     private async Task CheckAsync(string name, string[] command)
     {
-        Ended ended = await commands.RunAsync(LogOf(name), [.. LowestPriority, .. command]);
+        Ended ended = await commands.RunAsync(LogOf(name), command);
         Outcome outcome = ended.ExitCode switch { 0 => Outcome.Passed, NotInstalled => Outcome.Skipped, _ => Outcome.Failed };
         results.Add(new Part($"the check of {name}", ended.Took, null, [new($"the check of {name}", outcome, Errors(ended))]));
     }

@@ -39,32 +39,26 @@ internal sealed class Run(Request request, Commands commands, Results results)
         await installed;
     }
 
+    /// <summary>
+    /// The native compiler mostly uses one CPU, so the checks run beside it. The tests follow all
+    /// builds, because a starved cluster costs more time and misses its deadlines.
+    /// </summary>
     private async Task RunFullAsync(List<TestProject> projects, Task installed)
     {
         if (request.Mode == Mode.Rest) projects = projects.ConvertAll(TakeOverQuickResults);
         projects.RemoveAll(project => project.Remainder is { Methods: [] });
         Task checks = request.IsFiltered ? Task.CompletedTask : CheckSourcesAsync(installed);
-        await Task.WhenAll(checks, BuildAndTestAsync(projects, installed));
-    }
-
-    /// <summary>
-    /// The native compiler mostly uses one CPU, so the tests that do not start Hive run beside it. The
-    /// others follow all builds, because a starved cluster costs more time and misses its deadlines.
-    /// </summary>
-    private async Task BuildAndTestAsync(List<TestProject> projects, Task installed)
-    {
         Task release = request.IsFiltered ? Task.CompletedTask : _builds.BuildLastReleaseAsync();
         if (!Commands.IsOnPath("gcc")) await installed;
         bool isNative = Commands.IsOnPath("gcc");
         if (!isNative) _builds.SkipNative("needs gcc; the managed program is tested instead");
         Task<bool> built = isNative ? _builds.BuildNativeAsync() : Task.FromResult(true);
-        await Task.WhenAll(installed, release);
+        await Task.WhenAll(installed, checks, release, built);
+        if (!await built) return;
 
         // The installation may bring the program ip, without which the hosts have no namespaces.
         Hosts hosts = await Hosts.CreateAsync(request, commands, results);
-        await hosts.RunAsync(projects.Where(project => !project.StartsHive), built.IsCompleted ? Processors + 1 : Processors);
-        if (!await built) return;
-        await hosts.RunAsync(projects.Where(project => project.StartsHive), (2 * Processors) + 1, isNative ? Builds.NativeProgram : null);
+        await hosts.RunAsync(projects, 2 * Processors, isNative ? Builds.NativeProgram : null);
     }
 
     private async Task CheckSourcesAsync(Task installed)
