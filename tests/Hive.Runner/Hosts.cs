@@ -46,6 +46,7 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
             project => Enumerable.Range(1, project.StartsHive && canShare ? atOnce : 1).Select(host => (project, host)));
         var limit = new ParallelOptions { MaxDegreeOfParallelism = isolation == Isolation.None && request.IsNative ? 1 : atOnce };
         await Parallel.ForEachAsync(hosts, limit, async (host, _) => await RunAsync(host.Project, host.Number, program));
+        results.RequireRemaindersOf(projects);
         if (request.Words.Count == 0) results.RequireTestsOf(projects.Select(project => project.Name));
     }
 
@@ -76,7 +77,6 @@ internal sealed class Hosts(Request request, Commands commands, Results results,
         await commands.RunAsync(Path.Combine(logs, "clean-up.log"), ["rm", "-rf", "--one-file-system", tmp]);
 
         List<TestResult> tests = TestResult.OfHost(name, TryLoad(trx), ended.ExitCode, () => ended.LastLines(30));
-        tests.AddRange(project.Remainder?.MissingIn(tests) ?? []);
         if (tests.Count > 0) results.Add(new Part(project.Name, ended.Took, ended.Processor, tests));
     }
 

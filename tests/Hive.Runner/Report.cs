@@ -75,7 +75,7 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
 
     private void WriteLeftOut(TextWriter to)
     {
-        to.WriteLine("\nOnly `./test full` builds the native executable and checks the sources. It and `./test long` run these tests:");
+        to.WriteLine("\nOnly `./test full` builds the native executable and checks the sources. It also runs these tests:");
         IEnumerable<IGrouping<string, TestResult>> needs = _tests[Outcome.OnlyInFull].GroupBy(test => test.Detail);
         foreach (IGrouping<string, TestResult> need in needs.OrderByDescending(need => need.Count()))
         {

@@ -30,7 +30,7 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
     public bool IsFiltered => Words.Any(word => word.StartsWith("--filter", StringComparison.Ordinal));
 
     /// <summary>The further arguments with which <c>dotnet test</c> leaves out the long tests, unless the caller has chosen tests.</summary>
-    public string[] WithoutLongTests => IsNative && !IsFiltered ? ["--filter", $"{TestRun.Length}!={TestRun.Minutes}"] : [];
+    public string[] WithoutLongTests => Mode != Mode.Lint && !IsFiltered ? ["--filter", $"{TestRun.Length}!={TestRun.Minutes}"] : [];
 
     /// <summary>The folder for the logs and results of this run.</summary>
     public string Logs => LogsOf(Mode == Mode.Rest ? Mode.Full : Mode) + (IsDelayed ? "-races" : "");

@@ -86,6 +86,17 @@ internal sealed class Results
         }
     }
 
+    /// <summary>Fails each method that the quick run has left out, and that no host has run since.</summary>
+    public void RequireRemaindersOf(IEnumerable<TestProject> projects)
+    {
+        foreach (TestProject project in projects)
+        {
+            IEnumerable<TestResult> tests = Parts.Where(part => part.Name == project.Name).SelectMany(part => part.Tests);
+            TestResult[] missing = project.Remainder?.MissingIn(tests) ?? [];
+            if (missing.Length > 0) Add(new Part(project.Name, default, null, missing));
+        }
+    }
+
     /// <summary>Fails each of these projects that the solution lacks. Its host would run the assembly of an earlier build.</summary>
     public void RequireInSolution(IEnumerable<string> projects, string solution)
     {

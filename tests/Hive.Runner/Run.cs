@@ -72,7 +72,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
     private TestProject TakeOverQuickResults(TestProject project)
     {
         string trx = Hosts.ResultsFile(Request.LogsOf(Mode.Quick), project, host: 1);
-        if (project.DiffersInFullRun || !_isQuickRunCurrent.Value || !File.Exists(trx)) return project;
+        if (project.DiffersInFullRun() || !_isQuickRunCurrent.Value || !File.Exists(trx)) return project;
         var remainder = Remainder.Of(TestResult.Read(XDocument.Load(trx)));
         if (remainder.Passed.Count == 0) return project;
         results.Add(new Part($"{project.Name}, in the quick run", default, default, remainder.Passed));

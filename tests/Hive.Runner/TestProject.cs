@@ -14,7 +14,7 @@ internal sealed record TestProject(string Name, bool StartsHive)
     public string Folder => Path.Combine(Builds.Managed, "bin", Name, "release");
 
     /// <summary>A full run tests the native executable, and the drone's runtimes take other paths as root.</summary>
-    public bool DiffersInFullRun => StartsHive || Name == "Hive.Drone.Tests";
+    public bool DiffersInFullRun() => Name == "Hive.Drone.Tests" || (StartsHive && StartsHiveInQuickRun());
 
     /// <summary>What the quick run has left to do. Null if all tests must run.</summary>
     public Remainder? Remainder { get; init; }
@@ -34,4 +34,8 @@ internal sealed record TestProject(string Name, bool StartsHive)
            orderby (uint)Array.IndexOf(Slowest, name), name
            select new TestProject(name, text.Contains("/Hive.csproj", StringComparison.Ordinal)),
     ];
+
+    private bool StartsHiveInQuickRun() =>
+        Directory.EnumerateFiles(Path.Combine("tests", Name), "*.cs", SearchOption.AllDirectories)
+            .Any(file => File.ReadAllText(file).Contains("InQuickRun", StringComparison.Ordinal));
 }

@@ -103,7 +103,22 @@ public sealed class VerdictTests
         Assert.Equal([("C", Outcome.Failed)], rest.MissingIn([row]).Select(test => (test.Name, test.Outcome)));
     }
 
+    [Fact]
+    public void Method_that_is_left_needs_a_result_from_any_host_of_its_project()
+    {
+        var project = new TestProject("P", StartsHive: true) { Remainder = new Remainder([], ["A", "B", "C"]) };
+        var results = new Results();
+        results.Add(new Part("P", default, null, [new("A", Outcome.Passed, Method: "A")]));
+        results.Add(new Part("P", default, null, [new("B", Outcome.Passed, Method: "B")]));
+
+        results.RequireRemaindersOf([project]);
+
+        TestResult failure = Assert.Single(results.Parts.SelectMany(part => part.Tests), test => test.Outcome == Outcome.Failed);
+        Assert.Equal("C", failure.Name);
+    }
+
     [Theory]
+    [InlineData("fast", "--filter Length!=minutes")]
     [InlineData("full", "--filter Length!=minutes")]
     [InlineData("rest", "--filter Length!=minutes")]
     [InlineData("long", "--filter Length=minutes")]

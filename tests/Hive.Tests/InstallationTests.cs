@@ -87,8 +87,8 @@ public sealed class InstallationTests
     {
         string folder = Directory.CreateTempSubdirectory("hive-deb-").FullName, root = Path.Combine(folder, "root");
         string package = (await Tool.RunAsync(Path.Combine(Tool.Repository, "packaging", "make-deb"), [folder],
-            // The usual level of compression takes a minute of processor time.
-            new Dictionary<string, string> { ["HIVE_BINARY"] = Tool.Hive, ["DPKG_DEB_COMPRESSOR_LEVEL"] = "0" })).Must().Output.Trim();
+            // Compression takes a minute of processor time.
+            new Dictionary<string, string> { ["HIVE_BINARY"] = Tool.Hive, ["DPKG_DEB_COMPRESSOR_TYPE"] = "none" })).Must().Output.Trim();
 
         (await Tool.RunAsync("dpkg-deb", ["-x", package, root])).Must();
 
@@ -125,6 +125,7 @@ public sealed class InstallationTests
     [Fact]
     public async Task Bash_completes_a_command_with_the_script()
     {
+        Needs.Program(Tool.Hive);
         string folder = Path.GetDirectoryName(Tool.Hive)!;
         const string Ask =
             "source <(hive completion bash); COMP_LINE='hive des'; COMP_POINT=8; COMP_WORDS=(hive des); COMP_CWORD=1; _hive; echo \"${COMPREPLY[*]}\"";
