@@ -50,6 +50,7 @@ public sealed class PlanModelTests
     }
 }
 
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class ProcessStoryTests
 {
     [Theory]

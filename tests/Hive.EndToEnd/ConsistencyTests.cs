@@ -18,6 +18,7 @@ public sealed class ConsistencyTests(ITestOutputHelper output)
     private const int Rounds = 1000;
 
     [Fact]
+    [Trait(TestRun.Length, TestRun.Minutes)]
     public async Task Acknowledged_writes_survive_ten_leader_kills()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -5,6 +5,7 @@ using Xunit;
 namespace Hive.EndToEnd;
 
 /// <summary>The dashboard in Chromium, and <c>hive status</c>, on three machines with a queen and a drone each.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class DashboardTests
 {
     private const int Machines = 3;

@@ -8,6 +8,7 @@ namespace Hive.EndToEnd;
 /// <summary>
 /// A real PostgreSQL with three members and volumes survives the kill of a drone and of the leader. Needs root and the package postgresql.
 /// </summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class DatabaseTests
 {
     /// <summary>

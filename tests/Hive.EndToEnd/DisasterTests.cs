@@ -7,6 +7,7 @@ using Xunit;
 namespace Hive.EndToEnd;
 
 /// <summary>All machines of an installed cluster are lost.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class DisasterTests
 {
     private const string Repository = "/var/backups/hive", Password = "/root/password";

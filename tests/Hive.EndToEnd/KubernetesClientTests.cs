@@ -117,6 +117,7 @@ public sealed class KubernetesClientTests(KubernetesClientTests.World world) : I
 
     /// <summary>A custom resource with a finalizer, a status and dependents, managed by two operators of which one works, while each queen and one operator are killed.</summary>
     [Fact]
+    [Trait(TestRun.Length, TestRun.Minutes)]
     public async Task Operator_keeps_its_promises_while_queens_die()
     {
         (await world.Cluster.KubectlOfAsync("kubectl", """

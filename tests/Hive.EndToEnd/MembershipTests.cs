@@ -8,6 +8,7 @@ namespace Hive.EndToEnd;
 public sealed class MembershipTests
 {
     [Fact]
+    [Trait(TestRun.Length, TestRun.Minutes)]
     public async Task Queens_can_be_added_replaced_and_removed_during_writes()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -40,6 +40,7 @@ public sealed class PodNetworkTests
         """;
 
     [Fact]
+    [Trait(TestRun.Length, TestRun.Minutes)]
     public async Task Pods_and_services_stay_reachable_when_queens_and_a_drone_are_killed()
     {
         await using Machines machines = await Machines.StartAsync(3);

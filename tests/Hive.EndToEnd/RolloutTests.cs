@@ -7,6 +7,7 @@ using Xunit;
 namespace Hive.EndToEnd;
 
 /// <summary>A large rolling update continues while leaders are killed, and always keeps enough pods available.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class RolloutTests
 {
     private const int Replicas = 100, MaxUnavailable = 10;

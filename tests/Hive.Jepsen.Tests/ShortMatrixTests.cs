@@ -67,6 +67,7 @@ public sealed class ShortMatrixDataLossTests(ITestOutputHelper output)
         ShortRun.MustBeValidAsync(workload, nemesis, seed, members, output);
 }
 
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class ShortMatrixChurnTests(ITestOutputHelper output)
 {
     [Theory]

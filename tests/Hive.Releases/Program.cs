@@ -10,7 +10,7 @@ switch (args)
     case ["sample", var program, var name] when File.Exists(program) && Sample.IsFreeName(name):
         Console.WriteLine(await SampleMaker.MakeAsync(Path.GetFullPath(program), name));
         return 0;
-    // ./test full builds the last release ahead of the tests, which have no network.
+    // ./test long builds the last release ahead of the tests, which have no network.
     case ["last"]:
         Console.WriteLine(await Programs.OfAsync(Programs.Last));
         return 0;

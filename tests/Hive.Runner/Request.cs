@@ -25,6 +25,9 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
     /// <summary>Whether the hosts get the random delays of <c>delays.c</c>.</summary>
     public bool IsDelayed { get; private init; }
 
+    /// <summary>Whether this is <c>./test long</c>, which also builds the last release.</summary>
+    public bool IsLong { get; private init; }
+
     public bool IsNative => Mode is Mode.Full or Mode.Rest;
 
     public bool IsFiltered => Words.Any(word => word.StartsWith("--filter", StringComparison.Ordinal));
@@ -45,7 +48,7 @@ internal sealed record Request(Mode Mode, IReadOnlyList<string> Words)
             ["fast", .. var rest] => new(Mode.Quick, rest),
             ["full", .. var rest] => new(Mode.Full, rest),
             ["races", .. var rest] => Parse(rest) is { Mode: not (Mode.Lint or Mode.Rest) } run ? run with { IsDelayed = true } : null,
-            ["long"] => new(Mode.Full, ["--filter", $"{TestRun.Length}={TestRun.Minutes}"]),
+            ["long"] => new(Mode.Full, ["--filter", $"{TestRun.Length}={TestRun.Minutes}"]) { IsLong = true },
             ["rest"] => new(Mode.Rest, []),
             ["lint", ..] => new(Mode.Lint, []),
             [] or [['-', ..], ..] => new(Mode.Quick, words),

@@ -48,7 +48,7 @@ internal sealed class Run(Request request, Commands commands, Results results)
         if (request.Mode == Mode.Rest) projects = projects.ConvertAll(TakeOverQuickResults);
         projects.RemoveAll(project => project.Remainder is { Methods: [] });
         Task checks = request.IsFiltered ? Task.CompletedTask : CheckSourcesAsync(installed);
-        Task release = request.IsFiltered ? Task.CompletedTask : _builds.BuildLastReleaseAsync();
+        Task release = request.IsLong ? _builds.BuildLastReleaseAsync() : Task.CompletedTask;
         if (!Commands.IsOnPath("gcc")) await installed;
         bool isNative = Commands.IsOnPath("gcc");
         if (!isNative) _builds.SkipNative("needs gcc; the managed program is tested instead");

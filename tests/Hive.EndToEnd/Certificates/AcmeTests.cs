@@ -10,6 +10,7 @@ using Xunit.Abstractions;
 namespace Hive.EndToEnd.Certificates;
 
 /// <summary>Three queens and three nodes, with Debian's pebble, lego and BIND.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class AcmeTests(ITestOutputHelper output)
 {
     private static readonly int Count = int.TryParse(Environment.GetEnvironmentVariable("HIVE_ACME_HOSTS"), out int count) ? count : 20;

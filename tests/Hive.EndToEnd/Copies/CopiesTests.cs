@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 
 namespace Hive.EndToEnd.Copies;
 
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class CopiesTests(ITestOutputHelper output)
 {
     [Fact]

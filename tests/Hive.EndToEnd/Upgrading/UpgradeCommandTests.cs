@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Hive.EndToEnd.Upgrading;
 
 /// <summary><c>hive upgrade</c> under a real systemd. <c>HIVE_UPGRADE_FAULTS</c> is <c>all</c>, or names faults with commas.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class UpgradeCommandTests(UpgradeCluster cluster, ITestOutputHelper output) : IClassFixture<UpgradeCluster>
 {
     public static TheoryData<string> Faults => Environment.GetEnvironmentVariable("HIVE_UPGRADE_FAULTS") switch

@@ -3,6 +3,7 @@ using Xunit;
 namespace Hive.Releases.Upgrades;
 
 /// <summary>A running cluster of the last release is upgraded to this build.</summary>
+[Trait(TestRun.Length, TestRun.Minutes)]
 public sealed class UpgradeTests
 {
     [Fact]
