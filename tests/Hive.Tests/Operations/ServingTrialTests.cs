@@ -84,6 +84,31 @@ public sealed class ServingTrialTests
     }
 
     [Theory]
+    [InlineData("here", false)]
+    [InlineData("elsewhere", true)]
+    public async Task Service_does_not_pass_by_its_local_pod_alone(string nodeOfListener, bool passes)
+    {
+        await using var pod = MockServer.Tcp();
+        var service = new Service
+        {
+            Metadata = new() { Name = "web" },
+            Spec = new() { ClusterIP = $"{IPAddress.Loopback}", Ports = [new() { Port = pod.Port }] },
+        };
+        static EndpointSlice SliceOf(string node, int port) => new()
+        {
+            Metadata = new() { Labels = StringMap.Of(("kubernetes.io/service-name", "web")) },
+            Ports = [new() { Port = port }],
+            Endpoints = [new() { Addresses = [$"{IPAddress.Loopback}"], NodeName = node }],
+        };
+        EndpointSlice[] slices = [SliceOf(nodeOfListener, pod.Port), SliceOf("elsewhere", FreePorts.Take(1)[0])];
+        var checks = new ServiceChecks([service], slices) { NodeName = "here" };
+
+        CheckResult result = await Assert.Single(checks.OfPorts()).RunAsync(default);
+
+        Assert.Equal(passes, result.Problem is null);
+    }
+
+    [Theory]
     [InlineData("True", false)]
     [InlineData("False", true)]
     public async Task Service_without_endpoints_is_excused_only_without_a_ready_pod(string ready, bool isExcused)

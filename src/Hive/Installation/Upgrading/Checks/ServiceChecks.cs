@@ -17,6 +17,9 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
     private readonly ILookup<(string, string?), EndpointSlice> _slices =
         slices.ToLookup(slice => (slice.Namespace, slice.Metadata.Labels.Get("kubernetes.io/service-name")));
 
+    /// <summary>The node from which the calls come.</summary>
+    public string NodeName { get; init; } = "";
+
     /// <summary>The pods of this machine.</summary>
     public IReadOnlyList<Pod> Pods { get; init; } = [];
 
@@ -67,25 +70,47 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
     private async Task<CheckResult> CallAsync(Service service, ServicePort port, IPAddress address, CancellationToken cancellation)
     {
         SocketError error = await ConnectAsync(new IPEndPoint(address, port.Port), cancellation);
-        if (error == SocketError.Success) return CheckResult.Passed;
+        if (error == SocketError.Success) return await CallOtherNodesAsync(service, port, cancellation);
         // Hive itself answers for this Service.
         bool isOfHive = service is { Namespace: "kube-system", Name: "kube-dns" };
         return new(new SocketException((int)error).Message, !isOfHive && await IsDownAsync(service, port, cancellation));
     }
 
+    /// <summary>
+    /// Passes if the Service has no pod on another node, or if one of them takes a connection. The
+    /// cluster address alone would pass by chance where only this node's pod can be reached, for
+    /// example because of a network policy.
+    /// </summary>
+    private async Task<CheckResult> CallOtherNodesAsync(Service service, ServicePort port, CancellationToken cancellation)
+    {
+        bool IsOnOtherNode(Endpoint endpoint) => endpoint.NodeName is not null && endpoint.NodeName != NodeName;
+
+        SocketError[] errors = await CallEndpointsAsync(service, port, IsOnOtherNode, cancellation);
+        if (errors.Length == 0 || errors.Contains(SocketError.Success)) return CheckResult.Passed;
+        bool isRefused = errors.All(error => error == SocketError.ConnectionRefused);
+        return new("its pods on other nodes take no connection from this one", IsOfApplication: isRefused);
+    }
+
     /// <summary>Only a refusal counts, because a broken network also makes a pod silent.</summary>
     private async Task<bool> IsDownAsync(Service service, ServicePort port, CancellationToken cancellation)
+    {
+        SocketError[] errors = await CallEndpointsAsync(service, port, _ => true, cancellation);
+        return errors.Length == 0 ? !HasReadyPodHere(service) : errors.All(error => error == SocketError.ConnectionRefused);
+    }
+
+    /// <summary>Connects to a few of the chosen ready endpoints, without the cluster address.</summary>
+    private Task<SocketError[]> CallEndpointsAsync(
+        Service service, ServicePort port, Func<Endpoint, bool> isChosen, CancellationToken cancellation)
     {
         IEnumerable<IPEndPoint> ready =
             from slice in _slices[(service.Namespace, service.Name)]
             from target in slice.Ports
             where (target.Name ?? "") == port.Name && target.Port is > 0 and <= IPEndPoint.MaxPort
             from endpoint in slice.Endpoints
-            where endpoint.Conditions.Ready != false
+            where endpoint.Conditions.Ready != false && isChosen(endpoint)
             from address in endpoint.Addresses.Take(1).Select(AddressText.Address).OfType<IPAddress>()
             select new IPEndPoint(address, target.Port.GetValueOrDefault());
-        SocketError[] errors = await Task.WhenAll(ready.Take(AskedEndpoints).Select(pod => ConnectAsync(pod, cancellation)));
-        return errors.Length == 0 ? !HasReadyPodHere(service) : errors.All(error => error == SocketError.ConnectionRefused);
+        return Task.WhenAll(ready.Take(AskedEndpoints).Select(pod => ConnectAsync(pod, cancellation)));
     }
 
     /// <summary>If such a Service has no endpoint, the fault lies with Hive's controllers.</summary>
