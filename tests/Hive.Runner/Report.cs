@@ -21,8 +21,8 @@ internal sealed class Report(Request request, IReadOnlyList<Part> parts, bool is
             to.WriteLine($"skipped: {test.Name} ({test.Detail})");
         }
         if (!isSkippingAllowed && Count(Outcome.Skipped) > 0) to.WriteLine("A skipped test fails this run.");
-        if (request.Mode == Mode.Quick) WriteLeftOut(to);
         if (request.WithoutLongTests.Length > 0) to.WriteLine("\nThe longest tests of clusters did not run. `./test long` runs them.");
+        if (request.Mode == Mode.Quick) WriteLeftOut(to);
         to.WriteLine();
         to.WriteLine($"{Count(Outcome.Passed)} passed, {Count(Outcome.Failed)} failed, {Count(Outcome.Skipped)} skipped");
     }
