@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Hive.Context;
 using Hive.EndToEnd.World;
 using Hive.Installation.Upgrading;
@@ -84,28 +85,22 @@ public sealed class ServingTrialTests
     }
 
     [Theory]
-    [InlineData("here", false)]
-    [InlineData("elsewhere", true)]
-    public async Task Service_does_not_pass_by_its_local_pod_alone(string nodeOfListener, bool passes)
+    [InlineData(0, SocketError.Success)]
+    [InlineData(4, SocketError.Success)]
+    [InlineData(2, SocketError.ConnectionRefused)]
+    public async Task Silent_pods_do_not_hide_the_pod_that_answers(int silentPods, SocketError answer)
     {
-        await using var pod = MockServer.Tcp();
-        var service = new Service
+        int calls = 0;
+        async Task<SocketError> ConnectAsync(CancellationToken stop)
         {
-            Metadata = new() { Name = "web" },
-            Spec = new() { ClusterIP = $"{IPAddress.Loopback}", Ports = [new() { Port = pod.Port }] },
-        };
-        static EndpointSlice SliceOf(string node, int port) => new()
-        {
-            Metadata = new() { Labels = StringMap.Of(("kubernetes.io/service-name", "web")) },
-            Ports = [new() { Port = port }],
-            Endpoints = [new() { Addresses = [$"{IPAddress.Loopback}"], NodeName = node }],
-        };
-        EndpointSlice[] slices = [SliceOf(nodeOfListener, pod.Port), SliceOf("elsewhere", FreePorts.Take(1)[0])];
-        var checks = new ServiceChecks([service], slices) { NodeName = "here" };
+            if (calls++ < silentPods) await new TaskCompletionSource().Task.WaitAsync(stop);
+            return answer;
+        }
 
-        CheckResult result = await Assert.Single(checks.OfPorts()).RunAsync(default);
+        SocketError result = await ServiceChecks.RedialAsync(ConnectAsync, default).WaitAsync(Poll.Limit);
 
-        Assert.Equal(passes, result.Problem is null);
+        Assert.Equal(answer, result);
+        Assert.Equal(silentPods + 1, calls);
     }
 
     [Theory]

@@ -31,7 +31,7 @@ internal sealed class MachineChecks(UpgradeLink link, IReadOnlyList<UpgradeMembe
         foreach (Node node in nodes.Where(one => members.Contains(new(one.Name, IsQueen: false))))
         {
             Pod[] pods = await PodsOfAsync(node.Name, cancellation);
-            var services = new ServiceChecks(stored, slices) { NodeName = node.Name, Pods = pods };
+            var services = new ServiceChecks(stored, slices) { Pods = pods };
             IPAddress local = DoorCall.LocalAddressOf(NodeRange.AddressesOf(node).FirstOrDefault(IPAddress.Loopback));
             checks.AddRange(ingresses.SelectMany(new HostChecks(local, Cluster.Ingress, services).Of));
             checks.AddRange(services.OfPorts());

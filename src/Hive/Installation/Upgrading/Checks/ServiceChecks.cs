@@ -14,11 +14,10 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
 {
     private const int AskedEndpoints = 4, DnsPort = 53, LargestAnswer = 1500;
 
+    private static readonly TimeSpan RedialPause = TimeSpan.FromMilliseconds(100);
+
     private readonly ILookup<(string, string?), EndpointSlice> _slices =
         slices.ToLookup(slice => (slice.Namespace, slice.Metadata.Labels.Get("kubernetes.io/service-name")));
-
-    /// <summary>The node from which the calls come.</summary>
-    public string NodeName { get; init; } = "";
 
     /// <summary>The pods of this machine.</summary>
     public IReadOnlyList<Pod> Pods { get; init; } = [];
@@ -59,6 +58,29 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
         return service is null || port is null ? Task.FromResult(true) : IsDownAsync(service, port, cancellation);
     }
 
+    /// <summary>
+    /// Starts further connections until one ends, and returns its result. The cluster address picks a
+    /// random pod, and a network policy may silence all pods on other nodes. With one connection,
+    /// such a Service could pass by chance before the upgrade, and fail by chance after it.
+    /// </summary>
+    /// <param name="connect">Must have a timeout, which also limits the number of connections.</param>
+    internal static async Task<SocketError> RedialAsync(Func<CancellationToken, Task<SocketError>> connect, CancellationToken cancellation)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        List<Task<SocketError>> attempts = [];
+        Task<SocketError>? ended = null;
+        while (ended is null)
+        {
+            attempts.Add(connect(stop.Token));
+            await Task.WhenAny(Task.WhenAny(attempts), Task.Delay(RedialPause, CancellationToken.None));
+            ended = attempts.Find(attempt => attempt.IsCompleted);
+        }
+        await stop.CancelAsync();
+        Task all = Task.WhenAll(attempts);
+        await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await ended;
+    }
+
     private IEnumerable<(Service, IPAddress)> Addresses()
     {
         foreach (Service service in services)
@@ -69,48 +91,27 @@ internal sealed class ServiceChecks(IReadOnlyList<Service> services, IEnumerable
 
     private async Task<CheckResult> CallAsync(Service service, ServicePort port, IPAddress address, CancellationToken cancellation)
     {
-        SocketError error = await ConnectAsync(new IPEndPoint(address, port.Port), cancellation);
-        if (error == SocketError.Success) return await CallOtherNodesAsync(service, port, cancellation);
+        var server = new IPEndPoint(address, port.Port);
+        SocketError error = await RedialAsync(stop => ConnectAsync(server, stop), cancellation);
+        if (error == SocketError.Success) return CheckResult.Passed;
         // Hive itself answers for this Service.
         bool isOfHive = service is { Namespace: "kube-system", Name: "kube-dns" };
         return new(new SocketException((int)error).Message, !isOfHive && await IsDownAsync(service, port, cancellation));
     }
 
-    /// <summary>
-    /// Passes if the Service has no pod on another node, or if one of them takes a connection. The
-    /// cluster address alone would pass by chance where only this node's pod can be reached, for
-    /// example because of a network policy.
-    /// </summary>
-    private async Task<CheckResult> CallOtherNodesAsync(Service service, ServicePort port, CancellationToken cancellation)
-    {
-        bool IsOnOtherNode(Endpoint endpoint) => endpoint.NodeName is not null && endpoint.NodeName != NodeName;
-
-        SocketError[] errors = await CallEndpointsAsync(service, port, IsOnOtherNode, cancellation);
-        if (errors.Length == 0 || errors.Contains(SocketError.Success)) return CheckResult.Passed;
-        bool isRefused = errors.All(error => error == SocketError.ConnectionRefused);
-        return new("its pods on other nodes take no connection from this one", IsOfApplication: isRefused);
-    }
-
     /// <summary>Only a refusal counts, because a broken network also makes a pod silent.</summary>
     private async Task<bool> IsDownAsync(Service service, ServicePort port, CancellationToken cancellation)
-    {
-        SocketError[] errors = await CallEndpointsAsync(service, port, _ => true, cancellation);
-        return errors.Length == 0 ? !HasReadyPodHere(service) : errors.All(error => error == SocketError.ConnectionRefused);
-    }
-
-    /// <summary>Connects to a few of the chosen ready endpoints, without the cluster address.</summary>
-    private Task<SocketError[]> CallEndpointsAsync(
-        Service service, ServicePort port, Func<Endpoint, bool> isChosen, CancellationToken cancellation)
     {
         IEnumerable<IPEndPoint> ready =
             from slice in _slices[(service.Namespace, service.Name)]
             from target in slice.Ports
             where (target.Name ?? "") == port.Name && target.Port is > 0 and <= IPEndPoint.MaxPort
             from endpoint in slice.Endpoints
-            where endpoint.Conditions.Ready != false && isChosen(endpoint)
+            where endpoint.Conditions.Ready != false
             from address in endpoint.Addresses.Take(1).Select(AddressText.Address).OfType<IPAddress>()
             select new IPEndPoint(address, target.Port.GetValueOrDefault());
-        return Task.WhenAll(ready.Take(AskedEndpoints).Select(pod => ConnectAsync(pod, cancellation)));
+        SocketError[] errors = await Task.WhenAll(ready.Take(AskedEndpoints).Select(pod => ConnectAsync(pod, cancellation)));
+        return errors.Length == 0 ? !HasReadyPodHere(service) : errors.All(error => error == SocketError.ConnectionRefused);
     }
 
     /// <summary>If such a Service has no endpoint, the fault lies with Hive's controllers.</summary>
