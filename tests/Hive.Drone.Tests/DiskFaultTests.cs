@@ -23,7 +23,7 @@ public sealed class DiskFaultTests
         drone.Queens.Put(UnfitNodeTests.PodOf("old"));
         await drone.UntilAsync("ready", () => Shown.IsReady(drone, "old"));
         drone.Settings = ClusterSettings.Defaults;
-        // Beside fast queens, a hanging loop ends the renewals at about the time at which the stall is reported.
+        // A drone with a hanging loop then renews for 15 s. The usual 4 s can end before the stall is reported.
         drone.Queens.IsQueenSlow = true;
 
         MountFolder.Run("fsfreeze", "--freeze", data);

@@ -35,6 +35,7 @@ internal sealed record TestProject(string Name, bool StartsHive)
            select new TestProject(name, text.Contains("/Hive.csproj", StringComparison.Ordinal)),
     ];
 
+    /// <summary>Searches the sources for the attribute, without which a class cannot start Hive in the quick run.</summary>
     private bool StartsHiveInQuickRun() =>
         Directory.EnumerateFiles(Path.Combine("tests", Name), "*.cs", SearchOption.AllDirectories)
             .Any(file => File.ReadAllText(file).Contains("InQuickRun", StringComparison.Ordinal));
