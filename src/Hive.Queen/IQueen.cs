@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Histories;
 using Hive.Journal;
 using Hive.Queen.Archive;
 using Hive.Raft;
@@ -66,6 +67,9 @@ public sealed record QueenStatus(
     bool IsLearner, long StoreBytes, ImmutableArray<QueenMember> Members, ImmutableArray<string> Errors)
 {
     public bool IsLeader => !Leader.IsNone && Leader == Self;
+
+    /// <summary>The epoch of this member's history. It does not change while the member serves.</summary>
+    public ClusterEpoch Epoch { get; init; }
 
     /// <inheritdoc cref="MemberReport.SeesCopy"/>
     public bool SeesCopy { get; init; }
