@@ -10,14 +10,14 @@ public sealed class FormatTableTests
     /// <summary>The highest kind of each family at each released level. These numbers never change.</summary>
     private static readonly Dictionary<FormatFamily, byte[]> Released = new()
     {
-        [FormatFamily.Command] = [13, 14, 14, 15],
-        [FormatFamily.Guard] = [5, 6, 6, 6],
-        [FormatFamily.Operation] = [4, 4, 4, 4],
-        [FormatFamily.Entry] = [2, 2, 2, 2],
-        [FormatFamily.JournalRecord] = [6, 6, 6, 6],
-        [FormatFamily.StateItem] = [10, 10, 10, 10],
-        [FormatFamily.Message] = [20, 20, 22, 22],
-        [FormatFamily.PeerFrame] = [9, 9, 9, 9],
+        [FormatFamily.Command] = [13, 14, 14, 15, 15, 17],
+        [FormatFamily.Guard] = [5, 6, 6, 6, 6, 7],
+        [FormatFamily.Operation] = [4, 4, 4, 4, 4, 4],
+        [FormatFamily.Entry] = [2, 2, 2, 2, 2, 2],
+        [FormatFamily.JournalRecord] = [6, 6, 6, 6, 6, 6],
+        [FormatFamily.StateItem] = [10, 10, 10, 10, 10, 11],
+        [FormatFamily.Message] = [20, 20, 22, 22, 22, 28],
+        [FormatFamily.PeerFrame] = [9, 9, 9, 9, 9, 9],
     };
 
     private static IEnumerable<(string Name, byte Kind)> Constants(Type inAssembly, string type) =>

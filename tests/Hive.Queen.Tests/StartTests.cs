@@ -111,7 +111,7 @@ public sealed class StartTests : IDisposable
         await RunOnceAsync();
         string format = Path.Combine(_folder, "queen", "format");
         await File.WriteAllTextAsync(format,
-            (await File.ReadAllTextAsync(format)).Replace($"level {(int)FormatTable.Newest}", "level 7", StringComparison.Ordinal));
+            (await File.ReadAllTextAsync(format)).Replace($"level {(int)FormatTable.Newest}", "level 8", StringComparison.Ordinal));
         await RunOnceAsync();
         Assert.Equal(FolderLevel.Encode((int)FormatTable.Newest), await File.ReadAllBytesAsync(format));
     }

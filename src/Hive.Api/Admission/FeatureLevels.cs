@@ -20,8 +20,10 @@ internal sealed class FeatureLevels(IQueen queen) : IAdmissionRule
         if (call.New is CustomObject || Reached() == FormatTable.Newest) return null;
         bool getsStandby = call.New is PersistentVolume volume && StandbyStorage.Owns(volume)
             && !(call.Old is PersistentVolume old && StandbyStorage.Owns(old));
-        if (getsStandby || (call.IsCreate && StandbyStorage.IsClass(call.New as StorageClass))) return Refusal(call, "a standby");
-        if (Confinement.IsConfined(call.New as Namespace) && !Confinement.IsConfined(call.Old as Namespace))
+        bool needsStandby = getsStandby || (call.IsCreate && StandbyStorage.IsClass(call.New as StorageClass));
+        bool lacksSessions = _reached < FormatLevel.Sessions;
+        if (lacksSessions && needsStandby) return Refusal(call, "a standby");
+        if (lacksSessions && Confinement.IsConfined(call.New as Namespace) && !Confinement.IsConfined(call.Old as Namespace))
         {
             return Refusal(call, $"the label {Confinement.Key}");
         }

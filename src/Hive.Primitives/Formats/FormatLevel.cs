@@ -23,4 +23,7 @@ public enum FormatLevel : byte
 
     /// <summary>Version 0.3.0: the leader keeps the renewals of sessions in memory, and votes have a return address.</summary>
     Sessions = 6,
+
+    /// <summary>Version 0.4.0: memberships have an epoch, and queens, drones and volumes compare their histories.</summary>
+    Histories = 7,
 }

@@ -16,7 +16,7 @@ public readonly record struct FormatRow(FormatFamily Family, byte Kind, string N
 public static class FormatTable
 {
     /// <summary>The level of this program.</summary>
-    public const FormatLevel Newest = FormatLevel.Sessions;
+    public const FormatLevel Newest = FormatLevel.Histories;
 
     public static ImmutableArray<FormatRow> Rows { get; } =
     [
