@@ -65,6 +65,11 @@ internal static partial class LogMessages
     public static partial void ServesAsEtcd(this ILogger log, string name, string member, string cluster, string urls);
 
     [LoggerMessage(Level = LogLevel.Warning,
+        Message = "--force-new-cluster has removed the members [{Removed}]; empty their data folders before they start again. "
+            + "This member had revision {Revision}, and goes on above {GoesOnAt}")]
+    public static partial void ForcedNewCluster(this ILogger log, string removed, long revision, long goesOnAt);
+
+    [LoggerMessage(Level = LogLevel.Warning,
         Message = "Waiting for the cluster to call on {Address}. It does so after `etcdctl member add`, if its members run Hive")]
     public static partial void WaitsForInvitation(this ILogger log, System.Net.IPEndPoint address);
 

@@ -173,6 +173,12 @@ public interface IQueen
     /// </summary>
     bool IsRebuilding => false;
 
+    /// <summary>
+    /// True while this member may lack writes that it had applied before its restart. Its
+    /// <see cref="Store"/> must not be served without a read barrier. See <see cref="RestartWait"/>.
+    /// </summary>
+    bool IsBehindLastRun => false;
+
     /// <summary>Whether this member advances.</summary>
     StallAlarm Alarm => StallAlarm.Silent;
 

@@ -108,6 +108,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
 
     public bool IsRebuilding => _loop.View.Rebuild is not null;
 
+    public bool IsBehindLastRun => !_storage.Restart.IsPassedBy(Store);
+
     public bool HasSlowDisk => _loop.View.SlowWrite > TimeSpan.Zero;
 
     public StallAlarm Alarm => _watchdog.Alarm;

@@ -26,6 +26,7 @@ public sealed class RaftNode
         Invariant.Check(!options.Self.IsNone && options.HeartbeatTicks > 0 && options.ElectionTimeoutTicks > options.HeartbeatTicks);
         Invariant.Check(options.Memory == MemberMemory.Intact || !options.Marker.IsEmpty);
         _core = new RaftCore(options, hardState, log, jitter);
+        if (_core.IsWhole) _core.Log.CommitTo(options.AppliedBefore.Index);
         _conflicts = new ConflictWatch(_core);
         _handedHardState = hardState;
         _toldSoftState = CurrentSoftState;

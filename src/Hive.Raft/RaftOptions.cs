@@ -94,7 +94,10 @@ public sealed record RaftOptions
     /// </summary>
     public int FoundingWaitTicks { get; init; } = 60;
 
-    /// <summary>An entry of the log that an earlier start of this member has applied. Zero if none is known.</summary>
+    /// <summary>
+    /// An entry of the log that an earlier start of this member has applied. Zero if none is known.
+    /// A whole log is applied up to this entry at once, also without a leader.
+    /// </summary>
     public EntryId AppliedBefore { get; init; }
 
     /// <summary>Finds the addresses in the members' attributes.</summary>

@@ -34,4 +34,22 @@ public sealed class OutdatedQueenTests(ApiFixture api) : IClassFixture<ApiFixtur
         api.Queen.Alarm.Report(default);
         await api.GetAsync(Maps, HttpStatusCode.OK);
     }
+
+    [Fact]
+    public async Task Queen_that_is_behind_its_last_run_serves_its_verdict_but_no_objects()
+    {
+        string[] paths = [Watch, Maps + "?resourceVersion=0", Maps + "?resourceVersion=1", "/api/v1/namespaces/default?resourceVersion=0"];
+        api.Queen.IsBehindLastRun = true;
+        try
+        {
+            var refusals = await Task.WhenAll(paths.Select(path => api.Admin.AskAsync($"GET {path}", 503)));
+
+            Assert.All(refusals, refusal => Assert.Equal(RestartWait.Refusal, (string?)refusal["message"]));
+            await api.GetAsync("/hive/v1/verdict");
+        }
+        finally
+        {
+            api.Queen.IsBehindLastRun = false;
+        }
+    }
 }

@@ -29,6 +29,8 @@ internal sealed class DirectQueen : IQueen
     /// <summary>If not Ok, every proposal, read and renewal returns this code.</summary>
     public QueenCode Refuse { get; set; }
 
+    public bool IsBehindLastRun { get; set; }
+
     public MemberId Leader { get; set; } = Id;
 
     /// <summary>Whether the disk is nearly full.</summary>

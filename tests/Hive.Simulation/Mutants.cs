@@ -1,6 +1,7 @@
 using Hive.Drone;
 using Hive.Journal;
 using Hive.Queen;
+using Hive.Queen.Storage;
 using Hive.Raft;
 using Hive.Store;
 
@@ -31,6 +32,8 @@ internal enum Mutant
     DeposedLeaderRevokesLeases,
     OldMembersClaimBatches,
     BatchAnswersMixedUp,
+    ServesRightAfterRestart,
+    ServesAtTheMarksEntry,
 
     // In recovery of the journal.
     TornTailAccepted,
@@ -180,6 +183,13 @@ internal static class Mutations
         Mutant.ForgetVoteOnRestart => durable with { Vote = MemberId.None },
         Mutant.ForgetTermOnRestart => default,
         _ => durable,
+    };
+
+    public static RestartBarrier Barrier(Mutant mutant, QueenStorage storage) => mutant switch
+    {
+        Mutant.ServesRightAfterRestart => default,
+        Mutant.ServesAtTheMarksEntry => new RestartBarrier(new EntryId(storage.Mark.Applied.Index, storage.Mark.Applied.Term)),
+        _ => storage.Restart,
     };
 
     /// <summary>The outcome of an own entry, as it is told to those who proposed it.</summary>

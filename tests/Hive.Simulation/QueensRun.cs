@@ -163,6 +163,7 @@ internal sealed class QueensRun : IRun
             bool caughtUp = machine.IsUp && machine.Store!.AppliedIndex == _committed.LastIndex;
             Violation.Unless(caughtUp, "everyone-catches-up",
                 () => $"member {member.Id} is at {machine.Store?.AppliedIndex}, the log ends at {_committed.LastIndex}\n{Describe()}");
+            Violation.Unless(machine.ServesItsStore, "restarted-member-serves-again", () => $"member {member.Id} serves no data");
             Violation.Unless(!machine.HasDamage, "damage-is-repaired", () => $"member {member.Id} still reports damage");
         }
     }

@@ -227,6 +227,8 @@ public sealed class QueenBugSimulationTests
     [InlineData(nameof(Mutant.ProposalDeliveredTwice))]
     [InlineData(nameof(Mutant.DirectorySyncForgotten))]
     [InlineData(nameof(Mutant.OnlyBatchesHaveLevels))]
+    [InlineData(nameof(Mutant.ServesRightAfterRestart))]
+    [InlineData(nameof(Mutant.ServesAtTheMarksEntry))]
     public void Known_bug_is_found(string mutant) =>
         Assert.True(MutantTable.IsNoticed(Enum.Parse<Mutant>(mutant), from: 1, limit: 30));
 }

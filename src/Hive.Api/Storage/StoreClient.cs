@@ -102,6 +102,10 @@ public sealed class StoreClient(IQueen queen, ApiLimits limits, TimeProvider tim
         }
     }
 
+    /// <summary>This member's snapshot, without a read barrier. It is never older than one from before a restart.</summary>
+    public async ValueTask<Outcome<StoreSnapshot>> LocalAsync(CancellationToken cancellation) =>
+        await RestartWait.MayServeAsync(queen, cancellation) ? queen.Store.Snapshot() : StatusErrors.Unavailable(RestartWait.Refusal);
+
     private async ValueTask<ReadResult> TryReadAsync(CancellationToken cancellation)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, queen.Alarm.Outdated);

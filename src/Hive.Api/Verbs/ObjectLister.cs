@@ -47,7 +47,7 @@ public sealed class ObjectLister(
         return options.Freshness switch
         {
             ListFreshness.Newest => await store.FreshAsync(cancellation),
-            ListFreshness.Any => storage.Local,
+            ListFreshness.Any => await store.LocalAsync(cancellation),
             _ => await AtLeastAsync(options.Revision, cancellation),
         };
     }
@@ -58,7 +58,8 @@ public sealed class ObjectLister(
     /// </summary>
     public async ValueTask<Outcome<StoreSnapshot>> AtLeastAsync(long revision, CancellationToken cancellation)
     {
-        StoreSnapshot at = storage.Local;
+        Outcome<StoreSnapshot> local = await store.LocalAsync(cancellation);
+        if (!local.TryGet(out StoreSnapshot? at, out StatusError? behind)) return behind;
         if (at.Revision.Value >= revision) return at;
         Outcome<StoreSnapshot> fresh = await store.FreshAsync(cancellation);
         if (!fresh.TryGet(out at!, out StatusError? statusError)) return statusError;

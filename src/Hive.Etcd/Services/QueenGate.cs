@@ -148,7 +148,7 @@ internal sealed class QueenGate(IQueen queen, AuthGate auth, AlarmBook alarms, E
     /// <param name="isBrief">See <see cref="IQueen.ReadAsync"/>.</param>
     public async ValueTask<RpcResult<StoreSnapshot>> ReadAsync(bool serializable, CancellationToken cancellation, bool isBrief = false)
     {
-        if (serializable) return queen.Store.Snapshot();
+        if (serializable) return await RestartWait.MayServeAsync(queen, cancellation) ? queen.Store.Snapshot() : EtcdErrors.BehindLastRun;
 #if HIVE_FAULTS
         if (KnownFault.Is(KnownFault.ReadWithoutBarrier)) return queen.Store.Snapshot();
 #endif

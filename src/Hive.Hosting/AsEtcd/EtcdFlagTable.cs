@@ -32,6 +32,7 @@ internal static class EtcdFlagTable
             "listen-peer-urls=http://localhost:2380", "initial-advertise-peer-urls"),
         .. Of(Honoured, "250 to 50000 ms. Without the flag, Hive adapts it between 250 and 1000 ms. A broken connection to the leader "
             + "starts an election at once", "election-timeout=1000"),
+        .. Of(Honoured, "also raises the revision and compacts the history, so that watchers list again", "force-new-cluster=false"),
         .. Of(Honoured, "at least 100", "snapshot-count=100000"),
         .. Of(Honoured, "the store's quota in memory, at least 8 MiB. By default it is almost a quarter of the memory",
             "quota-backend-bytes=0"),
@@ -90,7 +91,6 @@ internal static class EtcdFlagTable
             "discovery-endpoints"),
         .. Of(Refused, "Hive does not serve the v2 API; move its clients to v3", "enable-v2=false", "experimental-enable-v2v3",
             "proxy=off"),
-        .. Of(Refused, "restore a snapshot with `hive snapshot restore --data-dir` instead", "force-new-cluster=false"),
         .. Of(Refused, "Hive reads no revocation lists; replace the authority instead", "client-crl-file", "peer-crl-file"),
         .. Of(Refused, "Hive refuses all requests of web pages; remove the flag", "cors=*", "host-whitelist=*"),
         .. Of(Refused, "the JSON gateway is always on, with the same checks as gRPC; remove the flag", "enable-grpc-gateway=true"),

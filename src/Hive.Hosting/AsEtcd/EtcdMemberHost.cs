@@ -48,7 +48,10 @@ internal static class EtcdMemberHost
         if (identity.FirstRevision is { } first) new ServedRevisions(dataDir).Note(first);
         try
         {
-            await store.StartAsync(member(identity.ToOptions(folder)) with { PeerListen = listen, Tls = peerTls }, server, lifetime.Stop);
+            QueenOptions options = member(identity.ToOptions(folder)) with { PeerListen = listen, Tls = peerTls };
+            // As in etcd, the flag has no effect on a first start.
+            if (known is not null && flags.IsOn("force-new-cluster")) ForcedCluster.Recover(options, log);
+            await store.StartAsync(options, server, lifetime.Stop);
         }
         catch (QueenStartException refused)
         {

@@ -29,6 +29,7 @@ internal sealed class QueenStorage : IDisposable
         bool isOfThisLog = memory == MemberMemory.Intact && Journal.TermAt(applied.Index) == applied.Term;
         _appliedBefore = isOfThisLog ? new EntryId(applied.Index, applied.Term) : default;
         if (!isOfThisLog) mark.Applied = default;
+        Restart = RestartBarrier.Of(LogEnd, Journal.Damage);
     }
 
     public Journal.Journal Journal { get; }
@@ -38,6 +39,7 @@ internal sealed class QueenStorage : IDisposable
     public KeyValueStore Store { get; }
     public EndMark Mark { get; }
     public Roster Roster { get; }
+    public RestartBarrier Restart { get; }
 
     /// <summary>The level that the folder states. It only rises, so any thread may read it.</summary>
     public FormatLevel Level => _level.Level ?? FormatLevel.First;

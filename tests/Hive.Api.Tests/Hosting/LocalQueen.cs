@@ -25,6 +25,8 @@ public sealed class LocalQueen : IQueen
 
     public StallAlarm Alarm { get; } = new();
 
+    public bool IsBehindLastRun { get; set; }
+
     public KeyValueStore Store { get; } = new();
 
     /// <summary>If set, proposals and reads return this code and are not executed.</summary>

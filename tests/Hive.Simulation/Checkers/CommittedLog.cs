@@ -23,6 +23,7 @@ internal sealed class CommittedLog(KeyModel model)
     private readonly HashSet<ProposalHeader> _refused = [];
     private readonly Dictionary<ProposalHeader, (Place Place, ApplyResult Result)> _places = [];
     private readonly Dictionary<ProposalHeader, IReadOnlyList<ProposalHeader>> _batches = [];
+    private readonly RestartChecker _restarts = new();
 
     public LogIndex LastIndex => new((ulong)_entries.Count);
 
@@ -31,12 +32,17 @@ internal sealed class CommittedLog(KeyModel model)
     /// <summary>Called once for each command, when the first member applies it.</summary>
     public event Action<Entry, Command?, ApplyResult>? Committed;
 
-    public void Started(SimMember member) => _applied[member] = member.Store!.AppliedIndex;
+    public void Started(SimMember member)
+    {
+        LogIndex index = _applied[member] = member.Store!.AppliedIndex;
+        _restarts.Started(member, EntryAt(index));
+    }
 
     public void Installed(SimMember member, LogIndex index)
     {
         _applied[member] = index;
         CompareDigest(member, index);
+        _restarts.Reached(member, EntryAt(index));
     }
 
     public void Applied(SimMember member, Entry entry, ProposalHeader header, ReadOnlyMemory<byte> command, ApplyResult result)
@@ -51,6 +57,7 @@ internal sealed class CommittedLog(KeyModel model)
         Violation.Unless(known.SameAs(entry), "state-machine-safety",
             () => $"member {member.Id} applied {entry} where {known} was applied");
         CompareDigest(member, entry.Index);
+        _restarts.Reached(member, entry);
     }
 
     /// <summary>Several proposals became one.</summary>
@@ -106,6 +113,8 @@ internal sealed class CommittedLog(KeyModel model)
         model.Apply(place, command, result);
         Committed?.Invoke(entry, command, result);
     }
+
+    private Entry? EntryAt(LogIndex index) => index == LogIndex.Zero || index > LastIndex ? null : _entries[(int)index.Value - 1].Entry;
 
     private static Command? Decode(ReadOnlyMemory<byte> command) =>
         !command.IsEmpty && CommandCodec.TryDecode(command, out var decoded) ? decoded : null;

@@ -91,6 +91,9 @@ internal sealed class SimMember : IFaultPoints
 
     public bool HasDamage => _storage?.Journal.Damage is not null || Core?.Raft.IsRebuilding == true;
 
+    /// <summary>Whether a queen would answer reads without a barrier, and give out snapshots.</summary>
+    public bool ServesItsStore => Mutations.Barrier(_world.Mutant, _storage!).IsPassedBy(Store!);
+
     /// <summary>A description of the damage in its journal.</summary>
     public string Damage => _storage?.Journal.Damage is { } damage ? $" damaged {damage.From}-{damage.To} ({damage.Where})" : "";
 

@@ -61,14 +61,15 @@ internal sealed class MaintenanceService(QueenGate gate, AuthGate auth, AlarmBoo
             ? new(refused)
             : new(new DefragmentResponse { Header = gate.HeaderWithoutRevision() });
 
-    private ValueTask<RpcResult<HashResponse>> HashAsync(RpcContext context, HashRequest request, CancellationToken cancellation)
+    private async ValueTask<RpcResult<HashResponse>> HashAsync(RpcContext context, HashRequest request, CancellationToken cancellation)
     {
         // Take the snapshot before checking permission. So the permission is at least as new as the data that is returned.
-        var snapshot = gate.Queen.Store.Snapshot();
-        if (auth.CheckAdmin(context) is { IsOk: false } refused) return new(refused);
+        var read = await gate.ReadAsync(serializable: true, cancellation);
+        if (!read.Succeeded(out var snapshot, out var status)) return status;
+        if (auth.CheckAdmin(context) is { IsOk: false } refused) return refused;
         var error = snapshot.Hash(snapshot.Revision, out var hash);
         Invariant.Check(error == StoreError.None, $"the newest revision cannot be hashed: {error}");
-        return new(new HashResponse { Header = gate.Header(snapshot), Hash = hash });
+        return new HashResponse { Header = gate.Header(snapshot), Hash = hash };
     }
 
     private async ValueTask<RpcResult<HashKVResponse>> HashKeysAsync(
@@ -119,7 +120,8 @@ internal sealed class MaintenanceService(QueenGate gate, AuthGate auth, AlarmBoo
         if (await stream.ReadAsync(cancellation) is null) return RpcStatus.Ok;
         // No read barrier, because a member without a majority must still provide its data. Permissions are at least as new as
         // that data.
-        var snapshot = gate.Queen.Store.Snapshot();
+        var read = await gate.ReadAsync(serializable: true, cancellation);
+        if (!read.Succeeded(out var snapshot, out var status)) return status;
         if (auth.CheckAdmin(context) is { IsOk: false } refused) return refused;
         await foreach (var (blob, remaining) in new SnapshotFile(snapshot, gate.Turns).ReadAsync(
             gate.Limits.SnapshotBlobBytes, cancellation))

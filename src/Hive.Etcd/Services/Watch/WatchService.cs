@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Hive.Etcd.Messages;
 using Hive.Etcd.Rpc;
 using Hive.Etcd.Services.Auth;
+using Hive.Queen;
 
 namespace Hive.Etcd.Services.Watch;
 
@@ -22,6 +23,7 @@ internal sealed class WatchService(QueenGate gate, AuthGate auth, TimeProvider t
     private async ValueTask<RpcStatus> WatchAsync(
         RpcContext context, RpcStream<WatchRequest, WatchResponse> stream, CancellationToken cancellation)
     {
+        if (!await RestartWait.MayServeAsync(gate.Queen, cancellation)) return EtcdErrors.BehindLastRun;
         await stream.StartAsync(cancellation);
         using var session = new WatchSession(gate, new WatchAccess(auth, context), stream, _responses, Gauge, time);
         return await DuplexCall.RunAsync(session.ReadRequestsAsync, session.PumpAsync, cancellation);
