@@ -205,10 +205,20 @@ public interface IQueen
     ValueTask<ReadResult> ReadAsync(CancellationToken cancellation, bool isBrief = false);
 
     /// <summary>
-    /// Renews a lease. Renewals that arrive close together share one log entry. The TTL is 0 if the
-    /// lease is unknown or has ended.
+    /// Renews a lease, and makes a <see cref="ClientSession"/> of it if the format level allows. The renewal
+    /// of a session waits for no disk. The TTL is 0 if the lease is unknown or has ended.
     /// </summary>
     ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewLeaseAsync(LeaseId lease, CancellationToken cancellation);
+
+    /// <summary>True if a <see cref="ClientSession"/> may be granted now.</summary>
+    bool OpensClientSessions => false;
+
+    /// <summary>
+    /// Asks the leader how many whole seconds a <see cref="ClientSession"/> has left. The answer is
+    /// <see cref="LeaseResponse.NoSession"/> if it has ended.
+    /// </summary>
+    ValueTask<(QueenCode Code, long Seconds)> TimeLeftAsync(LeaseId session, CancellationToken cancellation) =>
+        new((QueenCode.NoLeader, 0));
 
     /// <summary>True if a <see cref="SessionOpenCommand"/> may be proposed now.</summary>
     bool OpensSessions => false;

@@ -41,6 +41,15 @@ internal enum QueenMutant : byte
     /// <summary>Gives the sessions of the last leader half of their time.</summary>
     NewLeaderShortensSessions,
 
+    /// <summary>Renews the leases of clients through the log.</summary>
+    LeasesAreRenewedByLog,
+
+    /// <summary>Gives the client sessions of the last leader half of their time.</summary>
+    NewLeaderShortensLeases,
+
+    /// <summary>Answers the renewal of a client session although its end is proposed.</summary>
+    ExpiredLeaseIsRenewed,
+
     /// <summary>Takes a member that answers for one that advances.</summary>
     StallGoesUnnoticed,
 }

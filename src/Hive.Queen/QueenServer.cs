@@ -187,6 +187,15 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     public ValueTask<(QueenCode Code, long TimeToLiveSeconds)> RenewSessionAsync(LeaseId lease, CancellationToken cancellation) =>
         RenewAsync(lease, isSession: true, cancellation);
 
+    public bool OpensClientSessions => _loop.View.Level >= ClientSession.Level;
+
+    public async ValueTask<(QueenCode Code, long Seconds)> TimeLeftAsync(LeaseId session, CancellationToken cancellation)
+    {
+        var question = new QueenInput.TimeLeft(_callers.NextNumber(), session);
+        CoreAnswer answer = await _callers.Ask(question.Number, question, isBrief: false, cancellation);
+        return (answer.Code, answer.TimeToLiveSeconds);
+    }
+
     private async ValueTask<(QueenCode, long)> RenewAsync(LeaseId lease, bool isSession, CancellationToken cancellation)
     {
         var renew = new QueenInput.Renew(_callers.NextNumber(), lease, isSession);

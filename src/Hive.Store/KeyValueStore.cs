@@ -107,6 +107,12 @@ public sealed class KeyValueStore
     /// <summary>The TTL in seconds of each session. The instance stays the same until a session begins or ends.</summary>
     public ImmutableSortedDictionary<LeaseId, long> Sessions => Latest.Roots.Sessions ?? ImmutableSortedDictionary<LeaseId, long>.Empty;
 
+    public ImmutableSortedDictionary<LeaseId, ClientSession> ClientSessions =>
+        Latest.Roots.ClientSessions ?? ImmutableSortedDictionary<LeaseId, ClientSession>.Empty;
+
+    /// <summary>The client sessions that the last entry has begun or ended. Only for the thread that applies entries.</summary>
+    public IReadOnlyList<LeaseId> ChangedClientSessions => _writer.ChangedClientSessions;
+
     /// <summary>
     /// Called on the apply thread after each entry that changed something, before its result is
     /// returned. It feeds the model of decoded objects. Must not block or throw. A revision that
@@ -244,6 +250,7 @@ public sealed class KeyValueStore
             stamp.Wall.CompareTo(roots.Stamp.Wall) > 0 ? stamp.Wall : roots.Stamp.Wall);
         _writer.ChangedBytes = 0;
         _writer.ChangedCount = 0;
+        _writer.ChangedClientSessions.Clear();
         _made.Clear();
         _groupsBefore = Watches.GroupsOpened;
     }

@@ -286,4 +286,7 @@ public sealed record LeaseView(LeaseId Lease, long GrantedSeconds, LogTime Deadl
 {
     /// <summary>True if only the leader knows when the lease ends. See <see cref="SessionOpenCommand"/>.</summary>
     public bool IsSession => Deadline == State.Lease.Never;
+
+    /// <summary>True for a <see cref="ClientSession"/>. Its <see cref="Deadline"/> has no meaning.</summary>
+    public bool IsClientSession => new Lease(Lease.Value, GrantedSeconds, Deadline).IsClientSession;
 }

@@ -48,6 +48,8 @@ public class RaftCodecTests
         yield return new ProposeRefused(One, Two, 4, 5);
         yield return new RenewalRequest(One, Two, new ReadContext(1, 2), [new LeaseId(7), new LeaseId(-7)]);
         yield return new RenewalResponse(One, Two, new ReadContext(1, 2), [new LeaseId(7)]);
+        yield return new LeaseRequest(One, Two, new ReadContext(1, 2), [new LeaseId(7), new LeaseId(-7)], Renews: true);
+        yield return new LeaseResponse(One, Two, new ReadContext(1, 2), [new LeaseId(7), new LeaseId(8)], [10, LeaseResponse.NoSession]);
         yield return new ReadIndexRequest(One, Two, new ReadContext(1, 2));
         yield return new ReadIndexResponse(One, Two, new ReadContext(1, 2), index, true);
         yield return new TransferRequest(One, Two, Two);

@@ -153,6 +153,9 @@ internal enum Mutant
     LateRenewalIsRefused,
     DeposedLeaderRenewsSessions,
     ExpiredSessionIsRenewed,
+    LeasesAreRenewedByLog,
+    NewLeaderShortensLeases,
+    ExpiredLeaseIsRenewed,
     NewLeaderShortensSessions,
 
     // In the class standby.

@@ -62,6 +62,40 @@ public sealed class SessionTests
         }
     }
 
+    [Fact]
+    public void End_of_a_client_session_spares_a_later_lease_with_its_id()
+    {
+        var grant = new LeaseGrantCommand(Lease, 4) { IsClientSession = true };
+        LogIndex first = Apply(grant).Index;
+        Apply(new LeaseRevokeCommand(Lease));
+        LogIndex second = Apply(grant).Index;
+
+        Assert.Equal(StoreError.LeaseNotFound, Apply(new ClientSessionEndCommand(Lease, first), TimeSpan.FromDays(1)).Error);
+        Assert.Equal(StoreError.None, Apply(new ClientSessionEndCommand(Lease, second)).Error);
+        Assert.Null(_store.Snapshot().FindLease(Lease));
+    }
+
+    [Fact]
+    public void Both_exports_keep_a_client_session()
+    {
+        Apply(new LeaseGrantCommand(Lease, 4));
+        LogIndex opened = Apply(new ClientSessionAdoptCommand([Lease])).Index;
+        byte[] forQueen = _store.Snapshot().Export().Single().ToArray();
+        byte[] forClient = _store.Snapshot().ExportForClient().Single().ToArray();
+
+        int kindAt = forQueen.AsSpan().CommonPrefixLength(forClient);
+        Assert.Equal((StateFormat.ClientSession, StateFormat.Lease), (forQueen[kindAt], forClient[kindAt]));
+        foreach (byte[] chunk in (byte[][])[forQueen, forClient])
+        {
+            var import = new StateImport();
+            Assert.True(import.Add(chunk));
+            var copy = new KeyValueStore();
+            copy.Install(import);
+            Assert.Equal(new ClientSession(4, opened), copy.ClientSessions[Lease]);
+            Assert.Equal(_store.Digest, copy.Digest);
+        }
+    }
+
     private void Open(LeaseId lease)
     {
         var absent = new Comparison(CompareTarget.Mod, CompareResult.Equal, Key, Number: 0);

@@ -38,10 +38,11 @@ internal sealed class LeaseService(QueenGate gate, AuthGate auth)
     {
         if (seconds > gate.Limits.LeaseMaximumSeconds) return EtcdErrors.LeaseTimeToLiveTooLarge;
         var granted = Math.Max(seconds, gate.Limits.LeaseMinimumSeconds);
-        if (id != 0) return await gate.ProposeAsync(context, id, KeyAccess.AnyUser, new LeaseGrantCommand(new(id), granted), cancellation);
+        LeaseGrantCommand Grant(LeaseId lease) => LeaseGranting.Command(gate.Queen.OpensClientSessions, lease, granted);
+        if (id != 0) return await gate.ProposeAsync(context, id, KeyAccess.AnyUser, Grant(new(id)), cancellation);
         while (true)
         {
-            var proposed = await gate.ProposeAsync(context, id, KeyAccess.AnyUser, new LeaseGrantCommand(NewId(), granted), cancellation);
+            var proposed = await gate.ProposeAsync(context, id, KeyAccess.AnyUser, Grant(NewId()), cancellation);
             if (proposed.Status != EtcdErrors.LeaseExists) return proposed;
         }
     }
@@ -81,14 +82,23 @@ internal sealed class LeaseService(QueenGate gate, AuthGate auth)
         if (auth.Identify(context, out _) is { IsOk: false } refused) return refused;
         var response = new LeaseTimeToLiveResponse { Header = gate.Header(snapshot), ID = request.ID, TTL = -1 };
         if (snapshot.FindLease(new(request.ID)) is not { } lease) return response;
-        var left = lease.IsSession ? TimeSpan.FromSeconds(lease.GrantedSeconds) : lease.Deadline - gate.Queen.Now.Log;
-        if (left <= TimeSpan.Zero) return response;
-        response.TTL = (long)left.TotalSeconds;
+        var (code, seconds) = await SecondsLeftAsync(lease, cancellation);
+        if (code != QueenCode.Ok) return EtcdErrors.Of(code);
+        if (seconds < 0) return response;
+        response.TTL = seconds;
         response.GrantedTTL = lease.GrantedSeconds;
         if (request.Keys && auth.CheckLeaseKeys(context, [lease]) is { IsOk: false } forbidden) return forbidden;
         if (request.Keys)
             foreach (var key in lease.Keys) response.Keys.Add(StoreMessages.Wrap(key));
         return response;
+    }
+
+    /// <summary>The seconds are negative if the lease has ended.</summary>
+    private ValueTask<(QueenCode Code, long Seconds)> SecondsLeftAsync(LeaseView lease, CancellationToken cancellation)
+    {
+        if (lease.IsClientSession) return gate.Queen.TimeLeftAsync(lease.Lease, cancellation);
+        var left = lease.IsSession ? TimeSpan.FromSeconds(lease.GrantedSeconds) : lease.Deadline - gate.Queen.Now.Log;
+        return new((QueenCode.Ok, left > TimeSpan.Zero ? (long)left.TotalSeconds : -1));
     }
 
     private async ValueTask<RpcResult<LeaseLeasesResponse>> LeasesAsync(
@@ -109,7 +119,7 @@ internal sealed class LeaseService(QueenGate gate, AuthGate auth)
     }
 
     /// <summary>
-    /// Renewals of one stream run in parallel, so that they can share log entries. Answers are sent
+    /// Renewals of one stream run in parallel, so that they can share messages. Answers are sent
     /// in the order of the requests. The bounded queue between the two halves limits the number in
     /// progress.
     /// </summary>

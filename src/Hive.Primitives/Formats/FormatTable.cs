@@ -25,6 +25,7 @@ public static class FormatTable
         .. Of(FormatFamily.Command, FormatLevel.Batches, 14, "Batch"),
         .. Of(FormatFamily.Command, FormatLevel.Authors, 15, "AuthoredMutate"),
         .. Of(FormatFamily.Command, FormatLevel.Sessions, 16, "SessionOpen", "SessionAdopt"),
+        .. Of(FormatFamily.Command, FormatLevel.Histories, 18, "ClientSessionGrant", "ClientSessionAdopt", "ClientSessionEnd"),
         .. Of(FormatFamily.Guard, FormatLevel.First, 1, "Unchanged", "Incarnation", "Hidden", "Lease", "Record"),
         .. Of(FormatFamily.Guard, FormatLevel.Batches, 6, "Comparison"),
         .. Of(FormatFamily.Guard, FormatLevel.Sessions, 7, "Term"),
@@ -34,6 +35,7 @@ public static class FormatTable
         .. Of(FormatFamily.StateItem, FormatLevel.First, 1, "Header", "Live", "Past", "Stamp", "Nothing", "Lease", "Hidden", "Request",
             "Trailer", "Record"),
         .. Of(FormatFamily.StateItem, FormatLevel.Sessions, 11, "Session"),
+        .. Of(FormatFamily.StateItem, FormatLevel.Histories, 12, "ClientSession"),
         .. Of(FormatFamily.Message, FormatLevel.First, 1, "PreVoteRequest", "PreVoteResponse", "VoteRequest", "VoteResponse",
             "AppendRequest", "AppendResponse", "Heartbeat", "HeartbeatResponse", "InstallSnapshot", "TimeoutNow", "ProposeRequest",
             "ProposeRefused", "ReadIndexRequest", "ReadIndexResponse", "TransferRequest", "LineageRequest", "LineageResponse",
@@ -41,6 +43,7 @@ public static class FormatTable
         .. Of(FormatFamily.Message, FormatLevel.Rebuild, 21, "RecallRequest", "RecallResponse"),
         .. Of(FormatFamily.Message, FormatLevel.Sessions, 23, "LagReport", "AddressedPreVoteRequest", "AddressedVoteRequest"),
         .. Of(FormatFamily.Message, FormatLevel.Sessions, 26, "RenewalRequest", "RenewalResponse", "InstallSnapshotWithTerms"),
+        .. Of(FormatFamily.Message, FormatLevel.Histories, 29, "LeaseRequest", "LeaseResponse"),
         .. Of(FormatFamily.PeerFrame, FormatLevel.First, 1, "Hello", "Welcome", "Message", "SnapshotBegin", "SnapshotChunk",
             "SnapshotEnd", "Request", "Response", "Digest"),
     ];

@@ -26,6 +26,8 @@ internal sealed class ClusterLevel(RaftNode raft, QueenMutant mutant = QueenMuta
     {
         if (Level >= FormatTable.NewestInCommands) return true;
         if (!ProposalHeader.TryRead(payload, out _, out ReadOnlyMemory<byte> command)) return false;
+        // Sessions must end also while the level has fallen. A member that cannot read this cannot have read the session either.
+        if (CommandCodec.EndsClientSession(command.Span)) return true;
         if (mutant == QueenMutant.OnlyBatchesHaveLevels) return !CommandCodec.IsBatch(command.Span);
         return CommandCodec.LevelOf(command) <= Level;
     }

@@ -5,7 +5,7 @@ using Hive.Store;
 namespace Hive.Queen.Core;
 
 /// <summary>
-/// Combines lease renewals that arrive close together into one log entry. Only one proposal is in
+/// Combines renewals of leases that are no sessions yet into one log entry. Only one proposal is in
 /// progress at a time. The next is sent when that one is finished and
 /// <see cref="QueenLimits.RenewalInterval"/> has passed. A renewal that arrives while nothing is in
 /// progress is sent at once.

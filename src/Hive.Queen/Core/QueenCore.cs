@@ -66,7 +66,7 @@ public sealed class QueenCore
         var own = new OwnProposals(() => ++_lastOwnNumber,
             (number, command) => ProposeOwn(number, command, _now, leaderOnly: false),
             (number, command) => ProposeOwn(number, command, _now, leaderOnly: true));
-        _renewals = new RenewalRouter(raft, limits, incarnation, own, _answers.Add);
+        _renewals = new RenewalRouter(raft, limits, _cluster, incarnation, own, _answers.Add);
         _membership = new MembershipWaiters(raft, limits, _answers.Add);
         _snapshots = new SnapshotPolicy(limits, log);
         _moves = new MoveWatch(raft, limits.Moves, addresses);
@@ -180,7 +180,10 @@ public sealed class QueenCore
                 _reads.Read(read.Number, _now);
                 break;
             case QueenInput.Renew renew:
-                _renewals.Renew(renew, Level);
+                _renewals.Renew(renew);
+                break;
+            case QueenInput.TimeLeft question:
+                _renewals.Ask(question);
                 break;
             case QueenInput.Persisted persisted:
                 _raft.Persisted(persisted.Ticket);

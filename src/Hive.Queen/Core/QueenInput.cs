@@ -23,8 +23,11 @@ public abstract record QueenInput
     public sealed record Read(ulong Number) : QueenInput;
 
     /// <summary>A caller renews a lease.</summary>
-    /// <param name="IsSession">The lease becomes a session if the format level allows.</param>
+    /// <param name="IsSession">The lease is that of a drone or a queen.</param>
     public sealed record Renew(ulong Number, LeaseId Lease, bool IsSession = false) : QueenInput;
+
+    /// <summary>A caller asks how long a client session still lasts.</summary>
+    public sealed record TimeLeft(ulong Number, LeaseId Lease) : QueenInput;
 
     /// <summary>
     /// A caller requests a leadership transfer. Without a target, the voter with the most complete
@@ -42,8 +45,7 @@ public abstract record QueenInput
     public sealed record Persisted(PersistTicket Ticket) : QueenInput;
 
     /// <summary>A received snapshot is durable and installed in the state machine.</summary>
-    public sealed record Installed(
-        SnapshotMetadata Snapshot, LogTime? NextDeadline, ImmutableSortedDictionary<LeaseId, long> Sessions) : QueenInput;
+    public sealed record Installed(SnapshotMetadata Snapshot, LogTime? NextDeadline, StoredSessions Sessions) : QueenInput;
 
     /// <summary>Entries were applied.</summary>
     public sealed record Applied(AppliedBatch Batch) : QueenInput;
@@ -78,8 +80,7 @@ public sealed record AppliedBatch(
     LogIndex Index, long Bytes, ImmutableArray<(ulong Number, ApplyResult Result)> Own,
     ImmutableArray<(Term Term, Revision Revision)> FirstsOfTerm, LogTime? NextDeadline)
 {
-    /// <inheritdoc cref="KeyValueStore.Sessions"/>
-    public ImmutableSortedDictionary<LeaseId, long> Sessions { get; init; } = ImmutableSortedDictionary<LeaseId, long>.Empty;
+    public StoredSessions Sessions { get; init; } = StoredSessions.None;
 }
 
 /// <summary>The core's answer to the caller with this number.</summary>

@@ -122,7 +122,7 @@ internal sealed class ApplyWorker(
             ?? throw new IOException($"{received.File.Path} was complete when it arrived, but is damaged now");
         store.Install(import);
         snapshots.DeleteOld(received.File.Position);
-        report(new QueenInput.Installed(received.Metadata, store.NextDeadline, store.Sessions));
+        report(new QueenInput.Installed(received.Metadata, store.NextDeadline, StoredSessions.Of(store)));
         options.Log(QueenLogLevel.Information, $"installed the leader's snapshot of entry {received.Metadata.Index}");
     }
 }

@@ -27,6 +27,7 @@ internal static class MessageCodec
 
         RenewalRequest, RenewalResponse,
         InstallSnapshotWithTerms,
+        LeaseRequest, LeaseResponse,
     }
 
     public static void Write(RaftMessage message, ByteWriter writer)
@@ -139,6 +140,8 @@ internal static class MessageCodec
             Kind.RecallRequest => new RecallRequest(from, to, reader.Number()),
             Kind.RecallResponse => ReadRecall(ref reader, from, to),
             Kind.RenewalRequest => new RenewalRequest(from, to, ReadContext(ref reader), ReadSessions(ref reader)),
+            Kind.LeaseRequest => new LeaseRequest(from, to, ReadContext(ref reader), ReadSessions(ref reader), reader.Flag()),
+            Kind.LeaseResponse => ReadLeaseResponse(from, to, ref reader),
             Kind.RenewalResponse => new RenewalResponse(from, to, ReadContext(ref reader), ReadSessions(ref reader)),
             _ => null,
         };
@@ -160,7 +163,7 @@ internal static class MessageCodec
 
     private static bool IsTermless(Kind kind) =>
         kind is (>= Kind.ProposeRequest and <= Kind.CopyResponse) or Kind.RecallRequest or Kind.RecallResponse or Kind.LagReport
-            or Kind.RenewalRequest or Kind.RenewalResponse;
+            or Kind.RenewalRequest or Kind.RenewalResponse or Kind.LeaseRequest or Kind.LeaseResponse;
 
     private static Kind KindOf(RaftMessage message) => message switch
     {
@@ -192,6 +195,8 @@ internal static class MessageCodec
         RecallResponse => Kind.RecallResponse,
         RenewalRequest => Kind.RenewalRequest,
         RenewalResponse => Kind.RenewalResponse,
+        LeaseRequest => Kind.LeaseRequest,
+        LeaseResponse => Kind.LeaseResponse,
         _ => throw Invariant.Fail($"no wire format for message: {message}"),
     };
 
@@ -324,6 +329,18 @@ internal static class MessageCodec
         WriteContext(message.Batch, writer);
         writer.Number((ulong)message.Sessions.Length);
         foreach (var session in message.Sessions) writer.Number(unchecked((ulong)session.Value));
+        if (message is LeaseRequest request) writer.Flag(request.Renews);
+        if (message is not LeaseResponse response) return;
+        foreach (long seconds in response.Seconds) writer.Number(unchecked((ulong)seconds));
+    }
+
+    private static LeaseResponse ReadLeaseResponse(MemberId from, MemberId to, ref ByteReader reader)
+    {
+        ReadContext batch = ReadContext(ref reader);
+        ImmutableArray<LeaseId> leases = ReadSessions(ref reader);
+        var seconds = ImmutableArray.CreateBuilder<long>(leases.Length);
+        foreach (LeaseId _ in leases) seconds.Add(unchecked((long)reader.Number()));
+        return new LeaseResponse(from, to, batch, leases, seconds.MoveToImmutable());
     }
 
     private static ImmutableArray<LeaseId> ReadSessions(ref ByteReader reader)

@@ -14,3 +14,18 @@ public sealed record RenewalRequest(MemberId From, MemberId To, ReadContext Batc
 /// <summary>The sessions of a request that the leader has renewed.</summary>
 public sealed record RenewalResponse(MemberId From, MemberId To, ReadContext Batch, ImmutableArray<LeaseId> Sessions)
     : RenewalMessage(From, To, Batch, Sessions);
+
+/// <summary>Asks the leader for the time that client sessions have left.</summary>
+/// <param name="Renews">The leader first gives each of them its full time.</param>
+public sealed record LeaseRequest(MemberId From, MemberId To, ReadContext Batch, ImmutableArray<LeaseId> Sessions, bool Renews)
+    : RenewalMessage(From, To, Batch, Sessions);
+
+/// <summary>Answers some or all leases of a <see cref="LeaseRequest"/>.</summary>
+/// <param name="Seconds">For each lease the whole seconds that it has left, or <see cref="NoSession"/>.</param>
+public sealed record LeaseResponse(
+    MemberId From, MemberId To, ReadContext Batch, ImmutableArray<LeaseId> Sessions, ImmutableArray<long> Seconds)
+    : RenewalMessage(From, To, Batch, Sessions)
+{
+    /// <summary>The lease does not exist, or is no client session.</summary>
+    public const long NoSession = -1;
+}

@@ -43,6 +43,8 @@ internal sealed class CommandExecutor(StateWriter writer)
         LeaseRenewCommand renew => Renew(renew.Leases, adopts: false),
         SessionOpenCommand open => OpenSession(open),
         SessionAdoptCommand adopt => Renew(adopt.Leases, adopts: true),
+        ClientSessionAdoptCommand adopt => AdoptClientSessions(adopt.Leases),
+        ClientSessionEndCommand end => EndClientSession(end),
         ControlBatchCommand batch => Batch(batch),
         SetRetentionCommand set => SetRetention(set),
         SetRecordCommand set => SetRecord(set),
@@ -128,7 +130,8 @@ internal sealed class CommandExecutor(StateWriter writer)
         if (grant.TimeToLiveSeconds > StoreLimits.MaxLeaseSeconds) return new Outcome(StoreError.LeaseTimeToLiveTooLarge);
         // A lease that is due but not yet ended still exists, because its keys still exist.
         if (writer.Roots.Leases.TryFind(new LeaseOrder(), grant.Lease.Value, out _)) return new Outcome(StoreError.LeaseExists);
-        writer.SetLease(new Lease(grant.Lease.Value, grant.TimeToLiveSeconds, Deadline(grant.TimeToLiveSeconds)));
+        var deadline = grant.IsClientSession ? Lease.NeverSince(writer.Roots.AppliedIndex) : Deadline(grant.TimeToLiveSeconds);
+        writer.SetLease(new Lease(grant.Lease.Value, grant.TimeToLiveSeconds, deadline));
         return new Outcome(StoreError.None, new LeaseResult(grant.Lease, grant.TimeToLiveSeconds));
     }
 
@@ -160,9 +163,28 @@ internal sealed class CommandExecutor(StateWriter writer)
     private long Renew(LeaseId id, bool adopts)
     {
         if (!writer.TryFindLease(id.Value, out var lease)) return 0;
-        if (lease.IsSession) return LeaseRenewResult.AskLeader;
+        if (lease.IsSession || lease.IsClientSession) return LeaseRenewResult.AskLeader;
         writer.SetLease(lease with { Deadline = adopts ? Lease.Never : Deadline(lease.Seconds) });
         return adopts ? LeaseRenewResult.AskLeader : lease.Seconds;
+    }
+
+    private Outcome AdoptClientSessions(ImmutableArray<LeaseId> leases) =>
+        new(StoreError.None, new LeaseRenewResult([.. leases.Select(AdoptClientSession)]));
+
+    /// <summary>Counts as a renewal, because each leader gives the session its full time after this entry.</summary>
+    private long AdoptClientSession(LeaseId id)
+    {
+        if (!writer.TryFindLease(id.Value, out var lease)) return 0;
+        if (lease.IsSession || lease.IsClientSession) return LeaseRenewResult.AskLeader;
+        writer.SetLease(lease with { Deadline = Lease.NeverSince(writer.Roots.AppliedIndex) });
+        return lease.Seconds;
+    }
+
+    private Outcome EndClientSession(ClientSessionEndCommand end)
+    {
+        var exists = writer.TryFindLease(end.Lease.Value, out var lease) && lease.IsClientSession;
+        var isMeant = exists && lease.AsClientSession.Opened == end.Opened;
+        return isMeant ? Revoke(new LeaseRevokeCommand(end.Lease)) : new Outcome(StoreError.LeaseNotFound);
     }
 
     private Outcome SetRecord(SetRecordCommand set)

@@ -154,6 +154,9 @@ internal sealed class StateWriter
         return true;
     }
 
+    /// <inheritdoc cref="KeyValueStore.ChangedClientSessions"/>
+    public List<LeaseId> ChangedClientSessions { get; } = [];
+
     public bool TryFindLease(long lease, out Lease found) =>
         _roots.Leases.TryFind(new LeaseOrder(), lease, out found) && found.Deadline > Now;
 
@@ -166,6 +169,13 @@ internal sealed class StateWriter
         {
             _roots.Sessions ??= ImmutableSortedDictionary<LeaseId, long>.Empty;
             _roots.Sessions = _roots.Sessions.Add(new LeaseId(lease.Id), lease.Seconds);
+            return;
+        }
+        if (lease.IsClientSession)
+        {
+            _roots.ClientSessions ??= ImmutableSortedDictionary<LeaseId, ClientSession>.Empty;
+            _roots.ClientSessions = _roots.ClientSessions.Add(new LeaseId(lease.Id), lease.AsClientSession);
+            ChangedClientSessions.Add(new LeaseId(lease.Id));
             return;
         }
         var deadline = new LeaseDeadline(lease.Deadline, lease.Id);
@@ -214,7 +224,14 @@ internal sealed class StateWriter
     {
         _roots.LeaseDigest -= lease.Digest;
         if (lease.IsSession) _roots.Sessions = _roots.Sessions!.Remove(new LeaseId(lease.Id));
+        else if (lease.IsClientSession) ForgetClientSession(new LeaseId(lease.Id));
         else _roots.Deadlines.Remove(Edit, new LeaseDeadlineOrder(), new LeaseDeadline(lease.Deadline, lease.Id), out _);
+    }
+
+    private void ForgetClientSession(LeaseId lease)
+    {
+        _roots.ClientSessions = _roots.ClientSessions!.Remove(lease);
+        ChangedClientSessions.Add(lease);
     }
 
     /// <summary>

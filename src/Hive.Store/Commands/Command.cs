@@ -41,6 +41,9 @@ public sealed record CompactCommand(Revision At) : Command;
 /// </summary>
 public sealed record LeaseGrantCommand(LeaseId Lease, long TimeToLiveSeconds) : Command
 {
+    /// <summary>Whether the lease is a <see cref="ClientSession"/> from its beginning.</summary>
+    public bool IsClientSession { get; init; }
+
     public override bool Grows => true;
 }
 
@@ -48,7 +51,7 @@ public sealed record LeaseGrantCommand(LeaseId Lease, long TimeToLiveSeconds) : 
 public sealed record LeaseRevokeCommand(LeaseId Lease) : Command;
 
 /// <summary>
-/// Renews several leases at the entry's time. Renewals that arrive close together share one entry.
+/// Renews several leases at the entry's time. Members propose this only below <see cref="ClientSession.Level"/>.
 /// </summary>
 public sealed record LeaseRenewCommand(ImmutableArray<LeaseId> Leases) : Command;
 

@@ -13,7 +13,7 @@ public static class CommandCodec
     // Kinds are part of the log's format: never change the meaning of one, only add.
     private const byte Mutate = 1, Compact = 2, LeaseGrant = 3, LeaseRevoke = 4, LeaseRenew = 5, Tick = 6, ControlBatch = 7,
         SetRetention = 8, SetRecord = 9, Restore = 10, AdvanceRevision = 11, Guarded = 12, SetBoundedRetention = 13, Batch = 14,
-        AuthoredMutate = 15, SessionOpen = 16, SessionAdopt = 17;
+        AuthoredMutate = 15, SessionOpen = 16, SessionAdopt = 17, ClientSessionGrant = 18, ClientSessionAdopt = 19, ClientSessionEnd = 20;
     private const byte GuardUnchanged = 1, GuardIncarnation = 2, GuardHidden = 3, GuardLease = 4, GuardRecord = 5, GuardComparison = 6,
         GuardTerm = 7;
 
@@ -43,7 +43,7 @@ public static class CommandCodec
                 writer.Signed(compact.At.Value);
                 break;
             case LeaseGrantCommand grant:
-                writer.Byte(LeaseGrant);
+                writer.Byte(grant.IsClientSession ? ClientSessionGrant : LeaseGrant);
                 writer.Signed(grant.Lease.Value);
                 writer.Signed(grant.TimeToLiveSeconds);
                 break;
@@ -64,6 +64,15 @@ public static class CommandCodec
             case SessionAdoptCommand adopt:
                 writer.Byte(SessionAdopt);
                 WriteLeases(writer, adopt.Leases);
+                break;
+            case ClientSessionAdoptCommand adopt:
+                writer.Byte(ClientSessionAdopt);
+                WriteLeases(writer, adopt.Leases);
+                break;
+            case ClientSessionEndCommand end:
+                writer.Byte(ClientSessionEnd);
+                writer.Signed(end.Lease.Value);
+                writer.Unsigned(end.Opened.Value);
                 break;
             case TickCommand:
                 writer.Byte(Tick);
@@ -119,6 +128,9 @@ public static class CommandCodec
 
     /// <summary>Whether an encoded command is a <see cref="LeaseRenewCommand"/>.</summary>
     public static bool IsRenewal(ReadOnlySpan<byte> encoded) => encoded is [LeaseRenew, ..];
+
+    /// <summary>Whether an encoded command is a <see cref="ClientSessionEndCommand"/>.</summary>
+    public static bool EndsClientSession(ReadOnlySpan<byte> encoded) => encoded is [ClientSessionEnd, ..];
 
     /// <summary>
     /// The number of single puts in an encoded command, guarded or not, in a batch or not. 0 if it
@@ -235,6 +247,9 @@ public static class CommandCodec
             LeaseRenew => new LeaseRenewCommand(ReadLeases(ref reader)),
             SessionOpen => ReadSessionOpen(ref reader),
             SessionAdopt => new SessionAdoptCommand(ReadLeases(ref reader)),
+            ClientSessionGrant => new LeaseGrantCommand(new LeaseId(reader.Signed()), reader.Signed()) { IsClientSession = true },
+            ClientSessionAdopt => new ClientSessionAdoptCommand(ReadLeases(ref reader)),
+            ClientSessionEnd => new ClientSessionEndCommand(new LeaseId(reader.Signed()), new LogIndex(reader.Unsigned())),
             Tick => TickOnly,
             ControlBatch => ReadBatch(ref reader),
             SetRetention => ReadRetention(ref reader, isBounded: false),

@@ -61,7 +61,25 @@ internal readonly record struct Lease(long Id, long Seconds, LogTime Deadline)
 
     public bool IsSession => Deadline == Never;
 
-    public Lease ForClient() => IsSession ? this with { Deadline = ExportedNever } : this;
+    /// <summary>The deadline of a client session lies beyond all log time, and states the entry that opened it.</summary>
+    public static LogTime NeverSince(LogIndex opened) => new(long.MaxValue - (long)opened.Value);
+
+    public bool IsClientSession => Deadline.Ticks > long.MaxValue / 2 && !IsSession;
+
+    /// <summary>Has a meaning only if <see cref="IsClientSession"/> is true.</summary>
+    public ClientSession AsClientSession => new(Seconds, new LogIndex((ulong)(long.MaxValue - Deadline.Ticks)));
+
+    /// <summary>Both kinds of sessions get a deadline in the past. That of a client session is its negated entry.</summary>
+    public Lease ForClient() =>
+        IsSession ? this with { Deadline = ExportedNever }
+        : IsClientSession ? this with { Deadline = new LogTime(Deadline.Ticks - long.MaxValue) }
+        : this;
+
+    /// <summary>The reverse of <see cref="ForClient"/>.</summary>
+    public Lease FromClient() =>
+        Deadline == ExportedNever ? this with { Deadline = Never }
+        : Deadline.Ticks < 0 ? this with { Deadline = new LogTime(Deadline.Ticks + long.MaxValue) }
+        : this;
 
     public ulong Digest => StableHash.Mix(StableHash.Mix((ulong)Id, (ulong)Seconds), (ulong)Deadline.Ticks);
 }

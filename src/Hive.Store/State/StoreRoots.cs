@@ -32,6 +32,9 @@ internal struct StoreRoots
 
     /// <summary>The TTL in seconds of each lease that is a session. Null before the first one.</summary>
     public ImmutableSortedDictionary<LeaseId, long>? Sessions;
+
+    /// <summary>Null before the first one.</summary>
+    public ImmutableSortedDictionary<LeaseId, ClientSession>? ClientSessions;
     public Tree<Attachment, Attachment> Attachments;
     public Tree<HiddenCounter, byte[]> Hidden;
     public Tree<SideRecord, byte[]> Records;

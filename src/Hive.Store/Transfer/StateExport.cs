@@ -163,7 +163,7 @@ internal static class StateExport
 
     private static void WriteLease(WireWriter writer, Lease lease)
     {
-        writer.Byte(lease.IsSession ? StateFormat.Session : StateFormat.Lease);
+        writer.Byte(lease.IsSession ? StateFormat.Session : lease.IsClientSession ? StateFormat.ClientSession : StateFormat.Lease);
         writer.Signed(lease.Id);
         writer.Signed(lease.Seconds);
         writer.Signed(lease.Deadline.Ticks);

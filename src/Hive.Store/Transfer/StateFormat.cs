@@ -25,4 +25,7 @@ internal static class StateFormat
 
     /// <summary>Has the fields of a lease. It is a kind of its own, because an earlier queen would never end it.</summary>
     public const byte Session = 11;
+
+    /// <inheritdoc cref="Session"/>
+    public const byte ClientSession = 12;
 }

@@ -76,11 +76,12 @@ public sealed class StateImport
             case StateFormat.Nothing:
                 _changes.Add(new ChangePosition(reader.Signed(), (int)reader.Signed()), 0, 0);
                 return true;
-            case StateFormat.Lease or StateFormat.Session:
+            case StateFormat.Lease or StateFormat.Session or StateFormat.ClientSession:
                 var lease = new Lease(reader.Signed(), reader.Signed(), new LogTime(reader.Signed()));
                 if (reader.Failed || _writer.Roots.Leases.TryFind(new LeaseOrder(), lease.Id, out _)) return false;
                 if (tag == StateFormat.Session && !lease.IsSession) return false;
-                if (lease.Deadline == Lease.ExportedNever) _exportedSessions.Add(lease);
+                if (tag == StateFormat.ClientSession && !lease.IsClientSession) return false;
+                if (lease.FromClient() != lease) _exportedSessions.Add(lease);
                 _writer.SetLease(lease);
                 return true;
             case StateFormat.Hidden: return AddHidden(ref reader);
@@ -188,7 +189,7 @@ public sealed class StateImport
             && reader.Signed() == roots.LiveBytes
             && reader.Signed() == roots.HistoryBytes
             && reader.Fixed64() == roots.Digest.Value;
-        foreach (Lease session in _exportedSessions) _writer.SetLease(session with { Deadline = Lease.Never });
+        foreach (Lease session in _exportedSessions) _writer.SetLease(session.FromClient());
         return IsComplete;
     }
 

@@ -21,6 +21,9 @@ internal static class LogParsers
         Encode(new LeaseGrantCommand(new LeaseId(7), 10)),
         Encode(new SessionOpenCommand(new LeaseId(8), 4, new PutOperation("s"u8.ToArray(), "v"u8.ToArray(), new LeaseId(8)))),
         Encode(new SessionAdoptCommand([new LeaseId(7)])),
+        Encode(new LeaseGrantCommand(new LeaseId(9), 10) { IsClientSession = true }),
+        Encode(new ClientSessionAdoptCommand([new LeaseId(7)])),
+        Encode(new ClientSessionEndCommand(new LeaseId(9), new LogIndex(3))),
         Encode(new CompactCommand(new Revision(1))),
         Encode(new TickCommand()),
     ];

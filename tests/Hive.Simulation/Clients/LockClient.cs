@@ -55,7 +55,11 @@ internal sealed class LockClient(ClientWorld world, SimRandom random, string nam
     private void Grant()
     {
         _lease = new LeaseId((long)(random.Next() >> 2) + 1);
-        Ask((member, done) => member.Propose(new LeaseGrantCommand(_lease, TimeToLiveSeconds), done), answer =>
+        // The other leases become sessions with their first renewal, as long ones do.
+        bool isShort = random.OneIn(2);
+        LeaseGrantCommand GrantAt(SimMember member) =>
+            LeaseGranting.Command(isShort && member.Core!.Level >= ClientSession.Level, _lease, TimeToLiveSeconds);
+        Ask((member, done) => member.Propose(GrantAt(member), done), answer =>
         {
             if (answer.Code == QueenCode.Ok) Acquire();
             else Soon(Grant);

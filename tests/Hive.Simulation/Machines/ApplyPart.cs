@@ -66,13 +66,14 @@ internal sealed class ApplyPart(SimMember member, QueenStorage storage)
         storage.Store.Install(import);
         storage.Snapshots.DeleteOld(received.File.Position);
         member.World.Watcher.Installed(member, received.Metadata.Index);
-        member.Put(new QueenInput.Installed(received.Metadata, storage.Store.NextDeadline, storage.Store.Sessions));
+        member.Put(new QueenInput.Installed(received.Metadata, storage.Store.NextDeadline, StoredSessions.Of(storage.Store)));
     }
 
     private void Apply(ImmutableArray<Entry> entries)
     {
         var own = ImmutableArray.CreateBuilder<(ulong, ApplyResult)>();
         var firsts = ImmutableArray.CreateBuilder<(Term, Revision)>();
+        List<LeaseId> changedSessions = [];
         long bytes = 0;
         foreach (var entry in entries)
         {
@@ -94,6 +95,7 @@ internal sealed class ApplyPart(SimMember member, QueenStorage storage)
             }
             if (member.World.Mutant == Mutant.SnapshotWithoutLastEntry) _beforeLast = storage.Store.Snapshot();
             var result = storage.Store.Apply(entry.Index, entry.Term, entry.Stamp, command);
+            changedSessions.AddRange(storage.Store.ChangedClientSessions);
             if (member.World.Mutant == Mutant.AppliesTwice && !_appliedOnce)
             {
                 storage.Store.Apply(entry.Index, entry.Term, entry.Stamp, command);
@@ -109,7 +111,7 @@ internal sealed class ApplyPart(SimMember member, QueenStorage storage)
         member.Put(new QueenInput.Applied(new AppliedBatch(
             entries[^1].Index, bytes, own.DrainToImmutable(), firsts.DrainToImmutable(), storage.Store.NextDeadline)
         {
-            Sessions = storage.Store.Sessions,
+            Sessions = StoredSessions.Of(storage.Store, changedSessions),
         }));
     }
 }

@@ -6,7 +6,8 @@ using Hive.Simulation.World;
 namespace Hive.Simulation.Renewals;
 
 /// <summary>Injects the faults of the scenario "sessions".</summary>
-internal sealed class SessionNemesis(Timeline timeline, SimRandom random, Cluster cluster, IReadOnlyList<CallingDrone> drones)
+internal sealed class SessionNemesis(
+    Timeline timeline, SimRandom random, Cluster cluster, IReadOnlyList<CallingDrone> drones, IReadOnlyList<LeaseHolder> holders)
 {
     private bool _isHealed;
 
@@ -30,6 +31,7 @@ internal sealed class SessionNemesis(Timeline timeline, SimRandom random, Cluste
                 DelayRenewals();
                 Repeat(Depose);
                 foreach (CallingDrone drone in drones) Repeat(() => Silence(drone));
+                foreach (LeaseHolder holder in holders) Repeat(() => Silence(holder));
                 break;
         }
     }
@@ -59,7 +61,7 @@ internal sealed class SessionNemesis(Timeline timeline, SimRandom random, Cluste
     {
         LossPerMille = 10,
         DuplicatesPerMille = 50,
-        Late = [typeof(RenewalRequest), typeof(RenewalResponse)],
+        Late = [typeof(RenewalRequest), typeof(RenewalResponse), typeof(LeaseRequest), typeof(LeaseResponse)],
         LateBy = TimeSpan.FromSeconds(6),
         LatePerMille = random.Pick([0, 200, 800]),
     };
@@ -109,6 +111,13 @@ internal sealed class SessionNemesis(Timeline timeline, SimRandom random, Cluste
     {
         TimeSpan length = Seconds(2.5, 6);
         drone.SilentUntil = timeline.Now + length;
+        return length;
+    }
+
+    private TimeSpan Silence(LeaseHolder holder)
+    {
+        TimeSpan length = random.Between(holder.Life * 0.6, holder.Life * 1.2);
+        holder.SilentUntil = timeline.Now + length;
         return length;
     }
 

@@ -25,6 +25,9 @@ public sealed class SessionSimulationTests
     [InlineData(nameof(Mutant.DeposedLeaderRenewsSessions), nameof(SessionFault.Partitions), Unsafe)]
     [InlineData(nameof(Mutant.ExpiredSessionIsRenewed), nameof(SessionFault.Partitions), Unsafe)]
     [InlineData(nameof(Mutant.NewLeaderShortensSessions), nameof(SessionFault.Partitions), Unsafe)]
+    [InlineData(nameof(Mutant.LeasesAreRenewedByLog), nameof(SessionFault.SlowDisks), "calling-client-keeps-lease")]
+    [InlineData(nameof(Mutant.NewLeaderShortensLeases), nameof(SessionFault.Partitions), "lease-lasts-as-promised")]
+    [InlineData(nameof(Mutant.ExpiredLeaseIsRenewed), nameof(SessionFault.Partitions), "lease-lasts-as-promised")]
     public void Known_bug_is_found(string mutant, string fault, string promise)
     {
         var first = (ulong)Enum.Parse<SessionFault>(fault);

@@ -6,8 +6,8 @@ using Hive.Store;
 namespace Hive.Simulation.Renewals;
 
 /// <summary>
-/// Runs one seed: drones keep their sessions under one kind of fault, and further drones start meanwhile.
-/// Afterwards the cluster idles, and then one drone dies.
+/// Runs one seed: drones keep their sessions and clients their leases under one kind of fault, and further
+/// ones start meanwhile. Afterwards the cluster idles, and then one drone dies, and the clients stop.
 /// </summary>
 internal sealed class SessionsRun : IRun
 {
@@ -19,6 +19,7 @@ internal sealed class SessionsRun : IRun
     private readonly Timeline _timeline = new();
     private readonly CommittedLog _committed = new(new KeyModel());
     private readonly List<CallingDrone> _drones = [];
+    private readonly List<LeaseHolder> _holders = [];
     private readonly SimRandom _random;
     private readonly Trace _trace;
     private readonly SessionsPlan _plan;
@@ -42,27 +43,42 @@ internal sealed class SessionsRun : IRun
         _cluster = new Cluster(_timeline, _trace, _random.Fork(), sound, options.Mutant, _committed);
     }
 
-    private bool AllAreConfirmed => _drones.TrueForAll(drone => drone.MayRunFencedPods);
+    private bool AllAreConfirmed =>
+        _drones.TrueForAll(drone => drone.MayRunFencedPods) && _holders.TrueForAll(holder => holder.HasRenewedLease);
 
     public void Go()
     {
         for (int i = 0; i < EarlyDrones; i++) AddDrone();
+        AddHolder(seconds: 4);
+        AddHolder(seconds: 10);
         Settle();
-        var nemesis = new SessionNemesis(_timeline, _random.Fork(), _cluster, _drones);
+        var nemesis = new SessionNemesis(_timeline, _random.Fork(), _cluster, _drones, _holders);
         nemesis.Start(_plan.Fault);
         for (int i = 0; i < LateDrones; i++) _timeline.After(_random.Between(Look, _plan.Length / 8), AddDrone);
+        _timeline.After(_random.Between(Look, _plan.Length / 8), () => AddHolder(seconds: 10));
         RunFor(_plan.Length);
         bool mustBeOpen = _plan.KeepsFencedPods && _plan.Length > LongestOpening;
-        Violation.Unless(!mustBeOpen || AllAreConfirmed, "session-opens-under-fault", () => "a new drone has no session");
+        Violation.Unless(!mustBeOpen || AllAreConfirmed, "session-opens-under-fault", () => "a new drone or client has no session");
         nemesis.Heal();
         Settle();
         CheckIdleWrites();
         CheckDeadDrone();
+        RunFor(_holders.Max(holder => holder.Stop()));
     }
 
     public RunResult Result(string? broken, string? detail) => new(
         _options with { Trace = null }, _plan, broken, detail, _trace.Digest, _timeline.Now, _timeline.Steps,
-        [("entries", (long)_committed.LastIndex.Value), ("elections", _cluster.Elections), ("renewals", _drones.Sum(d => d.Renewals))]);
+        [
+            ("entries", (long)_committed.LastIndex.Value), ("elections", _cluster.Elections), ("renewals", _drones.Sum(d => d.Renewals)),
+            ("renewals of clients", _holders.Sum(holder => holder.Renewals)),
+        ]);
+
+    private void AddHolder(long seconds)
+    {
+        var holder = new LeaseHolder(_timeline, _random.Fork(), _cluster, _options.Mutant, seconds) { MustKeepLease = _plan.KeepsSessions };
+        _holders.Add(holder);
+        holder.Start();
+    }
 
     private void AddDrone() => _drones.Add(new CallingDrone($"n{_drones.Count}", _timeline, _random.Fork(), _cluster, _options.Mutant));
 

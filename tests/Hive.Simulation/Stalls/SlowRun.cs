@@ -2,6 +2,7 @@ using Hive.Queen;
 using Hive.Queen.Core;
 using Hive.Simulation.Checkers;
 using Hive.Simulation.Machines;
+using Hive.Simulation.Renewals;
 using Hive.Simulation.World;
 using Hive.Store;
 
@@ -64,6 +65,10 @@ internal sealed class SlowRun : IRun
     public void Go()
     {
         _ = AwaitLeader(SlowElection, "cluster-is-founded");
+        var holder = new LeaseHolder(_timeline, _random.Fork(), _cluster, _options.Mutant, seconds: 10);
+        holder.Start();
+        Pass(2 * Look);
+        Violation.Unless(holder.HasRenewedLease, "lease-is-granted", Describe);
         SlowDown();
         Serve();
 
@@ -80,6 +85,9 @@ internal sealed class SlowRun : IRun
         Partition();
         _cluster.Leader!.Crash();
         _quickElection = AwaitLeader(QuickElection, "failover-is-quick-again");
+        // The new leader has given the lease its full time, and the client must renew it once more.
+        Pass(holder.Life / 2);
+        Pass(holder.Stop());
     }
 
     public RunResult Result(string? broken, string? detail) => new(

@@ -4,47 +4,42 @@ using Hive.Raft;
 namespace Hive.Queen.Core;
 
 /// <summary>
-/// Sends this member's renewals of sessions to the leader in batches. A batch is repeated under the same
+/// Sends this member's requests about sessions to the leader in batches. A batch is repeated under the same
 /// number until it is answered. It never gains a renewal, so a late answer to any copy is valid.
 /// </summary>
+/// <param name="send">Sends the request for a batch to the leader.</param>
 internal sealed class RenewalForwarder(
-    RaftNode raft, QueenLimits limits, ulong incarnation, Action<RenewalMessage> send, Action<CoreAnswer> answer)
+    RaftNode raft, QueenLimits limits, Func<ReadContext> nextBatch, Action<ReadContext, ImmutableArray<LeaseId>> send,
+    Action<LeaseId, CoreAnswer> answer)
 {
     private readonly List<Batch> _batches = [];
     private List<Renewal> _gathered = [];
-    private ulong _lastBatch;
     private TimeSpan _nextFlush;
     private int _waiting;
 
-    public void Renew(ulong number, LeaseId lease, long seconds)
+    public void Add(ulong number, LeaseId lease)
     {
-        Invariant.Check(seconds > 0);
         if (_waiting >= limits.Waiters)
         {
-            answer(new CoreAnswer(number, QueenCode.TooManyRequests));
+            answer(lease, new CoreAnswer(number, QueenCode.TooManyRequests));
             return;
         }
         _waiting++;
-        _gathered.Add(new Renewal(number, lease, seconds));
+        _gathered.Add(new Renewal(number, lease));
     }
 
-    public void Take(RenewalResponse response)
+    /// <param name="seconds">Returns the leader's answer for a lease, or null if there is none yet.</param>
+    public void Take(ReadContext id, Func<LeaseId, long?> seconds)
     {
-        if (response.Batch.Incarnation != incarnation) return;
-        Batch? batch = _batches.Find(one => one.Number == response.Batch.Number);
-        if (batch is null) return;
-        HashSet<LeaseId> renewed = [.. response.Sessions];
-        Answer(batch, renewed.Contains, QueenCode.Ok, isRenewed: true);
+        Batch? batch = _batches.Find(one => one.Id == id);
+        if (batch is not null) Answer(batch, QueenCode.Ok, seconds);
     }
 
     /// <summary>Answers the renewals of sessions that the store no longer has.</summary>
     public void Follow(ImmutableSortedDictionary<LeaseId, long> stored, TimeSpan now)
     {
         CloseBatch(now);
-        foreach (Batch batch in _batches)
-        {
-            Answer(batch, lease => !stored.ContainsKey(lease), QueenCode.Ok, isRenewed: false);
-        }
+        foreach (Batch batch in _batches) Answer(batch, QueenCode.Ok, lease => stored.ContainsKey(lease) ? null : 0);
     }
 
     /// <summary>Sends the open renewals again with the next flush, because a new leader has begun to answer.</summary>
@@ -69,37 +64,31 @@ internal sealed class RenewalForwarder(
     private void CloseBatch(TimeSpan now)
     {
         if (_gathered.Count == 0) return;
-        _batches.Add(new Batch(++_lastBatch, _gathered, now + limits.RequestTimeout));
+        _batches.Add(new Batch(nextBatch(), _gathered, now + limits.RequestTimeout));
         _gathered = [];
     }
 
     private void Send(Batch batch, TimeSpan now)
     {
         batch.NextSend = now + limits.ReadRetry;
-        ImmutableArray<LeaseId> leases = [.. batch.Renewals.Select(renewal => renewal.Lease)];
-        send(new RenewalRequest(raft.Self, raft.Leader, new ReadContext(incarnation, batch.Number), leases));
+        send(batch.Id, [.. batch.Renewals.Select(renewal => renewal.Lease)]);
     }
 
-    private void GiveUp(Batch batch)
-    {
-        QueenCode code = raft.Leader.IsNone ? QueenCode.NoLeader : QueenCode.TimedOut;
-        Answer(batch, _ => true, code, isRenewed: false);
-    }
+    private void GiveUp(Batch batch) => Answer(batch, raft.Leader.IsNone ? QueenCode.NoLeader : QueenCode.TimedOut, _ => 0);
 
-    private void Answer(Batch batch, Func<LeaseId, bool> isMeant, QueenCode code, bool isRenewed)
+    private void Answer(Batch batch, QueenCode code, Func<LeaseId, long?> seconds)
     {
         foreach (Renewal renewal in batch.Renewals)
         {
-            if (!isMeant(renewal.Lease)) continue;
-            answer(new CoreAnswer(renewal.Number, code, null, isRenewed ? renewal.Seconds : 0));
+            if (seconds(renewal.Lease) is { } known) answer(renewal.Lease, new CoreAnswer(renewal.Number, code, null, known));
         }
-        _waiting -= batch.Renewals.RemoveAll(renewal => isMeant(renewal.Lease));
+        _waiting -= batch.Renewals.RemoveAll(renewal => seconds(renewal.Lease) is not null);
         Invariant.Check(_waiting >= 0);
     }
 
-    private sealed record Renewal(ulong Number, LeaseId Lease, long Seconds);
+    private sealed record Renewal(ulong Number, LeaseId Lease);
 
-    private sealed record Batch(ulong Number, List<Renewal> Renewals, TimeSpan Deadline)
+    private sealed record Batch(ReadContext Id, List<Renewal> Renewals, TimeSpan Deadline)
     {
         public TimeSpan NextSend { get; set; }
     }

@@ -10,21 +10,40 @@ namespace Hive.Queen.Core;
 /// promise by its table. A later leader keeps it because it starts its own table after that arrival,
 /// which a read round proves before the answer is sent.
 /// </summary>
-internal sealed class SessionLeader(
-    RaftNode raft, QueenLimits limits, TimeSpan start, OwnProposals own, Action<RenewalMessage> send)
+internal sealed class SessionLeader
 {
-    private readonly Term _term = raft.Term;
-    private readonly SessionClock _clock = new(raft, limits, start);
-    private readonly SessionTable _table = new(limits.Mutant);
+    private readonly RaftNode _raft;
+    private readonly QueenMutant _mutant;
+    private readonly OwnProposals _own;
+    private readonly Action<RenewalMessage> _send;
+    private readonly Term _term;
+    private readonly SessionClock _clock;
+    private readonly SessionTable _table;
     private readonly Dictionary<ulong, RenewalResponse> _unconfirmed = [];
     private readonly Dictionary<ulong, LeaseId> _revocations = [];
     private readonly List<LeaseId> _unrevoked = [];
     private (LogIndex Index, TimeSpan Since) _logEnd;
     private TimeSpan _nextSweep;
 
-    public bool Leads => raft.Role == RaftRole.Leader && raft.Term == _term;
+    public SessionLeader(
+        RaftNode raft, QueenLimits limits, TimeSpan start, StoredSessions stored, OwnProposals own, Action<RenewalMessage> send)
+    {
+        (_raft, _mutant, _own, _send, _term) = (raft, limits.Mutant, own, send, raft.Term);
+        _clock = new SessionClock(raft, limits, start);
+        _table = new SessionTable(limits.Mutant);
+        _table.Follow(stored.OfMembers, _clock.Elapsed);
+        Clients = new ClientSessionLeader(raft, _clock, new ClientSessionTable(stored.OfClients, limits.Mutant), own, send);
+    }
 
-    public void Follow(ImmutableSortedDictionary<LeaseId, long> stored) => _table.Follow(stored, _clock.Elapsed);
+    public ClientSessionLeader Clients { get; }
+
+    public bool Leads => _raft.Role == RaftRole.Leader && _raft.Term == _term;
+
+    public void Follow(StoredSessions stored)
+    {
+        _table.Follow(stored.OfMembers, _clock.Elapsed);
+        Clients.Follow(stored);
+    }
 
     public void Heard(MemberId member) => _clock.Heard(member);
 
@@ -44,28 +63,29 @@ internal sealed class SessionLeader(
             if (_table.TryRenew(lease, _clock.Elapsed)) renewed.Add(lease);
         }
         if (renewed.Count == 0) return;
-        var response = new RenewalResponse(raft.Self, request.From, request.Batch, renewed.DrainToImmutable());
-        if (limits.Mutant == QueenMutant.DeposedLeaderRenewsSessions)
+        var response = new RenewalResponse(_raft.Self, request.From, request.Batch, renewed.DrainToImmutable());
+        if (_mutant == QueenMutant.DeposedLeaderRenewsSessions)
         {
-            send(response);
+            _send(response);
             return;
         }
-        ulong round = own.NextNumber();
+        ulong round = _own.NextNumber();
         _unconfirmed.Add(round, response);
-        raft.ReadIndex(round);
+        _raft.ReadIndex(round);
     }
 
     /// <summary>Takes the result of a read round. Returns false if the round is not one of this class.</summary>
     public bool TryTake(ReadState round)
     {
-        if (!_unconfirmed.Remove(round.Number, out RenewalResponse? response)) return false;
-        if (!round.Refused) send(response);
+        if (!_unconfirmed.Remove(round.Number, out RenewalResponse? response)) return Clients.TryTake(round);
+        if (!round.Refused) _send(response);
         return true;
     }
 
     /// <summary>Takes the result of a proposal. A revocation that may have failed is repeated.</summary>
     public void Take(CoreAnswer answer)
     {
+        Clients.Take(answer);
         if (!_revocations.Remove(answer.Number, out LeaseId lease)) return;
         if (answer.Code != QueenCode.Ok) _unrevoked.Add(lease);
     }
@@ -73,17 +93,20 @@ internal sealed class SessionLeader(
     public void Sweep(TimeSpan now)
     {
         Invariant.Check(Leads);
-        if (_table.IsEmpty || now < _nextSweep) return;
+        Clients.Flush();
+        if ((_table.IsEmpty && Clients.IsEmpty) || now < _nextSweep) return;
         _nextSweep = now + SessionLimits.SweepEvery;
         _clock.CheckContact();
+        Clients.RepeatFailedEnds();
+        if (_table.IsEmpty) return;
         List<LeaseId> expired = _table.Expire(_clock.Elapsed);
         expired.AddRange(_unrevoked.Where(_table.HasExpired));
         _unrevoked.Clear();
         foreach (LeaseId lease in expired)
         {
-            ulong number = own.NextNumber();
+            ulong number = _own.NextNumber();
             _revocations.Add(number, lease);
-            own.ProposeAsLeader(number, new LeaseRevokeCommand(lease));
+            _own.ProposeAsLeader(number, new LeaseRevokeCommand(lease));
         }
         RecordTime(now);
     }
@@ -91,9 +114,9 @@ internal sealed class SessionLeader(
     /// <summary>Ends a long pause of the log by a renewal of nothing, which the journal does not seal.</summary>
     private void RecordTime(TimeSpan now)
     {
-        if (_logEnd.Index != raft.LastIndex) _logEnd = (raft.LastIndex, now);
+        if (_logEnd.Index != _raft.LastIndex) _logEnd = (_raft.LastIndex, now);
         if (now - _logEnd.Since < SessionLimits.LongestLogPause) return;
-        if (raft.CommitIndex < raft.LastIndex) return;
-        own.ProposeAsLeader(own.NextNumber(), new LeaseRenewCommand([]));
+        if (_raft.CommitIndex < _raft.LastIndex) return;
+        _own.ProposeAsLeader(_own.NextNumber(), new LeaseRenewCommand([]));
     }
 }

@@ -33,6 +33,12 @@ internal static class SessionLimits
     /// <summary>The longest silence that an overload excuses. Kubernetes waits as long for every node.</summary>
     public static readonly TimeSpan LongestExcuse = TimeSpan.FromSeconds(50);
 
+    /// <summary>The maximum number of proposals that end client sessions at one time. Each delays the writes behind it.</summary>
+    public const int EndsInFlight = 1024;
+
+    /// <summary>The maximum number of requests that wait for the leader's store. Members repeat the others.</summary>
+    public const int RequestsAwaitingStore = 4096;
+
     /// <summary>A member forwards at most one new batch of renewals in this time.</summary>
     public static readonly TimeSpan BatchEvery = TimeSpan.FromMilliseconds(20);
 }
