@@ -17,7 +17,8 @@ internal sealed class QueenCertificate(ClusterFile cluster, string name, TimePro
     public bool IsAnotherDue()
     {
         using X509Certificate2? admin = _folder.HasAuthority ? TryLoad(_folder, ClusterCertificates.Admin) : null;
-        return admin is not null && CertificateLife.IsDue(admin, time.GetUtcNow());
+        DateTimeOffset now = time.GetUtcNow();
+        return admin is not null && (CertificateLife.IsDue(admin, now) || CertificateLife.IsEarly(admin, now));
     }
 
     public async Task<string?> RenewAsync(CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Hive.Platform.Certificates;
+using Hive.Platform.Loops;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -82,6 +83,25 @@ public sealed class CertificateRenewalTests : IDisposable
         Assert.True(own.Current.NotBefore < Now);
     }
 
+    [Fact]
+    public async Task Certificate_is_checked_at_once_when_the_clock_is_corrected()
+    {
+        var clock = new SettableClock { Now = Now.AddDays(300) };
+        Now = clock.Now;
+        var own = new OwnCertificate(Issue());
+        var store = new Store { Present = own.Current };
+        store.Renewal = () => (store.Present = Issue(), (string?)null).Item2;
+        using var stop = new CancellationTokenSource();
+        Task loop = new CertificateRenewal(own, store, clock, _warnings.Add).RunAsync(LoopRun.Unsupervised(clock, stop.Token));
+
+        Now -= TimeSpan.FromDays(299);
+        clock.Now = Now;
+
+        await Poll.UntilAsync(() => own.Current.NotBefore < Now, () => "a valid certificate");
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => loop);
+    }
+
     [Theory]
     [InlineData(-10, true)]
     [InlineData(-1000, false)]
@@ -122,6 +142,14 @@ public sealed class CertificateRenewalTests : IDisposable
         {
             Directory.Delete(path, recursive: true);
         }
+    }
+
+    /// <summary>The monotonic time of a <see cref="FakeTimeProvider"/> would jump with its wall clock.</summary>
+    private sealed class SettableClock : TimeProvider
+    {
+        public DateTimeOffset Now { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => Now;
     }
 
     private sealed class Store : ICertificateStore

@@ -32,14 +32,16 @@ public sealed class CertificateRenewal(OwnCertificate own, ICertificateStore sto
 
     private DateTimeOffset _warned = DateTimeOffset.MinValue;
 
-    /// <summary>Runs until cancelled.</summary>
+    /// <summary>Runs until cancelled. A jump of the clock causes a check at once.</summary>
     public async Task RunAsync(LoopRun run)
     {
         while (true)
         {
+            var began = new ClockJump(time);
             if (await StepAsync(run.Cancellation) is { } problem) run.Fail(problem);
             TimeSpan pause = CertificateLife.Of(own.Current) / LooksPerLife;
-            await run.PauseAsync(pause < ShortestPause ? ShortestPause : pause > LongestPause ? LongestPause : pause);
+            pause = pause < ShortestPause ? ShortestPause : pause > LongestPause ? LongestPause : pause;
+            await run.IdleAsync(began.WaitAsync(pause, run.Cancellation));
         }
     }
 
