@@ -50,6 +50,9 @@ internal enum QueenMutant : byte
     /// <summary>Answers the renewal of a client session although its end is proposed.</summary>
     ExpiredLeaseIsRenewed,
 
+    /// <summary>A move of most members waits for one that was added and has never run.</summary>
+    UnstartedMemberMustConsent,
+
     /// <summary>Takes a member that answers for one that advances.</summary>
     StallGoesUnnoticed,
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.EndToEnd.World;
 using Hive.Queen.Moves;
 using Hive.Raft;
 using Xunit;
@@ -180,6 +181,26 @@ public sealed class MoveTests
         Assert.True(moving.Span.StartsWith(before.Encode().Span));
         Assert.True(MemberAttributes.Decode(moving).IsMoving);
         Assert.False(MemberAttributes.Decode(withFormerAddress).IsMoving);
+    }
+
+    [Fact]
+    public async Task Member_that_never_ran_does_not_block_a_move_of_all_queens()
+    {
+        await using LocalCluster cluster = await StartAsync(3, Quick);
+        var unstarted = new MemberId(9);
+        MemberAttributes attributes = MemberAttributes.None with { PeerUrls = [$"tcp://127.0.0.1:{FreePorts.Take(1)[0]}"] };
+        var addition = MembershipChange.Of(new SetMember(unstarted, MemberKind.JoiningVoter, attributes.Encode()));
+        await cluster[0].ChangeMembershipAsync(addition, default);
+        await cluster.Eventually(() => cluster.Running.All(member => member.Status.Members.Length == 4), "the added member");
+        for (int at = 0; at < 3; at++) await cluster.MustPutAsync(at, "key", "before");
+        for (int at = 0; at < 3; at++) await CopyAsync(cluster, at);
+
+        NameInClusterFiles(cluster, 3, 4, 5);
+        for (int at = 3; at < 6; at++) await cluster.StartMemberAsync(at);
+
+        await UntilPublishedAsync(cluster, 3);
+        var removal = MembershipChange.Of(new RemoveMember(unstarted));
+        Assert.Equal((QueenCode.Ok, MembershipOutcome.Ok), await cluster[3].ChangeMembershipAsync(removal, default));
     }
 
     [Fact]

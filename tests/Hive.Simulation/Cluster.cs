@@ -151,6 +151,7 @@ internal sealed class Cluster : IMemberWatcher
         if (_plan.Versions == Versions.Old || Leader is not { } leader) return;
         foreach (var known in leader.Core!.Raft.Membership.Members)
         {
+            if (Find(known.Id)!.IsRetired) continue;
             var says = Find(known.Id)!.Attributes;
             if (MemberAttributes.Decode(known.Attributes).Entries == MemberAttributes.Decode(says).Entries) continue;
             leader.Put(new QueenInput.ChangeMembership(0, MembershipChange.Of(new SetAttributes(known.Id, says))));

@@ -74,6 +74,7 @@ internal enum Mutant
     // In the addresses of members.
     FirstCallerIsMember,
     MoveInOneEntry,
+    UnstartedMemberMustConsent,
     RelocationByMajority,
 
     // In read leases.

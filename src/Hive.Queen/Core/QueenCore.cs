@@ -69,7 +69,7 @@ public sealed class QueenCore
         _renewals = new RenewalRouter(raft, limits, _cluster, incarnation, own, _answers.Add);
         _membership = new MembershipWaiters(raft, limits, _answers.Add);
         _snapshots = new SnapshotPolicy(limits, log);
-        _moves = new MoveWatch(raft, limits.Moves, addresses);
+        _moves = new MoveWatch(raft, limits.Moves, addresses, limits.Mutant);
     }
 
     public RaftNode Raft => _raft;

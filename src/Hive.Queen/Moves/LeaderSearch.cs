@@ -11,11 +11,11 @@ internal sealed record MoveWait(string Listens, string? Recorded, ImmutableArray
 
 /// <summary>
 /// The part of a member that hears no leader. It calls the others, so that a leader can move it. If
-/// no majority is left at the old addresses, it collects the consent of all members to the new ones.
+/// no majority is left at the old addresses, it collects the consent of the others to the new ones.
 /// </summary>
 /// <param name="configured">The normalized addresses of this machine's cluster file.</param>
 internal sealed class LeaderSearch(
-    RaftNode raft, MoveLimits limits, Callers callers, ImmutableSortedDictionary<MemberId, string> configured)
+    RaftNode raft, MoveLimits limits, Callers callers, ImmutableSortedDictionary<MemberId, string> configured, QueenMutant mutant)
 {
     private RelocationPlan? _plan;
 
@@ -57,19 +57,36 @@ internal sealed class LeaderSearch(
         foreach ((MemberId member, string address) in plan.Addresses.Remove(raft.Self))
         {
             new AddressProbe(plan.Digest).Send(raft, member, address);
+            if (IsSpared(member, plan)) continue;
             (ulong accepted, long tick) = callers.Find(member, address)?.Consent ?? default;
             if (accepted != plan.Digest || now - tick > limits.RecentTicks) missing.Add(member);
         }
         return missing.ToImmutable();
     }
 
+    /// <summary>
+    /// A learner must consent, because an old machine may have promoted it. One that has never announced
+    /// itself cannot consent, and is spared. It then adds no risk, unless half of the voters still run at
+    /// their old addresses. Only an operator can rule that out, so a partner that is merely guessed needs all.
+    /// </summary>
+    private bool IsSpared(MemberId id, RelocationPlan plan)
+    {
+        Member member = raft.Reach.First(one => one.Id == id);
+        bool hasNeverRun = !member.Votes && MemberAttributes.Decode(member.Attributes).Entries == 0;
+        bool IsGuessed(Member voter) => configured.GetValueOrDefault(voter.Id) != plan.Addresses[voter.Id];
+        bool guessesPartner = TakesAnyPartner(raft.Reach) && raft.Reach.Any(one => one.Votes && IsGuessed(one));
+        return hasNeverRun && !guessesPartner && mutant != QueenMutant.UnstartedMemberMustConsent;
+    }
+
+    /// <summary>Of two voters, the one that stays is in every quorum. It can take its partner at any address.</summary>
+    private bool TakesAnyPartner(ImmutableArray<Member> members) => members.Count(member => member.Votes) == 2 && !HasMoved;
+
     private RelocationPlan? MakePlan(long now)
     {
         ImmutableArray<Member> members = raft.Reach;
         if (members.All(member => member.Id != raft.Self)) return null;
         if (members.Any(member => PeerAddressCodec.AddressOf(member) is null)) return null;
-        // Of two voters, the one that stays is in every quorum. It can take its partner at any address.
-        bool takesAnyPartner = members.Count(member => member.Votes) == 2 && !HasMoved;
+        bool takesAnyPartner = TakesAnyPartner(members);
         return new RelocationPlan(members, member => Expected(member, takesAnyPartner, now));
     }
 

@@ -33,12 +33,12 @@ internal sealed class MoveWatch
     private long _leadsSince;
 
     /// <param name="configured"><see cref="QueenOptions.PeerAddresses"/>.</param>
-    public MoveWatch(RaftNode raft, MoveLimits limits, IReadOnlyDictionary<MemberId, string>? configured)
+    public MoveWatch(RaftNode raft, MoveLimits limits, IReadOnlyDictionary<MemberId, string>? configured, QueenMutant mutant)
     {
         (_raft, _limits) = (raft, limits);
         if (configured?.ContainsKey(raft.Self) != true) return;
         var normalized = configured.ToImmutableSortedDictionary(pair => pair.Key, pair => PeerAddressCodec.Normalize(pair.Value));
-        _search = new LeaderSearch(raft, limits, _callers, normalized);
+        _search = new LeaderSearch(raft, limits, _callers, normalized, mutant);
     }
 
     public MoveReport Report { get; private set; } = MoveReport.None;

@@ -1,3 +1,4 @@
+using Hive.Queen;
 using Hive.Queen.Core;
 using Hive.Raft;
 using Hive.Simulation.Machines;
@@ -16,6 +17,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
 
     private readonly Dictionary<SimMember, string> _formerAddresses = [];
     private SimMember? _lastMoved;
+    private SimMember? _unstarted;
     private int _addresses;
     private int _splits;
     private bool _isOver;
@@ -27,7 +29,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
     private bool HasClusterFiles => plan.Addressing == Addressing.ClusterFiles;
 
     /// <summary>The machines at the addresses of the committed membership.</summary>
-    private SimMember[] Holders => [.. cluster.CommittedMembership().Members.Select(cluster.FindAt).OfType<SimMember>()];
+    private SimMember[] Holders => [.. cluster.CommittedMembership().Members.Select(cluster.FindAt).Where(IsStarted).OfType<SimMember>()];
 
     /// <summary>True if each member has a sound machine at its address, and all of them have the committed membership.</summary>
     private bool IsSettled
@@ -40,7 +42,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
                 && raft is { MembershipChangePending: false, IsMovePending: false }
                 && raft.PersistedIndex >= raft.Core.Log.Memberships.CurrentIndex
                 && encoded.Span.SequenceEqual(((ReadOnlyMemory<byte>)RaftCodec.Encode(raft.Membership)).Span);
-            return Holders.Count(IsCurrent) == committed.Members.Length;
+            return Holders.Count(IsCurrent) == committed.Members.Count(member => member.Id != _unstarted?.Id);
         }
     }
 
@@ -53,6 +55,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
             return;
         }
         // Later there are usually copies, which rule this fault out.
+        if (random.OneIn(3)) timeline.After(LongestPause * 0.75, AddUnstarted);
         timeline.After(LongestPause, MoveMost);
         timeline.After(2 * LongestPause, Plan);
     }
@@ -73,7 +76,21 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
 
     /// <summary>Of two voters only one is copied, because copies of both would be a cluster of their own.</summary>
     private bool MayCopy(SimMember machine) =>
-        cluster.Members.Count < MaxMachines && (plan.Members > 2 || machine.Id == cluster.Members[0].Id);
+        cluster.Members.Count < MaxMachines && IsStarted(machine) && (plan.Members > 2 || machine.Id == cluster.Members[0].Id);
+
+    private bool IsStarted(SimMember? machine) => machine != _unstarted;
+
+    /// <summary>Adds a member whose machine never runs. Two voters would need its consent to take a moved partner.</summary>
+    private void AddUnstarted()
+    {
+        if (plan.Members < 3 || !IsSettled || cluster.Leader is not { } leader) return;
+        _unstarted = cluster.Find(cluster.AddMember(isKnownToBeNew: false))!;
+        _unstarted.Crash();
+        _unstarted.IsRetired = true;
+        MemberAttributes known = MemberAttributes.None with { PeerUrls = [_unstarted.Address.Reached!] };
+        var step = new SetMember(_unstarted.Id, MemberKind.JoiningVoter, known.Encode());
+        leader.Put(new QueenInput.ChangeMembership(0, MembershipChange.Of(step)));
+    }
 
     private void CopyAny()
     {
@@ -121,7 +138,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
     /// <summary>At most one old folder stays, and no other copy exists, so no majority is left at the old addresses.</summary>
     private void MoveMost()
     {
-        if (_isOver || !HasClusterFiles || !IsSettled || cluster.Members.Count > Holders.Length) return;
+        if (_isOver || !HasClusterFiles || !IsSettled || cluster.Members.Count(IsStarted) > Holders.Length) return;
         Relocations++;
         SimMember[] all = Holders;
         SimMember stays = random.Pick(all);
@@ -157,7 +174,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
     private void HelpMovedMachines() => timeline.After(LongestSplit, () =>
     {
         SimMember[] holders = Holders;
-        foreach (SimMember machine in cluster.Members.Where(machine => holders.All(holder => holder.Id != machine.Id)))
+        foreach (SimMember machine in cluster.Members.Where(machine => IsStarted(machine) && holders.All(holder => holder.Id != machine.Id)))
         {
             if (cluster.Leader is not { } leader || machine.Address.ClusterFile is not { } file) continue;
             if (machine.Id == leader.Id || file.GetValueOrDefault(leader.Id) == leader.Address.Reached) continue;
@@ -219,7 +236,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
     /// <summary>A copy restarts with just enough real members for a majority, apart from its original.</summary>
     private void SplitWithCopy()
     {
-        SimMember[] copies = [.. cluster.Members.Except(Holders)];
+        SimMember[] copies = [.. cluster.Members.Where(IsStarted).Except(Holders)];
         if (copies.Length == 0) return;
         List<SimMember> side = WithMajority(random.Pick(copies));
         Separate(side);
