@@ -12,7 +12,7 @@ internal sealed class MemberFiles
 {
     private ClusterFile _cluster;
 
-    private MemberFiles(string file, ClusterFile cluster) => (File, _cluster) = (file, cluster);
+    private MemberFiles(string file, ClusterFile cluster) => (File, _cluster) = (InstalledClusterFile.OfThisMachine.Follow(file), cluster);
 
     /// <summary>Path of the cluster file.</summary>
     public string File { get; }
@@ -23,15 +23,17 @@ internal sealed class MemberFiles
 
     /// <summary>
     /// Finds the cluster file: the specified one; the one in the current folder, if it belongs to
-    /// the profile; or the one beside the profile. Null if there is none.
+    /// the profile; or the one beside the profile. For the profile of an installation, that is the file
+    /// of its services. Null if there is none.
     /// </summary>
     /// <exception cref="UsageException">It cannot be read.</exception>
-    public static MemberFiles? Find(string? named, string profileFile, Action<string> warn)
+    public static MemberFiles? Find(string? named, string profileFile, Action<string> warn, InstalledClusterFile? installed = null)
     {
         if (named is not null) return new MemberFiles(Path.GetFullPath(named), ClusterFileReader.Load(named, warn));
         string home = Path.GetDirectoryName(Path.GetFullPath(profileFile)) ?? "/";
-        string here = Path.GetFullPath("cluster.json"), beside = Path.Combine(home, "cluster.json");
-        if (here != beside && System.IO.File.Exists(here) && ClusterFileReader.Load(here, warn) is { } source && source.DataFolder == home)
+        string here = Path.GetFullPath("cluster.json"), beside = (installed ?? InstalledClusterFile.OfThisMachine).OfFolder(home);
+        bool isOwnChoice = beside == Path.Combine(home, "cluster.json") && here != beside && System.IO.File.Exists(here);
+        if (isOwnChoice && ClusterFileReader.Load(here, warn) is { } source && source.DataFolder == home)
         {
             return new MemberFiles(here, source);
         }

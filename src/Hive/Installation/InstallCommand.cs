@@ -15,7 +15,7 @@ namespace Hive.Installation;
 /// </summary>
 internal static class InstallCommand
 {
-    private const string JoinedFile = InstalledPaths.StateFolder + "/cluster.json";
+    private static readonly InstalledClusterFile Installed = InstalledClusterFile.OfThisMachine;
 
     private static readonly Option<string?> File = new("--cluster")
     {
@@ -89,7 +89,7 @@ internal static class InstallCommand
     private static async Task<int> StartServicesAsync(
         InstalledFiles files, string? clusterFile, string? address, string[] names, CancellationToken cancellation)
     {
-        string? file = clusterFile ?? Array.Find([InstalledPaths.ClusterFile, JoinedFile], System.IO.File.Exists);
+        string? file = clusterFile ?? Array.Find([InstalledPaths.ClusterFile, Installed.Joined], System.IO.File.Exists);
         ClusterFile source = file is null ? NewCluster.At(address ?? "127.0.0.1") : Existing(file, address);
         bool isInPlace = clusterFile is null && file == InstalledPaths.ClusterFile;
         ClusterFile cluster = isInPlace ? source : source with { Data = InstalledPaths.StateFolder, AuditPolicy = source.AuditPolicyFile };
@@ -102,6 +102,7 @@ internal static class InstallCommand
         files.ForgetUpgrade();
         Write(files);
         if (!isInPlace) TakeOver(keys, cluster, isNew: file is null);
+        if (file is not null && Path.GetFullPath(file) == Installed.Joined) Installed.LinkJoined();
         files.AllowApiAddress(cluster.ApiAddress is not null);
         files.DelegateSubgroup(true);
         files.CreateBackupFolder();

@@ -43,7 +43,7 @@ internal static class DroneRejoin
             if (hasMoved) self = self with { Listen = listen ?? new IPEndPoint(target.Own, address.Port).ToString() };
             JsonObject own = DeepJson.Parse((cluster with { Drones = [self] }).ToJson())!.AsObject();
             own["queens"] = current["queens"]?.DeepClone();
-            foreach (string copy in new[] { file, place.ClusterFile }.Distinct()) DroneJoin.Write(copy, own);
+            DroneJoin.Write(file, own);
             await Console.Error.WriteLineAsync($"{self.Name} has a new certificate. Its volumes stay.");
         }
         catch (UsageException refused) when (unusable is null && !hasMoved)

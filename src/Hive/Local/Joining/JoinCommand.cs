@@ -102,7 +102,7 @@ internal static class JoinCommand
                 }
                 if (installs) return await InstallAsync(parsed, file, place.Name, cancellation);
                 TellHowToGoOn();
-                ClusterFile joined = ClusterOption.Load(place.ClusterFile);
+                ClusterFile joined = ClusterOption.Load(file);
                 return await HostCommands.RunJoinedAsync(joined, joined.Queens.First(queen => queen.Name == place.Name), cancellation);
             }
             if (!place.HasJoined)
@@ -115,12 +115,12 @@ internal static class JoinCommand
             {
                 await DroneRejoin.RunAsync(place, parsed.GetValue(Listen), () => FindAsync(parsed, place, cancellation), cancellation);
             }
-            ClusterFile present = ClusterOption.Load(installs ? file : place.ClusterFile);
+            ClusterFile present = ClusterOption.Load(file);
             WarnOfUnusedOptions(parsed, present);
             KeepAddresses(parsed, present, installs);
             if (installs) return await InstallAsync(parsed, file, queen: null, cancellation);
             TellHowToGoOn();
-            ClusterFile cluster = ClusterOption.Load(place.ClusterFile);
+            ClusterFile cluster = ClusterOption.Load(file);
             return await HostCommands.RunJoinedAsync(cluster, cluster.Drones[0], cancellation);
         }, cancellation));
         return command;

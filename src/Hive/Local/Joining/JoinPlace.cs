@@ -31,7 +31,7 @@ internal sealed record JoinPlace(string Folder, string Name)
             + "remove that cluster from this machine with `hive uninstall --purge`, or choose another folder with --data");
     }
 
-    /// <summary>The file that counts after the join. An installation has its own copy, and people edit that one.</summary>
+    /// <summary>The file that counts after the join. That of an installation lies elsewhere, and people edit that one.</summary>
     public string CurrentFile()
     {
         if (Folder != InstalledPaths.StateFolder || !File.Exists(InstalledPaths.ClusterFile)) return ClusterFile;
