@@ -66,6 +66,9 @@ public static class EtcdErrors
     /// <summary>Ends a stream. It differs from <see cref="NoLeader"/>, which tells a client that no member can serve it.</summary>
     public static readonly RpcStatus Stalled = Make(RpcCode.Unavailable, "this member does not advance; use another one");
     public static readonly RpcStatus BehindLastRun = Make(RpcCode.Unavailable, RestartWait.Refusal);
+
+    /// <summary>Is not "unavailable", because <c>etcdctl snapshot save</c> would repeat its call for minutes.</summary>
+    public static readonly RpcStatus NoSnapshotYet = Make(RpcCode.FailedPrecondition, RestartWait.Refusal);
     public static readonly RpcStatus Stopped = Make(RpcCode.Unavailable, "server stopped");
     public static readonly RpcStatus TimedOut = Make(RpcCode.Unavailable, "request timed out");
     public static readonly RpcStatus UnhealthyCluster = Make(RpcCode.Unavailable, "unhealthy cluster");

@@ -7,7 +7,7 @@ public static class LeaseGranting
 {
     /// <summary>
     /// A longer lease has time for a first renewal through the log, which makes it a session. If it is
-    /// never renewed, as those of events, log time ends it, and a change of the leader does not extend it.
+    /// never renewed, as those of events, log time ends it, and a new leader does not begin its time again.
     /// </summary>
     public const long LongestSessionSeconds = 120;
 

@@ -113,6 +113,10 @@ public sealed class InstallationTests(InstallationTests.Cluster cluster) : IClas
     }
 
     [Fact]
+    public async Task Joined_machine_has_one_cluster_file() => Assert.Equal(
+        "/etc/hive/cluster.json\n", (await _machines.RunAsync(2, "readlink", "-f", "/var/lib/hive/cluster.json")).Output);
+
+    [Fact]
     public async Task Doctor_checks_the_installed_drone() =>
         Assert.Contains("drone-2 takes", (await _machines.RunAsync(2, "hive", "doctor")).All, StringComparison.Ordinal);
 

@@ -23,7 +23,7 @@ public sealed class RestartedMemberTests : ServerFixture
         var refusal = (RpcCode.Unavailable, EtcdErrors.BehindLastRun.Message);
         Assert.Null(await snapshot.NextAsync());
         Assert.Null(await watch.NextAsync());
-        Assert.Equal(refusal, await snapshot.StatusAsync());
+        Assert.Equal((RpcCode.FailedPrecondition, refusal.Message), await snapshot.StatusAsync());
         Assert.Equal(refusal, await watch.StatusAsync());
         Assert.Equal(refusal, ((await range).Code, (await range).Message));
         Assert.Equal(refusal, ((await hash).Code, (await hash).Message));

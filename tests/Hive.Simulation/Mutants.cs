@@ -208,7 +208,9 @@ internal static class Mutations
 
     public static StoreMutant InStore(Mutant mutant) => Of<StoreMutant>(mutant);
 
-    public static QueenMutant InQueen(Mutant mutant) => Of<QueenMutant>(mutant);
+    /// <summary>With these two bugs drones have plain leases, which must not become client sessions either.</summary>
+    public static QueenMutant InQueen(Mutant mutant) =>
+        Of<QueenMutant>(mutant is Mutant.SessionsExpireByLogTime or Mutant.LateRenewalIsRefused ? Mutant.LeasesAreRenewedByLog : mutant);
 
     public static JournalMutant InJournal(Mutant mutant) => Of<JournalMutant>(mutant);
 

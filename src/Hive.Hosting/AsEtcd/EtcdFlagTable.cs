@@ -64,7 +64,7 @@ internal static class EtcdFlagTable
         .. Of(Unused, "members always compare their states", "experimental-initial-corrupt-check=false",
             "experimental-corrupt-check-time=0s", "experimental-compact-hash-check-enabled=false",
             "experimental-compact-hash-check-time=1m"),
-        .. Of(Unused, "a new leader extends only leases that were renewed, or that last at most two minutes",
+        .. Of(Unused, "a new leader gives the full time only to leases that were renewed, or that last at most 120 s",
             "experimental-enable-lease-checkpoint=false", "experimental-enable-lease-checkpoint-persist=false"),
         .. Of(Unused, "elections always have a pre-vote, and a new member votes only when it has caught up", "pre-vote=true",
             "strict-reconfig-check=true"),

@@ -174,7 +174,7 @@ internal sealed class MoveNemesis(Timeline timeline, Trace trace, SimRandom rand
     private void HelpMovedMachines() => timeline.After(LongestSplit, () =>
     {
         SimMember[] holders = Holders;
-        foreach (SimMember machine in cluster.Members.Where(machine => IsStarted(machine) && holders.All(holder => holder.Id != machine.Id)))
+        foreach (SimMember machine in cluster.Members.Where(IsStarted).Where(one => holders.All(holder => holder.Id != one.Id)))
         {
             if (cluster.Leader is not { } leader || machine.Address.ClusterFile is not { } file) continue;
             if (machine.Id == leader.Id || file.GetValueOrDefault(leader.Id) == leader.Address.Reached) continue;

@@ -120,8 +120,8 @@ internal sealed class MaintenanceService(QueenGate gate, AuthGate auth, AlarmBoo
         if (await stream.ReadAsync(cancellation) is null) return RpcStatus.Ok;
         // No read barrier, because a member without a majority must still provide its data. Permissions are at least as new as
         // that data.
-        var read = await gate.ReadAsync(serializable: true, cancellation);
-        if (!read.Succeeded(out var snapshot, out var status)) return status;
+        if (!await RestartWait.MayServeAsync(gate.Queen, cancellation)) return EtcdErrors.NoSnapshotYet;
+        var snapshot = gate.Queen.Store.Snapshot();
         if (auth.CheckAdmin(context) is { IsOk: false } refused) return refused;
         await foreach (var (blob, remaining) in new SnapshotFile(snapshot, gate.Turns).ReadAsync(
             gate.Limits.SnapshotBlobBytes, cancellation))
