@@ -98,6 +98,12 @@ public sealed class DroneNode
     /// <summary>The lease of the current session. None if there is no session.</summary>
     public LeaseId Session => _session;
 
+    /// <summary>True once this process has received all pods of its node from the queens.</summary>
+    public bool HasList => _completed;
+
+    /// <summary>True if the queens have said about each pod that they still want it here, or that it is gone.</summary>
+    public bool ArePodsConfirmed => _completed && !_pods.Values.Any(pod => pod is { Wanted: true, MayBeReplaced: true });
+
     /// <summary>All known pods, by UID.</summary>
     public IEnumerable<(PodUid Uid, DesiredPod? Desired, PodMemory Memory, ObservedPod? Observed)> Pods =>
         _pods.Values.Select(p => (p.Uid, p.Desired, p.Memory, p.Observed));
@@ -424,6 +430,7 @@ public sealed class DroneNode
         {
             if (_clock.IsRenewed && state.Acknowledged is not null) state.Acknowledged = [];
             state.MayBeReplaced |= state.Desired is { Unique: true } && _clock.Passed(_now.Host);
+            state.MayBeReplaced |= _standing == NameStanding.Refused && state is { Desired.IsStatic: false, Memory.Released: false };
         }
     }
 
@@ -546,7 +553,8 @@ public sealed class DroneNode
         public PodUid SentAs { get; set; }
 
         /// <summary>
-        /// True for a fenced pod after a gap between two sessions, until the queens accept its status.
+        /// True for a fenced pod after a gap between two sessions, and for each pod after a removal of the node,
+        /// until the queens accept its status.
         /// They may have started it elsewhere, and the watch of pods may not have said so yet.
         /// </summary>
         public bool MayBeReplaced { get; set; }

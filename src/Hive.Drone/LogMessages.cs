@@ -27,6 +27,11 @@ internal static partial class LogMessages
             + "with another name. If it is the right one, give its address {Address} to `hive node keep`")]
     public static partial void NameRefused(this ILogger log, string node, string address);
 
+    [LoggerMessage(Level = LogLevel.Error,
+        Message = "Node {Node} was removed from the cluster, so this machine runs no pods, and keeps their files. To join again, run "
+            + "`hive token create` on a queen, and run the printed line here with this node's --name")]
+    public static partial void NodeRemoved(this ILogger log, string node);
+
     [LoggerMessage(Level = LogLevel.Warning,
         Message = "No queen has renewed the session of node {Node} in time. Pods that are not fenced keep running, but it gets no new ones until a queen answers")]
     public static partial void SessionOver(this ILogger log, string node);

@@ -9,6 +9,8 @@ public enum NameStanding
     /// <summary>The queens have not decided yet. The machine keeps what runs, but starts no pod and takes no address.</summary>
     Asking,
 
-    /// <summary>Another machine has the name. This one stops all pods, keeps their files, and holds no address.</summary>
+    /// <summary>
+    /// Another machine has the name, or the node was removed. This machine stops all pods, keeps their files, and holds no address.
+    /// </summary>
     Refused,
 }

@@ -110,7 +110,7 @@ internal enum Faults : long
     /// <summary>The process of a drone is frozen.</summary>
     Freeze = 1L << 33,
 
-    /// <summary>A machine restarts.</summary>
+    /// <summary>A machine restarts. In "pods", the owner sometimes removes its node while it is off.</summary>
     Reboot = 1L << 34,
 
     /// <summary>The clocks of machines run at different rates.</summary>

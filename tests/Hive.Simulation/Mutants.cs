@@ -137,6 +137,8 @@ internal enum Mutant
     OldListIsBelieved,
     EndedSessionGoesOn,
     RefusalIsIgnored,
+    RemovalIsIgnored,
+    RemovalIsForgotten,
     DeletedVolumesExpireAtOnce,
     SuccessWithoutSandboxIsTrusted,
     ShortFenceIsForgotten,

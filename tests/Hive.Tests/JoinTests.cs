@@ -54,7 +54,15 @@ public sealed class JoinTests
         await second.UntilAsync(
             lines => lines.Any(said => said.Contains("joined-1 was removed from the cluster", StringComparison.Ordinal)));
         Assert.Equal(404, (await client.GetAsync("/api/v1/nodes/joined-1", CancellationToken.None)).Code);
+        await second.UntilAsync(lines => lines.Any(said => said.Contains("this machine runs no pods", StringComparison.Ordinal)));
         await second.InterruptAsync();
+
+        string mark = Assert.Single(Directory.GetFiles(folder, "removed", SearchOption.AllDirectories));
+        string[] again = (await HiveAsync(cluster, "token", "create")).Must().Output.Trim().Split(' ');
+        await using var third = new Running(Tool.Start(Tool.Hive, Join("joined-1", again[1..])));
+        await UntilReadyAsync(client, "joined-1", true, third);
+        await Poll.UntilAsync(() => !File.Exists(mark), () => "the drone has forgotten its removal");
+        await third.InterruptAsync();
         Directory.Delete(folder, recursive: true);
     }
 

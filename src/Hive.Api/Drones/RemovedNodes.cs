@@ -78,12 +78,15 @@ public sealed class RemovedNodes(ObjectStorage storage, StoreClient store, TimeP
             ? ". That time is in the future: before `hive certs` can help, "
                 + $"correct the clocks and run {ShellCommand.Cite($"hive node remove {node}")} again"
             : "";
-        return StatusErrors.Unauthorized with
-        {
-            Message = $"Unauthorized: node {node} was removed from the cluster at {removed:u}; "
-                + $"`hive token create` on a queen prints a command with which this machine can join again{future}",
-        };
+        return Refusal(node, removed, future);
     }
+
+    /// <summary>The answer to each call with a void certificate. A drone that gets it stops its pods.</summary>
+    public static StatusError Refusal(string node, DateTimeOffset removed, string remark = "") => StatusErrors.Unauthorized with
+    {
+        Message = $"Unauthorized: node {node} {MessageParts.NodeRemoved} at {removed:u}; "
+            + $"`hive token create` on a queen prints a command with which this machine can join again{remark}",
+    };
 
     private static Removal? Last(StoreSnapshot at, string node) =>
         at.Get(KeySpace.Bytes(HiveKeys.RemovedNode(node))) is { } record

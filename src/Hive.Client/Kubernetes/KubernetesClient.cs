@@ -87,6 +87,14 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
         return await ReadAsync(result, HttpMethod.Post, cancellation);
     }
 
+    /// <summary>A GET that also goes to the next queen when the last one has been silent for <paramref name="headStart"/>.</summary>
+    internal async Task<ApiAnswer> GetFromAnyAsync(string path, TimeSpan headStart, CancellationToken cancellation)
+    {
+        PoolResult result = await pool.SendAsync(
+            queen => Request(queen, HttpMethod.Get, prefix + path, null, Json, Json), repeatable: true, cancellation, headStart);
+        return await ReadAsync(result, HttpMethod.Get, cancellation);
+    }
+
     /// <summary>Sends a stream with PUT.</summary>
     /// <param name="content">Creates the content. Called once for each queen that is tried.</param>
     public async Task<ApiAnswer> UploadAsync(string path, Func<HttpContent> content, CancellationToken cancellation)

@@ -22,6 +22,9 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
     private string? _nodeUid;
     private int _silentTicks;
 
+    /// <summary>The last request for a session was granted, and no queen has told of a removal since.</summary>
+    private bool _isAdmitted;
+
     /// <summary>This process has written the node's status at least once.</summary>
     private bool _hasPosted;
 
@@ -44,18 +47,20 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
     public SessionView View => new()
     {
         State = State,
-        Standing = _standing,
+        Standing = Standing,
         NodeUid = _nodeUid,
         IsGranted = _lease.IsGranted,
         HasSession = HasSession,
-        IsEstablished = HasSession && _hasPosted && !_showsAbsence,
+        IsEstablished = HasSession && _hasPosted && !_showsAbsence && !Record.IsRemoved,
         MayBeCopy = WasRefused || IsOnOtherHardware == true,
         ShowsAbsence = _showsAbsence,
         // Fenced pods may outlive the session only while the queens see the announcement.
         WithdrawsAbsence = _showsAbsence && _lease.IsRenewed,
-        AnnouncesAbsence = _hasPosted && _standing == NameStanding.Acting && !_isShuttingDown,
+        AnnouncesAbsence = _hasPosted && Standing == NameStanding.Acting && !_isShuttingDown,
         AbsenceDeadline = _absenceDeadline,
     };
+
+    private NameStanding Standing => Record.IsRemoved ? NameStanding.Refused : _standing;
 
     private bool HasSession => _lease.IsGranted && _lease.Deadline > _lease.Now && !_isStopped;
 
@@ -71,6 +76,7 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
         {
             if (_isShuttingDown) return SessionState.ShuttingDown;
             if (_isAbsent) return SessionState.Absent;
+            if (Record.IsRemoved) return SessionState.Removed;
             if (_standing == NameStanding.Refused) return SessionState.Refused;
             if (_nodeUid is null) return SessionState.Unregistered;
             if (_standing == NameStanding.Asking) return SessionState.Asking;
@@ -81,7 +87,8 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
     /// <summary>Returns the request for a session. Null if the drone has one, or does not know its Node.</summary>
     public SessionRequest? NextRequest()
     {
-        if (_lease.IsGranted || _nodeUid is null) return null;
+        bool isLeaseVoid = Record.IsRemoved && !_isAdmitted;
+        if ((_lease.IsGranted && !isLeaseVoid) || _nodeUid is null) return null;
         return new SessionRequest(_nodeUid, machine.BootId)
         {
             Address = machine.Address,
@@ -95,12 +102,13 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
     {
         switch (input)
         {
-            case SessionInput.NodeFound found: _nodeUid = found.Uid; break;
+            case SessionInput.NodeFound found: (_nodeUid, _silentTicks) = (found.Uid, 0); break;
             case SessionInput.NodeFailed: _silentTicks += FailureTicks; break;
             case SessionInput.StatusPosted posted: (_hasPosted, _showsAbsence) = (true, posted.ShowsAbsence); break;
             case SessionInput.Answered answered: TakeAnswer(answered); break;
             case SessionInput.Tick: TakeTick(); break;
-            case SessionInput.LeaseSeen lease: _lease = lease; break;
+            case SessionInput.LeaseSeen lease: TakeLease(lease); break;
+            case SessionInput.Removed: (Record, _isAdmitted) = (Record with { IsRemoved = true }, false); break;
             case SessionInput.AbsenceWithdrawn: _showsAbsence = false; break;
             case SessionInput.ShutdownBegan: _isShuttingDown = true; break;
             case SessionInput.Stopped: _isStopped = true; break;
@@ -111,8 +119,9 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
 
     private void TakeAnswer(SessionInput.Answered answer)
     {
-        if (answer.Fate == LinkFate.Ok) Record = new NameRecord(RefusedFor: null, machine.Hardware);
+        if (answer.Fate == LinkFate.Ok) Record = Record with { RefusedFor = null, Hardware = machine.Hardware };
         if (answer.Fate == LinkFate.Disputed) Record = Record with { RefusedFor = answer.NodeUid };
+        _isAdmitted = answer.Fate == LinkFate.Ok;
         _standing = WasRefused ? NameStanding.Refused : StandingAfter(answer.Fate);
         // LinkFate.Refused is an error of the request. Only Disputed refuses the name.
         bool isUndecided = answer.Fate is LinkFate.Unreachable or LinkFate.Refused;
@@ -121,10 +130,20 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
 
     private NameStanding StandingAfter(LinkFate fate) => fate switch
     {
+        // The queens may have given pods of the journal to other nodes, so the machine waits for their list.
+        LinkFate.Ok when _lease.LacksList && _standing != NameStanding.Acting => NameStanding.Asking,
         LinkFate.Ok or LinkFate.EarlierBoot => NameStanding.Acting,
         LinkFate.Conflict => NameStanding.Asking,
         _ => _standing,
     };
+
+    private void TakeLease(SessionInput.LeaseSeen lease)
+    {
+        _lease = lease;
+        if (!_isAdmitted) return;
+        if (!lease.LacksList) _standing = NameStanding.Acting;
+        if (lease.ArePodsConfirmed) Record = Record with { IsRemoved = false };
+    }
 
     private void TakeTick()
     {

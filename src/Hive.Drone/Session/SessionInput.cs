@@ -22,7 +22,17 @@ internal abstract record SessionInput
 
     /// <summary>The lease as <see cref="DroneNode"/> knows it now.</summary>
     /// <param name="IsRenewed">True once the deadline on disk comes from a renewal of this process.</param>
-    public sealed record LeaseSeen(bool IsGranted, bool IsRenewed, HostTime? Deadline, HostTime Now) : SessionInput;
+    public sealed record LeaseSeen(bool IsGranted, bool IsRenewed, HostTime? Deadline, HostTime Now) : SessionInput
+    {
+        /// <summary>True while the drone knows its pods only from its journal.</summary>
+        public bool LacksList { get; init; }
+
+        /// <inheritdoc cref="DroneNode.ArePodsConfirmed"/>
+        public bool ArePodsConfirmed { get; init; }
+    }
+
+    /// <summary>A queen has answered that the node was removed.</summary>
+    public sealed record Removed : SessionInput;
 
     /// <summary>The Node no longer shows an absence.</summary>
     public sealed record AbsenceWithdrawn : SessionInput;

@@ -23,6 +23,9 @@ public enum SessionState
 
     /// <summary>The machine stops its pods and powers off.</summary>
     ShuttingDown,
+
+    /// <summary>The owner has removed the node. The machine must join again.</summary>
+    Removed,
 }
 
 /// <summary>What <see cref="NodeSession"/> has decided. All other parts of the drone and its network read this value.</summary>

@@ -54,7 +54,7 @@ internal sealed class DroneLoop
     {
         (_node, Machine, _link, _sendEvent, _options) = (node, machine, link, sendEvent, options);
         Session = new SessionPublisher(machine, options);
-        _renewer = new SessionRenewer(node, _gate, link, machine.Deadline, options, () => machine.Now, Wake);
+        _renewer = new SessionRenewer(node, _gate, link, machine.Deadline, options, () => machine.Now, Wake) { Removed = Removed };
     }
 
     /// <summary>The state after the last iteration. Thread-safe.</summary>
@@ -102,6 +102,13 @@ internal sealed class DroneLoop
     public void Registered(string nodeUid)
     {
         Session.Step(new SessionInput.NodeFound(nodeUid));
+        Wake();
+    }
+
+    /// <summary>A queen has answered that the node was removed.</summary>
+    public void Removed()
+    {
+        Session.Step(new SessionInput.Removed());
         Wake();
     }
 
@@ -171,10 +178,15 @@ internal sealed class DroneLoop
         lock (_gate)
         {
             if (_node.IsHalted) _halted.TrySetResult();
-            lease = new SessionInput.LeaseSeen(!_node.Session.IsNone, isRenewed, _node.SessionDeadline, Machine.Now.Host);
+            lease = new SessionInput.LeaseSeen(!_node.Session.IsNone, isRenewed, _node.SessionDeadline, Machine.Now.Host)
+            {
+                LacksList = !_node.HasList,
+                ArePodsConfirmed = !isAsking && _node.ArePodsConfirmed,
+            };
         }
         SessionView before = Session.Current;
         Session.Step(lease);
+        if (Session.Current.Standing != before.Standing) Wake();
         if (lease.IsGranted && !before.IsGranted) NodeChanged?.Invoke();
         if (before.HasSession && !Session.Current.HasSession) _options.Log.SessionOver(_options.NodeName);
         if (!isAsking && Session.NextRequest() is { } request) _session = OwnAsync(OpenSessionAsync(request, cancellation), cancellation);
@@ -280,6 +292,7 @@ internal sealed class DroneLoop
             _renewer.Opened(answer.Value.Lease);
             return;
         }
+        if (answer.Fate == LinkFate.Removed) Removed();
         if (answer.Problem != _sessionProblem) _options.Log.NoSession(_options.NodeName, answer.Problem);
         _sessionProblem = answer.Problem;
         // The node was deleted, or registered again with another UID.

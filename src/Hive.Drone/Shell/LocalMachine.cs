@@ -15,7 +15,7 @@ internal sealed class LocalMachine(
     MachineIdentity identity, DroneJournal journal, DeadlineFile deadline, IContainerRuntime runtime,
     PodSandboxes sandboxes, OrderCarrier carrier, RuntimeFigures figures, DroneOptions options) : IDroneMachine
 {
-    private const string RefusalFile = "refused", HardwareFile = "hardware";
+    private const string RefusalFile = "refused", HardwareFile = "hardware", RemovalFile = "removed";
 
     private readonly ManifestFolder _manifests = new(
         options.ManifestDirectory ?? Path.Combine(options.DataDirectory, "manifests"), options.NodeName, options.Log);
@@ -32,10 +32,11 @@ internal sealed class LocalMachine(
 
     public void Append(IReadOnlyCollection<JournalEntry> entries) => journal.Append(entries);
 
-    public NameRecord ReadName() => new(Read(RefusalFile), Read(HardwareFile));
+    public NameRecord ReadName() => new(Read(RefusalFile), Read(HardwareFile)) { IsRemoved = Read(RemovalFile) is not null };
 
     public void StoreName(NameRecord record)
     {
+        Store(RemovalFile, record.IsRemoved ? options.NodeName : null);
         Store(RefusalFile, record.RefusedFor);
         Store(HardwareFile, record.Hardware);
     }

@@ -15,6 +15,9 @@ internal sealed class SessionRenewer(
     private readonly Lock _fileGate = new();
     private readonly HangRule _turns = new();
 
+    /// <summary>Called when a queen answers that the node was removed.</summary>
+    public Action Removed { get; init; } = () => { };
+
     public void Opened(LeaseId lease)
     {
         lock (gate) node.Step(new DroneInput.SessionOpened(lease), now());
@@ -88,6 +91,7 @@ internal sealed class SessionRenewer(
     private async Task RenewAsync(RenewRequest request, LeaseId lease, CancellationToken cancellation)
     {
         LinkAnswer<TimeSpan> answer = await link.RenewAsync(options.NodeName, lease, request.Sequence, cancellation);
+        if (answer.Fate == LinkFate.Removed) Removed();
         if (!answer.Ok) return;
         Take(request, lease, answer.Value);
         changed();

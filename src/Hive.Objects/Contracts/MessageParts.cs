@@ -13,6 +13,9 @@ public static class MessageParts
 
     public const string PodSecurity = "PodSecurity";
 
+    /// <summary>In the answer 401 to a drone whose certificate a removal has voided.</summary>
+    public const string NodeRemoved = "was removed from the cluster";
+
     /// <summary>An autoscaler needs a resource request that a container lacks.</summary>
     public const string MissingRequest = "missing request";
 

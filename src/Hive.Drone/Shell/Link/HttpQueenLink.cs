@@ -349,10 +349,12 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
             : LinkAnswer<T>.Failed(LinkFate.Refused, $"the queen's answer cannot be read: {decoded.Error}");
     }
 
-    private static LinkAnswer<T> Fail<T>(ApiAnswer answer) => LinkAnswer<T>.Failed(FateOf(answer.Code, answer.Reason), answer.Message);
+    private static LinkAnswer<T> Fail<T>(ApiAnswer answer) =>
+        LinkAnswer<T>.Failed(FateOf(answer.Code, answer.Reason, answer.Message), answer.Message);
 
-    internal static LinkFate FateOf(int code, string? reason) => code switch
+    internal static LinkFate FateOf(int code, string? reason, string message) => code switch
     {
+        401 when message.Contains(MessageParts.NodeRemoved, StringComparison.Ordinal) => LinkFate.Removed,
         404 => LinkFate.NotFound,
         409 when reason == NodeDispute.Type => LinkFate.Disputed,
         409 when reason == SessionRequest.EarlierBoot => LinkFate.EarlierBoot,

@@ -16,6 +16,9 @@ public interface IQueenLink : IStorageLink, IAsyncDisposable
     /// <returns>The Node with its UID, or the reason why there is none.</returns>
     Task<LinkAnswer<Node>> RegisterAsync(Node node, CancellationToken cancellation);
 
+    /// <summary>Like <see cref="GetNodeAsync"/>, but does not wait for a silent queen before it asks the next one.</summary>
+    Task<LinkAnswer<Node>> FindOwnNodeAsync(string name, CancellationToken cancellation) => GetNodeAsync(name, cancellation);
+
     /// <summary>Requests the session lease of this node.</summary>
     Task<LinkAnswer<SessionGrant>> OpenSessionAsync(string node, SessionRequest request, CancellationToken cancellation);
 
@@ -109,6 +112,9 @@ public enum LinkFate
 
     /// <summary>The session from before the reboot of this machine has not ended yet.</summary>
     EarlierBoot,
+
+    /// <summary>The owner has removed this node, so the queens refuse all calls with its certificate.</summary>
+    Removed,
 }
 
 /// <summary>The queens' answer, or the reason why there is none.</summary>

@@ -69,7 +69,7 @@ internal sealed class NodeKeeper
     private async Task FindAsync(LoopRun run)
     {
         CancellationToken cancellation = run.Cancellation;
-        LinkAnswer<Node> found = await _link.GetNodeAsync(_options.NodeName, cancellation);
+        LinkAnswer<Node> found = await _link.FindOwnNodeAsync(_options.NodeName, cancellation);
         if (found.Fate == LinkFate.NotFound && Session.MayBeCopy)
         {
             found = await _link.RegisterAsync(_describe(Problem()) with { Status = new NodeStatus() }, cancellation);
@@ -110,9 +110,8 @@ internal sealed class NodeKeeper
         LinkAnswer<Lease> lease = await _link.RenewNodeLeaseAsync(_options.NodeName, _uid, cancellation);
         if (lease.Fate == LinkFate.Refused) run.Fail($"the queens refuse the Lease of the node: {lease.Problem}");
         if (_posted?.Problem != Problem()) return;
-        // The queens refuse all calls of this node. Registering again shows the reason, for example that the node was removed
-        // from the cluster.
-        if (lease.Fate == LinkFate.Refused) _posted = null;
+        // The queens refuse all calls of this node. Registering again shows the reason.
+        if (lease.Fate is LinkFate.Refused or LinkFate.Removed) _posted = null;
         await WaitAsync(Session.ShowsAbsence ? RetryAfter : LeaseEvery, run);
     }
 
@@ -146,7 +145,8 @@ internal sealed class NodeKeeper
     private Task PauseAfterFailureAsync(LinkAnswer<Node> failed, LoopRun run)
     {
         string problem = failed.Problem;
-        if (failed.Fate == LinkFate.Refused) run.Fail($"the queens refuse the status of the node: {problem}");
+        if (failed.Fate is LinkFate.Refused or LinkFate.Removed) run.Fail($"the queens refuse the status of the node: {problem}");
+        if (failed.Fate == LinkFate.Removed) _loop.Removed();
         _loop.Session.Step(new SessionInput.NodeFailed());
         if (problem != _lastFailure) _options.Log.NodeNotRegistered(_options.NodeName, problem);
         _lastFailure = problem;

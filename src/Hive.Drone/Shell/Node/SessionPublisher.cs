@@ -42,8 +42,10 @@ internal sealed class SessionPublisher
     {
         if (view == _current) return;
         bool isNewlyRefused = view.Standing == NameStanding.Refused && _current.Standing != NameStanding.Refused;
+        bool isNewlyRemoved = view.State == SessionState.Removed && _current.State != SessionState.Removed;
         _current = view;
-        if (isNewlyRefused) _options.Log.NameRefused(_options.NodeName, _machine.Identity.Address);
+        if (isNewlyRemoved) _options.Log.NodeRemoved(_options.NodeName);
+        else if (isNewlyRefused) _options.Log.NameRefused(_options.NodeName, _machine.Identity.Address);
         _options.SessionChanged(view);
     }
 }
