@@ -44,6 +44,7 @@ public static class RolloutOverlap
         Deployment deployment, PersistentVolumeClaim? claim, PersistentVolume? volume, ClusterSettings settings)
     {
         if (claim is not null && !IsForOneNode(claim)) return OverlapVerdict.Harmless;
+        if (Fencing.RunsOnce(deployment)) return OverlapVerdict.Guarded;
         DeploymentStrategy strategy = deployment.Spec.Strategy;
         bool hasDefaultSurge = strategy.RollingUpdate?.MaxSurge is not { } surge || surge == "25%";
         bool isOwnVolume = volume is null || LocalStorage.Owns(volume);
