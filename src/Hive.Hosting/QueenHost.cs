@@ -125,6 +125,7 @@ internal sealed class QueenHost : IAsyncDisposable
         Disk = new LinuxDisk(dataFolder),
         Mark = QueenMark.PlaceOf(cluster, self, line => _log.LogWarning("{Line}", line)),
         Cluster = cluster.Id,
+        Family = (cluster with { RestoredAs = null }).Id,
         Self = self.Id,
         Name = self.Name,
         Limits = cluster.Limits,

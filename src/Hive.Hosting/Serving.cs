@@ -1,4 +1,5 @@
 using Hive.Platform;
+using Hive.Queen;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Hosting;
@@ -22,12 +23,16 @@ internal static class Serving
         Task stop = lifetime.WaitAsync();
         if (await Task.WhenAny(stop, failure) == stop) return 0;
         Exception reason = await failure;
-        if (reason is QueenRemovedException)
-        {
-            loggers.CreateLogger(name).LeftCluster(reason.Message);
-            return 0;
-        }
+        if (reason is QueenDismissedException dismissed) return Leave(name, dismissed, loggers);
         loggers.CreateLogger(name).CannotGoOn(reason, name, reason.Message);
         return Failed;
+    }
+
+    /// <summary>Ends a queen that the cluster has dismissed. systemd would restart a service that ends before it was ready.</summary>
+    internal static int Leave(string name, QueenDismissedException reason, ILoggerFactory loggers)
+    {
+        loggers.CreateLogger(name).LeftCluster(reason.Message);
+        ServiceManager.SayReady();
+        return 0;
     }
 }

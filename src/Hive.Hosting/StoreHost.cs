@@ -16,7 +16,6 @@ internal sealed class StoreHost : IAsyncDisposable
     private static readonly TimeSpan CatchUpPause = TimeSpan.FromMilliseconds(50);
 
     private readonly DirectoryLock _directory;
-    private readonly string _dataFolder;
     private readonly ILogger _log;
     private QueenServer? _queen;
     private EtcdServer? _etcd;
@@ -27,7 +26,7 @@ internal sealed class StoreHost : IAsyncDisposable
     {
         Collector.PreferShortPauses();
         if (!Collector.IsForServing) log.NotSetUpToServe();
-        (_dataFolder, _log, _directory) = (dataFolder, log, TakeFolder(dataFolder));
+        (_log, _directory) = (log, TakeFolder(dataFolder));
         Loops = loops;
         Descriptors = DescriptorBudget.Claim();
     }
@@ -52,7 +51,7 @@ internal sealed class StoreHost : IAsyncDisposable
             Log = Tell,
             Loops = Loops,
             Failed = reason => Failure.TrySetResult(reason),
-            Removed = () => Failure.TrySetResult(new QueenRemovedException(queen.Name, _dataFolder)),
+            Removed = reason => Failure.TrySetResult(reason),
         }, cancellation);
         etcd = etcd with { Loops = Loops, MetricsSources = [.. etcd.MetricsSources, Loops] };
         EtcdLimits limits = etcd.Limits with { Connections = Math.Min(etcd.Limits.Connections, Descriptors.Etcd) };
@@ -142,7 +141,3 @@ internal sealed class StoreHost : IAsyncDisposable
         }
     }
 }
-
-/// <summary>This queen was removed from the cluster and stops.</summary>
-internal sealed class QueenRemovedException(string name, string dataFolder)
-    : Exception($"{name} was removed from the cluster; its data in {dataFolder} can be deleted");

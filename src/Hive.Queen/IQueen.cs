@@ -74,6 +74,12 @@ public sealed record QueenStatus(
     /// <inheritdoc cref="MemberReport.SeesCopy"/>
     public bool SeesCopy { get; init; }
 
+    /// <inheritdoc cref="MemberReport.RefusesPeer"/>
+    public bool RefusesPeer { get; init; }
+
+    /// <inheritdoc cref="MemberReport.SeesRivalHistory"/>
+    public bool SeesRivalHistory { get; init; }
+
     /// <inheritdoc cref="MemberReport.IsStalled"/>
     public bool IsStalled { get; init; }
 
@@ -132,6 +138,8 @@ public sealed record QueenStatus(
         IsRebuilding = IsRebuilding,
         IsStalled = IsStalled,
         SeesCopy = SeesCopy,
+        RefusesPeer = RefusesPeer,
+        SeesRivalHistory = SeesRivalHistory,
         KeepsDivergedFiles = KeepsDivergedFiles,
     };
 }

@@ -25,6 +25,9 @@ public sealed record QueenOptions
 
     public required ClusterId Cluster { get; init; }
 
+    /// <summary>What a cluster has in common with each restore of its backups, which gets a new id. Null: nothing.</summary>
+    public ClusterId? Family { get; init; }
+
     /// <summary>The id of this member.</summary>
     public required MemberId Self { get; init; }
 
@@ -115,14 +118,16 @@ public sealed record QueenOptions
     public Action<Exception> Failed { get; init; } = _ => { };
 
     /// <summary>
-    /// Called once if this member was removed from the cluster. It has stopped taking part. The
-    /// process should exit.
+    /// Called once if this member was removed from the cluster, or left out by a recovery. It has
+    /// stopped taking part. The process should exit.
     /// </summary>
-    public Action Removed { get; init; } = () => { };
+    public Action<QueenDismissedException> Removed { get; init; } = _ => { };
 
     public IFaultPoints Faults { get; init; } = FaultPoint.None;
 
     internal JournalIdentity Identity => new(Cluster, Self);
+
+    internal string ShownName => Name.Length > 0 ? Name : $"member {Self}";
 
     internal string MarkPath => Mark?.Shown ?? "the file `mark` in it";
 

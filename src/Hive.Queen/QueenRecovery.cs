@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Histories;
 using Hive.Journal;
 using Hive.Queen.Archive;
 using Hive.Queen.Core;
@@ -42,17 +43,18 @@ public static class QueenRecovery
 
     /// <summary>
     /// Makes this member the only one of its cluster, in one durable write. It must not be running.
-    /// Never start the other members again with their old directories, because they would form a
-    /// second cluster. Add new members afterwards.
+    /// That begins an epoch, so the other members stop when they reach this one. Add new members
+    /// afterwards.
     /// </summary>
     /// <exception cref="QueenStartException">Its directory holds no state, none that can be opened,
     /// or has no space for the recovery.</exception>
     public static RecoveryPlan KeepOnly(QueenOptions options, WallTime now)
     {
         using QueenStorage storage = Open(options);
-        (RecoveryPlan plan, Member self, Stamp last) = Survey(storage, options, now);
+        (RecoveryPlan plan, Member self, Stamp last, ClusterEpoch known) = Survey(storage, options, now);
         bool made = Raft.Membership.TryCreate([self with { Kind = MemberKind.Voter, Outgoing = false }], out Raft.Membership alone);
         Invariant.Check(made);
+        alone = alone.InEpoch(known.Next(now));
         Journal.Journal journal = storage.Journal;
         // Use a new term. So an entry that a lost leader made at this index can never be mistaken for this one.
         Term term = journal.HardState.Term.Next;
@@ -63,10 +65,14 @@ public static class QueenRecovery
             RevisionAdvance.Encode(options.Self, plan.GoesOnAt)));
         batch.SetHardState(new Journal.HardState(term, options.Self));
         if (journal.Damage is not null) batch.MarkRepaired();
-        bool written = journal.Write(batch) == DiskStatus.Ok && storage.Mark.SetCondemned(false) == DiskStatus.Ok
+        // A roster from before a loss may be beyond this log, and must still get the epoch.
+        storage.Roster.Continue(default);
+        bool written = storage.AllowLevelOf(alone) == DiskStatus.Ok
+            && journal.Write(batch) == DiskStatus.Ok && storage.Mark.SetCondemned(false) == DiskStatus.Ok
             && storage.Mark.Set(MemberMemory.Intact) == DiskStatus.Ok
             && storage.Roster.Advance(new KnownMembers(new EntryId(membershipAt, term), alone)) == DiskStatus.Ok;
         if (!written) throw new QueenStartException("no space on the disk for the recovery");
+        DismissalFile.Delete(options.Disk);
         return plan;
     }
 
@@ -77,7 +83,8 @@ public static class QueenRecovery
         return QueenStorage.OpenRemains(options);
     }
 
-    private static (RecoveryPlan Plan, Member Self, Stamp Last) Survey(QueenStorage storage, QueenOptions options, WallTime now)
+    private static (RecoveryPlan Plan, Member Self, Stamp Last, ClusterEpoch LatestEpoch) Survey(
+        QueenStorage storage, QueenOptions options, WallTime now)
     {
         Journal.Journal journal = storage.Journal;
         Raft.Membership newest = storage.Metadata.Membership;
@@ -102,7 +109,8 @@ public static class QueenRecovery
         var plan = new RecoveryPlan(
             journal.LastIndex, lastTerm, last.Wall, revision, RevisionAdvance.Past(revision, last.Wall, now),
             [.. MemberAttributes.Describe(known).Where(m => m.Id != options.Self)], damage);
-        return (plan, self, last);
+        ClusterEpoch[] epochs = [newest.Epoch, storage.RememberedEpoch, DismissalFile.Read(options.Disk)?.LaterEpoch ?? default];
+        return (plan, self, last, epochs.Max());
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Hive.Histories;
 using Hive.Journal;
 using Hive.Queen.Storage;
 using Hive.Raft;
@@ -30,14 +31,15 @@ public static class QueenRestore
     /// </summary>
     /// <param name="options">The options with which the member will be started.
     /// <see cref="QueenOptions.InitialMembers"/> are the members of the new cluster.</param>
+    /// <param name="epoch">The same on each member.</param>
     /// <exception cref="QueenStartException">There is already a state, or not enough space.</exception>
-    public static void Place(QueenOptions options, StoreSnapshot state)
+    public static void Place(QueenOptions options, StoreSnapshot state, ClusterEpoch epoch = default)
     {
         if (options.Disk.List("journal").Count > 0 || options.Disk.List("snapshots").Count > 0)
         {
             throw new QueenStartException("this directory already contains data of a queen");
         }
-        Raft.Membership membership = options.Genesis();
+        Raft.Membership membership = options.Genesis().InEpoch(epoch);
         var snapshots = new SnapshotFiles(options.Disk, new JournalIdentity(options.Cluster, options.Self),
             options.JournalLimits, options.Faults);
         var position = new LogPosition(state.AppliedIndex, state.AppliedTerm);

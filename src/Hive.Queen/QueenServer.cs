@@ -58,8 +58,9 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
         _incarnation = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
         _snapshots = new SnapshotTask(storage.Snapshots, options, Report, Fail, _stopping.Token);
         _peers = new PeerNetwork(options, Metrics.Peers, storage.Snapshots, FileOf, Report, Add, TakeTurns) { Serve = ChangeHereAsync };
-        _comparison = new StateComparison(options, storage.Store, MembershipToCompare, _peers.SendDigest, Condemn);
+        _comparison = new StateComparison(options, storage.Store, MembershipToCompare, _peers.SendDigest, Condemn, TimeProvider.System);
         _peers.Settled = () => _loop!.View.Settled;
+        _peers.Epoch = () => _loop?.View.Epoch ?? default;
         _peers.TakeDigest = _comparison.Take;
         _space = new SpaceGuard(options, storage.Store, () => _members.Of(_loop!.View.Membership), () => _callers.Count,
             (command, isBrief, cancellation) => ProposeAsync(command, leaderOnly: false, isBrief, cancellation));
@@ -81,6 +82,7 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     /// runs, even if there is no leader yet.
     /// </summary>
     /// <exception cref="QueenStartException">It cannot be started; the message explains why.</exception>
+    /// <exception cref="QueenDismissedException">The cluster has gone on without this member.</exception>
     public static async Task<QueenServer> StartAsync(QueenOptions options, CancellationToken cancellation = default)
     {
         options = options.FitToDisk();
@@ -137,7 +139,11 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
                 _options.Self, _options.Cluster, view.Leader, view.Term, view.Committed, store.AppliedIndex, store.Revision,
                 view.Membership.IsLearner(_options.Self), store.Bytes.TotalBytes, members, errors.ToImmutable())
             {
-                Warnings = MoveText.Describe(view.Moves, members).AddRange(_comparison.Warnings),
+                Warnings = MoveText.Describe(view.Moves, members).AddRange(_comparison.Warnings)
+                    .AddRange(view.RefusedPeers.Select(peer => HistoryText.Describe(peer, members))),
+                Epoch = view.Epoch,
+                RefusesPeer = !view.RefusedPeers.IsEmpty,
+                SeesRivalHistory = view.RefusedPeers.Any(peer => peer.Standing is PeerStanding.Forked or PeerStanding.Rival),
                 IsStalled = stall.IsFault,
                 SeesCopy = view.Moves.Copies is [_, ..],
                 KeepsDivergedFiles = _comparison.KeepsDivergedFiles,
@@ -440,7 +446,8 @@ public sealed class QueenServer : IQueen, IAsyncDisposable
     {
         try
         {
-            if (_storage.Mark.SetCondemned(true) != DiskStatus.Ok) throw new IOException("the disk is full");
+            string writes = HistoryText.KeptWrites(difference.PartedAt, _storage.Store.LastStamp.Wall);
+            if (DivergedFiles.Condemn(_options.Disk, _storage.Mark, writes) != DiskStatus.Ok) throw new IOException("the disk is full");
         }
         catch (IOException error)
         {

@@ -26,6 +26,7 @@ internal sealed class RaftCore
         Clock.Anchor(Log.LastStamp);
         Promise = new VoterLease(options);
         PreVoteTurns = new PreVoteTurns(this);
+        Histories = new HistoryGate(this);
         Role = new FollowerRole(this);
         // A snapshot can become durable before the term of the leader that sent it. After a crash in between, the log is ahead
         // of the stored term. This member has not voted in that newer term.
@@ -40,6 +41,7 @@ internal sealed class RaftCore
     public LogClock Clock { get; } = new();
     public VoterLease Promise { get; }
     public PreVoteTurns PreVoteTurns { get; }
+    public HistoryGate Histories { get; }
     public MoveRules Moves { get; }
     public Router Router { get; }
     public Outbox Outbox { get; }
@@ -113,7 +115,8 @@ internal sealed class RaftCore
     /// follow. It must then lead until its removal is committed, without counting itself (thesis
     /// §4.2.2).
     /// </summary>
-    public bool Promotable => Log.Memberships.IsVoterSince(Log.Commit, Self) && !Log.IsInstalling && IsWhole && !Addresses.IsSuspended(Self);
+    public bool Promotable => Log.Memberships.IsVoterSince(Log.Commit, Self) && !Log.IsInstalling && IsWhole && !Addresses.IsSuspended(Self)
+        && Histories.Dismissal is null;
 
     /// <summary>
     /// True while the leader is believed to be alive. Voters then refuse to depose it (thesis
@@ -172,6 +175,7 @@ internal sealed class RaftCore
     {
         TickRole();
         PreVoteTurns.Tick();
+        Histories.Tick();
         Repair?.Tick();
         Rebuild?.Tick();
         Log.EvictOld(Clock.Now.Log);
@@ -222,6 +226,12 @@ internal sealed class RaftCore
         Leader = leader;
         Role = new FollowerRole(this);
     }
+
+    /// <summary>
+    /// Ends a term that has two histories, which takes a member that went back in time. The answers of
+    /// this member then depose its leaders, and the next election compares the histories.
+    /// </summary>
+    public void AbandonTerm() => BecomeFollower(Term.Next, MemberId.None);
 
     /// <summary>Accepts the leader of this term.</summary>
     public void Follow(MemberId leader)
@@ -275,6 +285,7 @@ internal sealed class RaftCore
         if (!Promotable || (!transfer && StandsByLeader)) return;
         Role.Leave();
         Leader = MemberId.None;
+        Histories.Announce();
         if (Options.PreVote && !transfer)
         {
             Timer.Reset();

@@ -46,4 +46,6 @@ internal enum RaftMutant : byte
     RecallSparesOneMember,
     RecallForgetsFloor,
     RecallIgnoresRoster,
+    HistoriesAreNotCompared,
+    SoleVoterNeverYields,
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Histories;
 
 namespace Hive.Raft;
 
@@ -87,8 +88,23 @@ public sealed class RaftNode
     /// <summary>True while this member is being moved, and counts in no quorum.</summary>
     public bool IsSuspended => _core.Addresses.IsSuspended(Self);
 
-    /// <inheritdoc cref="ConflictWatch.Contradicted"/>
-    public EntryId? Contradicted => _conflicts.Contradicted;
+    /// <summary>
+    /// Set if the leader's history lacks entries that this member knows to be committed: the newest
+    /// committed entry. The member then takes no more messages, and the shell must keep its files.
+    /// </summary>
+    public EntryId? Contradicted => _core.Histories.ReplacedAfter is null ? _conflicts.Contradicted : Settled.Id;
+
+    /// <summary>With <see cref="Contradicted"/>: the time of the last entry that the leader has too. Zero if that is unknown.</summary>
+    public WallTime ContradictedAfter => _core.Histories.ReplacedAfter ?? default;
+
+    /// <inheritdoc cref="HistoryGate.Dismissal"/>
+    public Dismissal? Dismissal => _core.Histories.Dismissal;
+
+    /// <inheritdoc cref="HistoryGate.Refused"/>
+    public ImmutableArray<RefusedPeer> RefusedPeers => _core.Histories.Refused;
+
+    /// <inheritdoc cref="HistoryGate.Epoch"/>
+    public ClusterEpoch Epoch => _core.Histories.Epoch;
 
     /// <inheritdoc cref="ConflictWatch.Settled"/>
     public SettledEntry Settled => _conflicts.Settled;
@@ -122,6 +138,12 @@ public sealed class RaftNode
     public void Step(RaftMessage message, string? origin = null)
     {
         if (message.To != Self || message.From == Self) return;
+        if (!_core.Histories.Admit(message, origin)) return;
+        if (message is HistoryReport report)
+        {
+            if (_core.Histories.Take(report, origin) is { } held) Step(held, origin);
+            return;
+        }
         _core.Router.Hear(message, origin);
         _core.Rebuild?.Hear(message);
         if (!TermRules.Admit(_core, message) || !_conflicts.Admit(message)) return;
@@ -160,6 +182,12 @@ public sealed class RaftNode
     /// forwarded.
     /// </summary>
     public ProposeResult Propose(ReadOnlyMemory<byte> payload, ulong tag) => _core.Role.Propose(payload, tag);
+
+    /// <summary>Reports that a member was restored into a later epoch. It has another cluster id, so it can send no message.</summary>
+    public void Supersede(ClusterEpoch later)
+    {
+        if (IsWhole && later > Epoch) _core.Histories.Dismiss(new Dismissal(later, HasOwnWrites: false));
+    }
 
     /// <summary>Sends a message about sessions with the next Ready. It does not wait for the disk.</summary>
     public void Send(RenewalMessage message) => _core.Outbox.Send(message);

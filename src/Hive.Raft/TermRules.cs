@@ -11,7 +11,7 @@ internal static class TermRules
     public static bool Admit(RaftCore core, RaftMessage message)
     {
         if (message.Term == Term.Zero) return true;
-        if (IsOfAnotherHistory(core, message)) return false;
+        if (IsOfSecondLeader(core, message)) core.AbandonTerm();
         if (message.Term < core.Term)
         {
             AnswerOlder(core, message);
@@ -37,14 +37,10 @@ internal static class TermRules
         }
     }
 
-    /// <summary>
-    /// No other leader can exist beside an only voter that leads. A stranger that says otherwise was
-    /// left out by a recovery, and must not replace the recovered log. A member that was just removed
-    /// may still answer.
-    /// </summary>
-    private static bool IsOfAnotherHistory(RaftCore core, RaftMessage message) =>
-        core.Role is not FollowerRole && core.Membership.IsSoleVoter(core.Self) && core.Membership.Find(message.From) is null
-        && !(message is AppendResponse or HeartbeatResponse && message.Term == core.Term);
+    /// <summary>A term has two leaders if a member that went back in time has voted again.</summary>
+    private static bool IsOfSecondLeader(RaftCore core, RaftMessage message) =>
+        message.Term == core.Term && message.From != core.Leader && !core.Leader.IsNone
+        && message is AppendRequest or Heartbeat or InstallSnapshot;
 
     /// <summary>
     /// Answers a message of an older term, so that its sender learns the newer term. Without this,

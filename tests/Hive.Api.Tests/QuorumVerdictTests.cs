@@ -20,6 +20,7 @@ public sealed class QuorumVerdictTests
     [InlineData("LFS", "degraded", "2 of 3 queens work: one more failure stops the cluster.")]
     [InlineData("LSS", "down", "No majority: 1 of 3 queens advances, and it takes 2. Nothing can be changed.")]
     [InlineData("NNN", "down", "No leader: 3 of 3 queens answer, but no majority has elected one. Nothing can be changed.")]
+    [InlineData("LLF", "failing", "2 queens lead, and each acknowledges writes that the others lack.")]
     public void Verdict_counts_the_voters_that_work(string members, string level, string text) =>
         Assert.Equal(new QuorumVerdict(level, text), QuorumVerdict.Of(Seen(members)));
 
@@ -28,6 +29,15 @@ public sealed class QuorumVerdictTests
     {
         Assert.Equal(QuorumVerdict.Failing, QuorumVerdict.Of(Seen("LFF"), isStoreFull: true).Level);
         Assert.Equal(QuorumVerdict.Failing, QuorumVerdict.Of(Seen("LFF"), statesDiffer: true).Level);
+    }
+
+    [Fact]
+    public void Refused_queen_is_never_healthy()
+    {
+        QueenSighting leader = Seen("L")[0] with { RefusesPeer = true };
+
+        Assert.Equal(QuorumVerdict.Degraded, QuorumVerdict.Of([leader]).Level);
+        Assert.Equal(QuorumVerdict.Failing, QuorumVerdict.Of([leader with { SeesRivalHistory = true }]).Level);
     }
 
     [Fact]

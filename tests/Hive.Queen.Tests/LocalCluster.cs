@@ -114,7 +114,7 @@ internal sealed class LocalCluster : IAsyncDisposable
             RaftLimits = new RaftLimits { CacheBytes = _cacheBytes },
             Tls = _tls,
             Log = (level, line) => Lines.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} {at + 1} {level} {line}"),
-            Removed = () => Lines.Enqueue($"{at + 1} REMOVED"),
+            Removed = _ => Lines.Enqueue($"{at + 1} REMOVED"),
             Failed = error => Lines.Enqueue($"{at + 1} FAILED {error}"),
         }));
     }

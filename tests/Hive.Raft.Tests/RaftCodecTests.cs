@@ -65,6 +65,9 @@ public class RaftCodecTests
         yield return new RecallResponse(One, Two, 7, MemberMemory.Intact, new Term(9), Two, id, id,
             Membership.Of(1, 2, 3))
         { MayLead = true };
+        Membership recovered = SomeMembership().InEpoch(new Histories.ClusterEpoch(Stamp.Wall.Ticks));
+        var log = new LogSummary(term, Two, TermHistory.Of(snapshot), index + 9, index + 2, recovered, index);
+        yield return new HistoryReport(One, Two, log, WantsAnswer: true);
     }
 
     private static byte[] Bytes(RaftMessage message)

@@ -333,7 +333,7 @@ public class RebuildTests
         StillCluster cluster = Committed(1);
         cluster.Step(1, new AppendRequest(new MemberId(3), new MemberId(1), new Term(9), LogIndex.Zero, Term.Zero, [], LogIndex.Zero));
         Assert.Equal((RaftRole.Leader, new Term(1)), (cluster[1].Node.Role, cluster[1].Node.Term));
-        Assert.Empty(cluster.Wire);
+        Assert.IsType<HistoryReport>(Assert.Single(cluster.Wire));
     }
 
     [Fact]

@@ -69,6 +69,11 @@ internal sealed class Cluster : IMemberWatcher
         }
     }
 
+    /// <summary>If set, machines may go back in time. It then gets the applied entries in place of the checkers of one log.</summary>
+    public Action<SimMember, Entry, ReadOnlyMemory<byte>>? ForkWatcher { get; set; }
+
+    bool IMemberWatcher.AllowsForks => ForkWatcher is not null;
+
     /// <summary>Called when a member has started.</summary>
     public event Action<SimMember>? CameUp;
 
@@ -239,7 +244,7 @@ internal sealed class Cluster : IMemberWatcher
 
     void IMemberWatcher.Ready(SimMember member, Ready ready)
     {
-        _consensus.Ready(member, ready);
+        if (ForkWatcher is null) _consensus.Ready(member, ready);
         TellOfLeaders(member, ready);
         bool votes = ready.SendAfterPersist.Any(m => m is VoteResponse { Granted: true });
         // A crash does the most harm just after a member made a promise.
@@ -260,10 +265,16 @@ internal sealed class Cluster : IMemberWatcher
         if (!ready.Committed.IsEmpty && _newlyElected.Remove(member.Id)) FirstCommitted?.Invoke(member);
     }
 
-    void IMemberWatcher.Applied(SimMember member, Entry entry, ProposalHeader header, ReadOnlyMemory<byte> command, ApplyResult result) =>
-        _committed.Applied(member, entry, header, command, result);
+    void IMemberWatcher.Applied(SimMember member, Entry entry, ProposalHeader header, ReadOnlyMemory<byte> command, ApplyResult result)
+    {
+        if (ForkWatcher is { } watcher) watcher(member, entry, command);
+        else _committed.Applied(member, entry, header, command, result);
+    }
 
     void IMemberWatcher.Batched(ProposalHeader batch, IReadOnlyList<ProposalHeader> proposals) => _committed.Batched(batch, proposals);
 
-    void IMemberWatcher.Installed(SimMember member, LogIndex index) => _committed.Installed(member, index);
+    void IMemberWatcher.Installed(SimMember member, LogIndex index)
+    {
+        if (ForkWatcher is null) _committed.Installed(member, index);
+    }
 }

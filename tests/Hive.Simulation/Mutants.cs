@@ -77,6 +77,10 @@ internal enum Mutant
     UnstartedMemberMustConsent,
     RelocationByMajority,
 
+    // In the comparison of histories.
+    HistoriesAreNotCompared,
+    SoleVoterNeverYields,
+
     // In read leases.
     LeaseKeptThroughTransfer,
     LeaseFromReceipt,
@@ -177,6 +181,7 @@ internal static class Mutations
     {
         >= Mutant.ElectionIgnoresDisks and <= Mutant.LateReadAnswerDropped => Scenario.Slow,
         >= Mutant.FirstCallerIsMember and <= Mutant.RelocationByMajority => Scenario.Moves,
+        Mutant.HistoriesAreNotCompared or Mutant.SoleVoterNeverYields => Scenario.Returns,
         Mutant.StallGoesUnnoticed => Scenario.Stalls,
         >= Mutant.SessionsExpireByLogTime and <= Mutant.NewLeaderShortensSessions => Scenario.Sessions,
         >= Mutant.FencedWriterSurvives => Scenario.Standby,

@@ -159,7 +159,8 @@ internal sealed class QueensRun : IRun
         {
             var machine = _cluster.FindAt(member);
             Violation.Unless(machine is not null, "moved-member-returns", () => $"no machine is member {member.Id}\n{Describe()}");
-            if (machine!.IsRetired) continue;
+            Violation.Unless(machine!.Dismissal is null, "only-former-member-is-dismissed", () => $"member {member.Id}\n{Describe()}");
+            if (machine.IsRetired) continue;
             bool caughtUp = machine.IsUp && machine.Store!.AppliedIndex == _committed.LastIndex;
             Violation.Unless(caughtUp, "everyone-catches-up",
                 () => $"member {member.Id} is at {machine.Store?.AppliedIndex}, the log ends at {_committed.LastIndex}\n{Describe()}");

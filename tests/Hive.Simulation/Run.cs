@@ -26,6 +26,9 @@ internal enum Scenario
     /// <summary>The machines of <see cref="Queens"/> have addresses, and are copied and moved.</summary>
     Moves,
 
+    /// <summary>The machines of <see cref="Queens"/> go back in time, and the owner recovers the cluster.</summary>
+    Returns,
+
     /// <summary>The cluster of <see cref="Pods"/> runs a database on volumes of the class <c>standby</c>.</summary>
     Standby,
 }
@@ -86,6 +89,7 @@ internal static class Run
             Scenario.Sessions => new Renewals.SessionsRun(options),
             Scenario.Pods => new PodsRun(options),
             Scenario.Standby => new Failovers.StandbyRun(options),
+            Scenario.Returns => new Returns.ReturnsRun(options),
             Scenario.Stalls => new StallsRun(options),
             _ => new QueensRun(options),
         };

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Hive.Api.Encryption;
 using Hive.Api.History;
 using Hive.Configuration;
+using Hive.Histories;
 using Hive.Platform;
 using Hive.Queen;
 using Hive.Store;
@@ -30,7 +31,9 @@ internal static class RestoredQueens
     {
         // Give the cluster a new identity, so that old members that return cannot join it.
         ClusterFile restored = cluster with { RestoredAs = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)) };
-        foreach (QueenEntry queen in restored.Queens) Place(restored, queen, state);
+        // The backup's own epoch began before its last write.
+        ClusterEpoch epoch = new ClusterEpoch(state.LastStamp.Wall.Ticks).Next(new WallTime(TimeProvider.System.GetUtcNow().UtcTicks));
+        foreach (QueenEntry queen in restored.Queens) Place(restored, queen, state, epoch);
         MemberFiles.Replace(file, restored);
         foreach (QueenEntry queen in restored.Queens)
         {
@@ -55,7 +58,7 @@ internal static class RestoredQueens
         }
     }
 
-    private static void Place(ClusterFile cluster, QueenEntry queen, KeyValueStore state)
+    private static void Place(ClusterFile cluster, QueenEntry queen, KeyValueStore state, ClusterEpoch epoch)
     {
         string unfinished = Unfinished(FolderOf(cluster, queen));
         FileTree.Delete(unfinished);
@@ -68,7 +71,7 @@ internal static class RestoredQueens
         };
         try
         {
-            QueenRestore.Place(options, state.Snapshot());
+            QueenRestore.Place(options, state.Snapshot(), epoch);
         }
         catch (QueenStartException refused)
         {

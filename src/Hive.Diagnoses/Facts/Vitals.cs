@@ -23,7 +23,8 @@ public static class Vitals
             $"{verdict} {string.Join("; ", facts.Queens.Select(queen => $"{queen.Name}: {queen.State}"))}",
             facts.SlowDisks.Count > 0 && facts.Queens.Count(queen => queen.State != QueenFacts.NotAnswering) > facts.Queens.Count / 2
                 ? $"the queens wait for slow disks: {SlowDiskFacts.Advice}. Running pods go on"
-                : "start the missing queens, or repair the network between them. Running pods go on");
+                : "start the missing queens, or repair the network between them. "
+                    + "If they are gone for good, `hive recover` continues from one queen. Running pods go on");
 
     /// <summary>Returns null for a queen that works.</summary>
     public static Vital? OfQueen(QueenFacts queen)

@@ -119,6 +119,8 @@ internal sealed class QueenProbe(IQueen queen, TlsIdentity tls, ApiLimits limits
         {
             Errors = errors,
             SeesCopy = report.SeesCopy,
+            RefusesPeer = report.RefusesPeer,
+            SeesRivalHistory = report.SeesRivalHistory,
             KeepsDivergedFiles = report.KeepsDivergedFiles,
         };
         return new(member, seen, string.Join("; ", errors));

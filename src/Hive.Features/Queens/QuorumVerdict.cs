@@ -20,6 +20,12 @@ public sealed record QueenSighting(string Name, string State, bool IsLearner = f
     /// <inheritdoc cref="MemberReport.KeepsDivergedFiles"/>
     public bool KeepsDivergedFiles { get; init; }
 
+    /// <inheritdoc cref="MemberReport.RefusesPeer"/>
+    public bool RefusesPeer { get; init; }
+
+    /// <inheritdoc cref="MemberReport.SeesRivalHistory"/>
+    public bool SeesRivalHistory { get; init; }
+
     /// <summary>The state of a member that has answered.</summary>
     public static string StateOf(bool hasLeader, bool leads, bool isLearner, MemberReport report)
     {
@@ -69,10 +75,14 @@ public sealed record QuorumVerdict(string Level, string Text)
             (false, 0) => $"{Count(working, all, "work")}: one more failure stops the cluster.",
             (false, _) => $"{Count(working, all, "work")}: {spare} more may fail.",
         };
+        int leaders = members.Count(member => member.State == QueenSighting.Leader);
+        if (leaders > 1) return new(Failing, $"{leaders} queens lead, and each acknowledges writes that the others lack.");
+        if (members.Any(member => member.SeesRivalHistory)) return new(Failing, "The queens have different histories.");
         if (statesDiffer) return new(Failing, $"The states of the queens differ. {text}");
         if (isStoreFull) return new(Failing, $"The store is full and refuses writes that need more space. {text}");
         if (members.Any(member => member.KeepsDivergedFiles)) return new(Degraded, $"{text} Acknowledged writes may be lost.");
         if (members.Any(member => member.SeesCopy)) return new(Degraded, $"{text} Two machines claim to be the same queen.");
+        if (members.Any(member => member.RefusesPeer)) return new(Degraded, $"{text} A former queen has called, and is refused.");
         if (working < all) return new(Degraded, text);
         return members.All(member => member.Answers) ? new(Healthy, text) : new(Degraded, $"{text} A joining queen does not answer.");
     }

@@ -53,6 +53,10 @@ internal static class EtcdMemberHost
             if (known is not null && flags.IsOn("force-new-cluster")) ForcedCluster.Recover(options, log);
             await store.StartAsync(options, server, lifetime.Stop);
         }
+        catch (QueenDismissedException dismissed)
+        {
+            return Serving.Leave(name, dismissed, loggers);
+        }
         catch (QueenStartException refused)
         {
             throw new UsageException($"{name} cannot start: {refused.Message}");

@@ -43,9 +43,10 @@ public static class FormatTable
         .. Of(FormatFamily.Message, FormatLevel.Rebuild, 21, "RecallRequest", "RecallResponse"),
         .. Of(FormatFamily.Message, FormatLevel.Sessions, 23, "LagReport", "AddressedPreVoteRequest", "AddressedVoteRequest"),
         .. Of(FormatFamily.Message, FormatLevel.Sessions, 26, "RenewalRequest", "RenewalResponse", "InstallSnapshotWithTerms"),
-        .. Of(FormatFamily.Message, FormatLevel.Histories, 29, "LeaseRequest", "LeaseResponse"),
+        .. Of(FormatFamily.Message, FormatLevel.Histories, 29, "LeaseRequest", "LeaseResponse", "HistoryReport"),
         .. Of(FormatFamily.PeerFrame, FormatLevel.First, 1, "Hello", "Welcome", "Message", "SnapshotBegin", "SnapshotChunk",
             "SnapshotEnd", "Request", "Response", "Digest"),
+        .. Of(FormatFamily.PeerFrame, FormatLevel.Histories, 10, "Successor"),
     ];
 
     private static readonly FormatLevel?[] Levels = Index();

@@ -41,6 +41,12 @@ public sealed record MemberReport
     /// <summary>The member knows of two machines that claim to be the same queen.</summary>
     public bool SeesCopy { get; init; }
 
+    /// <summary>The member refuses a queen that was removed or left out, or that has another history.</summary>
+    public bool RefusesPeer { get; init; }
+
+    /// <summary>A running queen has committed writes that this member lacks, and the reverse.</summary>
+    public bool SeesRivalHistory { get; init; }
+
     /// <summary>The member keeps files with a history that the cluster has replaced.</summary>
     public bool KeepsDivergedFiles { get; init; }
 

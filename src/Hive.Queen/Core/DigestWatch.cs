@@ -37,6 +37,13 @@ internal sealed class DigestWatch
     /// <summary>The number of other members whose state has been compared with this member's.</summary>
     public int Compared => _latest.Count;
 
+    /// <summary>
+    /// True if all members compare their states after this entry. The first entry of a term is one, because
+    /// a member that resumed with its memory may have filled an earlier term with other entries.
+    /// </summary>
+    public static bool IsCheckpoint(Raft.Entry entry, QueenLimits limits) =>
+        entry.Kind == Raft.EntryKind.Empty || entry.Index.Value % (ulong)limits.DigestEveryEntries == 0;
+
     /// <summary>A member's digest after an entry. Null if it is not known.</summary>
     public ulong? Find(MemberId member, LogIndex index) =>
         _seen.TryGetValue(index, out var at) && at.TryGetValue(member, out ulong value) ? value : null;

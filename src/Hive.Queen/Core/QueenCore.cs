@@ -260,6 +260,9 @@ public sealed class QueenCore
             case QueenInput.SnapshotSent sent:
                 _raft.ReportSnapshot(sent.To, sent.Delivered);
                 break;
+            case QueenInput.Superseded superseded:
+                _raft.Supersede(superseded.Epoch);
+                break;
             case QueenInput.PeerLost lost:
                 _raft.ReportUnreachable(lost.Peer);
                 _deadLeader.Lost(lost.Peer);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Histories;
 using Hive.Raft;
 using Hive.Store;
 
@@ -67,6 +68,9 @@ public abstract record QueenInput
 
     /// <summary>The connection to a member broke.</summary>
     public sealed record PeerLost(MemberId Peer) : QueenInput;
+
+    /// <inheritdoc cref="RaftNode.Supersede"/>
+    public sealed record Superseded(ClusterEpoch Epoch) : QueenInput;
 }
 
 /// <summary>The result of applying a run of entries.</summary>

@@ -30,7 +30,10 @@ internal sealed class PeerAddressCodec : IAddressCodec
     {
         var attributes = MemberAttributes.Decode(member.Attributes);
         string? address = attributes.PeerUrls.IsEmpty ? null : Normalize(attributes.PeerUrls[0]);
-        return new MemberPlace(address, attributes.IsMoving, attributes.Entries >= (byte)FormatLevel.Sessions);
+        return new MemberPlace(address, attributes.IsMoving, attributes.Entries >= (byte)FormatLevel.Sessions)
+        {
+            ComparesHistories = attributes.Entries == 0 ? null : attributes.Entries >= (byte)FormatLevel.Histories,
+        };
     }
 
     public Member WithAddress(Member member, string address) => AddressOf(member) == address

@@ -19,6 +19,7 @@ internal enum PeerFrameKind : byte
     Request = 7,
     Response = 8,
     Digest = 9,
+    Successor = 10,
 }
 
 /// <summary>
@@ -56,6 +57,9 @@ internal static class PeerFrame
         output.Write(payload);
         End(output, start, kind);
     }
+
+    /// <summary>The kind that a header states. Only <see cref="TryRead"/> checks it.</summary>
+    public static PeerFrameKind KindOf(ReadOnlySpan<byte> header) => (PeerFrameKind)header[4];
 
     /// <summary>
     /// Takes one frame from the received bytes. If it is incomplete, returns false without an

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Hive.Histories;
 using Hive.Raft;
 
 namespace Hive.Queen.Peers;
@@ -10,6 +11,9 @@ internal interface IPeerEvents
 {
     void PeerLost(MemberId peer);
     void SnapshotSent(MemberId peer, bool delivered);
+
+    /// <summary>The called member was restored from a backup of this cluster.</summary>
+    void Superseded(ClusterEpoch epoch);
 
     /// <summary>
     /// Writes a snapshot's frames by calling <paramref name="write"/>. False if the file no longer
@@ -97,7 +101,7 @@ internal sealed class PeerLink : IAsyncDisposable
             handshake.CancelAfter(_options.Limits.PeerHandshake);
             if (!PeerTransport.TryParse(address, out string host, out int port)) throw new IOException($"'{address}' is not an address");
             await using Stream stream = await _transport.CallAsync(host, port, handshake.Token);
-            await GreetAsync(stream, _hello, handshake.Token);
+            await GreetAsync(stream, handshake.Token);
             connected = IsConnected = true;
             _lastError = null;
             using var broken = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
@@ -138,18 +142,25 @@ internal sealed class PeerLink : IAsyncDisposable
         _options.Log(QueenLogLevel.Information, $"no connection to member {_hello.To} at {address} ({_hello.Lane}): {reason}");
     }
 
-    private static async Task GreetAsync(Stream stream, PeerHello hello, CancellationToken cancellation)
+    private async Task GreetAsync(Stream stream, CancellationToken cancellation)
     {
         var output = new ArrayBufferWriter<byte>();
-        PeerFrame.Write(output, PeerFrameKind.Hello, hello.Encode());
+        PeerFrame.Write(output, PeerFrameKind.Hello, _hello.Encode());
         await stream.WriteAsync(output.WrittenMemory, cancellation);
-        byte[] welcome = new byte[PeerFrame.HeaderBytes];
-        await stream.ReadExactlyAsync(welcome, cancellation);
-        var sequence = new ReadOnlySequence<byte>(welcome);
-        if (!PeerFrame.TryRead(ref sequence, 0, out PeerFrameKind kind, out _, out string? error) || kind != PeerFrameKind.Welcome)
+        byte[] answer = new byte[PeerFrame.HeaderBytes + SuccessorNotice.Bytes];
+        await stream.ReadExactlyAsync(answer.AsMemory(..PeerFrame.HeaderBytes), cancellation);
+        if (PeerFrame.KindOf(answer) == PeerFrameKind.Successor)
+        {
+            await stream.ReadExactlyAsync(answer.AsMemory(PeerFrame.HeaderBytes..), cancellation);
+        }
+        var sequence = new ReadOnlySequence<byte>(answer);
+        if (!PeerFrame.TryRead(ref sequence, SuccessorNotice.Bytes, out PeerFrameKind kind, out byte[] payload, out string? error))
         {
             throw new IOException(error ?? "not welcome");
         }
+        if (kind == PeerFrameKind.Welcome) return;
+        if (SuccessorNotice.Decode(payload) is { } notice && notice.Family == _options.Family) _events.Superseded(notice.Epoch);
+        throw new IOException("not welcome");
     }
 
     /// <summary>

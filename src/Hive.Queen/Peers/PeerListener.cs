@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Hive.Histories;
 using Hive.Platform;
 
 namespace Hive.Queen.Peers;
@@ -46,6 +47,9 @@ internal sealed class PeerListener : IAsyncDisposable
 
     /// <summary>The listening address. Contains the actual port if 0 was requested.</summary>
     public IPEndPoint EndPoint { get; }
+
+    /// <summary>The epoch of this member.</summary>
+    public Func<ClusterEpoch> Epoch { get; init; } = () => default;
 
     public async ValueTask DisposeAsync()
     {
@@ -127,6 +131,7 @@ internal sealed class PeerListener : IAsyncDisposable
             if (Unacceptable(hello) is { } reason)
             {
                 Refuse(remote, reason);
+                TellOfRestore(stream, hello);
                 return;
             }
             using IPeerReceiver receiver = _receive(hello);
@@ -150,6 +155,17 @@ internal sealed class PeerListener : IAsyncDisposable
             accepted.Dispose();
             lock (_gate) _connections.Remove(connection);
         }
+    }
+
+    /// <summary>A restore keeps the member's id, so a queen that it has left out calls this member by that id.</summary>
+    private void TellOfRestore(Stream stream, in PeerHello hello)
+    {
+        bool mayBeLeftOut = hello.Cluster != _options.Cluster && hello.To == _options.Self;
+        ClusterEpoch epoch = Epoch();
+        if (!mayBeLeftOut || epoch == default || _options.Family is not { } family) return;
+        var notice = new ArrayBufferWriter<byte>();
+        PeerFrame.Write(notice, PeerFrameKind.Successor, new SuccessorNotice(family, epoch).Encode());
+        stream.Write(notice.WrittenSpan);
     }
 
     private void Refuse(IPEndPoint? remote, string reason) => Tell(QueenLogLevel.Warning, remote, "closed", reason);

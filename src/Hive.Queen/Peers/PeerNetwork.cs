@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
+using Hive.Histories;
 using Hive.Journal;
 using Hive.Queen.Core;
 using Hive.Queen.Shell;
@@ -70,7 +71,10 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
         _temporary = new TemporaryLinks<Peer>(Open, Close, options.Limits.TemporaryLinkIdle, TimeProvider.System);
         if (options.PeerListen is { } endPoint)
         {
-            _listener = new PeerListener(endPoint, _transport, options, traffic, hello => new Receiver(this, hello));
+            _listener = new PeerListener(endPoint, _transport, options, traffic, hello => new Receiver(this, hello))
+            {
+                Epoch = () => Epoch(),
+            };
         }
     }
 
@@ -181,6 +185,9 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     /// <inheritdoc cref="RaftNode.Settled"/>
     public Func<SettledEntry> Settled { get; set; } = () => default;
 
+    /// <inheritdoc cref="RaftNode.Epoch"/>
+    public Func<ClusterEpoch> Epoch { get; set; } = () => default;
+
     /// <summary>Sends the digest of this member's state to one member, or to all if <paramref name="to"/> is none.</summary>
     public void SendDigest(MemberId to, StateDigest digest)
     {
@@ -228,6 +235,8 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
     }
 
     public void PeerLost(MemberId peer) => _report(new QueenInput.PeerLost(peer));
+
+    public void Superseded(ClusterEpoch epoch) => _report(new QueenInput.Superseded(epoch));
 
     public void SnapshotSent(MemberId peer, bool delivered) => _report(new QueenInput.SnapshotSent(peer, delivered));
 

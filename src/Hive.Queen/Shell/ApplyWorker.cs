@@ -28,7 +28,7 @@ internal sealed class ApplyWorker(
     }
 
     private readonly EntryApplier _applier = new(store, options.Self, incarnation);
-    private readonly Action<LogIndex> _compare = comparison.Applied;
+    private readonly Action<Entry> _compare = comparison.Applied;
     private readonly Inbox<(Order Order, bool IsSmall)> _inbox = new();
 
     /// <summary>The last captured state, for the snapshot writer.</summary>

@@ -12,7 +12,7 @@ internal sealed class EntryApplier(KeyValueStore store, MemberId self, ulong inc
     private readonly List<LeaseId> _changedSessions = [];
 
     /// <param name="applied">Called after each applied entry.</param>
-    public AppliedBatch Apply(ImmutableArray<Entry> entries, Action<LogIndex>? applied = null)
+    public AppliedBatch Apply(ImmutableArray<Entry> entries, Action<Entry>? applied = null)
     {
         var own = ImmutableArray.CreateBuilder<(ulong, ApplyResult)>();
         var firsts = ImmutableArray.CreateBuilder<(Term, Revision)>();
@@ -25,7 +25,7 @@ internal sealed class EntryApplier(KeyValueStore store, MemberId self, ulong inc
             bool isOwn = header.Origin == self && header.Incarnation == incarnation;
             ApplyResult result = store.Apply(entry.Index, entry.Term, entry.Stamp, command, answersBatch: isOwn);
             _changedSessions.AddRange(store.ChangedClientSessions);
-            applied?.Invoke(entry.Index);
+            applied?.Invoke(entry);
             if (entry.Kind == EntryKind.Empty) firsts.Add((entry.Term, result.Revision));
             if (isOwn) own.Add((header.Number, result));
         }

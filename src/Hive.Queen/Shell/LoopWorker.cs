@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
+using Hive.Histories;
 using Hive.Journal;
 using Hive.Queen.Core;
 using Hive.Queen.Moves;
@@ -11,7 +13,12 @@ namespace Hive.Queen.Shell;
 internal sealed record LoopView(
     MemberId Leader, Term Term, RaftRole Role, LogIndex Committed, Stamp Now, Raft.Membership Membership,
     ElectionCounts Elections, long LeaseReads, FormatLevel Level, RebuildProgress? Rebuild, MoveReport Moves,
-    long Turns = 0, TimeSpan SlowWrite = default, SettledEntry Settled = default);
+    long Turns = 0, TimeSpan SlowWrite = default, SettledEntry Settled = default)
+{
+    public ClusterEpoch Epoch { get; init; }
+
+    public ImmutableArray<RefusedPeer> RefusedPeers { get; init; } = [];
+}
 
 /// <summary>
 /// The kind of thread that runs the loop. It determines what that thread may do afterwards.
@@ -50,10 +57,12 @@ internal sealed class LoopWorker(
     private readonly long _started = Stopwatch.GetTimestamp();
     private TimeSpan _nextTick;
     private bool _repairOrdered = journal.Damage is null && !core.Raft.IsRebuilding;
-    private bool _wasMember = core.Raft.Membership.Find(options.Self) is not null;
-    private LogIndex? _removedAt;
     private LoopView _view = new(default, core.Raft.Term, core.Raft.Role, core.Raft.CommitIndex, core.Raft.Now,
-        core.Raft.Membership, default, 0, core.Level, core.Raft.RebuildProgress, core.Moves);
+        core.Raft.Membership, default, 0, core.Level, core.Raft.RebuildProgress, core.Moves)
+    {
+        Epoch = core.Raft.Epoch,
+    };
+    private readonly HistoryLog _histories = new(core.Raft, options);
     private readonly MoveLog _moves = new(options, core.Raft.Membership);
     private readonly RebuildWatch _rebuild = new(core.Raft, options);
     private (MemberId Leader, Term Term) _lastLeader;
@@ -124,14 +133,17 @@ internal sealed class LoopWorker(
         // Process messages before time. So a member that was suspended sees its leader's messages before it concludes that the
         // leader is silent.
         foreach (QueenInput input in inputs) core.Take(input);
-        if (core.Raft.Contradicted is { } entry) throw new StateDivergedException(Storage.RebuildText.Contradicted(entry));
+        if (core.Raft.Contradicted is { } entry)
+        {
+            throw new StateDivergedException(Storage.RebuildText.Contradicted(entry)) { PartedAt = core.Raft.ContradictedAfter };
+        }
         PassTime();
         // The mark must be durable before anything that this member does as a full member.
         OrderRepairMark();
         while (core.TakeReady() is { } ready) CarryOut(ready);
         _moves.Look(core.Raft.Membership, core.Moves);
         if (_rebuild.Look(Stopwatch.GetElapsedTime(_started))) UpdatePeers();
-        TellRemoval();
+        _histories.Look();
         SayHandOver();
         watchdog.Report(core.Stall);
         Publish();
@@ -212,7 +224,7 @@ internal sealed class LoopWorker(
 
     private void CarryOut(Ready ready)
     {
-        if (ready.Membership is { } membership) TakeMembership(membership);
+        if (ready.Membership is not null) UpdatePeers();
         foreach (RaftMessage message in ready.SendNow) peers.Send(message);
         ReceivedSnapshot? received = ready.Snapshot is { } snapshot ? peers.TakeReceived(snapshot) : null;
         if (ready.Ticket is not null) journalWorker.Add(new JournalWorker.Order(ready, received, null, false));
@@ -223,29 +235,6 @@ internal sealed class LoopWorker(
 
     /// <summary>The memberships in the log of a rebuilding member are old, so it keeps the links to members that they lack.</summary>
     private void UpdatePeers() => peers.Update(core.Raft.Reach, onlyAdds: core.Raft.IsRebuilding);
-
-    private void TakeMembership(Raft.Membership membership)
-    {
-        UpdatePeers();
-        bool isMember = membership.Find(options.Self) is not null;
-        if (_wasMember && !isMember)
-        {
-            options.Log(QueenLogLevel.Warning, $"member {options.Self} was removed from the cluster");
-            _removedAt = core.Raft.LastIndex;
-        }
-        _wasMember = isMember;
-    }
-
-    /// <summary>
-    /// Reports this member's removal once the responsible entry is committed. Before that, the
-    /// removal could be undone.
-    /// </summary>
-    private void TellRemoval()
-    {
-        if (_removedAt is not { } at || _wasMember || core.Raft.CommitIndex < at) return;
-        _removedAt = null;
-        ThreadPool.QueueUserWorkItem(_ => options.Removed());
-    }
 
     private void SayHandOver()
     {
@@ -287,6 +276,10 @@ internal sealed class LoopWorker(
         Volatile.Write(ref _view, new LoopView(raft.Leader, raft.Term, raft.Role, raft.CommitIndex, raft.Now, raft.Membership, _elections
             with
         { TimeoutTicks = core.ElectionTicks }, raft.LeaseReads, core.Level, _rebuild.Progress, core.Moves, core.Turns, core.SlowWrite,
-            raft.Settled));
+            raft.Settled)
+        {
+            Epoch = raft.Epoch,
+            RefusedPeers = raft.RefusedPeers,
+        });
     }
 }

@@ -9,7 +9,11 @@ namespace Hive.Queen.Shell;
 /// <summary>
 /// This member's state differs from the state of the majority. It must not serve, vote or lead.
 /// </summary>
-public sealed class StateDivergedException(string message) : Exception(message);
+public sealed class StateDivergedException(string message) : Exception(message)
+{
+    /// <summary>The time of the last entry that the cluster has too. Zero if that is unknown.</summary>
+    public WallTime PartedAt { get; init; }
+}
 
 /// <summary>
 /// Passes digests from apply and from other members to <see cref="DigestWatch"/>, and acts on the
@@ -19,22 +23,23 @@ public sealed class StateDivergedException(string message) : Exception(message);
 /// <param name="condemn">Makes sure that this member's state is never used again, and stops the member.</param>
 internal sealed class StateComparison(
     QueenOptions options, KeyValueStore store, Func<Raft.Membership?> membership, Action<MemberId, StateDigest> tell,
-    Action<StateDivergedException> condemn)
+    Action<StateDivergedException> condemn, TimeProvider time)
 {
     /// <summary>The warning of a member that keeps files with a history which the cluster has replaced.</summary>
-    private const string DivergedText =
+    private static string DivergedText(string writes) =>
         "acknowledged writes may be lost: the history of this queen differed from that of the cluster, and it keeps its own in "
-        + "diverged/ in its data folder. Check your data, and then move that folder elsewhere to accept the cluster's state";
+        + $"diverged/ in its data folder. {(writes.Length > 0 ? writes + ". " : "")}"
+        + "Check your data, and then move that folder elsewhere to accept the cluster's state";
 
     private readonly Lock _gate = new();
     private readonly DigestWatch _watch = new(options.Self);
-    private readonly Dictionary<MemberId, long> _nextAnswer = [];
-    private volatile bool _keepsDivergedFiles = DivergedFiles.Exist(options.Disk);
+    private readonly Dictionary<MemberId, long> _answeredAt = [];
+    private volatile string? _keptWrites = DivergedFiles.Describe(options.Disk);
 
     /// <summary>Reports an earlier difference until an administrator has moved its files away.</summary>
-    public ImmutableArray<string> Warnings => _keepsDivergedFiles ? [DivergedText] : [];
+    public ImmutableArray<string> Warnings => _keptWrites is { } writes ? [DivergedText(writes)] : [];
 
-    public bool KeepsDivergedFiles => _keepsDivergedFiles;
+    public bool KeepsDivergedFiles => _keptWrites is not null;
 
     /// <summary>Describes each member whose state differed from this member's at the latest comparison.</summary>
     public string[] Differences
@@ -56,9 +61,9 @@ internal sealed class StateComparison(
     }
 
     /// <summary>Called on the apply thread after each entry.</summary>
-    public void Applied(LogIndex index)
+    public void Applied(Raft.Entry entry)
     {
-        if (index.Value % (ulong)options.Limits.DigestEveryEntries == 0) TellAll(store.Digest);
+        if (DigestWatch.IsCheckpoint(entry, options.Limits)) TellAll(store.Digest);
     }
 
     /// <summary>
@@ -70,19 +75,27 @@ internal sealed class StateComparison(
         while (true)
         {
             await run.NextBeatAsync(options.Limits.FirstComparison);
-            if (_keepsDivergedFiles) LookForDivergedFiles();
-            int voters = membership()?.Voters.Length ?? 0;
-            lock (_gate)
-            {
-                if (_watch.Compared > 0 && _watch.Compared >= Math.Min(voters - 1, voters / 2 + 1) && !_watch.Differing.Any()) continue;
-            }
-            if (voters > 1 && store.Digest is { Index.Value: > 0 } own && !run.Cancellation.IsCancellationRequested) TellAll(own);
+            if (!run.Cancellation.IsCancellationRequested) Look();
         }
+    }
+
+    /// <summary>One beat of <see cref="RunAsync"/>.</summary>
+    public void Look()
+    {
+        if (KeepsDivergedFiles) LookForDivergedFiles();
+        int voters = membership()?.Voters.Length ?? 0;
+        lock (_gate)
+        {
+            if (_watch.Compared > 0 && _watch.Compared >= Math.Min(voters - 1, voters / 2 + 1) && !_watch.Differing.Any()) return;
+        }
+        if (voters > 1 && store.Digest is { Index.Value: > 0 } own) TellAll(own);
     }
 
     /// <summary>Takes another member's digest. Answers with this member's digest of the same entry, if it is known.</summary>
     public void Take(MemberId member, StateDigest digest)
     {
+        // Members that a recovery has left out could outvote this one.
+        if (membership() is { } known && known.Find(member) is null) return;
         if (store.Digest is var present && present.Index == digest.Index) Record(options.Self, present);
         ulong? own;
         lock (_gate) own = _watch.Find(options.Self, digest.Index);
@@ -93,11 +106,10 @@ internal sealed class StateComparison(
     /// <summary>An answer looks like a question. The pause keeps two members from answering each other for ever.</summary>
     private bool MayAnswer(MemberId member)
     {
-        long now = Environment.TickCount64;
         lock (_gate)
         {
-            if (now < _nextAnswer.GetValueOrDefault(member)) return false;
-            _nextAnswer[member] = now + (long)options.Limits.FirstComparison.TotalMilliseconds;
+            if (_answeredAt.TryGetValue(member, out long last) && time.GetElapsedTime(last) < options.Limits.FirstComparison) return false;
+            _answeredAt[member] = time.GetTimestamp();
             return true;
         }
     }
@@ -106,7 +118,7 @@ internal sealed class StateComparison(
     {
         try
         {
-            _keepsDivergedFiles = DivergedFiles.Exist(options.Disk);
+            _keptWrites = DivergedFiles.Describe(options.Disk);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Hive.Journal;
 
 namespace Hive.Queen.Storage;
@@ -15,10 +16,30 @@ internal static class DivergedFiles
     /// <summary>The file <c>N.txt</c> explains the folder <c>N</c>. It is named <c>N.moving</c> until all files are there.</summary>
     private const string NoteExtension = ".txt", MovingExtension = ".moving";
 
+    /// <summary>Says which writes the files have, from the member's stop until its next start moves them.</summary>
+    private const string Pending = Directory + "/next.writes";
+
     private static ReadOnlySpan<byte> Note =>
         "The folder with this number has the files of a queen whose history differed from that of its cluster.\n"u8;
 
-    public static bool Exist(IDisk disk) => disk.List(Directory).Any(name => name.EndsWith(NoteExtension, StringComparison.Ordinal));
+    /// <summary>Says which writes are kept, as far as that is known. Returns null if no files are kept.</summary>
+    public static string? Describe(IDisk disk)
+    {
+        string[] notes = [.. disk.List(Directory).Where(name => name.EndsWith(NoteExtension, StringComparison.Ordinal)).Order()];
+        if (notes.Length == 0) return null;
+        IEnumerable<string> Writes(string note) =>
+            Encoding.UTF8.GetString(disk.ReadSmall($"{Directory}/{note}") ?? []).Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1);
+        return string.Join(". ", notes.SelectMany(Writes));
+    }
+
+    /// <summary>Makes sure that the member never uses its files again. Its next start calls <see cref="Keep"/>.</summary>
+    /// <param name="writes">One sentence for the note. Without space, it is left out.</param>
+    public static DiskStatus Condemn(IDisk disk, EndMark mark, string writes)
+    {
+        if (mark.SetCondemned(true) != DiskStatus.Ok) return DiskStatus.NoSpace;
+        if (disk.CreateDirectory(Directory) == DiskStatus.Ok) disk.Replace(Pending, Encoding.UTF8.GetBytes(writes + "\n"));
+        return DiskStatus.Ok;
+    }
 
     /// <summary>Moves journal and snapshots. The mark stays condemned until all have moved.</summary>
     public static DiskStatus Keep(IDisk disk, SnapshotFiles snapshots, EndMark mark)
@@ -32,10 +53,12 @@ internal static class DivergedFiles
         {
             if (disk.CreateDirectory(directory) != DiskStatus.Ok) return DiskStatus.NoSpace;
         }
-        if (disk.Replace(folder + MovingExtension, Note) != DiskStatus.Ok) return DiskStatus.NoSpace;
+        byte[] note = [.. Note, .. disk.ReadSmall(Pending) ?? []];
+        if (disk.Replace(folder + MovingExtension, note) != DiskStatus.Ok) return DiskStatus.NoSpace;
         foreach (string file in files) disk.Rename(file, $"{folder}/{file}");
         foreach (string directory in targets.Concat(sources)) disk.SyncDirectory(directory);
         disk.Rename(folder + MovingExtension, folder + NoteExtension);
+        disk.Delete(Pending);
         disk.SyncDirectory(Directory);
         return mark.SetCondemned(false);
     }

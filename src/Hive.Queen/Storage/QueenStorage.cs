@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using Hive.Histories;
 using Hive.Journal;
 using Hive.Queen.Core;
 using Hive.Raft;
@@ -47,14 +48,20 @@ internal sealed class QueenStorage : IDisposable
     /// <summary>The members of its roster, if that was newer than its log at the start.</summary>
     public Raft.Membership LaterMembers { get; private set; } = Raft.Membership.Empty;
 
+    /// <summary>The epoch of its roster at the start.</summary>
+    public ClusterEpoch RememberedEpoch => _remembered?.Membership.Epoch ?? default;
+
     /// <summary>What the member remembered at its start.</summary>
     public MemberMemory Memory { get; }
 
     /// <summary>Opens the files, or creates them, as <see cref="StartDecision"/> says.</summary>
     /// <exception cref="QueenStartException">The state belongs to another member or a later version,
     /// or something is lost that no other member can have.</exception>
-    public static QueenStorage Open(QueenOptions options, Raft.Membership genesis) =>
-        Open(options, genesis, facts => StartDecision.Of(facts, options.Limits.Mutant));
+    /// <exception cref="QueenDismissedException">The cluster has gone on without this member.</exception>
+    public static QueenStorage Open(QueenOptions options, Raft.Membership genesis) => Open(options, genesis, facts =>
+        DismissalFile.Read(options.Disk) is { } dismissal
+            ? throw new QueenDismissedException(dismissal, options.ShownName)
+            : StartDecision.Of(facts, options.Limits.Mutant));
 
     /// <summary>Opens whatever is left, for an operator who accepts the loss. Discards nothing.</summary>
     public static QueenStorage OpenRemains(QueenOptions options) => Open(options, Raft.Membership.Empty, facts => facts.HasBase
@@ -101,10 +108,16 @@ internal sealed class QueenStorage : IDisposable
         if (applied > Mark.Applied.Index && Journal.TermAt(applied) == term) Mark.Applied = new LogPosition(applied, term);
     }
 
+    /// <summary>States durably the format level that a log with this membership needs.</summary>
+    public DiskStatus AllowLevelOf(Raft.Membership membership) => _level.Raise(LevelOf(membership));
+
+    private static FormatLevel LevelOf(Raft.Membership membership) =>
+        membership.Epoch == default ? MemberAttributes.LevelOf(membership) : FormatLevel.Histories;
+
     private EntryId LogEnd => new(Journal.LastIndex, Journal.TermAt(Journal.LastIndex) ?? Metadata.Term);
 
     private DiskStatus Allow(Raft.Membership membership, LogIndex index, Term term) =>
-        _level.Raise(MemberAttributes.LevelOf(membership)) == DiskStatus.Ok
+        AllowLevelOf(membership) == DiskStatus.Ok
             ? Roster.Advance(new KnownMembers(new EntryId(index, term), membership))
             : DiskStatus.NoSpace;
 
@@ -150,7 +163,7 @@ internal sealed class QueenStorage : IDisposable
             if (decision.Memory is MemberMemory.Lost or MemberMemory.Blank) Need(mark.BeginGeneration(options.Disk, options.NextRandom()));
             if (decision.Memory != MemberMemory.Intact) RebuildText.Start(facts, decision, options);
             Need(level.Raise(level.Level ?? FirstLevelOf(files)));
-            Need(level.Raise(MemberAttributes.LevelOf(files.Metadata!.Membership)));
+            Need(level.Raise(LevelOf(files.Metadata!.Membership)));
             FinishInstall(files.Journal, files.Newest!.Position);
             var storage = new QueenStorage(files, snapshots, mark, roster, level, decision.Memory);
             storage.OpenRoster(remembered, files, options);

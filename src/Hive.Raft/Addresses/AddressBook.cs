@@ -12,6 +12,9 @@ internal sealed class AddressBook
         Relocation = relocation;
         foreach (Member member in Membership.Members) _places.Add(member.Id, core.Options.Addresses.Read(member));
         IsMovePending = relocation is not null || _places.Values.Any(place => place.IsMoving);
+        AllCompareHistories = _places.Count > 0 && _places.Values.All(place => place.ComparesHistories == true);
+        NoneIsOlder = _places.Values.Any(place => place.ComparesHistories == true)
+            && _places.Values.All(place => place.ComparesHistories != false);
 
         JointQuorum? staying = relocation is null ? core.Moves.QuorumOfStaying(Membership) : null;
         _needsAll = staying is null;
@@ -29,6 +32,12 @@ internal sealed class AddressBook
 
     /// <summary>True until the log has the last entry of a move.</summary>
     public bool IsMovePending { get; }
+
+    /// <inheritdoc cref="MemberPlace.ComparesHistories"/>
+    public bool AllCompareHistories { get; }
+
+    /// <summary>Like <see cref="AllCompareHistories"/>, but a member that has not run yet does not count.</summary>
+    public bool NoneIsOlder { get; }
 
     public bool HasRelocation(IReadOnlyDictionary<MemberId, string>? addresses) =>
         Relocation is null || addresses is null ? Relocation == addresses : Relocation.SequenceEqual(addresses);

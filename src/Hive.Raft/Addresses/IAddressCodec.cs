@@ -4,7 +4,11 @@ namespace Hive.Raft;
 /// <param name="Address">Null if it has none. Equal addresses are equal strings.</param>
 /// <param name="IsMoving">This membership gave the voter a new address (<see cref="MoveRules"/>).</param>
 /// <param name="ReadsReturnAddress">The member's version reads <see cref="RaftMessage.ReturnAddress"/>.</param>
-public readonly record struct MemberPlace(string? Address, bool IsMoving, bool ReadsReturnAddress);
+public readonly record struct MemberPlace(string? Address, bool IsMoving, bool ReadsReturnAddress)
+{
+    /// <summary>Whether the member's version sends <see cref="HistoryReport"/>. Null until the member has announced a version.</summary>
+    public bool? ComparesHistories { get; init; }
+}
 
 /// <summary>Reads and writes the part of <see cref="Member.Attributes"/> that consensus needs.</summary>
 public interface IAddressCodec

@@ -61,6 +61,6 @@ internal sealed class MoveRules(IAddressCodec codec)
     {
         bool isValid = Membership.TryCreate(membership.Members.Select(change), out Membership changed);
         Invariant.Check(isValid, $"{membership}");
-        return changed;
+        return changed.InEpoch(membership.Epoch);
     }
 }

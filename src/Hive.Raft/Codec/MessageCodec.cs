@@ -28,6 +28,7 @@ internal static class MessageCodec
         RenewalRequest, RenewalResponse,
         InstallSnapshotWithTerms,
         LeaseRequest, LeaseResponse,
+        HistoryReport,
     }
 
     public static void Write(RaftMessage message, ByteWriter writer)
@@ -92,6 +93,10 @@ internal static class MessageCodec
             case RecallRequest m: writer.Number(m.Incarnation); break;
             case RecallResponse m: WriteRecall(m, writer); break;
             case RenewalMessage m: WriteRenewal(m, writer); break;
+            case HistoryReport m:
+                m.Log.Write(writer);
+                writer.Flag(m.WantsAnswer);
+                break;
         }
         if (message.ReturnAddress is { } address) writer.Bytes(Encoding.UTF8.GetBytes(address));
     }
@@ -143,6 +148,7 @@ internal static class MessageCodec
             Kind.LeaseRequest => new LeaseRequest(from, to, ReadContext(ref reader), ReadSessions(ref reader), reader.Flag()),
             Kind.LeaseResponse => ReadLeaseResponse(from, to, ref reader),
             Kind.RenewalResponse => new RenewalResponse(from, to, ReadContext(ref reader), ReadSessions(ref reader)),
+            Kind.HistoryReport => new HistoryReport(from, to, LogSummary.Read(ref reader), reader.Flag()),
             _ => null,
         };
     }
@@ -163,7 +169,7 @@ internal static class MessageCodec
 
     private static bool IsTermless(Kind kind) =>
         kind is (>= Kind.ProposeRequest and <= Kind.CopyResponse) or Kind.RecallRequest or Kind.RecallResponse or Kind.LagReport
-            or Kind.RenewalRequest or Kind.RenewalResponse or Kind.LeaseRequest or Kind.LeaseResponse;
+            or Kind.RenewalRequest or Kind.RenewalResponse or Kind.LeaseRequest or Kind.LeaseResponse or Kind.HistoryReport;
 
     private static Kind KindOf(RaftMessage message) => message switch
     {
@@ -197,6 +203,7 @@ internal static class MessageCodec
         RenewalResponse => Kind.RenewalResponse,
         LeaseRequest => Kind.LeaseRequest,
         LeaseResponse => Kind.LeaseResponse,
+        HistoryReport => Kind.HistoryReport,
         _ => throw Invariant.Fail($"no wire format for message: {message}"),
     };
 

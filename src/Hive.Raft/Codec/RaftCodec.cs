@@ -1,4 +1,5 @@
 using System.Buffers;
+using Hive.Histories;
 
 namespace Hive.Raft;
 
@@ -10,6 +11,9 @@ namespace Hive.Raft;
 /// </summary>
 public static class RaftCodec
 {
+    /// <summary>Is added to the number of members if an epoch follows. Programs below format level 7 refuse such a number.</summary>
+    private const ulong WithEpoch = Membership.MaxMembers + 1;
+
     /// <summary>Writes a message.</summary>
     public static void Write(RaftMessage message, IBufferWriter<byte> to) => MessageCodec.Write(message, new ByteWriter(to));
 
@@ -102,7 +106,9 @@ public static class RaftCodec
 
     internal static void WriteMembership(Membership membership, ByteWriter writer)
     {
-        writer.Number((ulong)membership.Members.Length);
+        bool hasEpoch = membership.Epoch != default;
+        writer.Number((ulong)membership.Members.Length + (hasEpoch ? WithEpoch : 0));
+        if (hasEpoch) writer.Number((ulong)membership.Epoch.Value);
         foreach (var member in membership.Members)
         {
             writer.Number(member.Id.Value);
@@ -115,6 +121,13 @@ public static class RaftCodec
     internal static Membership ReadMembership(ref ByteReader reader)
     {
         ulong count = reader.Number();
+        ClusterEpoch epoch = default;
+        if (count >= WithEpoch)
+        {
+            count -= WithEpoch;
+            epoch = new ClusterEpoch((long)reader.Ordinal());
+            if (epoch == default || epoch.Value > DateTime.MaxValue.Ticks) reader.Fail();
+        }
         if (count > Membership.MaxMembers) reader.Fail();
         var members = new List<Member>();
         for (ulong i = 0; i < count && !reader.Failed; i++)
@@ -123,7 +136,7 @@ public static class RaftCodec
             if (i > 0 && members[^1].Id.CompareTo(id) >= 0) reader.Fail();
             members.Add(new Member(id, (MemberKind)reader.Byte(), reader.Flag(), reader.Bytes()));
         }
-        if (!reader.Failed && Membership.TryCreate(members, out var membership)) return membership;
+        if (!reader.Failed && Membership.TryCreate(members, out var membership)) return membership.InEpoch(epoch);
         reader.Fail();
         return Membership.Empty;
     }

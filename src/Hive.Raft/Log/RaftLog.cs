@@ -71,6 +71,13 @@ internal sealed class RaftLog
         return _view.TermAt(index);
     }
 
+    /// <summary>Wall time of the entry, or zero if it is not in the log.</summary>
+    public WallTime TimeAt(LogIndex index)
+    {
+        var one = new List<Entry>();
+        return index <= LastIndex && TryRead(index, index.Next, 0, one) ? one[0].Stamp.Wall : default;
+    }
+
     /// <summary>True if the log holds an entry with this index and term.</summary>
     public bool Matches(LogIndex index, Term term) => TermAt(index) == term;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Histories;
 
 namespace Hive.Raft;
 
@@ -49,23 +50,49 @@ public sealed class TermHistory
         var earlier = new Term(entry.Term.Value - 1);
         LogIndex first = FindNextTerm(log, earlier, snapshot.Index, entry.Index);
         // A compaction may have removed the true first entry meanwhile.
-        return log.TermAt(first.Previous) is null ? default : TimeOf(log, first);
+        return log.TermAt(first.Previous) is null ? default : log.TimeAt(first);
     }
 
+    internal Term LastTerm => _starts[^1].Term;
+
     /// <summary>Continues the history of the log's snapshot up to an applied entry.</summary>
-    internal static TermHistory Through(RaftLog log, LogIndex end)
+    internal static TermHistory Through(RaftLog log, LogIndex end) => Of(log.Snapshot).Continue(log, log.Snapshot.Index, end);
+
+    internal static TermHistory Of(SnapshotMetadata snapshot) => snapshot.Terms ?? new([new Start(snapshot.Index, snapshot.Term, default)]);
+
+    /// <summary>Adds the terms of the log after <paramref name="known"/>, which is the last entry of this history.</summary>
+    internal TermHistory Continue(RaftLog log, LogIndex known, LogIndex end)
     {
-        SnapshotMetadata before = log.Snapshot;
-        List<Start> starts = before.Terms is { } known ? [.. known._starts] : [new Start(before.Index, before.Term, default)];
-        LogIndex reached = before.Index;
+        if (known >= end || TermOf(log, end) == LastTerm) return this;
+        List<Start> starts = [.. _starts];
+        LogIndex reached = known;
         while (reached < end && TermOf(log, end) > starts[^1].Term)
         {
             reached = FindNextTerm(log, starts[^1].Term, reached, end);
-            bool isFirstOfTerm = reached.Previous == before.Index || TermOf(log, reached.Previous) < TermOf(log, reached);
+            bool isFirstOfTerm = reached.Previous == known || TermOf(log, reached.Previous) < TermOf(log, reached);
             Invariant.Check(isFirstOfTerm);
-            starts.Add(new Start(reached, TermOf(log, reached), TimeOf(log, reached)));
+            starts.Add(new Start(reached, TermOf(log, reached), log.TimeAt(reached)));
         }
         return new TermHistory([.. starts.TakeLast(MaxTerms)]);
+    }
+
+    /// <summary>True if no term begins after this entry.</summary>
+    internal bool BeginsBy(LogIndex end) => _starts.All(start => start.Index <= end);
+
+    /// <summary>
+    /// Makes one branch of each term, for a comparison with another history. The time of a term's first
+    /// entry is part of its id, unless one of the two does not know that time.
+    /// </summary>
+    internal BranchHistory ToBranches(TermHistory other, LogIndex end)
+    {
+        HashSet<Term> withoutTime = [.. other._starts.Where(start => start.Time == default).Select(start => start.Term)];
+        HistoryBranch ToBranch(Start start)
+        {
+            const ulong OddMultiplier = 0x9E3779B97F4A7C15;
+            ulong time = withoutTime.Contains(start.Term) ? 0 : unchecked((ulong)start.Time.Ticks);
+            return new HistoryBranch(unchecked((start.Term.Value * OddMultiplier) + time), (long)start.Index.Value - 1);
+        }
+        return new BranchHistory([.. _starts.Select(ToBranch)], (long)end.Value);
     }
 
     internal static TermHistory Read(ref ByteReader reader)
@@ -111,12 +138,6 @@ public sealed class TermHistory
 
     private static Term TermOf(RaftLog log, LogIndex index) =>
         log.TermAt(index) ?? throw Invariant.Fail($"the applied entry {index} has no term");
-
-    private static WallTime TimeOf(RaftLog log, LogIndex index)
-    {
-        var one = new List<Entry>();
-        return log.TryRead(index, index.Next, 0, one) ? one[0].Stamp.Wall : default;
-    }
 
     private WallTime BeginOf(Term term) => _starts.FirstOrDefault(start => start.Term == term).Time;
 

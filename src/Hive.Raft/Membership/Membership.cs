@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Hive.Histories;
 
 namespace Hive.Raft;
 
@@ -49,9 +50,10 @@ public sealed class Membership
     /// <summary>The empty membership. A member starts with it until it learns of its cluster.</summary>
     public static readonly Membership Empty = new([]);
 
-    private Membership(ImmutableArray<Member> members)
+    private Membership(ImmutableArray<Member> members, ClusterEpoch epoch = default)
     {
         Members = members;
+        Epoch = epoch;
         Voters = [.. members.Where(m => m.Kind == MemberKind.Voter).Select(m => m.Id)];
         OutgoingVoters = [.. members.Where(m => m.Outgoing).Select(m => m.Id)];
         Quorum = new JointQuorum(new MajorityQuorum(Voters), new MajorityQuorum(OutgoingVoters));
@@ -59,6 +61,9 @@ public sealed class Membership
 
     /// <summary>All members, in id order.</summary>
     public ImmutableArray<Member> Members { get; }
+
+    /// <summary>Each change keeps the epoch. Only a recovery or a restore begins another one.</summary>
+    public ClusterEpoch Epoch { get; }
 
     /// <summary>Voters of the incoming half, by id. In a simple membership, all voters.</summary>
     public ImmutableArray<MemberId> Voters { get; }
@@ -100,6 +105,13 @@ public sealed class Membership
         return true;
     }
 
+    /// <summary>The same members in another epoch.</summary>
+    public Membership InEpoch(ClusterEpoch epoch) => epoch == Epoch ? this : new Membership(Members, epoch);
+
+    /// <summary>True if both have the same members with the same votes. Their attributes may differ.</summary>
+    public bool HasSameMembers(Membership other) =>
+        Members.Select(member => (member.Id, member.Votes)).SequenceEqual(other.Members.Select(member => (member.Id, member.Votes)));
+
     /// <summary>Returns the member, or null if it is not in the membership.</summary>
     public Member? Find(MemberId id)
     {
@@ -121,7 +133,7 @@ public sealed class Membership
     public Membership LeaveJoint()
     {
         Invariant.Check(IsJoint);
-        return new Membership([.. Members.Where(m => m.Kind != MemberKind.Leaving).Select(m => m with { Outgoing = false })]);
+        return new Membership([.. Members.Where(m => m.Kind != MemberKind.Leaving).Select(m => m with { Outgoing = false })], Epoch);
     }
 
     public override string ToString()

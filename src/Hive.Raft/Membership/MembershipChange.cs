@@ -62,7 +62,9 @@ public sealed record MembershipChange(ImmutableArray<MembershipStep> Steps)
         if (members.Count > Membership.MaxMembers) return MembershipError.TooManyMembers;
         if (!members.Values.Any(m => m.Kind == MemberKind.Voter)) return MembershipError.NoVoterLeft;
         if (NeedsJoint(current, members)) EnterJoint(current, members);
-        return Membership.TryCreate(members.Values, out next) ? MembershipError.None : MembershipError.TooManyMembers;
+        if (!Membership.TryCreate(members.Values, out next)) return MembershipError.TooManyMembers;
+        next = next.InEpoch(current.Epoch);
+        return MembershipError.None;
     }
 
     private static MembershipError ApplyStep(SortedDictionary<MemberId, Member> members, MembershipStep step)

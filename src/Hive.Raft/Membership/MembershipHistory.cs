@@ -27,7 +27,27 @@ internal sealed class MembershipHistory
         if (CurrentIndex <= commit || _known.Count < 2) return Current;
         IEnumerable<Member> former = _known[^2].Membership.Members.Where(member => member.Votes && Current.Find(member.Id) is null)
             .Select(member => member with { Kind = MemberKind.Learner, Outgoing = false });
-        return Membership.TryCreate(Current.Members.Concat(former), out Membership all) ? all : throw Invariant.Fail("too many members");
+        if (!Membership.TryCreate(Current.Members.Concat(former), out Membership all)) throw Invariant.Fail("too many members");
+        return all.InEpoch(Current.Epoch);
+    }
+
+    /// <summary>True if the member was removed up to this index, and has not been added again.</summary>
+    public bool WasRemovedBy(LogIndex index, MemberId member)
+    {
+        int last = _known.Count - 1;
+        while (last >= 0 && _known[last].Membership.Find(member) is null) last--;
+        return last >= 0 && last < _known.Count - 1 && _known[last + 1].Index <= index;
+    }
+
+    /// <summary>The first index that is known to be of the current epoch.</summary>
+    public LogIndex EpochSince => _known.First(known => known.Membership.Epoch == Current.Epoch).Index;
+
+    /// <summary>The first index that is known to have the members and votes that are in force at <paramref name="index"/>.</summary>
+    public LogIndex SameMembersSince(LogIndex index)
+    {
+        int at = _known.FindLastIndex(known => known.Index <= index);
+        while (at > 0 && _known[at - 1].Membership.HasSameMembers(_known[at].Membership)) at--;
+        return _known[at].Index;
     }
 
     /// <summary>A membership entry was appended.</summary>

@@ -126,7 +126,12 @@ internal sealed class LeaderRole : Role
             OnRejected(peer, response);
             return;
         }
-        Invariant.Check(response.Index <= Core.Log.LastIndex, $"{response} beyond {Core.Log.LastIndex}");
+        if (response.Index > Core.Log.LastIndex)
+        {
+            // This leader has resumed from a snapshot of its memory, and has forgotten entries of its own term.
+            Core.AbandonTerm();
+            return;
+        }
         if (!peer.Accepted(response.Index)) return;
         _sendDue = true;
         AdvanceCommit();

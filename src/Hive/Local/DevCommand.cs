@@ -127,7 +127,7 @@ internal static class DevCommand
             return await Serving.UntilStoppedAsync("hive dev", Task.WhenAny(queens.Failure, drones.Failure)
                 .Unwrap(), lifetime, loggers);
         }
-        catch (QueenStartException refused)
+        catch (Exception refused) when (refused is QueenStartException or QueenDismissedException)
         {
             throw new UsageException($"the queen cannot start: {refused.Message}");
         }

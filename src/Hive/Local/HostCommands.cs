@@ -103,10 +103,15 @@ internal static class HostCommands
         {
             using ILoggerFactory loggers = Logs.Create(LogLevel.Information, Logs.Text);
             using IDisposable? traces = Traces.Start("hive-drone", self.Name);
-            await using DroneHost host = await DroneHost.StartAsync(cluster, self, Path.Combine(cluster.DataFolder, self.Name),
-                removePodsAtExit: false, loggers, Output.Lines, lifetime.Stop);
-            return await Serving.UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
+            return await ServeDroneAsync(cluster, self, lifetime, loggers);
         }, cancellation);
+
+    private static async Task<int> ServeDroneAsync(ClusterFile cluster, DroneEntry self, Lifetime lifetime, ILoggerFactory loggers)
+    {
+        await using DroneHost host = await DroneHost.StartAsync(cluster, self, Path.Combine(cluster.DataFolder, self.Name),
+            removePodsAtExit: false, loggers, Output.Lines, lifetime.Stop);
+        return await Serving.UntilStoppedAsync(self.Name, host.Failure, lifetime, loggers);
+    }
 
     /// <summary>Runs the queen of a machine that has joined a cluster, and its drone if it has one.</summary>
     public static Task<int> RunJoinedAsync(ClusterFile cluster, QueenEntry self, CancellationToken cancellation) =>
@@ -130,6 +135,11 @@ internal static class HostCommands
             await using DroneHost drone = await DroneHost.StartAsync(cluster, beside, Path.Combine(cluster.DataFolder, beside.Name),
                 removePodsAtExit: false, loggers, Output.Lines, lifetime.Stop);
             return await Serving.UntilStoppedAsync(self.Name, Task.WhenAny(host.Failure, drone.Failure).Unwrap(), lifetime, loggers);
+        }
+        catch (QueenDismissedException dismissed)
+        {
+            int code = Serving.Leave(self.Name, dismissed, loggers);
+            return beside is null ? code : await ServeDroneAsync(cluster, beside, lifetime, loggers);
         }
         catch (QueenStartException refused)
         {

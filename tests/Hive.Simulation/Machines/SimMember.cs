@@ -1,6 +1,7 @@
 using Hive.Journal;
 using Hive.Queen;
 using Hive.Queen.Core;
+using Hive.Queen.Shell;
 using Hive.Queen.Storage;
 using Hive.Raft;
 using Hive.Simulation.World;
@@ -16,6 +17,9 @@ internal sealed record MemberWorld(
 /// <summary>Observes everything that a member does, without changing it.</summary>
 internal interface IMemberWatcher
 {
+    /// <summary>True if machines go back in time, so that a member may find its history replaced.</summary>
+    bool AllowsForks { get; }
+
     void Started(SimMember member);
     void Crashed(SimMember member);
     void MembershipChanges(SimMember member, Membership next);
@@ -76,6 +80,9 @@ internal sealed class SimMember : IFaultPoints
 
     /// <summary>The member was removed from the cluster or cannot start any more, so it stays down.</summary>
     public bool IsRetired { get; set; }
+
+    /// <summary>Set if it has stopped because the cluster went on without it.</summary>
+    public Dismissal? Dismissal { get; private set; }
 
     /// <summary>The reason why it could not start.</summary>
     public string? BrokenBecause { get; private set; }
@@ -188,6 +195,9 @@ internal sealed class SimMember : IFaultPoints
         _world.Watcher.Crashed(this);
     }
 
+    /// <summary>Does what a queen does when its state must not be used again.</summary>
+    public void Condemn(StateDivergedException difference) => Guarded(() => EndCondemned(difference.PartedAt));
+
     /// <summary>Pauses the process while the time continues.</summary>
     public void Pause(TimeSpan length) => _pausedUntil = _world.Timeline.Now + length;
 
@@ -264,24 +274,31 @@ internal sealed class SimMember : IFaultPoints
         if (_random.PerMille(CrashPointsPerMille)) throw new SimulatedCrash(point);
     }
 
+    public QueenOptions Options => new()
+    {
+        Disk = Disk,
+        Mark = new MarkPlace(Disk, SimDisk.MarkFile, SimDisk.MarkFile),
+        NextRandom = () => Incarnation,
+        PeerListen = IsKnownToBeNew ? null : AnyPort,
+        Cluster = new ClusterId(0x51),
+        Self = Id,
+        Limits = _world.Limits,
+        JournalLimits = _world.JournalLimits,
+        Faults = this,
+        Log = (_, line) => _world.Trace.Note(Id.Value, line),
+    };
+
     private void Open()
     {
-        var options = new QueenOptions
-        {
-            Disk = Disk,
-            Mark = new MarkPlace(Disk, SimDisk.MarkFile, SimDisk.MarkFile),
-            NextRandom = () => Incarnation,
-            PeerListen = IsKnownToBeNew ? null : AnyPort,
-            Cluster = new ClusterId(0x51),
-            Self = Id,
-            Limits = _world.Limits,
-            JournalLimits = _world.JournalLimits,
-            Faults = this,
-            Log = (_, line) => _world.Trace.Note(Id.Value, line),
-        };
+        Dismissal = null;
         try
         {
-            _storage = QueenStorage.Open(options, _genesis);
+            _storage = QueenStorage.Open(Options, _genesis);
+        }
+        catch (QueenDismissedException dismissed)
+        {
+            (Dismissal, IsUp) = (dismissed.Dismissal, false);
+            return;
         }
         catch (QueenStartException refused)
         {
@@ -415,6 +432,7 @@ internal sealed class SimMember : IFaultPoints
         foreach (var input in _turn) core.Take(input);
         _turn.Clear();
         if (core.Raft.Contradicted is not null) ReportContradiction();
+        if (core.Raft.Dismissal is { } dismissal) EndDismissed(dismissal);
         PassTime(core);
         if (!_repairOrdered) Address.UpdateLinks(core.Raft);
         if (_world.Mutant == Mutant.DeposedLeaderRevokesLeases) RevokeWhatSeemsOver(core);
@@ -443,8 +461,26 @@ internal sealed class SimMember : IFaultPoints
         }
     }
 
-    private void ReportContradiction() =>
-        Violation.Unless(false, "leader-completeness", () => $"the leader of member {Id} lacks {Core!.Raft.Contradicted}");
+    private void ReportContradiction()
+    {
+        RaftNode raft = Core!.Raft;
+        Violation.Unless(_world.Watcher.AllowsForks, "leader-completeness", () => $"the leader of member {Id} lacks {raft.Contradicted}");
+        EndCondemned(raft.ContradictedAfter);
+    }
+
+    private void EndCondemned(WallTime partedAt)
+    {
+        DivergedFiles.Condemn(Disk, _storage!.Mark, HistoryText.KeptWrites(partedAt, Store!.LastStamp.Wall));
+        throw new SimulatedCrash("a replaced history");
+    }
+
+    private void EndDismissed(Dismissal dismissal)
+    {
+        while (Core!.TakeReady() is { } ready) CarryOut(ready);
+        DismissalFile.Write(Disk, dismissal);
+        Dismissal = dismissal;
+        throw new SimulatedCrash($"{dismissal}");
+    }
 
     private void PassTime(QueenCore core)
     {

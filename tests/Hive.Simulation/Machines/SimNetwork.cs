@@ -91,6 +91,17 @@ internal sealed class SimNetwork(
         if (twice && random.PerMille(Faults.DuplicatesPerMille)) Deliver(route, message);
     }
 
+    /// <summary>Carries a frame that is no message of consensus. It may be lost.</summary>
+    public void Carry(SimMember from, Member to, Action<SimMember> arrive)
+    {
+        if (_cut.Contains((from.Id, to.Id)) || random.PerMille(Faults.LossPerMille)) return;
+        timeline.After(random.Between(Faults.Shortest, Faults.Longest), () =>
+        {
+            SimMember? receiver = findAt(to.Id, Queen.PeerAddressCodec.AddressOf(to));
+            if (receiver?.Address.Segment == from.Address.Segment) receiver.Later(TimeSpan.Zero, () => arrive(receiver));
+        });
+    }
+
     /// <summary>
     /// A process died. Most members that were connected to it see that the connection breaks.
     /// </summary>

@@ -11,7 +11,7 @@ internal static class ElectionWait
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Asks the queens again while a majority answers and one of them has no leader. Returns the last answers.</summary>
+    /// <summary>Asks the queens again while a majority answers and has no leader, or two. Returns the last answers.</summary>
     public static async Task<JsonArray> AskAsync(Func<Task<JsonArray>> ask, TimeProvider time, CancellationToken cancellation)
     {
         JsonArray queens = await ask();
@@ -29,6 +29,7 @@ internal static class ElectionWait
     {
         string[] states = [.. queens.Select(queen => $"{queen?["state"]}")];
         int answering = states.Count(state => state != QueenSighting.NotAnswering);
-        return answering > states.Length / 2 && states.Contains(QueenSighting.NoLeader);
+        bool mayBeHandingOver = queens.Count(StatusSummary.Leads) > 1;
+        return mayBeHandingOver || (answering > states.Length / 2 && states.Contains(QueenSighting.NoLeader));
     }
 }

@@ -65,6 +65,7 @@ internal static class StatusCommand
                 Console.WriteLine(verdict.Text);
                 Console.WriteLine();
                 PrintQueens(queens, isDown);
+                if (StatusSummary.Advise(verdict, queens) is { } advice) Console.WriteLine(advice);
                 if (store?.Judge() is { Advice.Length: > 0 } low) Console.WriteLine($"Warning: {low.Found}; {low.Advice}");
                 Console.WriteLine();
                 if (context.IsStoreOnly) Console.WriteLine("This cluster is only a store.");
@@ -237,6 +238,8 @@ internal static class StatusCommand
                 ["digest"] = Digest(report.Digest),
                 [SlowWrite] = report.SlowWriteMilliseconds,
                 [StatusSummary.SeesCopy] = report.SeesCopy,
+                [StatusSummary.RefusesPeer] = report.RefusesPeer,
+                [StatusSummary.SeesRivalHistory] = report.SeesRivalHistory,
                 [StatusSummary.KeepsDivergedFiles] = report.KeepsDivergedFiles,
                 ["store"] = StoreReport.FiguresOf(report),
                 ["backups"] = BackupReport.FiguresOf(report),

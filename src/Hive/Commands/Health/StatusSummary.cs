@@ -12,6 +12,7 @@ internal static class StatusSummary
 {
     /// <summary>Fields of a queen's row.</summary>
     public const string SeesCopy = "seesCopy", KeepsDivergedFiles = "keepsDivergedFiles";
+    public const string RefusesPeer = "refusesPeer", SeesRivalHistory = "seesRivalHistory";
 
     /// <summary>Adds name and lag to each queen, and returns the verdict.</summary>
     /// <param name="members">Empty if no queen has told them. The addresses of the profile then count.</param>
@@ -25,8 +26,26 @@ internal static class StatusSummary
             row["lag"] = seen.LagAmong(answered);
         }
         QueenSighting[] ofMembers = [.. members.Select(member => SightingOf(rows.FirstOrDefault(row => Is(row, member)), member))];
-        return QuorumVerdict.Of(members.Count > 0 ? ofMembers : answered, isStoreFull, statesDiffer);
+        // A leader that these members do not list is part of no majority, but it must not go unnoticed.
+        IEnumerable<QueenSighting> otherLeaders = rows
+            .Where(row => Leads(row) && !members.Any(member => Is(row, member)))
+            .Select(row => SightingOf(row, null) with { IsLearner = true });
+        return QuorumVerdict.Of(members.Count > 0 ? [.. ofMembers, .. otherLeaders] : answered, isStoreFull, statesDiffer);
     }
+
+    /// <summary>Names the way on if the queens have no leader, or several. Returns null otherwise.</summary>
+    public static string? Advise(QuorumVerdict verdict, JsonArray queens)
+    {
+        if (queens.Count(Leads) > 1)
+        {
+            return "A machine may have been restored from a snapshot. "
+                + "Stop all queens, and run `hive recover` on the one whose data you want to keep.";
+        }
+        bool isDown = verdict.Level == QuorumVerdict.Down && queens.Count > 0;
+        return isDown ? "If a majority of the queens is gone for good, `hive recover` continues the cluster from one queen." : null;
+    }
+
+    public static bool Leads(JsonNode? row) => (string?)row?["state"] == QueenSighting.Leader;
 
     public static string Size(string bytes) => !long.TryParse(bytes, CultureInfo.InvariantCulture, out long size) ? "" : size switch
     {
@@ -58,6 +77,8 @@ internal static class StatusSummary
         long.TryParse((string?)row?["applied"], CultureInfo.InvariantCulture, out long applied) ? applied : null)
     {
         SeesCopy = (bool?)row?[SeesCopy] == true,
+        RefusesPeer = (bool?)row?[RefusesPeer] == true,
+        SeesRivalHistory = (bool?)row?[SeesRivalHistory] == true,
         KeepsDivergedFiles = (bool?)row?[KeepsDivergedFiles] == true,
     };
 }

@@ -1,0 +1,10 @@
+using Hive.Raft;
+
+namespace Hive.Queen;
+
+/// <summary>The cluster has gone on without this member, so the member ends. That is no failure of its process.</summary>
+public sealed class QueenDismissedException(Dismissal dismissal, string name)
+    : Exception(HistoryText.Dismissed(dismissal, name))
+{
+    public Dismissal Dismissal => dismissal;
+}
