@@ -11,6 +11,7 @@ using Hive.Api.History;
 using Hive.Api.Http;
 using Hive.Api.Metrics;
 using Hive.Api.Queens;
+using Hive.Api.Rollbacks;
 using Hive.Api.Settings;
 using Hive.Api.Storage;
 using Hive.Api.Tasks;
@@ -42,6 +43,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         _features = new FeatureRegistry
         {
             Sights = new NodeSights(Storage, Time),
+            LaterEpochs = new LaterEpochs(Time),
             Timeline = new TimelineReader(options.Timeline, options.Storage),
         };
         options.Features?.Register(_server, _features);
@@ -60,8 +62,9 @@ internal sealed class ApiComposition : IAsyncDisposable
         var versions = new VersionEndpoint(_server.Served, Storage, Store, options.Timeline);
         var copies = new CopyEndpoint(queen, _server.OptionsOfCopies, _branches, versions, endpoints);
         Auditor? auditor = options.Audit is { } file ? new Auditor(file, options.AuditPolicy, Time, _server.Log) : null;
+        var history = new HistoryGate(queen, Store, _features.LaterEpochs);
         Pipeline = new Pipeline(Credentials.Authenticator, new Impersonation(_server.Authorizer), shares, _server.Authorizer, Store, queen,
-            copies, endpoints, _server.Served, Limits, metrics, auditor, Time, _server.Log, _stopping.Token);
+            copies, endpoints, _server.Served, Limits, history, metrics, auditor, Time, _server.Log, _stopping.Token);
     }
 
     public Pipeline Pipeline { get; }
@@ -81,6 +84,7 @@ internal sealed class ApiComposition : IAsyncDisposable
     public void Start() => _loops = Options.Loops.Start(
     [
         .. _server.Loops(),
+        Queen.WhileLeading("history-branch", new BranchKeeper(Queen, Store).LeadAsync),
         Queen.WhileLeading("tasks", new TaskDispatcher(Queen, Storage, _server.Dialer, Limits, Time, _server.Log).LeadAsync),
         Queen.WhileLeading("absent-drones", new AbsenceWatch(Queen, Storage, Store, AbsenceWatch.AnswersAsync, Time).LeadAsync),
         new("signing-requests", new CertificateIssuer(Queen, Storage, _server.Writer, Options.Signer, Time).RunAsync),
@@ -135,6 +139,7 @@ internal sealed class ApiComposition : IAsyncDisposable
         };
         var statuses = new StatusBatches(Storage, Store, Limits);
         var signing = new NodeSigning(Queen, Options, sessions, Credentials.Removed);
+        var forks = new ForkReports(Queen, Storage, Store, Limits);
         var policies = new PolicyFeed(_networkPolicies, Store, Limits, Time);
         return
         [
@@ -143,7 +148,7 @@ internal sealed class ApiComposition : IAsyncDisposable
             new ImageEndpoint(Storage, Store, new ImageRecords(Queen, Storage, Store, _server.Writer, _server.Authorizer), _server.Dialer),
             new TunnelEndpoint(Storage, Store),
             _server.Dialer.Callbacks,
-            new DroneEndpoint(sessions, statuses, signing, Credentials.Removed, policies, shares, _features.Sights),
+            new DroneEndpoint(sessions, statuses, signing, Credentials.Removed, policies, shares, _features.Sights, forks),
         ];
     }
 }

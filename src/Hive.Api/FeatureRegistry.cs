@@ -1,6 +1,7 @@
 using Hive.Api.Drones;
 using Hive.Api.History;
 using Hive.Api.Http;
+using Hive.Api.Rollbacks;
 using Hive.Objects.Contracts;
 using Hive.Platform.Loops;
 
@@ -10,6 +11,8 @@ namespace Hive.Api;
 internal sealed class FeatureRegistry
 {
     public required NodeSights Sights { get; init; }
+
+    public required LaterEpochs LaterEpochs { get; init; }
 
     public required TimelineReader Timeline { get; init; }
 

@@ -10,6 +10,7 @@ using Hive.Api.Fairness;
 using Hive.Api.Health;
 using Hive.Api.Http;
 using Hive.Api.OpenApi;
+using Hive.Api.Rollbacks;
 using Hive.Api.Storage;
 using Hive.Api.Subresources;
 using Hive.Api.Subresources.Proxy;
@@ -36,6 +37,7 @@ internal sealed class ObjectServer : IDisposable
     private readonly ExtensionClient _extensionClient;
     private readonly PodsByNode _pods;
     private readonly OutlineChanges _outlines;
+    private readonly RevisionJumps _jumps;
 
     public ObjectServer(IQueen queen, ApiServerOptions options)
     {
@@ -43,7 +45,7 @@ internal sealed class ObjectServer : IDisposable
         ApiLimits limits = options.Limits;
         TimeProvider time = options.Time;
         Log = options.Log.CreateLogger("Hive.Api");
-        Dialer = new DroneDialer(options.Tls, limits);
+        Dialer = new DroneDialer(options.Tls, limits) { Epoch = () => queen.Status.Epoch };
         Storage = new ObjectStorage(queen, limits, options.Storage, options.Objects);
         Store = new StoreClient(queen, limits, time);
         Served = new ServedResources(queen, Storage, establishes: queen is BranchQueen);
@@ -71,6 +73,7 @@ internal sealed class ObjectServer : IDisposable
         Health = new HealthEndpoint(queen, options, Paths);
         _pods = new PodsByNode(queen);
         _outlines = new OutlineChanges(queen.Store, Storage);
+        _jumps = new RevisionJumps(queen);
         _proxy = new ProxySubresource(routes, reviews, Dialer);
         _extensions = new ExtensionServers(queen, Storage);
         _extensionClient = new ExtensionClient(routes, Dialer, options.Tls);
@@ -117,6 +120,7 @@ internal sealed class ObjectServer : IDisposable
     [
         new("pod-index", _pods.RunAsync),
         new("node-outlines", _outlines.RunAsync),
+        new("revision-jumps", _jumps.RunAsync),
         new("default-roles", new SystemRoles(Storage, Writer).RunAsync),
         new("extension-servers", new ExtensionMonitor(Queen, _extensions, _extensionClient, Writer, Options.Limits, Options.Time).RunAsync),
         new("extension-authentication", new ExtensionAuthentication(Storage, Writer, Options.Tls, Options.Signer.AuthorityPem).RunAsync),
@@ -124,6 +128,7 @@ internal sealed class ObjectServer : IDisposable
 
     public void Dispose()
     {
+        _jumps.Dispose();
         _proxy.Dispose();
         _extensionClient.Dispose();
         _extensions.Dispose();
@@ -172,7 +177,8 @@ internal sealed class ObjectServer : IDisposable
             new PatchVerb(Writer, patches, apply, negotiation),
             new DeleteVerb(Remover, negotiation, limits),
             new DeleteCollectionVerb(lister, Remover, negotiation),
-            new WatchVerb(Queen, Served, objects, lister, _pods, _outlines, new WatchFrames(negotiation, limits), limits, time),
+            new WatchVerb(
+                Queen, Served, objects, lister, _pods, _outlines, new WatchFrames(negotiation, limits), Store, _jumps, limits, time),
             new PodSubresources(Writer, reviews, Remover, new EvictionBudgets(Storage, Store, Writer, time), limits, time),
             new ScaleSubresource(objects, Store, Writer, negotiation, patches, apply),
             new TokenSubresource(Storage, Store, Credentials.Tokens, reviews, Authorizer, negotiation, time),

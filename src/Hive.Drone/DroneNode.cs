@@ -30,7 +30,6 @@ public sealed class DroneNode
     private readonly List<Order> _orders = [];
     private readonly List<PodEvent> _events = [];
     private readonly List<string> _notices = [];
-    private Revision _highest;
     private Revision _current;
 
     /// <summary>The start of the last observation of the runtime. Null before the first one.</summary>
@@ -54,7 +53,6 @@ public sealed class DroneNode
     {
         _node = node;
         _now = now;
-        _highest = restored.Highest;
         if (deadline is { } known) _clock.Restore(known);
         foreach ((PodUid uid, JournalState.PodEntry entry) in restored.Pods)
         {
@@ -191,12 +189,6 @@ public sealed class DroneNode
 
     private void TakeComplete(DesiredMessage.Complete complete)
     {
-        if (complete.At < _highest)
-        {
-            _notices.Add(
-                $"rejected a list of pods at revision {complete.At}, because revision {_highest} was already seen. Was the cluster restored from a backup? The pods keep running; to accept the older state, stop the drone and remove its journal");
-            return;
-        }
         var named = new SortedSet<PodUid>();
         _static.HideAll();
         foreach (DesiredPod pod in complete.Pods)
@@ -214,7 +206,6 @@ public sealed class DroneNode
         _finished.IntersectWith(named);
         _completed = true;
         _current = complete.At;
-        _highest = complete.At;
         _persist.Add(new JournalEntry.Reached(complete.At));
     }
 
@@ -234,7 +225,6 @@ public sealed class DroneNode
             if (_pods.TryGetValue(uid, out PodState? state)) Drop(state);
         }
         _current = delta.ResultsIn;
-        if (_current > _highest) _highest = _current;
     }
 
     /// <summary>
@@ -276,8 +266,15 @@ public sealed class DroneNode
             ShowMirror(pod);
             return;
         }
-        if (_finished.Contains(pod.Uid)) return;
+        if (pod.Deleting && _finished.Contains(pod.Uid)) return;
+        _finished.Remove(pod.Uid);
         PodState? state = _pods.GetValueOrDefault(pod.Uid);
+        if (state is not null && IsUndeleted(state, pod))
+        {
+            Drop(state);
+            state.Successor = pod;
+            return;
+        }
         bool ignoresEnd = state is not null && _node.Mutant == DroneMutant.ObservedPodForgetsItsEnd;
         state ??= _pods[pod.Uid] = new PodState(pod.Uid)
         {
@@ -285,7 +282,6 @@ public sealed class DroneNode
             // can start without waiting for the next one.
             Observed = _seenAt is { } at ? ObservedPod.Absent(pod.Uid, pod.Namespace, pod.Name, at) : null,
         };
-        if (state.Desired is { } known && known.At > pod.At) return;
         // Most changes of a pod are caused by the drone's own status. They are not written to the journal.
         bool same = state.Desired is { } old && old.Deleting == pod.Deleting && old.Grace == pod.Grace && state.Wanted
             && HiveJson.Write(old.Pod.Spec).AsSpan().SequenceEqual(HiveJson.Write(pod.Pod.Spec));
@@ -311,6 +307,14 @@ public sealed class DroneNode
         if (hasEnded) Remember(state);
     }
 
+    /// <summary>True if the API shows a pod again whose removal has begun here. That happens after the cluster went back.</summary>
+    private static bool IsUndeleted(PodState state, DesiredPod pod)
+    {
+        if (state.Successor is not null) return true;
+        if (state.Desired is not { } known) return state.Memory.Record.Stage >= PodStage.Stopping;
+        return !pod.Deleting && (known.Deleting || !state.Wanted);
+    }
+
     private void Remember(PodState state)
     {
         if (state.Memory.Record.Equals(state.Persisted)) return;
@@ -320,6 +324,7 @@ public sealed class DroneNode
 
     private void Drop(PodState state)
     {
+        state.Successor = null;
         if (!state.Wanted || state.Desired is null) return;
         state.Wanted = false;
         state.Dirty = true;
@@ -484,6 +489,7 @@ public sealed class DroneNode
         _pods.Remove(state.Uid);
         if (state.Wanted && state.Desired is not null) _finished.Add(state.Uid);
         _persist.Add(new JournalEntry.Forgotten(state.Uid));
+        if (state.Successor is { } successor) Accept(successor);
     }
 
     /// <summary>Other pods matter only to a pod that is being resized, or that no scheduler has placed.</summary>
@@ -558,6 +564,9 @@ public sealed class DroneNode
         /// They may have started it elsewhere, and the watch of pods may not have said so yet.
         /// </summary>
         public bool MayBeReplaced { get; set; }
+
+        /// <summary>The same pod as the API shows it again. It starts anew when nothing is left of this one.</summary>
+        public DesiredPod? Successor { get; set; }
         public bool Dirty { get; set; } = true;
         public HostTime? WakeAt { get; set; }
     }

@@ -128,6 +128,9 @@ public sealed record DroneOptions
     /// </summary>
     public bool RemovePodsAtExit { get; init; }
 
+    /// <summary>What this drone has seen of the store's history. The default keeps it only in memory.</summary>
+    public Shell.HistoryWitness History { get; init; } = new(default, _ => true);
+
     public ILogger Log { get; init; } = NullLogger.Instance;
 
     /// <summary>Metrics of this process, added to <c>/metrics</c>.</summary>

@@ -91,6 +91,19 @@ internal static partial class LogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Volume {Volume} has a problem: {Problem}")]
     public static partial void ReplicaFails(this ILogger log, string volume, string problem);
 
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "The cluster went back, and has lost revision {Revision}. This node follows the queens; see 'hive why'")]
+    public static partial void ClusterWentBack(this ILogger log, long revision);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster went back, and no queen takes the report of that yet: {Problem}")]
+    public static partial void ForkNotReported(this ILogger log, string problem);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Path} is damaged. This drone follows the first queen that answers")]
+    public static partial void HistoryUnreadable(this ILogger log, string path);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "What this drone has seen of the cluster's history cannot be stored: {Problem}")]
+    public static partial void HistoryNotStored(this ILogger log, string problem);
+
     [LoggerMessage(Level = LogLevel.Error, Message = "{Part} failed")]
     public static partial void PartFailed(this ILogger log, Exception failure, string part);
 }

@@ -65,7 +65,11 @@ public sealed class StandardFeatures(FeatureOptions options) : FeatureSet
             Sights = registry.Sights,
         };
         var machines = new MachineFigures(server.Queen, server.Storage, queens, server.Dialer, api);
-        var survey = new ClusterSurvey(server.Queen, queens, machines, server.Served, server.Authorizer, upgrades, options.Backups, api);
+        var survey = new ClusterSurvey(server.Queen, queens, machines, server.Served, server.Authorizer, upgrades, options.Backups, api)
+        {
+            Storage = server.Storage,
+            LaterEpochs = registry.LaterEpochs,
+        };
         var logs = new RunningLogs(server.Storage, server.Dialer, api.Time);
         registry.Endpoints.Add(new WhyEndpoint(troubles, survey, logs, server.Store, api.Limits, api.Time));
         registry.Endpoints.Add(new FactsEndpoint(survey));

@@ -59,13 +59,13 @@ internal sealed class DroneHost : IAsyncDisposable
             PrintTask = printTask,
             RemovePodsAtExit = removePodsAtExit,
             Queens = queens.Addresses,
+            History = new HistoryFile(dataFolder, loggers.CreateLogger("drone")).Open(),
             Settings = () => settings.Current,
             Loops = loops ?? LoopLog.NewSupervisor(loggers.CreateLogger("drone")),
         };
         await ListenAddresses.WaitUntilFreeAsync(self.Name, [self.Listen], ListenAddresses.Timeout, cancellation);
         // Agent and network share one connection.
-        var client = new KubernetesClient(new QueenPool(options.Queens, new ClientCredentials(options.Authority, options.Certificate),
-            first: Random.Shared.Next(options.Queens.Known.Count)));
+        KubernetesClient client = HistoryHandler.CreateClient(options, first: Random.Shared.Next(options.Queens.Known.Count));
         NodeNetwork? network = null;
         try
         {
@@ -76,6 +76,7 @@ internal sealed class DroneHost : IAsyncDisposable
                 AreSettingsRefused = () => settings.IsRefused,
                 Standing = NameStanding.Asking,
             }, cancellation);
+            var link = new HttpQueenLink(client, options.Clock, ownsClient: false) { Renewed = news.Hear, History = options.History };
             DroneDaemon drone = await DroneDaemon.StartAsync(options with
             {
                 Network = network.Pods,
@@ -84,7 +85,7 @@ internal sealed class DroneHost : IAsyncDisposable
                 SessionChanged = network.SessionChanged,
                 KnownAddress = network.KnownAddress,
                 KnownServices = network.ServicesOf
-            }, new HttpQueenLink(client, options.Clock, ownsClient: false) { Renewed = news.Hear }, cancellation);
+            }, link, cancellation);
             var renewal = new CertificateRenewal(options.Certificate,
                 new DroneCertificate(ClusterCertificates.FolderOf(cluster), self.Name, client), TimeProvider.System,
                 options.Log.CertificateNotRenewed);

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Hive.Client.Connections;
 using Hive.Drone;
 using Hive.Drone.Shell;
 using Hive.Platform;
@@ -44,7 +43,7 @@ internal sealed class QueenCallbacks(DroneOptions options, Func<bool> isNeeded)
 
     private async Task OfferAsync(Uri queen, CancellationToken cancellation)
     {
-        using var client = new HttpMessageInvoker(ClientHandlers.Create(new ClientCredentials(options.Authority, options.Certificate)));
+        using var client = new HttpMessageInvoker(HistoryHandler.Create(options));
         var calls = new List<Task>();
         // Each ends with the number of calls that wait at the queen, or with zero if it has failed.
         var ready = new List<Task<int>>();

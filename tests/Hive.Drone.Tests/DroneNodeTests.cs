@@ -73,7 +73,7 @@ public sealed class DroneNodeTests
     }
 
     [Fact]
-    public void Complete_set_with_an_older_revision_is_rejected()
+    public void Complete_set_of_a_cluster_that_went_back_is_followed()
     {
         var state = new JournalState();
         state.Apply(new JournalEntry.Accepted(Pod("a")));
@@ -81,9 +81,7 @@ public sealed class DroneNodeTests
         var node = new DroneNode(Facts, state, null, Now);
         node.Step(new DroneInput.Seen(1, [Running("a")]), Now);
         node.Step(new DroneInput.Wanted(new DesiredMessage.Complete(new Revision(49), [])), Now);
-        DroneReady ready = node.TakeReady();
-        Assert.Contains(ready.Notices, n => n.StartsWith("rejected", StringComparison.Ordinal));
-        Assert.DoesNotContain(ready.Orders, o => o is Order.StopContainer);
+        Assert.Contains(node.TakeReady().Orders, o => o is Order.StopContainer);
     }
 
     [Fact]

@@ -17,6 +17,7 @@ public static class Routes
         new("POST", "/hive/v1/drones/*/status", OwnDrone, Plain, Reports, "the status of the node's pods"),
         new("POST", "/hive/v1/drones/*/sight", OwnDrone, Plain, Reports, "what the drone observes"),
         new("POST", "/hive/v1/drones/*/session", OwnDrone, Plain, Reports, "the node's session"),
+        new("POST", "/hive/v1/drones/*/fork", OwnDrone, Plain, Reports, "that the drone has seen writes which the cluster lacks"),
         new("GET", "/hive/v1/drones/*/policies", OwnDrone, Plain, Reports, "the node's network policies"),
         new("POST", "/hive/v1/drones/*/certificate", OwnDrone, Plain, Reports, "the drone's certificate"),
         new("GET", "/hive/v1/drones/*/image-sources", OwnDrone, Plain, Reports, "the nodes that have an image"),

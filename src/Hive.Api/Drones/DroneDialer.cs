@@ -2,7 +2,9 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Hive.Api.Subresources;
+using Hive.Histories;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Platform;
 using Hive.Platform.Certificates;
 
@@ -67,6 +69,9 @@ public sealed class DroneDialer : IDisposable
         _client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
+    /// <summary>The epoch of this queen. A drone that follows a later one refuses its calls.</summary>
+    public Func<ClusterEpoch> Epoch { get; init; } = () => default;
+
     internal DroneCallbacks Callbacks { get; } = new();
 
     /// <summary>
@@ -117,8 +122,12 @@ public sealed class DroneDialer : IDisposable
     internal static string PoolOf(DroneAddress drone) =>
         $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{drone.Node} {drone.Host}")), 0, 24)}.{drone.Port}.drone.hive";
 
-    private Task<HttpResponseMessage> SendAsync(HttpRequestMessage message, CancellationToken cancellation) =>
-        _client.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation);
+    private Task<HttpResponseMessage> SendAsync(HttpRequestMessage message, CancellationToken cancellation)
+    {
+        message.Headers.Remove(HistoryMark.Header);
+        message.Headers.TryAddWithoutValidation(HistoryMark.Header, new HistoryMark(Epoch()).ToString());
+        return _client.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation);
+    }
 
     private static HttpRequestMessage Message(HttpMethod method, DroneAddress drone, string pathAndQuery, HttpContent? body)
     {

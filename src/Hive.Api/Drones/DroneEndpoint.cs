@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.Api.Fairness;
 using Hive.Api.Http;
+using Hive.Api.Rollbacks;
 using Hive.Objects.Contracts;
 
 namespace Hive.Api.Drones;
@@ -10,13 +11,17 @@ namespace Hive.Api.Drones;
 /// </summary>
 internal sealed class DroneEndpoint(
     Sessions sessions, StatusBatches statuses, NodeSigning signing, RemovedNodes removed, PolicyFeed policies, FairShares shares,
-    NodeSights sights) : IEndpoint
+    NodeSights sights, ForkReports forks) : IEndpoint
 {
     private const string Root = "/hive/v1/";
 
     /// <summary>Whether this path renews the session of a drone.</summary>
     public static bool IsRenewal(string path) =>
         path.StartsWith(Root + "drones/", StringComparison.Ordinal) && path.EndsWith("/renew", StringComparison.Ordinal);
+
+    /// <summary>Whether this path takes a <see cref="ForkReport"/>.</summary>
+    public static bool IsFork(string path) =>
+        path.StartsWith(Root + "drones/", StringComparison.Ordinal) && path.EndsWith("/fork", StringComparison.Ordinal);
 
     public async ValueTask<bool> TryServeAsync(ApiRequest request)
     {
@@ -46,6 +51,8 @@ internal sealed class DroneEndpoint(
                 body => sessions.RenewAsync(node, body, shares.WatchSpread, request.Cancellation)),
             ["drones", var node, "status"] => await AnswerAsync<StatusRequest, StatusAnswer>(request,
                 body => statuses.ReportAsync(node, body, request.Cancellation)),
+            ["drones", var node, "fork"] => await AnswerAsync<ForkReport, ForkAnswer>(request,
+                body => forks.TakeAsync(node, body, request.Cancellation)),
             ["drones", var node, "sight"] => await AnswerAsync<NodeSight, JsonObject>(request,
                 body => ValueTask.FromResult(sights.Take(node, body))),
             _ => StatusErrors.NoSuchResource,

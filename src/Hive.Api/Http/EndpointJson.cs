@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using Hive.Api.Drones;
 using Hive.Api.Encryption;
 using Hive.Api.Queens;
+using Hive.Api.Rollbacks;
 using Hive.Api.Tasks;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -18,6 +19,8 @@ namespace Hive.Api.Http;
 [JsonSerializable(typeof(CertificateBody))]
 [JsonSerializable(typeof(EncryptionAnswer))]
 [JsonSerializable(typeof(EncryptionKeyBody))]
+[JsonSerializable(typeof(ForkAnswer))]
+[JsonSerializable(typeof(ForkReport))]
 [JsonSerializable(typeof(JoinRequest))]
 [JsonSerializable(typeof(JoinAnswer))]
 [JsonSerializable(typeof(NodePolicies))]
@@ -36,6 +39,7 @@ namespace Hive.Api.Http;
 [JsonSerializable(typeof(SessionAnswer))]
 [JsonSerializable(typeof(StatusRequest))]
 [JsonSerializable(typeof(StatusAnswer))]
+[JsonSerializable(typeof(StoreHistory))]
 [JsonSerializable(typeof(SubmitRequest))]
 [JsonSerializable(typeof(TaskRecord))]
 [JsonSerializable(typeof(TunnelRequest))]

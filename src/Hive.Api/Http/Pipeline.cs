@@ -8,6 +8,7 @@ using Hive.Api.Dashboard;
 using Hive.Api.Fairness;
 using Hive.Api.Health;
 using Hive.Api.Metrics;
+using Hive.Api.Rollbacks;
 using Hive.Api.Storage;
 using Hive.Queen;
 using Microsoft.AspNetCore.Connections;
@@ -34,7 +35,7 @@ public interface IEndpoint
 internal sealed class Pipeline(
     Authenticator authenticator, Impersonation impersonation, FairShares shares, Authorizer authorizer, StoreClient store,
     IQueen queen, CopyEndpoint copies, IReadOnlyList<IEndpoint> endpoints,
-    ServedResources served, ApiLimits limits,
+    ServedResources served, ApiLimits limits, HistoryGate history,
     RequestMetrics metrics, Auditor? audit, TimeProvider time, ILogger log, CancellationToken stopping)
 {
     private readonly BodyBudget _bodies = new(limits);
@@ -102,6 +103,7 @@ internal sealed class Pipeline(
 
     private async ValueTask ServeAsync(ApiRequest request, DateTimeOffset received)
     {
+        history.Announce(request);
         bool needsState = store.IsRebuilding && !HealthEndpoint.Handles(request.Path) && request.Path is not ("/version" or "/metrics");
         if (needsState && !(await store.FreshAsync(request.Cancellation)).TryGet(out _, out StatusError? unready))
         {
@@ -129,6 +131,11 @@ internal sealed class Pipeline(
             return;
         }
         if (user.IsAuthenticated) request.Http.Features.Get<IAuthenticatedConnection>()?.Authenticated(user.Name);
+        if (await history.AdmitAsync(request) is { } ofAnotherHistory)
+        {
+            await request.RefuseAsync(ofAnotherHistory);
+            return;
+        }
         if (HealthEndpoint.Handles(request.Path))
         {
             await AnswerAsync(request, received);

@@ -29,6 +29,9 @@ public sealed class Identifiers(RandomNumberGenerator source)
     /// </summary>
     public UInt128 Request() => new((ulong)Number(), (ulong)Number() | 1);
 
+    /// <summary>An id for a branch of the store's history. Never zero.</summary>
+    public ulong Branch() => (ulong)Number() | 1;
+
     private long Number()
     {
         Span<byte> bytes = stackalloc byte[sizeof(long)];

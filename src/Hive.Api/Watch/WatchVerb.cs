@@ -1,5 +1,6 @@
 using Hive.Api.Fairness;
 using Hive.Api.Http;
+using Hive.Api.Rollbacks;
 using Hive.Api.Storage;
 using Hive.Api.Verbs;
 using Hive.Api.Webhooks;
@@ -16,7 +17,7 @@ namespace Hive.Api.Watch;
 /// </summary>
 public sealed class WatchVerb(
     IQueen queen, ServedResources served, VersionedObjects objects, ObjectLister lister, PodsByNode pods, OutlineChanges outlines,
-    WatchFrames frames, ApiLimits limits, TimeProvider time)
+    WatchFrames frames, StoreClient store, RevisionJumps jumps, ApiLimits limits, TimeProvider time)
 {
     /// <summary>The last bookmark is sent this long before the watch ends because of its time-out.</summary>
     private static readonly TimeSpan LastBookmarkBefore = TimeSpan.FromSeconds(2);
@@ -31,6 +32,7 @@ public sealed class WatchVerb(
         if (options is { SendsPresent: false, From: > 0 and var from } && call.Request.CheckPast((long)from) is { } hidden) return hidden;
         var session = new WatchSession(call, media, include, selection, options) { Definition = new DefinitionGuard(served, call.Kind) };
         if ((options.From is null or 0 || options.SendsPresent) && await OpenPresentAsync(session) is { } unopened) return unopened;
+        if (session.Present is null && await CatchUpAsync(session) is { } leaderless) return leaderless;
         if (call.Request.Permit?.Revocation() is { } revoked) return revoked;
         if (call.Request.Copy is null && call.Request.Lifetime?.EndWhenOutdated() is { } outdated) return outdated;
         if (!call.Request.TryBecomeStream()) return StatusErrors.Overloaded;
@@ -43,6 +45,21 @@ public sealed class WatchVerb(
         Outcome<StoreSnapshot> opened = await lister.OpenAsync(StartOf(session.Options), session.Call.Cancellation);
         if (!opened.TryGet(out StoreSnapshot? present, out StatusError? error)) return error;
         session.Present = present;
+        return null;
+    }
+
+    /// <summary>
+    /// Finds out whether the cluster has reached the client's revision. If it has not, it went back, and
+    /// waiting for that revision would skip all changes up to it.
+    /// </summary>
+    private async ValueTask<StatusError?> CatchUpAsync(WatchSession session)
+    {
+        ulong from = session.Options.From!.Value;
+        if (session.Call.Request.Copy is not null || from <= (ulong)queen.Store.Revision.Value) return null;
+        Outcome<StoreSnapshot> fresh = await store.FreshAsync(session.Call.Cancellation);
+        if (!fresh.TryGet(out StoreSnapshot? at, out StatusError? error)) return error;
+        if (from <= (ulong)at.Revision.Value) return null;
+        session.Expiry = StatusErrors.Expired($"too new resource version: {from} ({at.Revision}); list again");
         return null;
     }
 
@@ -63,7 +80,7 @@ public sealed class WatchVerb(
             long from = session.Present?.Revision.Value ?? (long)session.Options.From!.Value;
             StatusError? failed = session.Options.SendsPresent
                 ? await SendPresentAsync(session, session.Present!, output, ending.Token)
-                : null;
+                : session.Expiry;
             // A client continues from the last event that it got. If one revision changed several objects, it may lack the others.
             if (session.Present is null && from > queen.Store.Snapshot().OldestKept.Value) session.Resumed = new Revision(from);
             session.Present = null;
@@ -141,10 +158,12 @@ public sealed class WatchVerb(
     {
         var wake = new WakeSignal();
         using IWatcher watcher = Open(session, session.Resumed is null ? from : from - 1, wake.Set);
+        using CancellationTokenRegistration jump = jumps.Next.Register(wake.Set);
         long begun = time.GetTimestamp();
         TimeSpan nextBookmark = Earlier(limits.BookmarkInterval, session.Options.Lasts - LastBookmarkBefore);
         while (true)
         {
+            if (from < jumps.Last) return StatusErrors.Expired($"too old resource version: {from} ({jumps.Last})");
             while (watcher.TryTake(limits.WatchTurnBytes, out WatchBatch? batch))
             {
                 if (session.Definition.IsReplaced) return null;
@@ -273,6 +292,9 @@ public sealed class WatchVerb(
 
         /// <summary>The revision from which the client continues, until its first event has passed. The client has that one.</summary>
         public Revision? Resumed { get; set; }
+
+        /// <summary>Why the client must list again. It gets this as the only event, as for a compacted revision.</summary>
+        public StatusError? Expiry { get; set; }
 
         public bool ColumnsSent { get; set; }
     }

@@ -90,7 +90,7 @@ public sealed partial class QueenPool : IDisposable
     {
     }
 
-    private QueenPool(
+    internal QueenPool(
         QueenAddresses addresses, HttpMessageHandler handler, string? token, TimeProvider? clock, TimeSpan? timeout, int first)
     {
         _addresses = addresses;

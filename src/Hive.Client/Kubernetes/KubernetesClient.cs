@@ -175,20 +175,29 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
     /// <param name="collection">Path with an optional query, such as <c>/api/v1/pods?labelSelector=app%3Da</c>.</param>
     /// <param name="revision">The watch begins after it.</param>
     public IAsyncEnumerable<WatchLine> WatchAsync(
-        string collection, string revision, CancellationToken cancellation, string accept = Json, TimeProvider? clock = null)
+        string collection, string revision, CancellationToken cancellation, string accept = Json, TimeProvider? clock = null) =>
+        WatchUntilAsync(collection, revision, accept, clock, CancellationToken.None, cancellation);
+
+    /// <summary>Returns a token that is cancelled when all that was read until now may be from another history.</summary>
+    internal Func<CancellationToken> Superseded { get; init; } = () => CancellationToken.None;
+
+    /// <param name="end">Ends the sequence without an exception.</param>
+    internal IAsyncEnumerable<WatchLine> WatchUntilAsync(
+        string collection, string revision, string accept, TimeProvider? clock, CancellationToken end, CancellationToken cancellation)
     {
         char joint = collection.Contains('?', StringComparison.Ordinal) ? '&' : '?';
         string path = $"{collection}{joint}watch=true&allowWatchBookmarks=true&resourceVersion={revision}";
-        return ReadWatchAsync(path, accept, WatchSilence, clock, cancellation);
+        return ReadWatchAsync(path, accept, WatchSilence, clock, end, cancellation);
     }
 
     /// <summary>The lines of one watch whose path has the whole query. It may lack bookmarks, so silence does not end it.</summary>
     [Obsolete("Use the overload with a collection and a revision, which notices a silent queen.")]
     public IAsyncEnumerable<WatchLine> WatchAsync(string path, CancellationToken cancellation, string accept = Json) =>
-        ReadWatchAsync(path, accept, Timeout.InfiniteTimeSpan, null, cancellation);
+        ReadWatchAsync(path, accept, Timeout.InfiniteTimeSpan, null, CancellationToken.None, cancellation);
 
     private async IAsyncEnumerable<WatchLine> ReadWatchAsync(
-        string path, string accept, TimeSpan longestSilence, TimeProvider? clock, [EnumeratorCancellation] CancellationToken cancellation)
+        string path, string accept, TimeSpan longestSilence, TimeProvider? clock, CancellationToken end,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         PoolResult result = await OpenWatchAsync(path, accept, cancellation);
         if (result.Response is null) yield break;
@@ -199,7 +208,7 @@ public sealed class KubernetesClient(QueenPool pool, string prefix = "") : IDisp
             yield break;
         }
         using var silence = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock ?? TimeProvider.System);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, silence.Token, result.Left);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, silence.Token, result.Left, end);
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellation), Encoding.UTF8);
         while (true)
         {

@@ -42,13 +42,20 @@ public static class Reflector
 
     /// <inheritdoc cref="FollowAsync(KubernetesClient, string, TimeProvider, CancellationToken)"/>
     /// <param name="accept">The form of the objects, as an Accept header.</param>
-    public static async IAsyncEnumerable<WatchEvent> FollowAsync(
-        KubernetesClient client, string collection, string accept, TimeProvider clock,
+    public static IAsyncEnumerable<WatchEvent> FollowAsync(
+        KubernetesClient client, string collection, string accept, TimeProvider clock, CancellationToken cancellation) =>
+        FollowAsync(client, collection, accept, _ => true, clock, cancellation);
+
+    /// <param name="mayResume">Decides whether a watch that has ended at this revision continues without a list.</param>
+    internal static async IAsyncEnumerable<WatchEvent> FollowAsync(
+        KubernetesClient client, string collection, string accept, Func<long, bool> mayResume, TimeProvider clock,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         while (!cancellation.IsCancellationRequested)
         {
+            CancellationToken superseded = client.Superseded();
             ApiAnswer list = await client.GetAsync(collection, cancellation, accept);
+            if (superseded.IsCancellationRequested) continue;
             if (!list.Ok || !long.TryParse(list.ResourceVersion, out long at))
             {
                 yield return new WatchEvent.Interrupted(list.Message);
@@ -60,8 +67,9 @@ public static class Reflector
             while (!compacted && !cancellation.IsCancellationRequested)
             {
                 bool anything = false;
-                await foreach (WatchLine line in client.WatchAsync(collection, $"{at}", cancellation, accept, clock))
+                await foreach (WatchLine line in client.WatchUntilAsync(collection, $"{at}", accept, clock, superseded, cancellation))
                 {
+                    if (superseded.IsCancellationRequested) break;
                     if (line.Type == "ERROR")
                     {
                         compacted = (int?)line.Object["code"] == 410;
@@ -73,6 +81,7 @@ public static class Reflector
                     if (line.Type == "DELETED") yield return new WatchEvent.Gone(revision, line.Object);
                     else if (line.Type is "ADDED" or "MODIFIED") yield return new WatchEvent.Changed(revision, line.Object);
                 }
+                if (superseded.IsCancellationRequested || !mayResume(at)) break;
                 if (!anything && !compacted) await Task.Delay(Pause, clock, cancellation);
             }
         }

@@ -43,6 +43,11 @@ public sealed record ClusterFacts
 
     public IReadOnlyList<(string Name, string Problem)> FailingReceivers { get; init; } = [];
 
+    /// <summary>Null unless the cluster went back, and the owner has not ended that trouble.</summary>
+    public RollbackFacts? Rollback { get; init; }
+
+    public LaterEpochFacts? LaterEpoch { get; init; }
+
     public BusyObject? Busiest { get; init; }
 
     public static ObjectName Queen(string name) => new("hive.io", "v1", "queens", "Queen", "", name);

@@ -36,6 +36,8 @@ internal static class VitalsRule
     {
         ClusterFacts facts = cluster.Facts;
         yield return (ClusterFacts.Part("queens"), Vitals.OfMajority(facts));
+        yield return (ClusterFacts.Part("queens"), facts.LaterEpoch?.Judge());
+        yield return (ClusterFacts.Part("store"), facts.Rollback?.Judge());
         // Without a majority, no queen has a leader.
         foreach (QueenFacts queen in facts.Queens.Where(one => facts.NoMajority is null || one.State != QueenFacts.NoLeader))
         {

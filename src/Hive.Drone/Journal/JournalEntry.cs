@@ -27,7 +27,7 @@ public abstract record JournalEntry
     /// </summary>
     public sealed record Booted(string BootId) : JournalEntry;
 
-    /// <summary>A complete set at this revision was accepted. Older sets are refused from then on.</summary>
+    /// <summary>A complete set at this revision was accepted. After a rollback, it is lower than earlier ones.</summary>
     public sealed record Reached(Revision At) : JournalEntry;
 }
 
@@ -52,7 +52,7 @@ public sealed class JournalState
             case JournalEntry.Remembered remembered: Pods[remembered.Uid] = Find(remembered.Uid) with { Record = remembered.Record }; break;
             case JournalEntry.Gone gone: Pods[gone.Uid] = Find(gone.Uid) with { Gone = true }; break;
             case JournalEntry.Forgotten forgotten: Pods.Remove(forgotten.Uid); break;
-            case JournalEntry.Reached reached: Reach(reached.At); break;
+            case JournalEntry.Reached reached: Highest = reached.At; break;
             case JournalEntry.Booted booted: Boot(booted.BootId); break;
         }
     }

@@ -1,4 +1,5 @@
 using Hive.Drone.Shell;
+using Hive.Objects.Contracts;
 using Hive.Platform.Certificates;
 using Microsoft.AspNetCore.Http;
 
@@ -9,7 +10,7 @@ namespace Hive.Drone.Serving;
 /// administrators for metrics, other drones for images, and users with a token for what their roles
 /// let them read. Commands and logs need a queen, so that admission and the audit log see them.
 /// </summary>
-internal sealed class CallerRules(CertificateTrust trust, IQueenLink link, TokenReviews tokens, string node)
+internal sealed class CallerRules(CertificateTrust trust, IQueenLink link, TokenReviews tokens, HistoryWitness history, string node)
 {
     private const string Bearer = "Bearer ";
 
@@ -38,7 +39,10 @@ internal sealed class CallerRules(CertificateTrust trust, IQueenLink link, Token
             if (!removal.Ok) return (503, $"the queens cannot be asked about the caller: {removal.Problem}");
             return removal.Value is { Length: > 0 } reason ? (401, reason) : (0, "");
         }
-        return trust.Problem(caller, CertificatePurpose.QueenAsClient) is { } problem ? (403, problem) : (0, "");
+        if (trust.Problem(caller, CertificatePurpose.QueenAsClient) is { } problem) return (403, problem);
+        HistoryMark shown = HistoryMark.Parse(context.Request.Headers[HistoryMark.Header]) ?? default;
+        bool isLeftOut = shown.Epoch < history.Mark.Epoch;
+        return isLeftOut ? (403, "this node follows a later recovery or restore than the calling queen; see 'hive why'") : (0, "");
     }
 
     /// <summary>A token that came without TLS does not count.</summary>

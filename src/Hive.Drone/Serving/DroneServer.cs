@@ -51,7 +51,8 @@ internal sealed class DroneServer : IAsyncDisposable
         _options = options;
         _runtime = runtime;
         _tokens = new TokenReviews(link, options.NodeName, options.Clock);
-        _callers = new CallerRules(new CertificateTrust(options.Authority, options.Clock), link, _tokens, options.NodeName);
+        var trust = new CertificateTrust(options.Authority, options.Clock);
+        _callers = new CallerRules(trust, link, _tokens, options.History, options.NodeName);
         _tasks = new TaskEndpoint(options.PrintTask);
         _commands = new CommandEndpoints(runtime);
         _ports = new PortEndpoints(runtime);

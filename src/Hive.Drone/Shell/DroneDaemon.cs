@@ -103,8 +103,9 @@ public sealed class DroneDaemon : IAsyncDisposable
     /// available, or the port is in use.</exception>
     public static Task<DroneDaemon> StartAsync(DroneOptions options, CancellationToken cancellation)
     {
-        var pool = new QueenPool(options.Queens, new ClientCredentials(options.Authority, options.Certificate), options.Clock);
-        return StartAsync(options, new HttpQueenLink(new KubernetesClient(pool), options.Clock), cancellation);
+        options = options with { History = new HistoryFile(options.DataDirectory, options.Log).Open() };
+        var link = new HttpQueenLink(HistoryHandler.CreateClient(options), options.Clock) { History = options.History };
+        return StartAsync(options, link, cancellation);
     }
 
     /// <summary>

@@ -121,6 +121,7 @@ internal sealed class DroneLoop
         Task looking = OwnAsync(LookAsync(cancellation), cancellation);
         Task following = OwnAsync(FollowAsync(cancellation), cancellation);
         Task sources = OwnAsync(FollowSourcesAsync(cancellation), cancellation);
+        Task history = OwnAsync(new HistoryKeeper(this, _link, _options).RunAsync(cancellation), cancellation);
         Task manifests = OwnAsync(FollowManifestsAsync(cancellation), cancellation);
         try
         {
@@ -147,7 +148,8 @@ internal sealed class DroneLoop
             // The drone is stopping. Its containers continue to run.
             Session.Step(new SessionInput.Stopped());
         }
-        await Task.WhenAll([renewing, looking, following, sources, manifests, _session ?? Task.CompletedTask, .. _running]).IgnoreFailure();
+        Task[] parts = [renewing, looking, following, sources, history, manifests, _session ?? Task.CompletedTask, .. _running];
+        await Task.WhenAll(parts).IgnoreFailure();
     }
 
     private void Step(DroneInput input)

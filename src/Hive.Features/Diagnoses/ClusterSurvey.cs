@@ -3,6 +3,7 @@ using System.Text;
 using Hive.Api;
 using Hive.Api.Authentication;
 using Hive.Api.Authorization;
+using Hive.Api.Rollbacks;
 using Hive.Api.Storage;
 using Hive.Diagnoses;
 using Hive.Features.Alerts;
@@ -25,6 +26,10 @@ internal sealed class ClusterSurvey(
     public static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(150);
 
     private const int LastRevisions = 300, LastEvents = 3000;
+
+    public required ObjectStorage Storage { get; init; }
+
+    public required LaterEpochs LaterEpochs { get; init; }
 
     /// <summary>Returns no facts for a user who may not see the queens.</summary>
     public Task<ClusterFacts> ForAsync(Caller user, CancellationToken cancellation) =>
@@ -73,6 +78,8 @@ internal sealed class ClusterSurvey(
             Certificates = [Authority, .. readings.Select(CertificateOf).OfType<CertificateFacts>()],
             FailingLoops = [.. readings.Where(one => one.IsCurrent).SelectMany(FailingLoopsOf)],
             FailingReceivers = [.. AlertRecords.LedgerOf(state).Failing.Select(one => (one.Name, one.Problem))],
+            Rollback = RollbackNote.Find(Storage, state, queen.Status.Epoch),
+            LaterEpoch = LaterEpochs.Describe(),
             Busiest = FindBusiest(state),
         };
     }

@@ -41,6 +41,9 @@ internal sealed class PolicyEnforcer : IDisposable
     /// <summary>True from the start of a write of the tables until one has succeeded.</summary>
     private volatile bool _isRefused;
 
+    /// <summary>A revision of the kept policies that a later fresh answer has not reached, because the cluster went back.</summary>
+    private long _lostRevision;
+
     /// <summary>The question on its way, and the one that leaves after it.</summary>
     private Task<ReceivedPolicies?> _asked = Task.FromResult<ReceivedPolicies?>(null);
     private Task<ReceivedPolicies?>? _next;
@@ -66,6 +69,8 @@ internal sealed class PolicyEnforcer : IDisposable
         while (true)
         {
             ReceivedPolicies? received = await run.IdleAsync(AskAsync(_kept.Received?.Tag ?? "", run.Cancellation));
+            // Only a fresh answer tells a queen that is behind from a cluster that went back.
+            if (received is not null && IsOutdated(received)) received = await run.IdleAsync(AskAsync("", run.Cancellation));
             if (received is null || IsOutdated(received))
             {
                 await run.PauseAsync(RetryAfter);
@@ -180,12 +185,15 @@ internal sealed class PolicyEnforcer : IDisposable
     /// <summary>Null if no queen answered, or if this version cannot read the answer.</summary>
     private async Task<ReceivedPolicies?> AskAsync(string after, CancellationToken cancellation)
     {
+        long? known = _kept.Received?.Revision;
         ApiAnswer answer = after.Length == 0
             ? await _client.GetAsync(_path, cancellation)
             : await _client.PollAsync($"{_path}?after={after}", cancellation);
         try
         {
-            return answer.Ok ? answer.Body.Deserialize(PolicyJson.Default.ReceivedPolicies) : null;
+            ReceivedPolicies? received = answer.Ok ? answer.Body.Deserialize(PolicyJson.Default.ReceivedPolicies) : null;
+            if (after.Length == 0 && received?.Revision < known) Volatile.Write(ref _lostRevision, known.Value);
+            return received;
         }
         catch (JsonException unreadable)
         {
@@ -238,7 +246,8 @@ internal sealed class PolicyEnforcer : IDisposable
             .Select(node => AddressRange.Gateway(node.Pods)), family, _pods.Nodes.Select(node => IngressPeer.AddressIn(node.Pods)));
 
     /// <summary>True for an answer from a queen that is behind.</summary>
-    private bool IsOutdated(ReceivedPolicies received) => received.Revision < _kept.Received?.Revision;
+    private bool IsOutdated(ReceivedPolicies received) =>
+        _kept.Received is { } kept && received.Revision < kept.Revision && kept.Revision != Volatile.Read(ref _lostRevision);
 
     /// <summary>Stores what is new, and applies the newest policies. Returns null, or the error of nft.</summary>
     private async Task<string?> TakeAsync(ReceivedPolicies? received, PodUid? confirmed, CancellationToken cancellation)

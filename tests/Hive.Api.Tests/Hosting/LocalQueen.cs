@@ -65,7 +65,9 @@ public sealed class LocalQueen : IQueen
         new MemberId(1), new ClusterId(7), Fault is QueenCode.NoLeader ? MemberId.None : new MemberId(1), Term, new LogIndex(_index),
         new LogIndex(_index), Store.Revision,
         false, 0, [new QueenMember(new MemberId(1), "q1", [], [], false)], [])
-    { Space = Space, Level = Level, ReachedLevel = Level };
+    { Space = Space, Level = Level, ReachedLevel = Level, Epoch = Epoch };
+
+    public Histories.ClusterEpoch Epoch { get; set; }
 
     public Stamp Now
     {

@@ -14,8 +14,11 @@ internal static class StartupWrites
     ];
 
     public static bool Include(Command command) =>
-        command is MutateCommand { Operation: TxnOperation { Success: [PutOperation put] } }
-        && Keys.Contains(Encoding.UTF8.GetString(put.Key.Span));
+        IsBranch(command) || (command is MutateCommand { Operation: TxnOperation { Success: [PutOperation put] } }
+            && Keys.Contains(Encoding.UTF8.GetString(put.Key.Span)));
+
+    private static bool IsBranch(Command command) =>
+        command is GuardedCommand { Inner: SetRecordCommand set } && set.Name.Span.SequenceEqual(Rollbacks.StoreHistory.RecordName.Span);
 
     private static string KeyOf(HiveObject item)
     {

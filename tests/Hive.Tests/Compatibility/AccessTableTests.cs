@@ -60,6 +60,7 @@ public sealed class AccessTableTests(SmallCluster small) : IClassFixture<SmallCl
         ("api GET /hive/v1/why", Known),
         ("api GET /hive/v1/why/connection", Known),
         ("api POST /hive/v1/drones/nobody/certificate", $"own {Top}"),
+        ("api POST /hive/v1/drones/nobody/fork", $"own {Top}"),
         ("api POST /hive/v1/drones/nobody/session", $"own {Top}"),
         ("api POST /hive/v1/drones/nobody/renew", $"own {Top}"),
         ("api POST /hive/v1/drones/nobody/sight", $"own {Top}"),

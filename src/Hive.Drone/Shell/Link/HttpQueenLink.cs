@@ -28,6 +28,9 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
     /// <summary>Gets each answer to a renewal, which also tells of settings and upgrades. Must not block.</summary>
     public Action<RenewAnswer> Renewed { get; init; } = _ => { };
 
+    /// <summary>The witness of the client's <see cref="HistoryHandler"/>.</summary>
+    public HistoryWitness History { get; init; } = new(default, _ => true);
+
     public async Task<LinkAnswer<Node>> RegisterAsync(Node node, CancellationToken cancellation)
     {
         string path = $"/api/v1/nodes/{Uri.EscapeDataString(node.Name)}";
@@ -98,7 +101,8 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
         string collection = $"/api/v1/pods?fieldSelector={Uri.EscapeDataString($"spec.nodeName={node}")}";
         while (!cancellation.IsCancellationRequested)
         {
-            await foreach (WatchEvent news in Reflector.FollowAsync(client, collection, clock, cancellation))
+            var events = Reflector.FollowAsync(client, collection, KubernetesClient.Json, History.MayResume, clock, cancellation);
+            await foreach (WatchEvent news in events)
             {
                 if (news is WatchEvent.Interrupted interrupted)
                 {
@@ -109,9 +113,14 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
                 if (news is WatchEvent.Complete complete)
                 {
                     var at = new Revision(complete.Revision);
+                    if (!History.Believes(at, before))
+                    {
+                        yield return new DesiredUpdate(null, $"the list is older than revision {before}, which was already seen. "
+                            + "The pods keep running. To accept the older state, stop the drone and remove its journal");
+                        break;
+                    }
                     yield return new DesiredUpdate(new DesiredMessage.Complete(at,
                         [.. complete.Items.Select(i => TryPod(i, at)).OfType<DesiredPod>()]), "");
-                    if (at < before) break;
                     reached = at;
                 }
                 else if (news is WatchEvent.Changed changed)
@@ -129,6 +138,13 @@ public sealed partial class HttpQueenLink(KubernetesClient client, TimeProvider 
             }
             await Task.Delay(DroneLimits.FirstRetry, clock, cancellation);
         }
+    }
+
+    public async Task<LinkAnswer<HistoryMark>> ReportForkAsync(string node, ForkReport report, CancellationToken cancellation)
+    {
+        ApiAnswer answer = await PostAsync($"/hive/v1/drones/{node}/fork", report, cancellation);
+        HistoryMark? mark = HistoryMark.Parse(LinkJson.Read<ForkAnswer>(answer)?.Mark);
+        return mark is null ? Fail<HistoryMark>(answer) : LinkAnswer<HistoryMark>.Of(mark.Value);
     }
 
     public async Task<LinkAnswer<ImmutableArray<ReportOutcome>>> ReportAsync(string node, StatusBatch batch, CancellationToken cancellation)

@@ -33,10 +33,14 @@ public interface IQueenLink : IStorageLink, IAsyncDisposable
 
     /// <summary>
     /// Follows the pods bound to a node: first a complete set, then all changes. Sends a complete
-    /// set again after a gap. A set older than <paramref name="reached"/>, or than an earlier one,
-    /// comes from a queen that is behind. It is reported, and then requested again.
+    /// set again after a gap. <see cref="HistoryWitness.Believes"/> decides about a set that is
+    /// older than <paramref name="reached"/>, or than an earlier one.
     /// </summary>
     IAsyncEnumerable<DesiredUpdate> FollowPodsAsync(string node, Revision reached, CancellationToken cancellation);
+
+    /// <summary>Reports that the cluster lacks writes which the drone has seen. Returns the mark from which it goes on.</summary>
+    Task<LinkAnswer<HistoryMark>> ReportForkAsync(string node, ForkReport report, CancellationToken cancellation) =>
+        Task.FromResult(LinkAnswer<HistoryMark>.Failed(LinkFate.NotFound, "these queens keep no history"));
 
     /// <summary>Sends pod statuses with the session.</summary>
     Task<LinkAnswer<ImmutableArray<ReportOutcome>>> ReportAsync(string node, StatusBatch batch, CancellationToken cancellation);

@@ -16,6 +16,8 @@ namespace Hive.Drone.Shell;
 [JsonSerializable(typeof(RenewAnswer))]
 [JsonSerializable(typeof(StatusRequest))]
 [JsonSerializable(typeof(StatusAnswer))]
+[JsonSerializable(typeof(ForkReport))]
+[JsonSerializable(typeof(ForkAnswer))]
 [JsonSerializable(typeof(NodeSight))]
 [JsonSerializable(typeof(PeerRequest))]
 [JsonSerializable(typeof(PeerAnswer))]

@@ -1,0 +1,35 @@
+using Hive.Api.Storage;
+using Hive.Platform.Loops;
+using Hive.Queen;
+using Hive.Store;
+
+namespace Hive.Api.Rollbacks;
+
+/// <summary>Begins a branch of the <see cref="StoreHistory"/> in each term that this queen leads.</summary>
+internal sealed class BranchKeeper(IQueen queen, StoreClient store)
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>False while a queen of an earlier release may lead, which begins no branch.</summary>
+    public static bool IsInUse(IQueen queen) => queen.Status.ReachedLevel >= FormatLevel.Histories;
+
+    /// <summary>Returns when the term has its branch.</summary>
+    public async Task LeadAsync(Term term, LoopRun run)
+    {
+        LeadershipScope scope = await queen.WaitForLeadershipAsync(run.Cancellation);
+        if (scope.Term != term) return;
+        while (!await TryBeginAsync(term, scope.FirstOfTerm, run.Cancellation)) await run.PauseAsync(RetryAfter);
+    }
+
+    /// <summary>Returns false if the caller must try again.</summary>
+    public async Task<bool> TryBeginAsync(Term term, Revision firstOfTerm, CancellationToken cancellation)
+    {
+        if (!IsInUse(queen)) return false;
+        StoreSnapshot at = queen.Store.Snapshot();
+        var history = StoreHistory.Read(at);
+        if (at.AppliedTerm != term || history.HasBranchOf(term)) return true;
+        SetRecordCommand begin = history.Begin(at, store.Identifiers.Branch(), firstOfTerm);
+        await store.InTerm(term).ProposeAsync(begin, repeatable: true, cancellation);
+        return StoreHistory.Read(queen.Store.Snapshot()).HasBranchOf(term);
+    }
+}

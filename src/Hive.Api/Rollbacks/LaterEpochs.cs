@@ -1,0 +1,33 @@
+using Hive.Diagnoses;
+using Hive.Histories;
+
+namespace Hive.Api.Rollbacks;
+
+/// <summary>
+/// The drones that have lately shown this queen a later epoch than its own. It is kept in memory,
+/// because such a queen often has no majority. Thread-safe.
+/// </summary>
+internal sealed class LaterEpochs(TimeProvider time)
+{
+    /// <summary>A drone without queens calls each one many times within this time.</summary>
+    public static readonly TimeSpan RememberedFor = TimeSpan.FromMinutes(2);
+
+    private readonly Lock _gate = new();
+    private readonly SortedDictionary<string, (ClusterEpoch Epoch, long HeardAt)> _byNode = new(StringComparer.Ordinal);
+
+    public void Hear(string node, ClusterEpoch epoch)
+    {
+        lock (_gate) _byNode[node] = (epoch, time.GetTimestamp());
+    }
+
+    /// <summary>Returns null if no drone has lately shown a later epoch.</summary>
+    public LaterEpochFacts? Describe()
+    {
+        lock (_gate)
+        {
+            string[] silent = [.. _byNode.Where(one => time.GetElapsedTime(one.Value.HeardAt) > RememberedFor).Select(one => one.Key)];
+            foreach (string node in silent) _byNode.Remove(node);
+            return _byNode.Count == 0 ? null : new LaterEpochFacts([.. _byNode.Keys], _byNode.Values.Max(one => one.Epoch).Began);
+        }
+    }
+}
