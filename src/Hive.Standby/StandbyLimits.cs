@@ -21,6 +21,15 @@ public static class StandbyLimits
     /// <summary>A reboot of the standby should be shorter, because a new standby needs a whole transfer.</summary>
     public const int ReplaceAfterSeconds = 60;
 
+    /// <summary>Pods wait at most this time for a silent standby, which could show that their copy went back.</summary>
+    public const int WitnessSeconds = 15;
+
+    /// <summary>A record has at most this number of branches. An older snapshot cannot be told from an ancestor.</summary>
+    public const int Branches = 24;
+
+    /// <summary>The id of a mount is at least this, so it is never the number of an epoch. JavaScript holds the largest exactly.</summary>
+    public const long LeastMountId = 1L << 48, MostMountId = 1L << 53;
+
     /// <summary>The leader learns of a rollout afterwards. The snapshot from before it must still be among these.</summary>
     public const int RecentSnapshots = 4;
 

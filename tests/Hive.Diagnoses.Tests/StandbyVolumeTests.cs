@@ -42,6 +42,19 @@ public sealed class StandbyVolumeTests
     }
 
     [Fact]
+    public void Fork_names_its_moment_and_the_kept_files()
+    {
+        long now = _world.Now.ToUnixTimeSeconds();
+        var fork = new StandbyFork("n2", new SnapshotId(7, 9, now - 12), now, BackTo: new SnapshotId(7, 1, now - 900));
+
+        Diagnosis found = Assert.Single(Why(Well with { LastFork = fork }));
+
+        Assert.Equal("standby-fork", found.Rule);
+        Assert.Contains($"went back to {fork.BackTo!.Taken}", found.Cause, StringComparison.Ordinal);
+        Assert.Contains($"hive volume restore v-kept-{fork.Kept}", found.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Interrupted_rollback_says_how_to_finish()
     {
         long now = _world.Now.ToUnixTimeSeconds();

@@ -197,6 +197,9 @@ internal enum Faults : long
 
     /// <summary>A drone gets orders again, much later.</summary>
     LateOrders = 1L << 61,
+
+    /// <summary>Primaries and standbys return from an earlier copy of their machine, alone or with the queens.</summary>
+    OldImages = 1L << 62,
 }
 
 /// <summary>Which members answer reads by lease and make the necessary promises.</summary>

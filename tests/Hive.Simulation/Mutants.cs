@@ -175,6 +175,9 @@ internal enum Mutant
     RestoredRecordIsTrusted,
     PartnersAreNotCompared,
     WritesGoUnnoticed,
+    PrimaryIsNotCompared,
+    OldCopyGetsNewStamp,
+    PromotedSnapshotIsNotCompared,
 }
 
 /// <summary>Implements the mutants of the shell.</summary>

@@ -142,6 +142,60 @@ public sealed class PrimaryPlannerTests
         Assert.False(known.IsIdle(order with { Bytes = 2 }));
     }
 
+    [Fact]
+    public void Offer_of_an_abandoned_epoch_names_the_moment_of_the_failover()
+    {
+        StandbyRecord record = Well with { Serial = 9, Epoch = 9, Base = At(2), HasCopy = false };
+
+        StandbyProblem problem = Plan(Volume(record, null, Copy(1, 2, 500)))[0].Problem!;
+
+        Assert.EndsWith($"lacks what was written after {At(2).Taken}", problem.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(5, "b")]
+    [InlineData(4, "a")]
+    public void Standby_takes_over_by_itself_only_with_the_snapshot_that_it_has_confirmed(int newest, string primary) =>
+        Assert.Equal(primary, Plan(Volume(Well with { Protected = new(At(5), Well.Epoch) }, null, Copy(newest)))[0].Primary);
+
+    [Fact]
+    public void Consent_ends_if_the_accepted_copy_goes_back()
+    {
+        StandbyRecord record = Well with { HasCopy = false };
+        record = record.WithConsent(Plan(Volume(record, null, Copy(5)))[0].Problem!);
+
+        StandbyRecord next = Plan(Volume(record, null, Copy(3)))[0];
+
+        Assert.Equal(("a", null), (next.Primary, next.Accepted));
+        Assert.Equal("b", Plan(Volume(record, null, Copy(5)))[0].Primary);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Folder_counts_as_a_loaded_backup_only_if_it_came_while_the_drone_ran(bool wasThere)
+    {
+        ReplicaReport folder = Copy() with { HasFolder = true, HadFolderAtStart = wasThere, Mount = StandbyLimits.LeastMountId };
+
+        StandbyRecord next = Plan(Volume(Well with { Reached = new(At(5), Well.Epoch) }, folder, Copy(5)))[0];
+
+        Assert.Equal((wasThere, wasThere), (next.Setback is not null, next.Origin == Well.Origin));
+    }
+
+    [Fact]
+    public void Record_whose_branches_an_earlier_release_has_dropped_raises_no_alarm()
+    {
+        const long Mount = StandbyLimits.LeastMountId;
+        Dictionary<string, long> labels = new() { [$"{At(1)}"] = Mount + 1, [$"{At(2)}"] = Mount, [$"{At(3)}"] = Mount };
+        ReplicaReport primary = Serving(1, 2, 3) with { Labels = labels, Mount = Mount }, standby = Copy(1, 2) with { Labels = labels };
+
+        StandbyRecord next = Plan(Volume(Well, primary, standby))[0];
+        next = Plan(Volume(next, primary with { Record = next }, standby with { Record = next }))[0];
+
+        Assert.True(next.Admits(Mount));
+        Assert.Equal((true, null), (next.HasCopy, next.LastFork));
+    }
+
     private static SnapshotId At(int number) => new(Well.Epoch, number, number);
 
     private static ReplicaReport Copy(params int[] numbers) =>

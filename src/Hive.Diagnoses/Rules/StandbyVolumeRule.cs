@@ -16,7 +16,7 @@ internal static class StandbyVolumeRule
         {
             if (pod.Space.Find<PersistentVolumeClaim>(name) is not { } claim) continue;
             if (StandbyStorage.RecordOf(VolumeOf(pod.Cluster, claim)) is not { } record) continue;
-            if (record.Problem is { StopsPods: true } problem) return Unusable(pod.Cluster, claim, problem);
+            if (record.Problem is { StopsPods: true } problem) return Unusable(pod.Cluster, claim, record, problem);
             bool isPrimaryRemoved = pod.Cluster.Lacks<Node>("", record.Primary);
             if (isPrimaryRemoved && record.Standby is not null) return AwaitsFence(claim, record);
         }
@@ -32,28 +32,36 @@ internal static class StandbyVolumeRule
             ObjectName name = cluster.NameOf(claim);
             if (record.Problem is { StopsPods: true } outage && !space.Found.HasRoot(name))
             {
-                yield return new Trouble(name, "cannot be used", Unusable(cluster, claim, outage));
+                yield return new Trouble(name, "cannot be used", Unusable(cluster, claim, record, outage));
             }
             if (record.Problem is { StopsPods: false } risk) yield return new Trouble(name, "is not protected", Unprotected(claim, risk));
             if (FindInterruptedRollback(cluster, claim, record) is { } rollback)
             {
                 yield return new Trouble(name, "has not gone back with its objects", rollback);
             }
-            if (record.LastFailover is { } last && cluster.Now.ToUnixTimeSeconds() - last.UnixSeconds < DiagnosisLimits.Habit.TotalSeconds)
+            if (record.LastFailover is { } last && IsRecent(cluster, last.UnixSeconds))
             {
                 yield return new Trouble(name, "went back in a failover", WentBack(claim, volume, last));
             }
+            if (record.LastFork is { } fork && IsRecent(cluster, fork.UnixSeconds))
+            {
+                yield return new Trouble(name, "lacks writes that another node has", Forked(claim, volume, fork));
+            }
         }
     }
+
+    private static bool IsRecent(ClusterView cluster, long unixSeconds) =>
+        cluster.Now.ToUnixTimeSeconds() - unixSeconds < DiagnosisLimits.Habit.TotalSeconds;
 
     /// <summary>A claim that is not bound may name the volume of another user.</summary>
     private static PersistentVolume? VolumeOf(ClusterView cluster, PersistentVolumeClaim claim) =>
         claim.Status.Phase == PersistentVolumeClaimPhase.Bound ? cluster.VolumeOfBound(claim) : null;
 
-    private static Finding Unusable(ClusterView cluster, PersistentVolumeClaim claim, StandbyProblem problem)
+    private static Finding Unusable(ClusterView cluster, PersistentVolumeClaim claim, StandbyRecord record, StandbyProblem problem)
     {
+        string other = record.Setback is null ? "Bring the node back." : "Bring back a node or a disk with a newer copy, if there is one.";
         string remedy = problem.Offer is { } node
-            ? "Bring the node back. Or accept that loss: "
+            ? $"{other} Or accept that loss: "
                 + ShellCommand.Of($"hive volume failover {claim.Name} -n {claim.Namespace} --to {node}")
             : "Repair the node, or bring it back. If all copies are lost, `hive backup restore node` loads the backup.";
         return new Finding("standby-waits", $"claim {claim.Name} waits: {Words.Quote(problem.Text, LongestProblem)}", remedy)
@@ -92,9 +100,12 @@ internal static class StandbyVolumeRule
     private static Finding WentBack(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFailover failover)
     {
         string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch);
-        string cause = $"claim {claim.Name} has left {failover.From}, and its data went back to {failover.BackTo.Taken}";
+        string reason = failover.Setback is { } setback ? $", because {setback.Describe(failover.From)}" : "";
+        string cause = $"claim {claim.Name} has left {failover.From}{reason}, and its data went back to {Show(failover.BackTo)}";
         string restore = ShellCommand.Cite($"hive volume restore {folder} --as NAME");
-        string remedy = $"Once {failover.From} is back with its disk, {restore} gives its later writes a claim. They expire.";
+        string remedy = failover.Setback is null
+            ? $"Once {failover.From} is back with its disk, {restore} gives its later writes a claim. They expire."
+            : $"If you need the files of {failover.From}, {restore} gives them a claim. They expire.";
         return new Finding("standby-failover", cause, remedy)
         {
             Key = $"{failover.Epoch}",
@@ -102,4 +113,20 @@ internal static class StandbyVolumeRule
             HasDeadline = true,
         };
     }
+
+    private static Finding Forked(PersistentVolumeClaim claim, PersistentVolume volume, StandbyFork fork)
+    {
+        string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, fork.Kept);
+        string cause = $"claim {claim.Name} went back to {Show(fork.BackTo)} with a disk, and its pods went on from there. "
+            + $"{fork.Node} has the missing writes up to {fork.Kept.Taken}";
+        string restore = ShellCommand.Cite($"hive volume restore {folder} --as NAME");
+        return new Finding("standby-fork", cause, $"{restore} gives these files a claim. They expire.")
+        {
+            Key = $"{fork.Kept}",
+            Severity = Severity.Warning,
+            HasDeadline = true,
+        };
+    }
+
+    private static string Show(SnapshotId? moment) => moment is { UnixSeconds: > 0 } ? $"{moment.Taken}" : "an unknown moment";
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Hive.Drone.Shell;
 using Hive.Objects;
 using Hive.Objects.Contracts;
@@ -10,7 +11,7 @@ namespace Hive.Drone.Serving;
 
 /// <summary>
 /// The class <c>standby</c>. The leader posts its orders to <c>/standby</c>. A volume's primary lists
-/// the snapshots at <c>/replicas/NAME</c>, and puts a new one to <c>/replicas/NAME/SNAPSHOT</c>.
+/// the snapshots at <c>/replicas/NAME</c>, and puts a new one to <c>/replicas/NAME/SNAPSHOT?mount=ID</c>.
 /// </summary>
 internal sealed class ReplicaEndpoints(StandbyVolumes volumes, CertificateTrust trust)
 {
@@ -58,11 +59,12 @@ internal sealed class ReplicaEndpoints(StandbyVolumes volumes, CertificateTrust 
         {
             return (400, "this is no transfer of a snapshot");
         }
+        bool hasLabel = long.TryParse(context.Request.Query["mount"], NumberStyles.None, CultureInfo.InvariantCulture, out long mount);
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
         context.Features.GetRequiredFeature<IHttpMinRequestBodyDataRateFeature>().MinDataRate = null;
         try
         {
-            await worker.ReceiveAsync(snapshot, context.Request.Body, context.RequestAborted);
+            await worker.ReceiveAsync(snapshot, hasLabel ? mount : null, context.Request.Body, context.RequestAborted);
             return (200, "");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

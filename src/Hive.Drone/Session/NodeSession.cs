@@ -21,6 +21,7 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
     private SessionInput.LeaseSeen _lease = new(IsGranted: false, IsRenewed: false, Deadline: null, HostTime.Zero);
     private string? _nodeUid;
     private int _silentTicks;
+    private long _grants;
 
     /// <summary>The last request for a session was granted, and no queen has told of a removal since.</summary>
     private bool _isAdmitted;
@@ -50,6 +51,7 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
         Standing = Standing,
         NodeUid = _nodeUid,
         IsGranted = _lease.IsGranted,
+        Grants = _grants,
         HasSession = HasSession,
         IsEstablished = HasSession && _hasPosted && !_showsAbsence && !Record.IsRemoved,
         MayBeCopy = WasRefused || IsOnOtherHardware == true,
@@ -120,6 +122,7 @@ internal sealed class NodeSession(MachineIdentity machine, NameRecord stored)
     private void TakeAnswer(SessionInput.Answered answer)
     {
         if (answer.Fate == LinkFate.Ok) Record = Record with { RefusedFor = null, Hardware = machine.Hardware };
+        if (answer.Fate == LinkFate.Ok) _grants++;
         if (answer.Fate == LinkFate.Disputed) Record = Record with { RefusedFor = answer.NodeUid };
         _isAdmitted = answer.Fate == LinkFate.Ok;
         _standing = WasRefused ? NameStanding.Refused : StandingAfter(answer.Fate);

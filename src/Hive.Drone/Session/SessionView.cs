@@ -42,6 +42,9 @@ public sealed record SessionView
     /// <summary>True from the grant of a session until the queens say that it has ended. Only then may the drone change its Node.</summary>
     public bool IsGranted { get; init; }
 
+    /// <summary>The number of sessions that this process has got.</summary>
+    public long Grants { get; init; }
+
     /// <summary>True while the queens certainly count this drone as alive.</summary>
     public bool HasSession { get; init; }
 

@@ -91,6 +91,7 @@ internal sealed class StandbyCluster(ObjectStorage storage, StoreSnapshot at)
     private ReplicaOrder OrderOf(UsedVolume volume)
     {
         ReplicaPeer? peer = DroneOf(volume.Record.Standby) is { } drone ? new(drone.Node, drone.HostForDrones, drone.Port) : null;
-        return new ReplicaOrder(volume.Folder, volume.Record, Math.Max(1, VolumeFit.SizeOf(volume.Volume.Spec.Capacity)), peer);
+        long bytes = Math.Max(1, VolumeFit.SizeOf(volume.Volume.Spec.Capacity));
+        return new ReplicaOrder(volume.Folder, volume.Record, bytes, peer) { AdmitsMounts = true };
     }
 }

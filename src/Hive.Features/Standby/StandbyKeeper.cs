@@ -34,7 +34,7 @@ internal sealed partial class StandbyKeeper
     {
         (_services, _term, _run) = (services, term, run);
         _survey = new ReplicaSurvey(services.Drones, services.Time);
-        _memory = new StandbyMemory(services.Storage, _survey);
+        _memory = new StandbyMemory(services.Storage, _survey, services.Mutant);
     }
 
     /// <summary>The time until the next round.</summary>
@@ -125,7 +125,10 @@ internal sealed partial class StandbyKeeper
     {
         var writes = new StandbyWrites(_services, cluster);
         foreach ((UsedVolume volume, StandbyRecord next) in volumes.Zip(records)) writes.Record(volume.Volume, volume.Record, next);
-        if (!await TryCommitAsync(writes)) return;
+
+        // No pod waits for the position that a busy volume has reached.
+        bool isUrgent = volumes.Zip(records).Any(pair => pair.Second.Serial != pair.First.Record.Serial || !pair.Second.IsSettled);
+        if (!await TryCommitAsync(writes, isUrgent)) return;
 
         foreach ((UsedVolume volume, StandbyRecord next) in volumes.Zip(records))
         {
@@ -173,9 +176,9 @@ internal sealed partial class StandbyKeeper
         await TryCommitAsync(writes);
     }
 
-    private async Task<bool> TryCommitAsync(StandbyWrites writes)
+    private async Task<bool> TryCommitAsync(StandbyWrites writes, bool isUrgent = true)
     {
-        _shortRoundsLeft = ShortRounds;
+        if (isUrgent) _shortRoundsLeft = ShortRounds;
         var written = ObjectWriter.Committed(await _services.Store.InTerm(_term).MutateAsync(writes.Command, _run.Cancellation));
         _run.FailIfRefused(written.Error);
         return written.TryGet(out Revision? revision, out _) && revision is not null;

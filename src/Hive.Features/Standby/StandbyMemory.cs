@@ -7,7 +7,7 @@ using Hive.Standby;
 namespace Hive.Features.Standby;
 
 /// <summary>What the leader remembers between rounds. It turns objects and reports into the input of the planner.</summary>
-internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey)
+internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey, StandbyMutant mutant)
 {
     private readonly FenceWatch _fences = new();
     private Dictionary<string, (LagWatch Lag, RolloutWatch Rollouts)> _volumes = [];
@@ -70,6 +70,7 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey)
             Obstacle = isRestored
                 ? "a command is replacing its data"
                 : placed.Select(VolumeUsers.FindObstacle).FirstOrDefault(obstacle => obstacle is not null),
+            IsBeingReplaced = isRestored,
             HasPodOnPrimary = placed.Length > 0,
             HasWaitingPod = pods.Any(pod => pod.Spec.NodeName.Length == 0),
         };
@@ -85,6 +86,7 @@ internal sealed class StandbyMemory(ObjectStorage storage, ReplicaSurvey survey)
         return new VolumeStanding(volume.Folder, volume.Record, reports, _volumes[volume.Volume.Metadata.Uid].Lag)
         {
             WantedPartners = VolumeUsers.PartnersOf(volume, group),
+            Mutant = mutant,
         };
     }
 }

@@ -25,7 +25,14 @@ internal sealed class StandbyWrites(StandbyServices services, StandbyCluster clu
             Guard(ObjectStorage.KeyOf(KindOf<Node>.Definition, "", before.Primary));
             volume = volume with { Spec = volume.Spec with { NodeAffinity = LocalStorage.AffinityTo(next.Primary) } };
         }
-        if (next is { IsUnconfirmed: false, LastFailover: { } failover } && failover != before.LastFailover) Keep(volume, failover);
+        if (next is { IsUnconfirmed: false, LastFailover: { } failover } && failover != before.LastFailover)
+        {
+            Keep(volume, StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch), failover.From);
+        }
+        if (next is { IsUnconfirmed: false, LastFork: { } fork } && fork != before.LastFork)
+        {
+            Keep(volume, StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, fork.Kept), fork.Node);
+        }
         if (next is null) volume = WithClass(volume, LocalStorage.ClassName);
         else if (next is { IsStarted: true, Change: null } && !HasClass(volume)) volume = WithClass(volume, StandbyStorage.ClassName);
         Put(StandbyStorage.With(volume, next));
@@ -57,10 +64,9 @@ internal sealed class StandbyWrites(StandbyServices services, StandbyCluster clu
         return volume with { Spec = volume.Spec with { StorageClassName = name } };
     }
 
-    /// <summary>Records the files of the former primary as a deleted volume, which can be restored until it expires.</summary>
-    private void Keep(PersistentVolume volume, StandbyFailover failover)
+    /// <summary>Records the files that a node keeps as a deleted volume, which can be restored until it expires.</summary>
+    private void Keep(PersistentVolume volume, string folder, string node)
     {
-        string folder = StandbyStorage.KeptFolder(LocalStorage.FolderOf(volume)!, failover.Epoch);
         string uid = services.Store.Identifiers.Uid();
         var kept = new PersistentVolume
         {
@@ -69,7 +75,7 @@ internal sealed class StandbyWrites(StandbyServices services, StandbyCluster clu
             {
                 StorageClassName = LocalStorage.ClassName,
                 Csi = new CSIPersistentVolumeSource { Driver = LocalStorage.Provisioner, VolumeHandle = folder },
-                NodeAffinity = LocalStorage.AffinityTo(failover.From),
+                NodeAffinity = LocalStorage.AffinityTo(node),
             },
         };
         Time now = NodeObservations.TimeOf(cluster.At);

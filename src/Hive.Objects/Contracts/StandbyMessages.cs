@@ -6,7 +6,15 @@ namespace Hive.Objects.Contracts;
 
 /// <summary>What the leader tells a drone about one volume of the class <c>standby</c>.</summary>
 /// <param name="Peer">The standby's drone. Null if there is none, or if it has no session.</param>
-public sealed record ReplicaOrder(string Folder, StandbyRecord Record, long Bytes, ReplicaPeer? Peer = null);
+public sealed record ReplicaOrder(string Folder, StandbyRecord Record, long Bytes, ReplicaPeer? Peer = null)
+{
+    /// <summary>True if the leader puts each mount into the record. A leader of an earlier release does not.</summary>
+    public bool AdmitsMounts { get; init; }
+
+    /// <summary>True if the drone has read the order from its disk, and has not heard it from the leader since.</summary>
+    [JsonIgnore]
+    public bool IsRemembered { get; init; }
+}
 
 public sealed record ReplicaPeer(string Node, string Host, int Port);
 
@@ -30,10 +38,19 @@ public sealed record ReplicaReport
     /// <summary>The whole and durable snapshots. The oldest comes first.</summary>
     public required IReadOnlyList<SnapshotId> Snapshots { get; init; }
 
+    /// <summary>The mount in which each snapshot was taken, by the snapshot's name. Earlier releases note none.</summary>
+    public IReadOnlyDictionary<string, long>? Labels { get; init; }
+
+    /// <summary>The random id under which the primary's drone writes. Null on other nodes, and for an earlier release.</summary>
+    public long? Mount { get; init; }
+
     public bool HasImage { get; init; }
 
     /// <summary>True if a plain folder has the volume's name.</summary>
     public bool HasFolder { get; init; }
+
+    /// <summary>True if that folder was there at the first look of this process.</summary>
+    public bool HadFolderAtStart { get; init; }
 
     /// <summary>True if pods can use the writable copy of the record's epoch.</summary>
     public bool IsServing { get; init; }
@@ -56,6 +73,9 @@ public sealed record ReplicaReport
     /// <summary>The standby has all writes that are older than this. Null if that is unknown.</summary>
     public long? LagSeconds { get; init; }
 
+    /// <summary>The snapshot with which the standby got these writes.</summary>
+    public SnapshotId? Protected { get; init; }
+
     /// <summary>True if the node has no problem with the volume. On a primary, it also had nothing to send for some time.</summary>
     public bool IsIdle { get; init; }
 
@@ -63,6 +83,8 @@ public sealed record ReplicaReport
     public string? TransferProblem { get; init; }
 
     public string? Problem { get; init; }
+
+    public long? LabelOf(SnapshotId snapshot) => Labels?.TryGetValue($"{snapshot}", out long mount) == true ? mount : null;
 }
 
 /// <summary>The stored and transmitted forms of the class <c>standby</c>.</summary>

@@ -7,32 +7,38 @@ public static class Epochs
     public static StandbyRecord FromFolder(StandbyRecord record, string node)
     {
         StandbyRecord next = Begin(record, node, start: null);
-        return next with { Origin = next.Epoch, UndoPoints = [], PendingRollback = null };
+        return next with { Origin = next.Epoch, Branches = [], UndoPoints = [], PendingRollback = null };
     }
 
     /// <summary>The standby has all writes, and the two nodes exchange their roles.</summary>
-    internal static StandbyRecord AfterMove(StandbyRecord record, SnapshotId final)
+    internal static StandbyRecord AfterMove(VolumeStanding volume, SnapshotId final)
     {
+        StandbyRecord record = volume.Record;
         Invariant.Check(record.Standby is not null && final.Epoch == record.Epoch);
-        return Begin(record, record.Standby, final) with { Final = final, HasCopy = true };
+        return Begin(record, record.Standby, volume.Locate(record.Primary, final)) with { Final = final, HasCopy = true };
     }
 
-    internal static StandbyRecord AfterFailover(StandbyRecord record, string node, SnapshotId newest, long unixSeconds)
+    internal static StandbyRecord AfterFailover(VolumeStanding volume, string node, SnapshotId newest, long unixSeconds)
     {
+        StandbyRecord record = volume.Record;
         Invariant.Check(node != record.Primary);
-        return Begin(record, node, newest) with { LastFailover = new(record.Primary, record.Epoch, newest, unixSeconds) };
+        SnapshotId backTo = volume.FindLastShared(node, newest) ?? new SnapshotId(record.Origin, 0, 0);
+        var failover = new StandbyFailover(record.Primary, record.Epoch, backTo, unixSeconds, record.Setback);
+        return Begin(record, node, volume.Locate(node, newest)) with { LastFailover = failover };
     }
 
-    internal static StandbyRecord AfterRollback(StandbyRecord record, SnapshotId goal, SnapshotId final)
+    internal static StandbyRecord AfterRollback(VolumeStanding volume, SnapshotId goal, SnapshotId final)
     {
+        StandbyRecord record = volume.Record;
         Invariant.Check(final.Epoch == record.Epoch);
-        StandbyRecord next = Begin(record, record.Primary, goal) with { Final = final, PendingRollback = null };
-        return RolloutWatch.Add(next, new UndoPoint(final, 0, 0));
+        StandbyRecord next = Begin(record, record.Primary, volume.Locate(record.Primary, goal), volume.Locate(record.Primary, final));
+        return RolloutWatch.Add(next with { Final = final, PendingRollback = null }, new UndoPoint(final, 0, 0));
     }
 
-    private static StandbyRecord Begin(StandbyRecord record, string primary, SnapshotId? start)
+    private static StandbyRecord Begin(StandbyRecord record, string primary, SnapshotPlace? start, SnapshotPlace? undone = null)
     {
-        StandbyRecord next = record.Next();
+        StandbyRecord next = record.Next().WithoutConsent();
+        var branch = new VolumeBranch(next.Serial, next.Serial, primary, start) { Undone = undone };
         string? standby = primary == record.Primary ? record.Standby : record.Primary;
         return next with
         {
@@ -40,14 +46,17 @@ public static class Epochs
             Primary = primary,
             Standby = standby,
             Retired = [.. record.Nodes.Where(node => node != primary && node != standby)],
-            Base = start,
+            Branches = new VolumeHistory(record).With(branch),
+            Base = start?.Snapshot,
+            Reached = null,
+            Protected = null,
+            Setback = null,
             Final = null,
             IsStarted = false,
             HasCopy = false,
             LateSince = null,
             Change = null,
             Target = null,
-            Accepted = null,
             Problem = null,
             Prepared = null,
         };

@@ -9,16 +9,27 @@ internal static class FailoverRules
         bool isAiling = group.Volumes.Any(volume => volume.IsAiling);
         bool isWell = !isAiling && group.Volumes.All(volume => volume.CurrentPrimaryReport is not null) && !group.PrimaryNode.IsFenced;
 
+        // The consent to a primary that went back waits for that node's report.
+        bool isPrimaryAccepted = group.Accepted == group.PrimaryNode.Name;
+        if (isPrimaryAccepted && group.HasSetback && !group.PrimaryNode.IsFenced) return null;
+
         // A user's consent holds for one failure.
-        bool isConsentOver = group.Accepted is not null && (isWell || group.Accepted == group.PrimaryNode.Name);
-        if (isConsentOver) return group.Each(volume => volume.Record with { Accepted = null });
+        if (group.Accepted is not null && (isWell || isPrimaryAccepted)) return group.Each(volume => volume.Record.WithoutConsent());
 
         bool hasNoWriter = group.PrimaryNode.IsFenced || (isAiling && group.Volumes.All(volume => volume.IsReleased));
         if (!hasNoWriter || FindObstacle(group) is not null) return null;
+        if (!IsLossAccepted(group)) return group.Each(volume => volume.Record.WithoutConsent());
 
         string node = (group.Accepted ?? group.Standby)!;
         SnapshotId[] bases = BasesOn(group, node);
-        return [.. group.Volumes.Zip(bases, (volume, start) => Epochs.AfterFailover(volume.Record, node, start, group.UnixSeconds))];
+        return [.. group.Volumes.Zip(bases, (volume, start) => Epochs.AfterFailover(volume, node, start, group.UnixSeconds))];
+    }
+
+    /// <summary>False if the accepted copy has gone back since a user has read what it lacks.</summary>
+    public static bool IsLossAccepted(VolumeGroup group)
+    {
+        IEnumerable<StandbyRecord> consents = group.Volumes.Select(volume => volume.Record).Where(record => record.Accepted is not null);
+        return consents.All(record => record.AcceptedMoment is not { } read || FindMoment(group, group.Accepted!) >= read);
     }
 
     /// <summary>Says why no other node may take over. Returns null if one may.</summary>
@@ -35,20 +46,42 @@ internal static class FailoverRules
         return group.Volumes.All(volume => IsLossAllowed(volume.Record, group.Now)) ? null : "it may lose more than its class allows";
     }
 
-    /// <summary>Finds the other node with the newest copy of a volume. Returns null if no node has the whole group.</summary>
-    public static string? FindOffer(VolumeStanding volume, VolumeGroup group) => volume.Record.Nodes
-        .Where(node => node != volume.Record.Primary && HasAll(group, node))
-        .MaxBy(node => volume.NewestOn(node)!.Order);
+    /// <summary>Finds the node whose copy lacks the fewest writes. Returns null if no node has the whole group.</summary>
+    public static string? FindOffer(VolumeStanding volume, VolumeGroup group)
+    {
+        IEnumerable<string> others = volume.Record.Nodes.Where(node => node != volume.Record.Primary && HasAll(group, node));
+        IEnumerable<string> nodes = CanPrimaryGoOn(group) ? others.Prepend(volume.Record.Primary) : others;
+        return nodes.MaxBy(node => (FindMoment(group, node) ?? -1, node == volume.Record.Primary, volume.NewestOn(node)?.Order));
+    }
 
     /// <summary>Says what a user accepts with the copy on a node. Returns null if the node lacks a volume of the group.</summary>
     public static string? DescribeLoss(VolumeGroup group, string node)
     {
-        if (!HasAll(group, node)) return null;
-        SnapshotId oldest = BasesOn(group, node).MinBy(snapshot => snapshot.UnixSeconds)!;
-        string loss = $"The copy on {node} lacks what was written after {oldest.Taken}";
-        bool areMixed = group.MomentOn(node) is null;
-        return areMixed ? $"{loss}. The claims of its pods are of different moments, which can damage a database" : loss;
+        bool isSetback = node == group.PrimaryNode.Name && group.HasSetback;
+        if (!isSetback && !HasAll(group, node)) return null;
+        string loss = FindMoment(group, node) is { } moment
+            ? $"The copy on {node} lacks what was written after {new Time(moment)}"
+            : $"The copy on {node} has no known snapshot in common with the present data, so it may lack any write";
+        return isSetback ? loss : loss + DescribeMixture(group, node);
     }
+
+    /// <summary>Returns a further sentence for an offer if the node has no snapshots of one moment. Otherwise it is empty.</summary>
+    public static string DescribeMixture(VolumeGroup group, string node) =>
+        group.MomentOn(node) is null ? ". The claims of its pods are of different moments, which can damage a database" : "";
+
+    /// <summary>Finds the Unix time up to which a node has all writes of the group. Returns null if none is known.</summary>
+    public static long? FindMoment(VolumeGroup group, string node)
+    {
+        bool isSetback = node == group.PrimaryNode.Name && group.HasSetback;
+        if (!isSetback && !HasAll(group, node)) return null;
+        SnapshotId?[] shared = isSetback
+            ? [.. group.Volumes.Select(volume => volume.FindLastSharedByPrimary())]
+            : [.. group.Volumes.Zip(BasesOn(group, node), (volume, start) => volume.FindLastShared(node, start))];
+        return shared.Contains(null) ? null : shared.Min(snapshot => snapshot!.Taken.UnixSeconds);
+    }
+
+    private static bool CanPrimaryGoOn(VolumeGroup group) =>
+        group.HasSetback && group.Volumes.All(volume => volume.LastPrimaryReport is { IsServing: true } or { HasFolder: true });
 
     /// <summary>Snapshots of different moments need the consent of a user.</summary>
     private static SnapshotId[] BasesOn(VolumeGroup group, string node) =>
@@ -57,7 +90,7 @@ internal static class FailoverRules
     private static bool HasCurrentMoment(VolumeGroup group, string node)
     {
         if (!PartnerRules.AreRecorded(group) || group.MomentOn(node) is not { } snapshots) return false;
-        return group.Volumes.Zip(snapshots).All(pair => pair.First.IsOfCurrentData(pair.Second));
+        return group.Volumes.Zip(snapshots).All(pair => pair.First.IsCurrent(node, pair.Second));
     }
 
     private static bool HasAll(VolumeGroup group, string node) => group.Volumes.All(volume => volume.NewestOn(node) is not null);

@@ -1,12 +1,22 @@
 namespace Hive.Standby;
 
-/// <summary>The timers of one volume, in seconds of log time. They live in the leader's memory, so a transfer writes no entry.</summary>
+/// <summary>The timers of one volume, in seconds of log time. They live in the leader's memory, so most transfers write no entry.</summary>
 public sealed class LagWatch
 {
     private (long Epoch, string? Standby)? _watched;
+    private (SnapshotPlace? Reached, SnapshotPlace? Protected)? _positions;
 
     /// <summary>The standby has all writes from before this time.</summary>
     internal long ProtectedAt { get; private set; }
+
+    /// <summary>The snapshot with which the standby got these writes.</summary>
+    internal SnapshotPlace? Protected { get; private set; }
+
+    /// <summary>The positions in the record have the writes from before this time. Null if that is unknown.</summary>
+    internal long? NotedAt { get; private set; }
+
+    /// <summary>When the standby last answered.</summary>
+    internal long HeardAt { get; private set; }
 
     /// <summary>When the standby last answered, took transfers, and could take the pods.</summary>
     internal long WellAt { get; private set; }
@@ -18,12 +28,30 @@ public sealed class LagWatch
         {
             _watched = (record.Epoch, record.Standby);
             ProtectedAt = record.LateSince ?? group.Now;
-            WellAt = group.Now;
+            WellAt = HeardAt = group.Now;
         }
+        ObservePositions(volume, group);
         if (volume.CurrentPrimaryReport?.LagSeconds is { } lag) ProtectedAt = group.Now - lag;
+        if (volume.ReportOf(record.Standby) is not null) HeardAt = group.Now;
 
         bool answers = volume.ReportOf(record.Standby) is { IsBroken: false, HasFolder: false };
         bool receives = volume.LastPrimaryReport?.TransferProblem is null;
         if (answers && receives && group.Takes(record.Standby)) WellAt = group.Now;
+    }
+
+    private void ObservePositions(VolumeStanding volume, VolumeGroup group)
+    {
+        StandbyRecord record = volume.Record;
+        bool keepsUp = record is { HasCopy: true, LateSince: null };
+        bool areNew = _positions is { } known && known != (record.Reached, record.Protected);
+        if (areNew) NotedAt = keepsUp ? ProtectedAt : group.Now;
+        if (record.Reached is null) NotedAt = null;
+        _positions = (record.Reached, record.Protected);
+
+        SnapshotPlace? reported = volume.CurrentPrimaryReport?.Protected is { } sent ? volume.Locate(record.Primary, sent) : null;
+        SnapshotPlace?[] candidates = [record.Protected, Protected, reported];
+        Protected = candidates
+            .Where(place => place?.Snapshot.Epoch == record.Epoch && !volume.History.IsForked(place))
+            .MaxBy(place => place!.Snapshot.Number);
     }
 }

@@ -25,7 +25,7 @@ internal static class MoveRules
         {
             // The move only stops the pods. A failover follows, or a new mount, after which the volume may stay.
             bool needsRemount = group.Obstacle is null && group.Volumes.Any(volume => volume.CurrentPrimaryReport!.NeedsRemount);
-            return needsRemount || FailoverRules.FindObstacle(group) is null;
+            return needsRemount || group.HasSetback || FailoverRules.FindObstacle(group) is null;
         }
         if (!CanDeliver(group)) return false;
         if (group.Target is not null) return group.Target == group.Standby;
@@ -45,7 +45,7 @@ internal static class MoveRules
         // The application must not wait for a standby.
         if (!CanDeliver(group)) return Cancel(group);
         if (!group.Volumes.All(IsDelivered)) return null;
-        return group.Each(volume => Epochs.AfterMove(volume.Record, volume.CurrentPrimaryReport!.Current!));
+        return group.Each(volume => Epochs.AfterMove(volume, volume.CurrentPrimaryReport!.Current!));
     }
 
     private static bool IsDelivered(VolumeStanding volume) =>

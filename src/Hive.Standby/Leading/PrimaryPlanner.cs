@@ -37,10 +37,12 @@ public static class PrimaryPlanner
 
     /// <summary>The first rule that changes a record wins. The others get their turn in a later round.</summary>
     private static StandbyRecord[]? ApplyFirstRule(VolumeGroup group) =>
-        PartnerRules.Update(group)
+        HistoryRules.Advance(group)
+        ?? PartnerRules.Update(group)
         ?? group.TryEach(volume => ProgressRules.Advance(volume, group))
         ?? RollbackRules.Advance(group)
         ?? FailoverRules.FailOver(group)
         ?? MoveRules.Advance(group)
-        ?? StandbyChoice.Replace(group);
+        ?? StandbyChoice.Replace(group)
+        ?? group.TryEach(volume => HistoryRules.Follow(volume, group));
 }

@@ -34,8 +34,10 @@ internal static class ProblemRules
         }
         if (FailoverRules.FindObstacle(group) is not { } obstacle) return null;
 
+        StandbySetback? setback = record.Setback;
         string cause = primary switch
         {
+            _ when setback is not null => setback.Describe(record.Primary),
             { IsBroken: true } => $"{record.Primary} cannot write it ({primary.Problem})",
             { IsLost: true } => $"{record.Primary} has lost its data",
             _ => $"{record.Primary} is silent",
@@ -48,7 +50,16 @@ internal static class ProblemRules
     {
         string? witness = RestoreRules.FindMissingWitness(volume);
         string? offer = CanPrimaryGoOn(volume) ? volume.Record.Primary : FailoverRules.FindOffer(volume, group);
-        return Outage(group, $"the cluster was restored, and {witness} has not said which copy is the newest", offer);
+        string text = $"the cluster was restored, and {witness} has not said which copy is the newest";
+
+        // The record may lack a failover, so no moment is certain.
+        if (offer is not null && volume.NewestOn(offer) is { } newest)
+        {
+            text += $". The copy on {offer} has a snapshot of {newest.Taken}";
+            text += ". It also lacks earlier writes if another node has run the pods since the backup";
+            text += FailoverRules.DescribeMixture(group, offer);
+        }
+        return new StandbyProblem(text, StopsPods: true, offer);
     }
 
     private static bool CanPrimaryGoOn(VolumeStanding volume)
@@ -60,8 +71,9 @@ internal static class ProblemRules
 
     private static StandbyProblem Outage(VolumeGroup group, string text, string? offer)
     {
-        if (offer is not null && FailoverRules.DescribeLoss(group, offer) is { } loss) text += $". {loss}";
-        return new StandbyProblem(text, StopsPods: true, offer);
+        if (offer is null) return new StandbyProblem(text, StopsPods: true);
+        if (FailoverRules.DescribeLoss(group, offer) is { } loss) text += $". {loss}";
+        return new StandbyProblem(text, StopsPods: true, offer, FailoverRules.FindMoment(group, offer));
     }
 
     private static string? FindRisk(VolumeStanding volume, VolumeGroup group)

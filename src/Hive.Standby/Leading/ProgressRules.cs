@@ -7,7 +7,7 @@ internal static class ProgressRules
     {
         if (volume.Record.IsEnded) return null;
         if (volume.Record.Change?.Kind == StandbyChangeKind.ToLocal) return End(volume);
-        return Start(volume)
+        return Start(volume, group)
             ?? NoteCopy(volume)
             ?? NoteLag(volume, group)
             ?? ForgetRetired(volume)
@@ -21,16 +21,18 @@ internal static class ProgressRules
         return primary.HasFolder || hasNoData ? volume.Record.Next() with { IsEnded = true } : null;
     }
 
-    private static StandbyRecord? Start(VolumeStanding volume)
+    private static StandbyRecord? Start(VolumeStanding volume, VolumeGroup group)
     {
         StandbyRecord record = volume.Record;
         if (volume.CurrentPrimaryReport is not { IsBroken: false } primary) return null;
+        if (record.Setback is not null) return null;
 
         // The volume was lost, and a user has loaded other data.
         if (primary.HasFolder && (record.IsStarted || record.Base is not null)) return Epochs.FromFolder(record, record.Primary);
         if (record.IsStarted || !primary.IsServing) return null;
         bool wasLocal = record.Change?.Kind == StandbyChangeKind.FromLocal;
-        return record.Next() with { IsStarted = true, Change = wasLocal ? null : record.Change };
+        StandbyRecord next = record.Next() with { IsStarted = true, Change = wasLocal ? null : record.Change };
+        return HistoryRules.WithMount(next, volume, group);
     }
 
     private static StandbyRecord? NoteCopy(VolumeStanding volume)
@@ -38,13 +40,13 @@ internal static class ProgressRules
         StandbyRecord record = volume.Record;
         if (volume.CurrentReportOf(record.Standby) is not { IsBroken: false }) return null;
         if (record.HasCopy) return volume.IsCopySeen && !HasLostSnapshots(volume) ? null : record.Next() with { HasCopy = false };
-        if (!volume.IsCopySeen || HasLostSnapshots(volume)) return null;
+        if (!volume.IsCopySeen || HasLostSnapshots(volume) || record.Setback is not null) return null;
         if (volume.CurrentPrimaryReport?.LagSeconds is not { } lag) return null;
         long? lateSince = lag > StandbyLimits.LateAfterSeconds ? volume.Watch.ProtectedAt : null;
-        return record.Next() with { HasCopy = true, LateSince = lateSince };
+        return WithLag(volume, lateSince) with { HasCopy = true };
     }
 
-    /// <summary>True if the standby's disk has gone back. An idle primary would never send its last snapshot again.</summary>
+    /// <summary>An idle primary never sends its last snapshot again. A drone of an earlier release reports no other position.</summary>
     private static bool HasLostSnapshots(VolumeStanding volume) =>
         volume.CurrentPrimaryReport is { IsIdle: true, Current: { } sent }
         && volume.NewestOn(volume.Record.Standby)?.Order.CompareTo(sent.Order) < 0;
@@ -53,17 +55,22 @@ internal static class ProgressRules
     {
         StandbyRecord record = volume.Record;
         long protectedAt = volume.Watch.ProtectedAt;
-        if (!record.HasCopy || !group.PrimaryNode.MayWrite) return null;
+        bool hasStopped = record.Setback is not null && volume.IsReleased;
+        if (!record.HasCopy || !group.PrimaryNode.MayWrite || hasStopped) return null;
         if (record.LateSince is not { } since)
         {
             bool isLate = group.Now - protectedAt > StandbyLimits.LateAfterSeconds;
-            return isLate ? record.Next() with { LateSince = protectedAt } : null;
+            return isLate ? WithLag(volume, protectedAt) : null;
         }
-        if (volume.CurrentPrimaryReport?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2) return record.Next() with { LateSince = null };
+        if (volume.CurrentPrimaryReport?.LagSeconds <= StandbyLimits.LateAfterSeconds / 2) return WithLag(volume, lateSince: null);
 
         // A slow standby still advances.
-        return protectedAt - since > StandbyLimits.LateAfterSeconds ? record.Next() with { LateSince = protectedAt } : null;
+        return protectedAt - since > StandbyLimits.LateAfterSeconds ? WithLag(volume, protectedAt) : null;
     }
+
+    /// <summary>The time holds only for a standby that still has the snapshot, so the record gets both.</summary>
+    private static StandbyRecord WithLag(VolumeStanding volume, long? lateSince) =>
+        volume.Record.Next() with { LateSince = lateSince, Protected = volume.Watch.Protected };
 
     private static StandbyRecord? ForgetRetired(VolumeStanding volume)
     {

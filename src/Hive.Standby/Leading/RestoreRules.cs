@@ -32,6 +32,9 @@ internal static class RestoreRules
             Problem = null,
             Prepared = null,
 
+            // The restore may have loaded a backup of the volume.
+            Reached = volume.LastPrimaryReport is { HasFolder: true } ? null : record.Reached,
+
             // The restored cluster counts these revisions a second time.
             PendingRollback = null,
             UndoPoints = [.. record.UndoPoints.Select(point => point with { From = 0, Until = 0 })],

@@ -41,7 +41,7 @@ internal static class RollbackRules
         volume.Record.Next() with { Change = new StandbyChange(StandbyChangeKind.Rollback, goal) };
 
     private static StandbyRecord Finish(VolumeStanding volume, SnapshotId goal) =>
-        Epochs.AfterRollback(volume.Record, goal, volume.CurrentPrimaryReport!.Current!);
+        Epochs.AfterRollback(volume, goal, volume.CurrentPrimaryReport!.Current!);
 
     private static StandbyRecord? Cancel(VolumeStanding volume) =>
         IsRollingBack(volume) ? volume.Record.Next() with { Change = null } : null;

@@ -7,6 +7,7 @@ internal static class StandbyChoice
     public static StandbyRecord[]? Replace(VolumeGroup group)
     {
         // Only a working primary can fill a new standby.
+        if (group.HasSetback) return null;
         if (!group.Volumes.All(volume => volume.CurrentPrimaryReport is { IsServing: true } && volume.Record.Change is null)) return null;
         if (group.Target is not null && group.Target == group.Standby && HasFailedForLong(group))
         {

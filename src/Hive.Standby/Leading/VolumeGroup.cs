@@ -25,8 +25,15 @@ public sealed record NodeStanding(string Name)
 /// <param name="Reports">By node. A node that has not answered is missing.</param>
 public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnlyDictionary<string, ReplicaReport> Reports, LagWatch Watch)
 {
+    /// <summary>Cannot be replaced, because <see cref="History"/> derives from it.</summary>
+    public StandbyRecord Record { get; } = Record;
+
     /// <summary>The partners that its present pods call for.</summary>
     public IReadOnlyList<string> WantedPartners { get; init; } = [];
+
+    internal StandbyMutant Mutant { get; init; }
+
+    internal VolumeHistory History { get; } = new(Record);
 
     /// <summary>The primary's report, if it was made under the present record.</summary>
     public ReplicaReport? CurrentPrimaryReport => CurrentReportOf(Record.Primary);
@@ -38,7 +45,22 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     public ReplicaReport? LastPrimaryReport => ReportOf(Record.Primary);
 
     /// <summary>A broken image is broken under any record. Whether data is missing depends on the present one.</summary>
-    public bool IsAiling => LastPrimaryReport is { IsBroken: true } || CurrentPrimaryReport is { IsLost: true };
+    public bool IsAiling =>
+        LastPrimaryReport is { IsBroken: true } || CurrentPrimaryReport is { IsLost: true } || Record.Setback is not null;
+
+    /// <summary>True if the primary's mount is the present branch.</summary>
+    internal bool IsAdmitted => CurrentPrimaryReport is { IsServing: true, Mount: { } mount } && Record.Admits(mount);
+
+    /// <summary>The last snapshot from which the primary's writable copy descends. Null if it has only the files of a folder.</summary>
+    internal SnapshotPlace? PrimaryTip
+    {
+        get
+        {
+            SnapshotId? own = SnapshotsOn(Record.Primary).LastOrDefault(snapshot => snapshot.Epoch == Record.Epoch);
+            if (own is not null) return Locate(Record.Primary, own);
+            return Record.Base is null ? null : new SnapshotPlace(Record.Base, Record.Epoch);
+        }
+    }
 
     public ReplicaReport? ReportOf(string? node) => node is null ? null : Reports.GetValueOrDefault(node);
 
@@ -48,10 +70,31 @@ public sealed record VolumeStanding(string Name, StandbyRecord Record, IReadOnly
     /// <summary>The snapshot with which a node could take over. Returns null if it has none, or does not answer.</summary>
     public SnapshotId? NewestOn(string? node) => SnapshotsOn(node).LastOrDefault();
 
-    /// <summary>True if the standby answers, and its newest snapshot belongs to the current data.</summary>
-    public bool IsCopySeen => NewestOn(Record.Standby) is { } newest && IsOfCurrentData(newest);
+    /// <summary>True if the standby answers, and its newest snapshot is current.</summary>
+    public bool IsCopySeen => NewestOn(Record.Standby) is { } newest && IsCurrent(Record.Standby!, newest);
 
-    internal bool IsOfCurrentData(SnapshotId snapshot) => snapshot.Epoch == Record.Epoch || snapshot == Record.Base;
+    /// <summary>True if a node's snapshot is an ancestor of the present data, and has all writes that a standby has confirmed.</summary>
+    internal bool IsCurrent(string node, SnapshotId snapshot)
+    {
+        SnapshotPlace place = Locate(node, snapshot);
+        bool isOfEpoch = snapshot.Epoch == Record.Epoch || snapshot == Record.Base;
+        if (!isOfEpoch || History.IsForked(place)) return false;
+        return Record.Protected is not { } confirmed || !History.Lacks(place, confirmed);
+    }
+
+    internal SnapshotPlace Locate(string node, SnapshotId snapshot) => History.Locate(snapshot, ReportOf(node)?.LabelOf(snapshot));
+
+    /// <inheritdoc cref="VolumeHistory.FindLastShared"/>
+    internal SnapshotId? FindLastShared(string node, SnapshotId snapshot) =>
+        Mutant == StandbyMutant.OldCopyGetsNewStamp ? snapshot : History.FindLastShared(Locate(node, snapshot));
+
+    /// <summary>Finds the moment up to which the primary's files have all writes. Returns null if none is known.</summary>
+    internal SnapshotId? FindLastSharedByPrimary() =>
+        LastPrimaryReport is { IsServing: true } && PrimaryTip is { } tip ? History.FindLastShared(tip) : null;
+
+    /// <inheritdoc cref="VolumeHistory.IsStray"/>
+    internal IEnumerable<SnapshotId> StraysOn(string node) =>
+        SnapshotsOn(node).Where(snapshot => History.IsStray(node, snapshot, ReportOf(node)!.LabelOf(snapshot)));
 
     internal SnapshotId[] SnapshotsOn(string? node) => ReportOf(node) is { IsBroken: false, HasFolder: false } report
         ? [.. report.Snapshots.Where(snapshot => snapshot.Epoch >= Record.Origin)]
@@ -65,6 +108,11 @@ public sealed record VolumeGroup(IReadOnlyList<VolumeStanding> Volumes, IReadOnl
 {
     /// <summary>Why Hive cannot replace the pods on the primary. Null if it can.</summary>
     public string? Obstacle { get; init; }
+
+    /// <summary>True while a command loads other data into a volume.</summary>
+    public bool IsBeingReplaced { get; init; }
+
+    public bool HasSetback => Volumes.Any(volume => volume.Record.Setback is not null);
 
     public bool HasPodOnPrimary { get; init; }
 

@@ -23,6 +23,12 @@ public sealed record ReplicaFacts
     /// <summary>The whole and durable snapshots. The oldest comes first.</summary>
     public IReadOnlyList<SnapshotId> Snapshots { get; init; } = [];
 
+    /// <inheritdoc cref="ReplicaReport.Labels"/>
+    public IReadOnlyDictionary<string, long>? Labels { get; init; }
+
+    /// <summary>True until the leader has compared the writable copy with the volume's history.</summary>
+    public bool AwaitsLeader { get; init; }
+
     /// <summary>The last snapshot that the standby has confirmed to this process.</summary>
     public SnapshotId? Delivered { get; init; }
 
@@ -34,6 +40,8 @@ public sealed record ReplicaFacts
 
     /// <summary>True if old snapshots must give way to the application.</summary>
     public bool IsShortOfRoom { get; init; }
+
+    public long? LabelOf(SnapshotId snapshot) => Labels?.TryGetValue($"{snapshot}", out long mount) == true ? mount : null;
 
     public WritableCopy? CopyOf(long epoch) => Copies.FirstOrDefault(copy => copy.Epoch == epoch);
 }

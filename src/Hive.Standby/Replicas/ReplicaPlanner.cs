@@ -3,6 +3,8 @@ namespace Hive.Standby;
 /// <summary>The decisions of one drone about one volume, under a record that the drone has stored.</summary>
 public sealed class ReplicaPlanner(string node, StandbyRecord record)
 {
+    private readonly VolumeHistory _history = new(record);
+
     private bool IsPrimary => record.Primary == node;
 
     /// <summary>True if a drone replaces its record. An order may be late, or come from a restored state.</summary>
@@ -13,13 +15,22 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
     public static SnapshotId? CommonParent(IEnumerable<SnapshotId> own, IEnumerable<SnapshotId> theirs) =>
         own.Intersect(theirs).MaxBy(snapshot => snapshot.Order);
 
-    /// <summary>An undo point of an earlier epoch must not become the node's newest snapshot, which a failover would take.</summary>
-    public bool MayReceive(SnapshotId snapshot, IEnumerable<SnapshotId> present)
+    /// <summary>Finds a snapshot of the standby which shows that the primary went back. Returns null if there is none.</summary>
+    public static SnapshotId? FindAhead(SnapshotId newest, IEnumerable<SnapshotId> own, IEnumerable<SnapshotId> theirs) =>
+        theirs.LastOrDefault(other => other.Epoch == newest.Epoch && (other.Number > newest.Number || own.Any(other.IsRivalOf)));
+
+    /// <summary>Says why this node does not take a snapshot now. Returns null if it does.</summary>
+    public string? FindRefusal(SnapshotId snapshot, long? label, ReplicaReport present)
     {
-        if (record.Standby != node) return false;
-        if (snapshot.Epoch == record.Epoch) return true;
+        // An undo point of an earlier epoch must not become the node's newest snapshot, which a failover would take.
         bool isEarlier = record.Origin <= snapshot.Epoch && snapshot.Epoch < record.Epoch;
-        return isEarlier && present.Any(one => one.Epoch == record.Epoch);
+        bool isWanted = snapshot.Epoch == record.Epoch || (isEarlier && present.Snapshots.Any(one => one.Epoch == record.Epoch));
+        if (record.Standby != node || !isWanted) return $"{node} is not the standby of this epoch";
+        if (_history.IsStray(node, snapshot, label)) return $"{node} does not know the branch of the snapshot {snapshot}";
+
+        // The numbers of two branches would mix.
+        bool hasStray = present.Snapshots.Any(one => one.Epoch >= record.Epoch && _history.IsStray(node, one, present.LabelOf(one)));
+        return hasStray ? $"{node} first keeps a copy with other writes" : null;
     }
 
     public bool IsServing(ReplicaFacts state) =>
@@ -43,7 +54,7 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
             return FindBase(state) is { } snapshot ? new ReplicaStep.Promote(snapshot, record.Epoch) : null;
         }
         if (state.LinkedEpoch is null) return new ReplicaStep.Link(record.Epoch);
-        return becomesLocal ? new ReplicaStep.Export(record.Epoch) : null;
+        return becomesLocal && !state.AwaitsLeader ? new ReplicaStep.Export(record.Epoch) : null;
     }
 
     /// <summary>The next step that frees room. Returns null if there is none.</summary>
@@ -56,12 +67,14 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
         if (isFree && isSaved) return new ReplicaStep.DropCopy(former!.Epoch);
 
         // This comes before a step that needs room, and may fail for a long time.
-        if (SnapshotRetention.FindSurplus(record, state) is { } surplus) return new ReplicaStep.DropSnapshot(surplus);
+        SnapshotId[] strays = [.. state.Snapshots.Where(snapshot => _history.IsStray(node, snapshot, state.LabelOf(snapshot)))];
+        if (SnapshotRetention.FindSurplus(record, state, strays) is { } surplus) return new ReplicaStep.DropSnapshot(surplus);
         if (former is not null) return isFree ? new ReplicaStep.KeepCopy(former.Epoch) : null;
 
         // A backup has replaced the data, and this snapshot may be newer than that backup.
         SnapshotId? replaced = state.Snapshots.LastOrDefault(snapshot => snapshot.Epoch < record.Origin);
         if (replaced is not null) return new ReplicaStep.KeepSnapshot(replaced);
+        if (strays.Length > 0 && !record.IsEnded) return NextForFork(state, strays);
         return IsImageSurplus(state) ? new ReplicaStep.RemoveImage() : null;
     }
 
@@ -73,6 +86,7 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
         {
             Record = record,
             Snapshots = state.Snapshots,
+            Labels = state.Labels,
             HasImage = state.HasImage,
             HasFolder = state.HasFolder,
             IsHeld = state.IsHeld,
@@ -84,10 +98,21 @@ public sealed class ReplicaPlanner(string node, StandbyRecord record)
 
     private bool IsCurrent(long epoch) => IsPrimary && epoch == record.Epoch;
 
+    /// <summary>Strays stay until the record names their fork, so that a user hears of it.</summary>
+    private ReplicaStep? NextForFork(ReplicaFacts state, SnapshotId[] strays)
+    {
+        if (record.LastFork is not { } fork || fork.Node != node || !strays.Contains(fork.Kept)) return null;
+        SnapshotPlace PlaceOf(SnapshotId snapshot) => _history.Locate(snapshot, state.LabelOf(snapshot));
+
+        // The ancestors go first. Otherwise the next one would look like another fork.
+        SnapshotId? ancestor = strays.FirstOrDefault(stray => stray != fork.Kept && !_history.Lacks(PlaceOf(fork.Kept), PlaceOf(stray)));
+        return ancestor is null ? new ReplicaStep.KeepFork(fork.Kept) : new ReplicaStep.DropSnapshot(ancestor);
+    }
+
     private bool IsImageSurplus(ReplicaFacts state)
     {
         if (IsPrimary) return record.IsEnded && (state.HasFolder || state.Copies.Count == 0);
-        return record.IsEnded || (record.Standby != node && record is { HasCopy: true, LateSince: null });
+        return record.IsEnded || (record.Standby != node && record is { HasCopy: true, LateSince: null, Setback: null });
     }
 
     /// <summary>Returns null once pods may have written, because a second copy of the base would lose their writes in silence.</summary>

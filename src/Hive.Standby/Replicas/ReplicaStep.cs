@@ -31,4 +31,7 @@ public abstract record ReplicaStep
 
     /// <summary>Saves a snapshot as a folder, unless its epoch has one already, and then deletes it.</summary>
     public sealed record KeepSnapshot(SnapshotId Snapshot) : ReplicaStep;
+
+    /// <summary>Saves the last snapshot of a fork as a folder with a name of its own, and then deletes it.</summary>
+    public sealed record KeepFork(SnapshotId Snapshot) : ReplicaStep;
 }

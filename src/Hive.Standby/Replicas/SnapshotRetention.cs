@@ -6,14 +6,15 @@ public static class SnapshotRetention
     private const int Hour = 3600;
 
     /// <summary>Finds a snapshot to delete. Returns null if all stay.</summary>
-    public static SnapshotId? FindSurplus(StandbyRecord record, ReplicaFacts state)
+    /// <param name="strays">See <see cref="VolumeHistory.IsStray"/>. They stay.</param>
+    public static SnapshotId? FindSurplus(StandbyRecord record, ReplicaFacts state, params SnapshotId[] strays)
     {
         // Of the data that a backup has replaced, only the last snapshot stays.
         SnapshotId[] replaced = [.. state.Snapshots.Where(snapshot => snapshot.Epoch < record.Origin)];
         if (replaced.Length > 1) return replaced[0];
 
         SnapshotId[] all = [.. state.Snapshots.Where(snapshot => snapshot.Epoch >= record.Origin)];
-        SnapshotId[] optional = [.. all.SkipLast(1).Where(snapshot => !IsNeeded(snapshot, record, state))];
+        SnapshotId[] optional = [.. all.SkipLast(1).Except(strays).Where(snapshot => !IsNeeded(snapshot, record, state))];
         SnapshotId[] marked = [.. Marked(record), .. state.MarkedByPartners];
         HashSet<SnapshotId> wanted =
         [

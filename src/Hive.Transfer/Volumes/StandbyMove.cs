@@ -50,9 +50,13 @@ internal sealed class StandbyMove(StandbyClaim claim)
     public async Task AcceptAsync(StandbyProblem shown)
     {
         await claim.UpdateAsync(record => record.Problem == shown
-            ? record with { Accepted = shown.Offer }
+            ? record.WithConsent(shown)
             : throw new VolumeFailure($"the state of {claim.Name} has changed meanwhile; repeat this command"));
         StandbyRecord? after = await claim.CompleteChangeAsync(record => record?.Accepted is null && !IsBeingPromoted(record));
+        if (after is { Problem: { StopsPods: true } problem } && (after.Setback is not null || after.Primary != shown.Offer))
+        {
+            throw new VolumeFailure($"the state of {claim.Name} has changed meanwhile, so it still waits: {problem.Text}");
+        }
         claim.Reporter.Say($"{claim.Name} is on {after?.Primary}");
     }
 

@@ -8,9 +8,10 @@ namespace Hive.Simulation.Failovers;
 /// <summary>Runs a database with one or two claims. Moves, drains and rolls it back, and follows the advice of Hive.</summary>
 internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
 {
-    private const string Space = "default", Name = "db";
+    private const string Space = "default", Name = "db", Strict = "strict";
 
     private readonly string[] _claims = random.OneIn(3) ? ["data"] : ["data", "log"];
+    private readonly bool _hasStrictClass = random.OneIn(2);
     private int _version;
 
     /// <summary>The database writes to this number of its claims.</summary>
@@ -26,6 +27,7 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
     {
         BusyClaims = _claims.Length;
         Write();
+        if (_hasStrictClass) await CreateAsync(StrictClass(), space: "");
         foreach (string claim in _claims) await CreateAsync(ClaimOf(claim));
         await CreateAsync(Database());
         while (true)
@@ -40,6 +42,7 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
     public async Task SettleAsync()
     {
         foreach (string node in world.Drones.Select(drone => drone.Name)) await CordonAsync(node, isCordoned: false);
+        RemoveOldFolders();
         await AcceptOfferAsync();
     }
 
@@ -49,12 +52,19 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
         return world.Api.ChangeAsync<Deployment>(Space, Name, old => old with { Spec = next.Spec });
     }
 
-    private static PersistentVolumeClaim ClaimOf(string name) => new()
+    /// <summary>It allows the least loss, or no automatic failover.</summary>
+    private StorageClass StrictClass() => StandbyStorage.BuiltIn with
+    {
+        Metadata = new ObjectMeta { Name = Strict },
+        Parameters = StandbyStorage.BuiltIn.Parameters.With(StandbyStorage.MaxLossParameter, random.Pick(["0", "30", "30"])),
+    };
+
+    private PersistentVolumeClaim ClaimOf(string name) => new()
     {
         Metadata = new ObjectMeta { Name = name, Namespace = Space },
         Spec = new PersistentVolumeClaimSpec
         {
-            StorageClassName = StandbyStorage.ClassName,
+            StorageClassName = _hasStrictClass ? Strict : StandbyStorage.ClassName,
             AccessModes = ["ReadWriteOnce"],
             Resources = new() { Requests = OrdinalMap<Quantity>.Empty.With("storage", Quantity.Parse("1Gi")) },
         },
@@ -95,6 +105,16 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
         foreach (Stored<Pod> pod in world.Witness.View.PodsOn(node).ToArray()) await world.Api.DeleteAsync<Pod>(Space, pod.Key.Name);
     }
 
+    /// <summary>A machine that went back to the time before the image has a plain folder, which keeps it from being the standby.</summary>
+    private void RemoveOldFolders()
+    {
+        foreach ((PersistentVolume volume, StandbyRecord record) in Volumes.Zip(Records))
+        {
+            bool isNamed = record.Problem?.Text.Contains("has another folder", StringComparison.Ordinal) == true;
+            if (isNamed) world.Names.HolderOf(record.Standby!)?.Disk.Claims.Rows.Remove(LocalStorage.FolderOf(volume)!);
+        }
+    }
+
     private Task<string> CordonAsync(string name, bool isCordoned) =>
         world.Api.ChangeAsync<Node>("", name, node => node with { Spec = node.Spec with { Unschedulable = isCordoned } });
 
@@ -104,18 +124,18 @@ internal sealed class DatabaseOwner(PodsWorld world, SimRandom random)
         {
             // A user who skips the confirmation gives up the promises that are checked here, so this one first waits for all nodes.
             StandbyRecord shown = StandbyStorage.RecordOf(volume)!;
-            if (shown.Problem?.Offer is not { } node || (shown.IsUnconfirmed && !world.IsHealed)) continue;
+            if (shown.Problem?.Offer is null || (shown.IsUnconfirmed && !world.IsHealed)) continue;
             world.Replicas!.Accept(shown);
-            await RequestAsync(volume, record => record.Problem == shown.Problem ? record with { Accepted = node } : record);
+            await RequestAsync(volume, record => record.Problem == shown.Problem ? record.WithConsent(shown.Problem) : record);
         }
     }
 
     private Task<string> RequestAsync(PersistentVolume volume, Func<StandbyRecord, StandbyRecord> change) =>
         world.Api.ChangeAsync<PersistentVolume>("", volume.Name, now => StandbyStorage.With(now, change(StandbyStorage.RecordOf(now)!)));
 
-    private async Task CreateAsync<T>(T value) where T : HiveObject
+    private async Task CreateAsync<T>(T value, string space = Space) where T : HiveObject
     {
-        while (world.Witness.View.Find<T>(Space, value.Metadata.Name) is null)
+        while (world.Witness.View.Find<T>(space, value.Metadata.Name) is null)
         {
             world.Note($"user: creates {value.Metadata.Name} {await world.Api.CreateAsync(value)}");
             await world.Time.After(WriteLedger.Period);

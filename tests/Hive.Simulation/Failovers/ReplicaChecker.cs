@@ -18,14 +18,24 @@ internal sealed class ReplicaChecker
     /// <summary>Each state that the first and the last volume have had at the same time.</summary>
     private readonly HashSet<(BigInteger, BigInteger)> _moments = [(0, 0)];
     private bool _acceptsMixedMoments;
+    private bool _isRestoringQueens;
 
     public ReplicaChecker(PodsWorld world)
     {
         _world = world;
+        Evidence = new LossEvidence(world);
         world.Witness.Changed += (changes, _) => Follow(changes);
     }
 
+    public LossEvidence Evidence { get; }
+
+    public long Consents { get; private set; }
+
     public long Failovers { get; private set; }
+
+    public long Setbacks { get; private set; }
+
+    public long Forks { get; private set; }
 
     public long Moves { get; private set; }
 
@@ -73,19 +83,56 @@ internal sealed class ReplicaChecker
     public void CheckKept()
     {
         if (HasCopyTakenOver) return;
-        foreach ((string folder, WriteLedger ledger) in _ledgers)
-        {
-            IEnumerable<SimImage?> images = _world.Drones.Select(drone => drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(folder));
-            ledger.CheckKept(images.Aggregate(BigInteger.Zero, (all, image) => all | (image?.AllWrites ?? 0)));
-        }
+        foreach ((string folder, WriteLedger ledger) in _ledgers) ledger.CheckKept(WritesOn(_world.Drones, folder));
+    }
+
+    /// <summary>A machine has just gone back. Hive cannot keep the writes that only its disk had.</summary>
+    public void Restored(SimDrone drone, bool hasMemory)
+    {
+        Evidence.NoteRestore(drone, hasMemory);
+
+        // The administrator will discard a second machine of a node's name.
+        SimDrone[] nodes = [.. _world.Drones.GroupBy(one => one.Name).Select(machines => machines.First())];
+        foreach ((string folder, WriteLedger ledger) in _ledgers) ledger.GiveUp(~WritesOn(nodes, folder) | ledger.PassedOver);
+    }
+
+    /// <summary>The next changes of records are no decisions of Hive.</summary>
+    public void BeginRestoreOfQueens(bool isAnnounced)
+    {
+        Evidence.NoteRestoreOfQueens(isAnnounced);
+        _isRestoringQueens = true;
+    }
+
+    public void EndRestoreOfQueens() => _isRestoringQueens = false;
+
+    public void Drafted(SimDrone drone, string folder, SnapshotId snapshot, BigInteger writes)
+    {
+        LedgerOf(folder).Snapshots[snapshot] = writes;
+        Uses(drone, folder, writes);
+    }
+
+    /// <summary>A node treats its copy as the present data. If nothing can tell that the copy went back, the loss is excused.</summary>
+    public void Uses(SimDrone drone, string folder, BigInteger files)
+    {
+        WriteLedger ledger = LedgerOf(folder);
+        BigInteger missing = ledger.Seen & ~files & Evidence.WritesBeforeRestore(drone);
+        if (missing.IsZero || Evidence.HasWitness(drone, folder, missing)) return;
+        _world.Note($"checker: no running machine can tell that {folder} on {drone} went back");
+        ledger.Forget(missing);
     }
 
     /// <summary>A user has read this problem, and accepts its offer.</summary>
     public void Accept(StandbyRecord record)
     {
-        foreach (WriteLedger ledger in _ledgers.Values) ledger.AllowLoss(TimeSpan.MaxValue);
-        _acceptsMixedMoments |= record.Problem!.Text.Contains("different moments", StringComparison.Ordinal);
+        Consents++;
+        var consent = new Consent(record.Problem!.Offer!, StatedMoments.Of(record.Problem));
+        foreach (WriteLedger ledger in _ledgers.Values) ledger.Consents.Add(consent);
+        _acceptsMixedMoments |= record.Problem.Text.Contains("different moments", StringComparison.Ordinal);
     }
+
+    private static BigInteger WritesOn(IEnumerable<SimDrone> drones, string folder) => drones
+        .Select(drone => drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(folder)?.AllWrites ?? 0)
+        .Aggregate(BigInteger.Zero, (all, writes) => all | writes);
 
     private void CheckStart(Writer writer)
     {
@@ -94,7 +141,11 @@ internal sealed class ReplicaChecker
             Violation.Unless(other.Files.SequenceEqual(writer.Files), "one-copy-is-written",
                 () => $"{writer.Drone} starts {writer.Container.Id} while {other.Drone} runs {other.Container.Id} on another copy");
         }
-        foreach ((string folder, SimFiles files) in writer.Folders.Zip(writer.Files)) LedgerOf(folder).CheckStart(files.Writes);
+        foreach ((string folder, SimFiles files) in writer.Folders.Zip(writer.Files))
+        {
+            Uses(writer.Drone, folder, files.Writes);
+            LedgerOf(folder).CheckStart(writer.Drone.Name, files.Writes);
+        }
 
         bool isNewMoment = _moments.Add(writer.Moment);
         Violation.Unless(!isNewMoment || _acceptsMixedMoments, "claims-share-their-moment",
@@ -110,8 +161,42 @@ internal sealed class ReplicaChecker
             StandbyRecord old = StandbyStorage.RecordOf(before.Value)!, next = StandbyStorage.RecordOf(after.Value)!;
             RecordWrites++;
             if (_world.Trace.Prints) _world.Note($"record of {after.Value.Name}: {StandbyJson.Write(next)}");
-            if (!next.IsUnconfirmed && next.Epoch > old.Epoch) NoteEpoch(LedgerOf(LocalStorage.FolderOf(after.Value)!), old, next);
+            if (_isRestoringQueens || HasCopyTakenOver) continue;
+
+            string folder = LocalStorage.FolderOf(after.Value)!;
+            if (next.Setback is not null && old.Setback is null) NoteSetback(next);
+            if (!next.IsUnconfirmed && next.Epoch > old.Epoch) NoteEpoch(LedgerOf(folder), old, next);
+            if (!next.IsUnconfirmed && next.LastFork is { } fork && fork != old.LastFork) NoteFork(LedgerOf(folder), next, fork);
+            if (next.Problem is { Offer: not null } offer && offer != old.Problem) CheckOffer(folder, offer);
         }
+    }
+
+    private void NoteSetback(StandbyRecord record)
+    {
+        Setbacks++;
+        Violation.Unless(Evidence.MayHaveForks, "no-false-alarm", () => StandbyJson.Write(record));
+    }
+
+    private void NoteFork(WriteLedger ledger, StandbyRecord record, StandbyFork fork)
+    {
+        Forks++;
+        Violation.Unless(Evidence.MayHaveForks || Consents > 0, "no-false-alarm", () => StandbyJson.Write(record));
+
+        // The warning names all writes of that snapshot which came after the common one.
+        BigInteger common = fork.BackTo is null ? 0 : ledger.Snapshots[fork.BackTo];
+        BigInteger named = ledger.Snapshots[fork.Kept] & ~common;
+        TimeSpan moment = fork.BackTo is null ? TimeSpan.Zero : StatedMoments.Of(fork.BackTo);
+        ledger.CheckStatement("the warning standby-fork", moment, ~named);
+        ledger.Forget(~common & Evidence.WritesBeforeRestore(_world.Names.HolderOf(record.Primary)!));
+    }
+
+    private void CheckOffer(string folder, StandbyProblem offer)
+    {
+        // The leader's report of a node may be some seconds old.
+        SimDrone? drone = _world.Names.HolderOf(offer.Offer!);
+        if (drone is null || Evidence.HasJustLostData(drone) || StatedMoments.Of(offer) is not { } moment) return;
+        if (drone.Disk.Claims.Images.ByFolder.GetValueOrDefault(folder)?.NewestWrites is not { } writes) return;
+        LedgerOf(folder).CheckStatement($"the offer \"{offer.Text}\"", moment, writes | Evidence.WritesThatQueensForgot);
     }
 
     private void NoteEpoch(WriteLedger ledger, StandbyRecord old, StandbyRecord next)
@@ -119,18 +204,31 @@ internal sealed class ReplicaChecker
         if (next.LastFailover != old.LastFailover)
         {
             Failovers++;
-            ledger.AllowLoss(TimeSpan.FromSeconds(StandbyStorage.UsualMaxLossSeconds));
+            BigInteger known = ledger.Snapshots[next.Base!] | Evidence.WritesThatQueensForgot;
+            ledger.CheckStatement("the warning standby-failover", StatedMoments.Of(next.LastFailover!.BackTo), known);
+            ledger.CheckFailover(next.Primary, known, TimeSpan.FromSeconds(next.MaxLossSeconds));
+            ledger.Forget(~ledger.Snapshots[next.Base!]);
+            NotePassedOver(ledger, next);
         }
         else if (old.Change?.Kind == StandbyChangeKind.Rollback)
         {
             Rollbacks++;
-            ledger.AllowLoss(TimeSpan.MaxValue);
+            ledger.Forget(~ledger.Snapshots[next.Base!]);
             ledger.GiveUp(BigInteger.MinusOne);
         }
         else
         {
             Moves++;
         }
+    }
+
+    /// <summary>Writes of one claim after the last moment that both claims share are kept only by the former primary.</summary>
+    private void NotePassedOver(WriteLedger ledger, StandbyRecord record)
+    {
+        if (record.Partners.Count == 0) return;
+        SimImage? image = _world.Names.HolderOf(record.Primary)?.Disk.Claims.Images.ByFolder.GetValueOrDefault(ledger.Folder);
+        ledger.PassedOver |= (image?.NewestWrites ?? 0) & ~ledger.Snapshots[record.Base!];
+        if (Evidence.HasRestoredMachine) ledger.GiveUp(ledger.PassedOver);
     }
 
     private sealed record Writer(SimDrone Drone, SimContainer Container, string[] Folders, SimFiles[] Files)

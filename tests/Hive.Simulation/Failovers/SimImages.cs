@@ -13,7 +13,7 @@ internal sealed class SimFiles(BigInteger writes)
 
 /// <param name="IsMarked">True if the drone counts it as whole.</param>
 /// <param name="IsPartial">True if a part of its stream is missing.</param>
-internal sealed record SimSnapshot(BigInteger Writes, bool IsMarked = false, bool IsPartial = false);
+internal sealed record SimSnapshot(BigInteger Writes, bool IsMarked = false, bool IsPartial = false, long? Label = null);
 
 /// <summary>What one disk has of one volume.</summary>
 internal sealed class SimImage
@@ -23,6 +23,12 @@ internal sealed class SimImage
     public ReplicaOrder? Order { get; set; }
 
     public long? LinkedEpoch { get; set; }
+
+    /// <summary>The id of the mount in the memory of the drone's process.</summary>
+    public long? Mount { get; set; }
+
+    /// <summary>True if the next process of the drone plays one that resumes with that memory.</summary>
+    public bool IsResumed { get; set; }
 
     public SortedDictionary<long, SimFiles> Copies { get; private init; } = [];
 
@@ -35,11 +41,16 @@ internal sealed class SimImage
         .Concat(Snapshots.Values.Where(snapshot => snapshot.IsMarked).Select(snapshot => snapshot.Writes))
         .Aggregate(Kept, (all, writes) => all | writes);
 
+    /// <summary>The writes of the snapshot that a failover to this disk would take.</summary>
+    public BigInteger? NewestWrites =>
+        Snapshots.Where(pair => pair.Value.IsMarked).OrderBy(pair => pair.Key.Order).LastOrDefault().Value?.Writes;
+
     public SimImage Copy() => new()
     {
         Exists = Exists,
         Order = Order,
         LinkedEpoch = LinkedEpoch,
+        Mount = Mount,
         Copies = new(Copies.ToDictionary(pair => pair.Key, pair => new SimFiles(pair.Value.Writes))),
         Snapshots = new(Snapshots),
         Kept = Kept,
@@ -68,6 +79,23 @@ internal sealed class SimImages
         {
             ByFolder.TryAdd(folder, new SimImage());
             ByFolder[folder].Kept |= image.Kept;
+        }
+    }
+
+    /// <summary>The disk goes back to a copy of itself. A running container sees its files go back.</summary>
+    public void Restore(SimImages earlier)
+    {
+        Dictionary<string, SimImage> present = new(ByFolder);
+        ByFolder.Clear();
+        foreach ((string folder, SimImage saved) in earlier.ByFolder)
+        {
+            SimImage image = ByFolder[folder] = saved.Copy();
+            foreach ((long epoch, SimFiles files) in present.GetValueOrDefault(folder)?.Copies ?? [])
+            {
+                if (!image.Copies.TryGetValue(epoch, out SimFiles? restored)) continue;
+                files.Writes = restored.Writes;
+                image.Copies[epoch] = files;
+            }
         }
     }
 

@@ -1,8 +1,10 @@
 using Hive.Drone.Shell;
 using Hive.Objects;
+using Hive.Objects.Contracts;
 using Hive.Simulation.Pods;
 using Hive.Simulation.Pods.Drones;
 using Hive.Simulation.World;
+using Hive.Standby;
 
 namespace Hive.Simulation.Failovers;
 
@@ -20,8 +22,15 @@ internal sealed class SimReplicaHost(SimDrone drone, SimProcess process, PodsWor
     public IReplicaStore Open(string name)
     {
         Images.ByFolder.TryAdd(name, new SimImage());
-        return new SimReplicaStore(name, drone, this, world);
+        SimImage image = Images.ByFolder[name];
+        long? resumedMount = image.IsResumed ? image.Mount : null;
+        if (image.IsResumed) Remind(image.Order);
+        else if (world.Plan.Mutant == Mutant.OldCopyGetsNewStamp && image.Order is { } stored) Remind(stored with { AdmitsMounts = false });
+        image.IsResumed = false;
+        return new SimReplicaStore(name, drone, this, world) { ResumedMount = resumedMount };
     }
+
+    public long DrawMountId() => StandbyLimits.LeastMountId + ((long)random.Below(1 << 24) << 24) + random.Below(1 << 24);
 
     public Task<string?> FindLackAsync(CancellationToken cancellation) => Task.FromResult<string?>(null);
 
@@ -49,5 +58,11 @@ internal sealed class SimReplicaHost(SimDrone drone, SimProcess process, PodsWor
     public void DemandRoom()
     {
         if (Images.IsFull) throw new IOException("No space left on device");
+    }
+
+    /// <summary>The process takes this order for a current one.</summary>
+    private void Remind(ReplicaOrder? order)
+    {
+        if (order is not null) process.Run(() => drone.Process!.Standby!.FollowAsync([order], CancellationToken.None));
     }
 }

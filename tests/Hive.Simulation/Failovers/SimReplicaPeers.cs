@@ -21,12 +21,12 @@ internal sealed class SimReplicaPeers(SimDrone caller, DronePorts ports) : IRepl
         CallAsync(peer, folder, _ => Task.CompletedTask, cancellation);
 
     public async Task SendAsync(
-        ReplicaPeer peer, string folder, SnapshotId snapshot, Func<Stream, Task> write, CancellationToken cancellation)
+        ReplicaPeer peer, string folder, SnapshotId snapshot, long? label, Func<Stream, Task> write, CancellationToken cancellation)
     {
         DroneProcess? sender = caller.Process;
         using var stream = new SimTransfer(() => caller.Process == sender && !caller.IsCutFromDrones);
         await write(stream);
-        await CallAsync(peer, folder, worker => worker.ReceiveAsync(snapshot, stream, CancellationToken.None), cancellation);
+        await CallAsync(peer, folder, worker => worker.ReceiveAsync(snapshot, label, stream, CancellationToken.None), cancellation);
     }
 
     /// <summary>Returns the standby's snapshots.</summary>

@@ -16,6 +16,9 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
 
     private readonly SimImage _image = drone.Disk.Claims.Images.ByFolder[folder];
 
+    /// <summary>The mount that this process has until its session ends. Null unless it plays a resumed one.</summary>
+    public long? ResumedMount { get; set; }
+
     public string Folder => folder;
 
     public bool HasPlainFolder => drone.Disk.Claims.Rows.ContainsKey(folder);
@@ -60,6 +63,9 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
             LinkedEpoch = _image.LinkedEpoch,
             Copies = [.. _image.Copies.Keys.Select(Describe)],
             Snapshots = whole,
+            Labels = _image.Snapshots
+                .Where(pair => pair.Value.Label is not null)
+                .ToDictionary(pair => $"{pair.Key}", pair => pair.Value.Label!.Value),
         });
     }
 
@@ -74,6 +80,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
     {
         await host.WriteAsync(1, cancellation);
         _image.Snapshots[SnapshotId.Parse(name)!] = new SimSnapshot(LinkedWrites);
+        world.Replicas!.Drafted(drone, folder, SnapshotId.Parse(name)!, LinkedWrites);
     }
 
     public Task<bool> IsUnchangedSinceAsync(string draft, CancellationToken cancellation)
@@ -90,12 +97,24 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
         return Task.CompletedTask;
     }
 
-    public void MarkWhole(SnapshotId snapshot) => _image.Snapshots[snapshot] = _image.Snapshots[snapshot] with { IsMarked = true };
+    public void MarkWhole(SnapshotId snapshot, long? label) =>
+        _image.Snapshots[snapshot] = _image.Snapshots[snapshot] with { IsMarked = true, Label = label };
 
-    public async Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation) =>
+    public long DrawMountId()
+    {
+        long id = ResumedMount ?? host.DrawMountId();
+        if (drone.Process!.Session.Grants > 0) ResumedMount = null;
+        _image.Mount = id;
+        return id;
+    }
+
+    public async Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation)
+    {
+        if (IsLinked) world.Replicas!.Uses(drone, folder, LinkedWrites);
         await target.WriteAsync(_image.Snapshots[snapshot].Writes.ToByteArray(), cancellation);
+    }
 
-    public async Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation)
+    public async Task ReceiveAsync(SnapshotId snapshot, long? label, Stream source, CancellationToken cancellation)
     {
         await host.WriteAsync(1, cancellation);
         if (_image.Snapshots.GetValueOrDefault(snapshot) is { IsMarked: true }) throw new IOException("File exists");
@@ -103,7 +122,7 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
         _image.Snapshots[snapshot] = new SimSnapshot(0, IsMarked: world.Plan.Mutant == Mutant.PartialSnapshotCounts, IsPartial: true);
 
         await host.WriteAsync(WritesOfTransfer, cancellation);
-        _image.Snapshots[snapshot] = new SimSnapshot(((SimTransfer)source).Finish(), IsMarked: true);
+        _image.Snapshots[snapshot] = new SimSnapshot(((SimTransfer)source).Finish(), IsMarked: true, Label: label);
         world.Note($"{drone} has received {snapshot} of {folder}");
     }
 
@@ -118,6 +137,12 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
     public string FilesOf(string draft) => throw new NotSupportedException("backups are not simulated");
 
     public Task RemoveAsync() => throw new NotSupportedException("the users of this scenario delete no claim");
+
+    private void Keep(SnapshotId snapshot)
+    {
+        _image.Kept |= _image.Snapshots[snapshot].Writes;
+        _image.Snapshots.Remove(snapshot);
+    }
 
     private void Carry(ReplicaStep step)
     {
@@ -138,6 +163,8 @@ internal sealed class SimReplicaStore(string folder, SimDrone drone, SimReplicaH
                 if (world.Plan.Mutant != Mutant.FormerCopyIsNotKept) _image.Kept |= _image.Copies[keep.Epoch].Writes;
                 _image.Copies.Remove(keep.Epoch);
                 break;
+            case ReplicaStep.KeepSnapshot keep: Keep(keep.Snapshot); break;
+            case ReplicaStep.KeepFork keep: Keep(keep.Snapshot); break;
             case ReplicaStep.RemoveImage:
                 _image.Copies.Clear();
                 _image.Snapshots.Clear();

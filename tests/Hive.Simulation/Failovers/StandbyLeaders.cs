@@ -6,6 +6,7 @@ using Hive.Platform.Loops;
 using Hive.Simulation.Pods;
 using Hive.Simulation.Pods.Drones;
 using Hive.Simulation.World;
+using Hive.Standby;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Hive.Simulation.Failovers;
@@ -23,7 +24,10 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
     public long Messages { get; private set; }
 
     public StandbyServices Services =>
-        new(world.Queen, world.Api.Storage, world.Api.Store, world.Api.Remover, this, world.Time, NullLogger.Instance);
+        new(world.Queen, world.Api.Storage, world.Api.Store, world.Api.Remover, this, world.Time, NullLogger.Instance)
+        {
+            Mutant = world.Plan.Mutant == Mutant.OldCopyGetsNewStamp ? StandbyMutant.OldCopyGetsNewStamp : StandbyMutant.None,
+        };
 
     /// <summary>Starts the loop of a new leader.</summary>
     public void Tick()
@@ -36,6 +40,7 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
 
     public async Task<ReplicaAnswer?> TryAskAsync(DroneAddress drone, ReplicaOrder[] orders, CancellationToken cancellation)
     {
+        if (world.Plan.Mutant == Mutant.PrimaryIsNotCompared) orders = [.. orders.Select(order => order with { AdmitsMounts = false })];
         Task<ReplicaAnswer?> CallAsync() => _ports.TryCallAsync<ReplicaAnswer>(
             drone.Host, IsReached, AskTimeout, async volumes => await volumes.FollowAsync(orders, cancellation));
 
@@ -43,7 +48,8 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
         if (isRepeated) world.Timeline.After(random.Between(AskTimeout, LongestDelay), () => world.Own(CallAsync()));
         ReplicaAnswer? answer = await CallAsync();
         Messages += orders.Length + (answer?.Replicas.Count ?? 0);
-        return answer;
+        if (answer is null) return null;
+        return answer with { Replicas = answer.Replicas.ToDictionary(pair => pair.Key, pair => Mutate(pair.Value)) };
     }
 
     public Task<SnapshotId?> TrySnapshotAsync(DroneAddress primary, string folder, CancellationToken cancellation) => _ports.TryCallAsync(
@@ -51,6 +57,13 @@ internal sealed class StandbyLeaders(PodsWorld world, SimRandom random) : IStand
         volumes => volumes.Find(folder)?.TrySnapshotAsync(cancellation) ?? Task.FromResult<SnapshotId?>(null));
 
     private static bool IsReached(SimDrone drone) => !drone.IsCutOff && !drone.IsClosedToLeader;
+
+    private ReplicaReport Mutate(ReplicaReport report) => world.Plan.Mutant switch
+    {
+        Mutant.PrimaryIsNotCompared => report with { Mount = null },
+        Mutant.PromotedSnapshotIsNotCompared => report with { Protected = null },
+        _ => report,
+    };
 
     private async Task LeadAsync(Term term)
     {

@@ -12,7 +12,9 @@ namespace Hive.Simulation.Failovers;
 internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
 {
     public static readonly Faults[] OwnFaults =
-        [Faults.LongOutage, Faults.ClosedPort, Faults.FullImages, Faults.LostImages, Faults.OldRecords, Faults.LateOrders];
+    [
+        Faults.LongOutage, Faults.ClosedPort, Faults.FullImages, Faults.LostImages, Faults.OldRecords, Faults.LateOrders, Faults.OldImages,
+    ];
 
     private static readonly TimeSpan LongestCalm = TimeSpan.FromSeconds(40);
 
@@ -22,7 +24,7 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
     /// <summary>Long enough for a failover. The second outage begins shortly before the first one ends.</summary>
     private static readonly TimeSpan OutageTakes = TimeSpan.FromSeconds(35), Overlap = TimeSpan.FromSeconds(1);
 
-    private readonly List<Stored<PersistentVolume>[]> _backups = [];
+    private readonly List<Backup> _backups = [];
     private readonly List<Action> _repairs = [];
 
     public int Strikes { get; private set; }
@@ -33,29 +35,46 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
     [
         (Faults.LongOutage, CutPower),
         (Faults.LongOutage, drone => ForAWhile(isOn => drone.IsCutOff = isOn)),
+        (Faults.LongOutage, _ => CutPowerInTurn()),
         (Faults.ClosedPort, drone => ForAWhile(isOn => drone.IsClosedToLeader = isOn)),
         (Faults.ClosedPort, drone => ForAWhile(isOn => drone.IsCutFromDrones = isOn)),
         (Faults.FullImages, drone => ForAWhile(isOn => drone.Disk.Claims.Images.IsFull = isOn)),
         (Faults.FullImages, drone => ForAWhile(isOn => drone.Disk.Claims.Images.IsShortOfRoom = isOn)),
         (Faults.LostImages, LoseDisk),
         (Faults.OldRecords, _ => RestoreSomehow()),
+        (Faults.OldImages, RestoreOneMachine),
+        (Faults.OldImages, RestoreInOutage),
+        (Faults.OldImages, _ => RestoreStandbyWithoutPrimary()),
+        (Faults.OldImages, _ => RestoreSeveralMachines()),
     ];
 
-    public void Start() => world.Timeline.After(random.Between(TimeSpan.Zero, LongestCalm), () =>
+    public void Start()
     {
-        if (world.IsHealed) return;
-        Strike();
-        Start();
-    });
+        Repeat(LongestCalm, Strike);
+        Repeat(LongestCalm, BackUp);
+    }
 
     public void Heal() => _repairs.ForEach(repair => repair());
+
+    private void Repeat(TimeSpan longestPause, Action act) => world.Timeline.After(random.Between(TimeSpan.Zero, longestPause), () =>
+    {
+        if (world.IsHealed) return;
+        act();
+        Repeat(longestPause, act);
+    });
+
+    private void BackUp()
+    {
+        Stored<PersistentVolume>[] volumes = [.. world.Witness.View.All<PersistentVolume>()];
+        if (volumes.Length > 0) _backups.Add(new Backup(volumes, [.. world.Drones.Select(drone => new MachineCopy(drone, world))]));
+    }
 
     private void Strike()
     {
         Stored<PersistentVolume>[] volumes = [.. world.Witness.View.All<PersistentVolume>()];
         var possible = AllStrikes.Where(one => world.Has(one.Fault)).ToArray();
         if (volumes.Length == 0 || possible.Length == 0) return;
-        _backups.Add(volumes);
+        if (_backups.Count == 0) BackUp();
 
         StandbyRecord record = StandbyStorage.RecordOf(volumes[0].Value)!;
         string node = random.Pick([record.Primary, .. record.Nodes]);
@@ -94,24 +113,97 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
         Dictionary<string, SimImage> images = drone.Disk.Claims.Images.ByFolder;
         foreach ((string folder, SimImage image) in images) world.Replicas!.LedgerOf(folder).GiveUp(image.AllWrites);
         images.Clear();
+        world.Replicas!.Evidence.NoteLostDisk(drone);
+    }
+
+    /// <summary>The former primary returns while the node that took over is off.</summary>
+    private void CutPowerInTurn()
+    {
+        CutPowerOfPrimary();
+        world.Timeline.After(OutageTakes - Overlap, () =>
+        {
+            if (!world.IsHealed) CutPowerOfPrimary();
+        });
+    }
+
+    private void RestoreOneMachine(SimDrone drone)
+    {
+        Backup backup = random.Pick(_backups);
+        if (backup.CopyOf(drone) is not { } copy) return;
+        if (copy.CanResume && random.OneIn(2))
+        {
+            copy.Resume();
+            return;
+        }
+        copy.Restore();
+        BootLater(drone);
+    }
+
+    /// <summary>Primary and standby lose their power, and one of them returns with an older disk.</summary>
+    private void RestoreInOutage(SimDrone restored)
+    {
+        random.Pick(_backups).CopyOf(restored)?.Restore();
+        foreach (SimDrone drone in Holders().Union([restored]))
+        {
+            drone.PowerOff();
+            BootLater(drone);
+        }
+    }
+
+    /// <summary>The standby returns with an older disk, and the primary stays off until a failover could be over.</summary>
+    private void RestoreStandbyWithoutPrimary()
+    {
+        CutPowerOfPrimary();
+        foreach (SimDrone standby in Holders().Where(drone => !drone.IsOff))
+        {
+            random.Pick(_backups).CopyOf(standby)?.Restore();
+            world.Timeline.After(random.Between(TimeSpan.Zero, RestoreTakes), standby.Start);
+        }
+    }
+
+    private void RestoreSeveralMachines()
+    {
+        Backup common = random.Pick(_backups);
+        bool isOneMoment = random.OneIn(2);
+        foreach (SimDrone drone in random.OneIn(2) ? Holders() : world.Drones.Where(_ => !random.OneIn(3)))
+        {
+            Backup backup = isOneMoment ? common : random.Pick(_backups);
+            backup.CopyOf(drone)?.Restore();
+            BootLater(drone);
+        }
+        if (random.OneIn(2)) Restore(common.Volumes, isAnnounced: false);
+    }
+
+    private SimDrone[] Holders()
+    {
+        StandbyRecord record = StandbyStorage.RecordOf(world.Witness.View.All<PersistentVolume>().First().Value)!;
+        return [.. world.Drones.Where(drone => drone.Name == record.Primary || drone.Name == record.Standby)];
+    }
+
+    /// <summary>Half of the machines return before a failover can begin.</summary>
+    private void BootLater(SimDrone drone)
+    {
+        if (random.OneIn(2)) RepairLater(drone.Start);
+        else world.Timeline.After(random.Between(TimeSpan.Zero, RestoreTakes), drone.Start);
     }
 
     private void RestoreSomehow()
     {
         if (Strikes % 2 == 0) RestoreAcrossFailover();
-        else Restore(random.Pick(_backups));
+        else Restore(random.Pick(_backups).Volumes, isAnnounced: true);
     }
 
     /// <summary>The restored record names a primary that has missed its failover, and the node that knows better is off.</summary>
     private void RestoreAcrossFailover()
     {
-        Stored<PersistentVolume>[] backup = _backups[^1];
+        BackUp();
+        Stored<PersistentVolume>[] backup = _backups[^1].Volumes;
         CutPowerOfPrimary();
         world.Timeline.After(OutageTakes - Overlap, () =>
         {
             if (world.IsHealed) return;
             CutPowerOfPrimary();
-            Restore(backup);
+            Restore(backup, isAnnounced: true);
         });
     }
 
@@ -124,21 +216,30 @@ internal sealed class StandbyNemesis(PodsWorld world, SimRandom random)
         _repairs.Add(primary.Start);
     }
 
-    private void Restore(Stored<PersistentVolume>[] backup)
+    /// <param name="isAnnounced">True for a restore by Hive's command. The queens cannot tell a restore of their machines.</param>
+    private void Restore(Stored<PersistentVolume>[] backup, bool isAnnounced)
     {
         if (world.AreQueensAway) return;
         world.AreQueensAway = true;
         world.Timeline.After(RestoreTakes, () =>
         {
             foreach (SimDrone drone in world.Drones) world.Log.Apply(new MutateCommand(new DeleteOperation(Sessions.Key(drone.Name))));
+            world.Replicas!.BeginRestoreOfQueens(isAnnounced);
             foreach (Stored<PersistentVolume> saved in backup)
             {
                 StandbyRecord record = StandbyStorage.RecordOf(saved.Value)!;
-                if (world.Plan.Mutant != Mutant.RestoredRecordIsTrusted) record = record with { IsUnconfirmed = true, Accepted = null };
+                bool isMarked = isAnnounced && world.Plan.Mutant != Mutant.RestoredRecordIsTrusted;
+                if (isMarked) record = record with { IsUnconfirmed = true, Accepted = null };
                 byte[] restored = ObjectCodec.Encode(StandbyStorage.With(saved.Value, record));
                 world.Log.Apply(new MutateCommand(new PutOperation(saved.Key.ToStoreKey(), restored)));
             }
+            world.Replicas.EndRestoreOfQueens();
             world.AreQueensAway = false;
         });
+    }
+
+    private sealed record Backup(Stored<PersistentVolume>[] Volumes, MachineCopy[] Machines)
+    {
+        public MachineCopy? CopyOf(SimDrone drone) => Machines.FirstOrDefault(copy => copy.Drone == drone);
     }
 }

@@ -56,7 +56,7 @@ internal sealed class StandbyRun : IRun
         record => record is { IsSettled: true, HasCopy: true, LateSince: null, Problem: null, Target: null, Retired: [] });
 
     /// <summary>True if the only copy is lost, and Hive says so.</summary>
-    private bool NeedsBackup => (_volumeFaults.HasLostDisk || Checker.HasCopyTakenOver)
+    private bool NeedsBackup => (_volumeFaults.HasLostDisk || Checker.HasCopyTakenOver || Checker.Evidence.HasRestoredMachine)
         && _owner.Records.Any(record => record.Problem is { StopsPods: true, Offer: null });
 
     public void Go()
@@ -85,7 +85,8 @@ internal sealed class StandbyRun : IRun
         [
             ("terms", _world.Log.Elections), ("faults", _nodeFaults.Strikes + _volumeFaults.Strikes), ("wishes", _owner.Wishes),
             ("failovers", Checker.Failovers), ("moves", Checker.Moves), ("rollbacks", Checker.Rollbacks),
-            ("containers started", _world.Running.Starts),
+            ("restored machines", Checker.Evidence.Restores), ("consents", Checker.Consents),
+            ("setbacks", Checker.Setbacks), ("forks", Checker.Forks), ("containers started", _world.Running.Starts),
         ]);
 
     private static PodsPlan DrawPlan(SimRandom random, RunOptions options)
@@ -93,17 +94,25 @@ internal sealed class StandbyRun : IRun
         PodsPlan plan = PodsPlan.Draw(random, options.Without, options.Length, options.Mutant);
         Faults own = StandbyNemesis.OwnFaults.Where(_ => !random.OneIn(3)).Aggregate(Faults.None, (all, fault) => all | fault);
         var length = TimeSpan.FromSeconds(random.Between(100, 300));
+        Faults faults = plan.Faults | own;
+
+        // Among many faults, a database seldom has a current standby that a restore could harm.
+        if (random.OneIn(2)) faults = (faults & FaultsBesideRestores(random)) | Faults.OldImages | Faults.LongOutage;
         return plan with
         {
             HasStandby = true,
             IsAboutNodes = false,
             Drones = random.Between(2, 5),
-            Faults = plan.Faults | (own & ~options.Without),
+            Faults = faults & ~options.Without,
             Length = options.Length ?? length,
             BetweenFaults = TimeSpan.FromSeconds(random.Between(3, 30)),
             Think = TimeSpan.FromSeconds(random.Between(4, 20)),
         };
     }
+
+    private static Faults FaultsBesideRestores(SimRandom random) => Enum.GetValues<Faults>()
+        .Where(fault => long.IsPow2((long)fault) && random.OneIn(5))
+        .Aggregate(Faults.None, (all, one) => all | one);
 
     private void Recover()
     {
@@ -163,6 +172,7 @@ internal sealed class StandbyRun : IRun
         {
             _timeline.RunUntil(_timeline.Now + Look);
             _world.ThrowFailures();
+            Checker.Evidence.Look();
             Checker.CheckKept();
         }
     }

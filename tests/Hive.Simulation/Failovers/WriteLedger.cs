@@ -1,7 +1,12 @@
 using System.Numerics;
+using Hive.Objects;
 using Hive.Simulation.World;
 
 namespace Hive.Simulation.Failovers;
+
+/// <summary>A user has accepted the copy on a node.</summary>
+/// <param name="Moment">Hive has said that the copy lacks only later writes. Null if it has promised nothing.</param>
+internal sealed record Consent(string Node, TimeSpan? Moment);
 
 /// <summary>What the application has written to one volume. Bit N is the write at the time N times <see cref="Period"/>.</summary>
 internal sealed class WriteLedger(string folder)
@@ -9,10 +14,23 @@ internal sealed class WriteLedger(string folder)
     public static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
 
     private BigInteger _precious;
-    private TimeSpan _allowedLoss;
 
-    /// <summary>The writes that the application has last seen.</summary>
+    /// <summary>The writes that the next start must find.</summary>
     public BigInteger Seen { get; private set; }
+
+    public string Folder => folder;
+
+    /// <summary>Writes that a standby had beyond the snapshot with which it took over.</summary>
+    public BigInteger PassedOver { get; set; }
+
+    /// <summary>The writes of each snapshot that was ever taken.</summary>
+    public Dictionary<SnapshotId, BigInteger> Snapshots { get; } = [];
+
+    /// <summary>The consents since the last start.</summary>
+    public List<Consent> Consents { get; } = [];
+
+    /// <summary>All possible writes from before a time.</summary>
+    public static BigInteger Before(TimeSpan time) => time <= TimeSpan.Zero ? 0 : (BigInteger.One << (int)(time.Ticks / Period.Ticks)) - 1;
 
     public void Write(SimFiles files, TimeSpan now)
     {
@@ -22,25 +40,46 @@ internal sealed class WriteLedger(string folder)
         _precious |= write;
     }
 
-    /// <summary>The next start may lack the last writes of this length of time.</summary>
-    public void AllowLoss(TimeSpan loss) => _allowedLoss = loss > _allowedLoss ? loss : _allowedLoss;
+    /// <summary>The next start may lack these writes. Some disk must still keep them.</summary>
+    public void Forget(BigInteger writes) => Seen &= ~writes;
 
-    /// <summary>For writes that a lost disk had, or that a user has rolled back.</summary>
+    /// <summary>For writes that a lost or restored disk had, or that a user has rolled back.</summary>
     public void GiveUp(BigInteger writes) => _precious &= ~writes;
 
-    public void CheckStart(BigInteger files)
+    /// <summary>Hive has said that a copy with these files lacks only what was written after a moment.</summary>
+    public void CheckStatement(string statement, TimeSpan moment, BigInteger files)
+    {
+        BigInteger unstated = Seen & ~files & Before(moment);
+        Violation.Unless(unstated.IsZero, "stated-loss-is-not-too-small",
+            () => $"{statement} names the moment {moment}, and {folder} lacks the write of {FirstOf(unstated)}");
+    }
+
+    public void CheckFailover(string node, BigInteger files, TimeSpan limit)
     {
         BigInteger lost = Seen & ~files;
-        long span = lost.IsZero ? 0 : (long)(BigInteger.Log2(lost) - BigInteger.TrailingZeroCount(lost)) + 1;
-        Violation.Unless(Period * span <= _allowedLoss, "no-stale-copy-serves",
-            () => $"{folder} lacks the writes of {Period * span}, and may lack those of {_allowedLoss}");
+        if (lost.IsZero || IsAccepted(node, lost)) return;
+        TimeSpan span = (Period * (long)BigInteger.Log2(lost)) - FirstOf(lost) + Period;
+        Violation.Unless(span <= limit, "failover-keeps-its-limit",
+            () => $"the failover of {folder} to {node} loses {span} from {FirstOf(lost)} on, which no user has accepted");
+    }
+
+    public void CheckStart(string node, BigInteger files)
+    {
+        BigInteger lost = Seen & ~files;
+        Violation.Unless(lost.IsZero || IsAccepted(node, lost), "no-stale-copy-serves",
+            () => $"{folder} on {node} lacks the write of {FirstOf(lost)}, and Hive has not said so");
         Seen = files;
-        _allowedLoss = TimeSpan.Zero;
+        Consents.Clear();
     }
 
     public void CheckKept(BigInteger onDisks)
     {
         BigInteger gone = _precious & ~onDisks;
-        Violation.Unless(gone.IsZero, "newest-copy-stays", () => $"no disk has the write {BigInteger.Log2(gone)} of {folder}");
+        Violation.Unless(gone.IsZero, "newest-copy-stays", () => $"no disk has the write of {FirstOf(gone)} to {folder}");
     }
+
+    private static TimeSpan FirstOf(BigInteger writes) => Period * (long)BigInteger.TrailingZeroCount(writes);
+
+    private bool IsAccepted(string node, BigInteger lost) =>
+        Consents.Any(consent => consent.Node == node && (lost & Before(consent.Moment ?? TimeSpan.Zero)).IsZero);
 }

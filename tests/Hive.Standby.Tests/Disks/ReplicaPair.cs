@@ -9,9 +9,13 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
 {
     public const string Name = "pvc-1";
 
+    private const int MostRounds = 20;
+
     private readonly Dictionary<string, Replica> _replicas = [];
     private readonly Dictionary<string, ReplicaSite> _sites = [];
+    private readonly LagWatch _watch = new();
     private ReplicaRound? _round;
+    private long _now;
 
     /// <param name="parent">A folder on the disk that gets the images. Null keeps them in memory.</param>
     public ReplicaPair(string? parent = null)
@@ -84,17 +88,60 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
         return StartAsync();
     }
 
+    /// <summary>Runs rounds under production's leader, one second apart, until the record is as wanted.</summary>
+    /// <param name="off">A node that is off and fenced.</param>
+    public async Task LeadAsync(Func<StandbyRecord, bool> isDone, string? off = null)
+    {
+        string[] running = [.. _replicas.Keys.Where(node => node != off)];
+        NodeStanding[] nodes = [.. _replicas.Keys.Select(node => node == off
+            ? new NodeStanding(node) { IsFenced = true }
+            : new NodeStanding(node) { MayWrite = true, Suits = true, IsOpen = true })];
+        for (int round = 0; round < MostRounds; round++)
+        {
+            ReplicaPeer? peer = Record.Standby == off ? null : new ReplicaPeer(Record.Standby!, "", 0);
+            var order = new ReplicaOrder(Name, Record, Bytes, peer) { AdmitsMounts = true };
+            foreach (string node in running.OrderBy(node => node == Record.Primary))
+            {
+                await new ReplicaRound([(_replicas[node], order)], _sites[node]).RunAsync(default);
+            }
+            var volume = new VolumeStanding(Name, Record, running.ToDictionary(node => node, node => _replicas[node].Report!), _watch);
+            _now++;
+            StandbyRecord[]? next = PrimaryPlanner.Plan(new VolumeGroup([volume], nodes, _now, _now));
+            if (next is null && isDone(Record)) return;
+            Record = next?[0] ?? Record;
+        }
+        Assert.Fail($"the record stays {StandbyJson.Write(Record)}");
+    }
+
+    /// <summary>Returns the folder with a copy of the node's disk, for which the node reboots.</summary>
+    public async Task<string> CopyDiskAsync(string node)
+    {
+        Restart(node);
+        await ShellAsync(Home, $"cp -a --sparse=always {node} {node}.old");
+        return $"{node}.old";
+    }
+
+    public async Task RestoreDiskAsync(string node, string copy)
+    {
+        Restart(node);
+        await ShellAsync(Home, $"rm -r {node}; mv {copy} {node}");
+        Restart(node);
+    }
+
     /// <summary>Both nodes lose their memory and their mounts.</summary>
     public void Restart()
     {
-        foreach (string node in (string[])["a", "b"])
-        {
-            (_replicas.GetValueOrDefault(node)?.Store as BtrfsStore)?.Image.Unmount();
-            string data = Path.Combine(Home, node);
-            var host = new BtrfsHost(data, new ClaimFolders(data), TimeProvider.System);
-            _sites[node] = new ReplicaSite(node, host, this, TimeProvider.System, NullLogger.Instance) { IsHeld = _ => false };
-            _replicas[node] = new Replica(host.Open(Name), _sites[node]);
-        }
+        Restart("a");
+        Restart("b");
+    }
+
+    private void Restart(string node)
+    {
+        (_replicas.GetValueOrDefault(node)?.Store as BtrfsStore)?.Image.Unmount();
+        string data = Path.Combine(Home, node);
+        var host = new BtrfsHost(data, new ClaimFolders(data), TimeProvider.System);
+        _sites[node] = new ReplicaSite(node, host, this, TimeProvider.System, NullLogger.Instance) { IsHeld = _ => false };
+        _replicas[node] = new Replica(host.Open(Name), _sites[node]);
     }
 
     public Task<IReadOnlyList<SnapshotId>> ListAsync(ReplicaPeer peer, string folder, CancellationToken cancellation)
@@ -104,7 +151,7 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
     }
 
     public async Task SendAsync(
-        ReplicaPeer peer, string folder, SnapshotId snapshot, Func<Stream, Task> write, CancellationToken cancellation)
+        ReplicaPeer peer, string folder, SnapshotId snapshot, long? label, Func<Stream, Task> write, CancellationToken cancellation)
     {
         using var stream = new MemoryStream();
         await write(stream);
@@ -112,7 +159,7 @@ internal sealed class ReplicaPair : IReplicaPeers, IDisposable
         LastStreamBytes = stream.Length;
         stream.SetLength(stream.Length - MissingBytes);
         stream.Position = 0;
-        await _replicas[peer.Node].ReceiveAsync(snapshot, stream, cancellation);
+        await _replicas[peer.Node].ReceiveAsync(snapshot, label, stream, cancellation);
     }
 
     public void Dispose()

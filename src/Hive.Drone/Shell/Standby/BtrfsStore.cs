@@ -106,16 +106,23 @@ internal sealed class BtrfsStore : IReplicaStore
 
     public Task DiscardAsync(string draft) => Image.DeleteAsync(draft, CancellationToken.None);
 
-    public void MarkWhole(SnapshotId snapshot) => Disk.MarkWhole(snapshot);
+    public void MarkWhole(SnapshotId snapshot, long? label) => Disk.MarkWhole(snapshot, label);
+
+    public long DrawMountId()
+    {
+        // A machine that resumes with its memory may repeat its random numbers, but hardly the time.
+        ulong random = (ulong)(Random.Shared.NextInt64() ^ _clock.GetUtcNow().UtcTicks);
+        return StandbyLimits.LeastMountId + (long)(random % (StandbyLimits.MostMountId - StandbyLimits.LeastMountId));
+    }
 
     public Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation) =>
         Disk.SendAsync(snapshot, parent, target, cancellation);
 
-    public async Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation)
+    public async Task ReceiveAsync(SnapshotId snapshot, long? label, Stream source, CancellationToken cancellation)
     {
         DemandRoom();
         await CreateAsync(cancellation);
-        await Disk.ReceiveAsync(snapshot, source, DemandRoom, cancellation);
+        await Disk.ReceiveAsync(snapshot, label, source, DemandRoom, cancellation);
     }
 
     public bool IsShortOfRoom()

@@ -10,5 +10,6 @@ internal interface IReplicaPeers
 
     /// <summary>Returns when the snapshot is durable on the standby.</summary>
     /// <param name="write">Writes the stream of btrfs.</param>
-    Task SendAsync(ReplicaPeer peer, string folder, SnapshotId snapshot, Func<Stream, Task> write, CancellationToken cancellation);
+    Task SendAsync(
+        ReplicaPeer peer, string folder, SnapshotId snapshot, long? label, Func<Stream, Task> write, CancellationToken cancellation);
 }

@@ -53,12 +53,16 @@ internal interface IReplicaStore
     /// <summary>Does nothing if there is no such draft.</summary>
     Task DiscardAsync(string draft);
 
-    void MarkWhole(SnapshotId snapshot);
+    /// <param name="label">The mount in which it was taken. Null under a leader of an earlier release.</param>
+    void MarkWhole(SnapshotId snapshot, long? label);
+
+    /// <summary>Returns a random number from <see cref="StandbyLimits.LeastMountId"/> on.</summary>
+    long DrawMountId();
 
     Task SendAsync(SnapshotId snapshot, SnapshotId? parent, Stream target, CancellationToken cancellation);
 
     /// <summary>The snapshot is whole and durable when this returns. After a failure, nothing of it counts.</summary>
-    Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation);
+    Task ReceiveAsync(SnapshotId snapshot, long? label, Stream source, CancellationToken cancellation);
 
     /// <summary>True if old snapshots must give way to the application.</summary>
     bool IsShortOfRoom();

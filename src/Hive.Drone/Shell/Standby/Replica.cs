@@ -7,11 +7,15 @@ namespace Hive.Drone.Shell;
 /// <summary>Carries out the decisions of <see cref="ReplicaPlanner"/> for one volume. The caller runs one method at a time.</summary>
 internal sealed class Replica(IReplicaStore store, ReplicaSite site)
 {
+    private readonly MountBranch _mount = new(store, site);
     private volatile ReplicaReport? _report;
     private volatile ReplicaSender? _sender;
 
     /// <summary>The first failure of the running round, and that of the last finished round.</summary>
     private string? _failure, _problem;
+
+    /// <summary>True once this process has seen that no plain folder has the volume's name.</summary>
+    private bool _hasLackedFolder;
 
     public IReplicaStore Store => store;
 
@@ -25,20 +29,30 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
         {
             (ReplicaReport? report, ReplicaSender? sender) = (_report, _sender);
             if (report?.Record is not { } record) return report;
+            if (record.Primary == site.Node) report = report with { Mount = _mount.Id };
             bool isWell = report is { IsBroken: false, Problem: null };
             if (sender?.Serves(record) != true) return report with { IsIdle = isWell && IsPassive(record, report) };
 
-            bool isIdle = isWell && sender.IsIdleAt(report.Current);
-            return report with { LagSeconds = sender.LagSeconds, TransferProblem = sender.Problem, IsIdle = isIdle };
+            bool isIdle = isWell && !AwaitsLeader && sender.IsIdleAt(report.Current);
+
+            // The lag is read first, so that the snapshot has at least the writes that the lag promises.
+            report = report with { LagSeconds = sender.LagSeconds, Protected = sender.Protected };
+            return report with { TransferProblem = sender.Problem, IsIdle = isIdle };
         }
     }
 
     /// <summary>True if the node has the writable copy, and nothing has failed in this round.</summary>
-    public bool CanProtect => _failure is null && _report is { IsServing: true };
+    public bool CanProtect => _failure is null && _report is { IsServing: true } && !AwaitsLeader;
+
+    /// <summary>The label of the snapshots that this round takes.</summary>
+    public long? Label => Order.AdmitsMounts ? Order.Record.Branches[^1].Id : null;
 
     public ReplicaSender Sender => _sender ??= new ReplicaSender(Order.Record, store, site);
 
     private ReplicaPlanner Planner => new(site.Node, Order.Record);
+
+    /// <summary>After a boot, the copy may have gone back, or another node may have taken over. A snapshot would stamp it as new.</summary>
+    private bool AwaitsLeader => Order.IsRemembered || (Order.AdmitsMounts && !Order.Record.Admits(_mount.Id));
 
     private bool IsDiskFull => site.Host.FreeBytes == 0;
 
@@ -49,6 +63,7 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     {
         Order = order;
         _failure = null;
+        _mount.RenewIfEnded(order.Record);
         if (_sender?.Serves(order.Record) == false) _sender = null;
         return ReportFailureAsync(TakeRoleAsync(cancellation), cancellation);
     }
@@ -84,8 +99,9 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     public async Task<ReplicaFacts> ObserveAsync(CancellationToken cancellation)
     {
         ReplicaFacts state = await store.ReadAsync(site.IsHeld(store.Folder), cancellation);
-        _report = Planner.Report(state) with { Problem = _problem };
-        return state with { Delivered = _sender?.Delivered };
+        _hasLackedFolder |= !state.HasFolder;
+        _report = Planner.Report(state) with { Problem = _problem, HadFolderAtStart = !_hasLackedFolder };
+        return state with { Delivered = _sender?.Delivered, AwaitsLeader = AwaitsLeader };
     }
 
     public void DemandRoom()
@@ -94,13 +110,13 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     }
 
     /// <exception cref="IOException">The snapshot is not wanted here, or has not arrived whole.</exception>
-    public async Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation)
+    public async Task ReceiveAsync(SnapshotId snapshot, long? label, Stream source, CancellationToken cancellation)
     {
-        bool isWanted = _report is not null && IsOrderStored && Planner.MayReceive(snapshot, _report.Snapshots);
-        if (!isWanted) throw new VolumeException($"{site.Node} is not the standby of this epoch");
+        if (_report is null || !IsOrderStored) throw new VolumeException($"{site.Node} is not the standby of this epoch");
+        if (Planner.FindRefusal(snapshot, label, _report) is { } refusal) throw new VolumeException(refusal);
         try
         {
-            await store.ReceiveAsync(snapshot, source, cancellation);
+            await store.ReceiveAsync(snapshot, label, source, cancellation);
             await ObserveAsync(cancellation);
         }
         catch (IOException)
@@ -194,6 +210,8 @@ internal sealed class Replica(IReplicaStore store, ReplicaSite site)
     {
         DemandRoom();
         bool isWritable = await store.IsWritableAsync(cancellation);
-        if (!isWritable) await store.RemountAsync(site.IsHeld(store.Folder), cancellation);
+        if (isWritable) return;
+        _mount.Renew();
+        await store.RemountAsync(site.IsHeld(store.Folder), cancellation);
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Hive.Objects;
 using Hive.Platform;
 using Hive.Standby;
@@ -8,6 +9,7 @@ namespace Hive.Drone.Shell;
 /// <summary>
 /// The files of one volume on this node. The image has a subvolume <c>live-EPOCH</c> for each writable
 /// copy, and one for each snapshot. A snapshot counts only once it has its file <c>NAME.whole</c>.
+/// That file has the id of the mount in which the snapshot was taken. Earlier releases leave it empty.
 /// </summary>
 internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders folders)
 {
@@ -49,6 +51,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
             LinkedEpoch = LinkedEpoch,
             Copies = Copies(),
             Snapshots = snapshots,
+            Labels = ReadLabels(snapshots),
         };
     }
 
@@ -59,8 +62,9 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         ReplicaStep.Promote promote => image.SnapshotAsync($"{promote.Snapshot}", CopyName(promote.Epoch), isWritable: true, cancellation),
         ReplicaStep.Link link => LongWork.RunAsync(() => CreateLink(Folder, link.Epoch)),
         ReplicaStep.Unlink => LongWork.RunAsync(Unlink),
-        ReplicaStep.KeepCopy keep => KeepAsync(CopyName(keep.Epoch), keep.Epoch, cancellation),
-        ReplicaStep.KeepSnapshot keep => KeepAsync($"{keep.Snapshot}", keep.Snapshot.Epoch, cancellation),
+        ReplicaStep.KeepCopy keep => KeepAsync(CopyName(keep.Epoch), StandbyStorage.KeptFolder(name, keep.Epoch), cancellation),
+        ReplicaStep.KeepSnapshot keep => KeepAsync($"{keep.Snapshot}", StandbyStorage.KeptFolder(name, keep.Snapshot.Epoch), cancellation),
+        ReplicaStep.KeepFork keep => KeepAsync($"{keep.Snapshot}", StandbyStorage.KeptFolder(name, keep.Snapshot), cancellation),
         ReplicaStep.DropCopy drop => DropAsync(CopyName(drop.Epoch), cancellation),
         ReplicaStep.DropSnapshot drop => DropAsync($"{drop.Snapshot}", cancellation),
         ReplicaStep.RemoveImage => LongWork.RunAsync(image.Remove),
@@ -81,7 +85,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
     }
 
     /// <summary>The snapshot is whole and durable when this returns. After a failure, nothing of it counts.</summary>
-    public async Task ReceiveAsync(SnapshotId snapshot, Stream source, Action demandRoom, CancellationToken cancellation)
+    public async Task ReceiveAsync(SnapshotId snapshot, long? label, Stream source, Action demandRoom, CancellationToken cancellation)
     {
         await SweepAsync(withScratch: false, cancellation);
         string[] before = image.Names();
@@ -99,7 +103,7 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
             foreach (string part in image.Names().Except(before)) await image.DeleteAsync(part, CancellationToken.None);
             throw;
         }
-        MarkWhole(snapshot);
+        MarkWhole(snapshot, label);
     }
 
     /// <summary>Deletes what interrupted work has left.</summary>
@@ -139,10 +143,22 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         return new WritableCopy(epoch, isSame ? newest : null);
     }
 
-    public void MarkWhole(SnapshotId snapshot)
+    public void MarkWhole(SnapshotId snapshot, long? label)
     {
         using var mark = new FileStream(image.PathOf($"{snapshot}{Whole}"), FileMode.CreateNew);
+        mark.Write(Encoding.ASCII.GetBytes(label?.ToString(CultureInfo.InvariantCulture) ?? ""));
         mark.Flush(flushToDisk: true);
+    }
+
+    private Dictionary<string, long> ReadLabels(SnapshotId[] snapshots)
+    {
+        Dictionary<string, long> labels = [];
+        foreach (SnapshotId snapshot in snapshots)
+        {
+            string text = SystemFile.ReadText(image.PathOf($"{snapshot}{Whole}"));
+            if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long mount)) labels[$"{snapshot}"] = mount;
+        }
+        return labels;
     }
 
     private void CreateLink(string path, long epoch)
@@ -192,9 +208,9 @@ internal sealed class ReplicaDisk(string name, BtrfsImage image, ClaimFolders fo
         if (bytes > folders.FreeBytes) throw new VolumeException($"the disk lacks {bytes >> 20} MiB for a copy of its files");
     }
 
-    private async Task KeepAsync(string subvolume, long epoch, CancellationToken cancellation)
+    private async Task KeepAsync(string subvolume, string folder, CancellationToken cancellation)
     {
-        string kept = folders.FolderOf(StandbyStorage.KeptFolder(name, epoch));
+        string kept = folders.FolderOf(folder);
         if (!Directory.Exists(kept)) await ExportAsync(subvolume, kept, cancellation);
         await DropAsync(subvolume, cancellation);
     }

@@ -18,7 +18,7 @@ internal sealed class ReplicaPeers(DroneChannel channel) : IReplicaPeers
     }
 
     public async Task SendAsync(
-        ReplicaPeer peer, string folder, SnapshotId snapshot, Func<Stream, Task> write, CancellationToken cancellation)
+        ReplicaPeer peer, string folder, SnapshotId snapshot, long? label, Func<Stream, Task> write, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource();
         using var body = new WrittenContent(async stream =>
@@ -26,7 +26,8 @@ internal sealed class ReplicaPeers(DroneChannel channel) : IReplicaPeers
             await write(stream);
             timeout.CancelAfter(BtrfsPrograms.StallTimeout);
         });
-        await CallAsync(peer, $"{Uri.EscapeDataString(folder)}/{snapshot}", body, timeout, cancellation);
+        string query = label is null ? "" : $"?mount={label}";
+        await CallAsync(peer, $"{Uri.EscapeDataString(folder)}/{snapshot}{query}", body, timeout, cancellation);
     }
 
     private async Task<string> CallAsync(

@@ -11,8 +11,8 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
     private readonly SnapshotId[] _marked = [.. members.SelectMany(member => SnapshotRetention.Marked(member.Order.Record))];
     private readonly Gates _snapshots = new();
 
-    /// <summary>The primaries whose transfers run, each with the snapshots that it had before.</summary>
-    private (Replica Replica, IReadOnlyList<SnapshotId> Snapshots)[] _sending = [];
+    /// <summary>The primaries whose transfers run, each with its report from before.</summary>
+    private (Replica Replica, ReplicaReport Own)[] _sending = [];
 
     /// <summary>Takes the node's role, sends what is new, and frees room. A failure becomes part of the reports.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -60,7 +60,7 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
         {
             await primary.ReportFailureAsync(primary.Store.LimitAsync(cancellation), cancellation);
         }
-        _sending = [.. saved.Where(replica => replica.Report!.IsServing).Select(replica => (replica, replica.Report!.Snapshots))];
+        _sending = [.. saved.Where(replica => replica.Report!.IsServing).Select(replica => (replica, replica.Report!))];
     }
 
     private Task EndTransfersAsync()
@@ -88,13 +88,13 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
     private async Task DeliverAsync(long asOf, CancellationToken cancellation)
     {
         bool isProtected = IsWholeGroup([.. _sending.Select(one => one.Replica)]);
-        foreach ((Replica replica, IReadOnlyList<SnapshotId> own) in _sending)
+        foreach ((Replica replica, ReplicaReport own) in _sending)
         {
             isProtected &= await replica.Sender.TryDeliverAsync(replica.Order, own, cancellation);
         }
         if (!isProtected) return;
         foreach ((Replica replica, _) in _sending) replica.Sender.NoteProtected(asOf);
-        foreach ((Replica replica, IReadOnlyList<SnapshotId> own) in _sending)
+        foreach ((Replica replica, ReplicaReport own) in _sending)
         {
             await replica.Sender.SendUndoPointsAsync(replica.Order, own, _marked, cancellation);
         }
@@ -110,7 +110,7 @@ internal sealed class ReplicaRound(IReadOnlyList<(Replica Replica, ReplicaOrder 
 
         SnapshotDraft[] drafts = [.. primaries.Select(replica => new SnapshotDraft(replica.Store, $"{IdOf(replica)}"))];
         await CommonMoment.TakeAsync(site.Host, drafts, mayPause: true, cancellation);
-        foreach (Replica replica in primaries) replica.Store.MarkWhole(IdOf(replica));
+        foreach (Replica replica in primaries) replica.Store.MarkWhole(IdOf(replica), replica.Label);
         foreach (Replica replica in primaries) await replica.ObserveAsync(cancellation);
     }
 }

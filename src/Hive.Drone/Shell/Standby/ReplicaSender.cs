@@ -19,6 +19,9 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
 
     public SnapshotId? Delivered { get; private set; }
 
+    /// <summary>The last snapshot that the standby has confirmed together with those of all partners.</summary>
+    public SnapshotId? Protected { get; private set; }
+
     public string? Problem { get; private set; }
 
     public long? LagSeconds => Volatile.Read(ref _protectedAt) is not Never and var at
@@ -37,10 +40,10 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
     }
 
     /// <summary>Brings the newest snapshot of the epoch to the standby. Makes no call if that has it already.</summary>
-    public async Task<bool> TryDeliverAsync(ReplicaOrder order, IReadOnlyList<SnapshotId> own, CancellationToken cancellation)
+    public async Task<bool> TryDeliverAsync(ReplicaOrder order, ReplicaReport own, CancellationToken cancellation)
     {
         Invariant.Check(Serves(order.Record));
-        SnapshotId snapshot = own.Last(one => one.Epoch == first.Epoch);
+        SnapshotId snapshot = own.Snapshots.Last(one => one.Epoch == first.Epoch);
         if (snapshot == Delivered && order.Record.HasCopy)
         {
             Problem = null;
@@ -62,10 +65,10 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
 
     /// <summary>Sends the older snapshots to which a user may return, so that an undo also works after a move or a failover.</summary>
     public async Task SendUndoPointsAsync(
-        ReplicaOrder order, IReadOnlyList<SnapshotId> own, SnapshotId[] marked, CancellationToken cancellation)
+        ReplicaOrder order, ReplicaReport own, SnapshotId[] marked, CancellationToken cancellation)
     {
         if (order.Peer is not { } peer) return;
-        SnapshotId[] points = [.. own.Where(snapshot => marked.Any(snapshot.SharesMomentWith)).Reverse()];
+        SnapshotId[] points = [.. own.Snapshots.Where(snapshot => marked.Any(snapshot.SharesMomentWith)).Reverse()];
         _attempts = points.ToDictionary(point => point, point => _attempts.GetValueOrDefault(point, UndoPointAttempts));
 
         long began = site.Clock.GetTimestamp();
@@ -86,7 +89,11 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
     }
 
     /// <summary>The standby has all writes from before this timestamp, also those of the volume's partners.</summary>
-    public void NoteProtected(long asOf) => Volatile.Write(ref _protectedAt, asOf);
+    public void NoteProtected(long asOf)
+    {
+        Protected = Delivered;
+        Volatile.Write(ref _protectedAt, asOf);
+    }
 
     /// <summary>A long transfer that fails again and again takes at most half of the time.</summary>
     private void BackOff(long began)
@@ -97,15 +104,17 @@ internal sealed class ReplicaSender(StandbyRecord first, IReplicaStore store, Re
 
     /// <summary>Returns null on success, otherwise the error.</summary>
     private async Task<string?> TrySendAsync(
-        ReplicaPeer peer, string folder, SnapshotId snapshot, IReadOnlyList<SnapshotId> own, CancellationToken cancellation)
+        ReplicaPeer peer, string folder, SnapshotId snapshot, ReplicaReport own, CancellationToken cancellation)
     {
         try
         {
             IReadOnlyList<SnapshotId> theirs = await site.Peers.ListAsync(peer, folder, cancellation);
+            SnapshotId? ahead = ReplicaPlanner.FindAhead(own.Snapshots.Last(one => one.Epoch == first.Epoch), own.Snapshots, theirs);
+            if (ahead is not null) return $"it has a snapshot of {ahead.Taken} whose writes {site.Node} lacks";
             if (theirs.Contains(snapshot)) return null;
-            SnapshotId? parent = _sendsWhole ? null : ReplicaPlanner.CommonParent(own, theirs);
+            SnapshotId? parent = _sendsWhole ? null : ReplicaPlanner.CommonParent(own.Snapshots, theirs);
             Task WriteAsync(Stream stream) => store.SendAsync(snapshot, parent, stream, cancellation);
-            await site.Peers.SendAsync(peer, folder, snapshot, WriteAsync, cancellation);
+            await site.Peers.SendAsync(peer, folder, snapshot, own.LabelOf(snapshot), WriteAsync, cancellation);
             _sendsWhole = false;
             return null;
         }

@@ -11,6 +11,9 @@ internal sealed record ReplicaSite(string Node, IReplicaHost Host, IReplicaPeers
     /// <summary>Returns true if a pod holds the folder with this path, or if that is not known yet.</summary>
     public required Func<string, bool> IsHeld { get; init; }
 
+    /// <summary>Returns the number of sessions that this process has got.</summary>
+    public Func<long> CountSessions { get; init; } = () => 0;
+
     /// <summary>Returns a number for snapshots that are taken together. This process gives it to no others.</summary>
     public long NextSnapshotNumber(long above)
     {

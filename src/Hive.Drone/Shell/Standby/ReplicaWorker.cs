@@ -22,7 +22,7 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     public Replica Replica { get; } = new(store, site);
 
     /// <summary>The newest order. Null if the volume was removed.</summary>
-    public ReplicaOrder? Order { get; private set; } = store.Order;
+    public ReplicaOrder? Order { get; private set; } = store.Order is { } stored ? stored with { IsRemembered = true } : null;
 
     public void Offer(ReplicaOrder offered)
     {
@@ -76,10 +76,11 @@ internal sealed class ReplicaWorker(string name, ReplicaSite site, IReplicaStore
     }
 
     /// <summary>Ends a former transfer, whose sender may have lost its power or its network.</summary>
-    public async Task ReceiveAsync(SnapshotId snapshot, Stream source, CancellationToken cancellation)
+    public async Task ReceiveAsync(SnapshotId snapshot, long? label, Stream source, CancellationToken cancellation)
     {
         _turns.InterruptReceiving();
-        bool isDone = await _turns.TryRunAsync(stop => Replica.ReceiveAsync(snapshot, source, stop), isReceiving: true, cancellation);
+        Task TakeAsync(CancellationToken stop) => Replica.ReceiveAsync(snapshot, label, source, stop);
+        bool isDone = await _turns.TryRunAsync(TakeAsync, isReceiving: true, cancellation);
         Wake();
         if (!isDone) throw new VolumeException("a newer transfer or record has ended this transfer");
     }

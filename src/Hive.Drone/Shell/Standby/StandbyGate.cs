@@ -12,6 +12,9 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
     /// <summary>A new primary usually needs a second or two. Waiting for it spares the pod a warning and a back-off.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20), StartPoll = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>The leader usually admits a mount in its next round. This wait holds up the pod's other orders, so it is short.</summary>
+    private static readonly TimeSpan AdmissionTimeout = TimeSpan.FromSeconds(3);
+
     /// <summary>True if the volume has the class, or if this node remembers so after a restore of an older state.</summary>
     public bool Guards(PersistentVolume volume) => StandbyStorage.Owns(volume) || volumes.Guarded.Contains(LocalStorage.FolderOf(volume));
 
@@ -21,7 +24,7 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
     {
         long began = clock.GetTimestamp();
         volumes.Find(LocalStorage.FolderOf(volume)!)?.Wake();
-        while (StandbyStorage.RecordOf(volume) is { IsStarted: false, Problem: null } && clock.GetElapsedTime(began) < StartTimeout)
+        while (IsAboutToStart(volume, node) && clock.GetElapsedTime(began) < StartTimeout)
         {
             await Task.Delay(StartPoll, clock, cancellation);
             volume = await ReadAsync(volume.Name, cancellation);
@@ -39,7 +42,8 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
             {
                 LinkAnswer<PersistentVolumeClaim> answer = await link.GetClaimAsync(pod.Namespace, name, cancellation);
                 PersistentVolumeClaim claim = VolumeException.Demand(answer, $"persistentvolumeclaim \"{name}\"");
-                Demand(await ReadAsync(claim.Spec.VolumeName, cancellation), pod.Pod.Spec.NodeName);
+                PersistentVolume volume = await ReadAsync(claim.Spec.VolumeName, cancellation);
+                Demand(await AwaitAdmissionAsync(volume, pod.Pod.Spec.NodeName, cancellation), pod.Pod.Spec.NodeName);
             }
             return null;
         }
@@ -47,6 +51,29 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
         {
             return refusal.Message;
         }
+    }
+
+    private async Task<PersistentVolume> AwaitAdmissionAsync(PersistentVolume volume, string node, CancellationToken cancellation)
+    {
+        long began = clock.GetTimestamp();
+        while (AwaitsAdmission(volume, node) && clock.GetElapsedTime(began) < AdmissionTimeout)
+        {
+            await Task.Delay(StartPoll, clock, cancellation);
+            volume = await ReadAsync(volume.Name, cancellation);
+        }
+        return volume;
+    }
+
+    private bool IsAboutToStart(PersistentVolume volume, string node) =>
+        StandbyStorage.RecordOf(volume) is { IsStarted: false, Problem: null } || AwaitsAdmission(volume, node);
+
+    /// <summary>True if the record lets pods start on this node, but the leader has not admitted the present mount.</summary>
+    private bool AwaitsAdmission(PersistentVolume volume, string node)
+    {
+        if (StandbyStorage.RecordOf(volume) is not { IsSettled: true } record || record.Primary != node) return false;
+        ReplicaWorker? worker = volumes.Find(LocalStorage.FolderOf(volume)!);
+        bool doesLeaderAdmit = worker?.Order is { IsRemembered: false } order ? order.AdmitsMounts : record.Branches.Count > 0;
+        return doesLeaderAdmit && !(worker?.Replica.Report?.Mount is { } mount && record.Admits(mount));
     }
 
     private async Task<PersistentVolume> ReadAsync(string name, CancellationToken cancellation) =>
@@ -68,12 +95,14 @@ internal sealed class StandbyGate(StandbyVolumes volumes, IClaimFolders folders,
             return "has an image of the class standby, and no record of its newest copy; "
                 + $"run {ShellCommand.Cite($"hive volume class {claim?.Name} standby -n {claim?.Namespace}")}";
         }
+        if (record is { Setback: not null, Problem: { } setback }) return $"waits: {setback.Text}";
         if (record.ObstacleOn(node) is { } obstacle) return record.Problem is { } problem ? $"{obstacle}: {problem.Text}" : obstacle;
 
         // After a cancelled change to the class local, the drone may still be copying the files.
         if (replica?.Report?.Record?.Change is { Kind: StandbyChangeKind.ToLocal } change) return change.Describe();
 
         bool isServed = replica?.Report is { IsServing: true } report && report.Record?.Epoch == record.Epoch;
-        return isServed && LocalStorage.NodeOf(volume) == node ? null : $"has no usable copy on {node} now";
+        if (!isServed || LocalStorage.NodeOf(volume) != node) return $"has no usable copy on {node} now";
+        return AwaitsAdmission(volume, node) ? $"waits until the leader has compared its copy on {node} with the others" : null;
     }
 }

@@ -57,6 +57,7 @@ internal sealed class StandbyVolumes
         {
             // Before its first session, the loop may not have shown its pods yet.
             IsHeld = folder => !loop.Session.Current.IsGranted || holders.OfFolder(folder) is not null,
+            CountSessions = () => loop.Session.Current.Grants,
         };
 
     public ReplicaWorker? Find(string name) => _workers.TryGetValue(name, out ReplicaWorker? worker) ? worker : null;

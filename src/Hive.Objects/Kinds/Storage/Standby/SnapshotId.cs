@@ -25,6 +25,9 @@ public sealed record SnapshotId(long Epoch, long Number, long UnixSeconds)
     /// <summary>True if the two snapshots of partners were taken together.</summary>
     public bool SharesMomentWith(SnapshotId other) => Number == other.Number && UnixSeconds == other.UnixSeconds;
 
+    /// <summary>True if a primary has given the same number to two snapshots, because it went back.</summary>
+    public bool IsRivalOf(SnapshotId other) => Order == other.Order && UnixSeconds != other.UnixSeconds;
+
     public override string ToString() => $"{Epoch}-{Number}-{UnixSeconds}";
 
     private static long? NumberOf(string text) =>

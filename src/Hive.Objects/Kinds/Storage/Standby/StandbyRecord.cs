@@ -33,6 +33,20 @@ public sealed record StandbyRecord
     /// <summary>The snapshot with all writes of the previous epoch. Null if that epoch has not ended in order.</summary>
     public SnapshotId? Final { get; init; }
 
+    /// <summary>The recent branches, in the order of their start. The last one is the present data. Earlier releases drop them.</summary>
+    public IReadOnlyList<VolumeBranch> Branches { get => field ?? []; init; }
+
+    /// <summary>A recent snapshot of this epoch. A primary that lacks it went back.</summary>
+    public SnapshotPlace? Reached { get; init; }
+
+    /// <summary>A recent snapshot that a standby has confirmed. A standby that lacks it went back.</summary>
+    public SnapshotPlace? Protected { get; init; }
+
+    /// <summary>No container starts on the volume while its primary lacks writes.</summary>
+    public StandbySetback? Setback { get; init; }
+
+    public StandbyFork? LastFork { get; init; }
+
     /// <summary>True once the primary has the writable copy of this epoch. No pod starts earlier.</summary>
     public bool IsStarted { get; init; }
 
@@ -57,8 +71,11 @@ public sealed record StandbyRecord
     /// <summary>The node to which a user wants to move the volume.</summary>
     public string? Target { get; init; }
 
-    /// <summary>The node whose copy a user has accepted, whatever it lacks.</summary>
+    /// <summary>The node whose copy a user has accepted.</summary>
     public string? Accepted { get; init; }
+
+    /// <summary>The <see cref="StandbyProblem.Moment"/> that this user has read. The consent covers no earlier write.</summary>
+    public long? AcceptedMoment { get; init; }
 
     public StandbyFailover? LastFailover { get; init; }
 
@@ -79,7 +96,7 @@ public sealed record StandbyRecord
 
     /// <summary>True if pods may start on the primary.</summary>
     [JsonIgnore]
-    public bool IsSettled => IsStarted && !IsUnconfirmed && Change is null;
+    public bool IsSettled => IsStarted && !IsUnconfirmed && Change is null && Setback is null;
 
     /// <summary>The serial begins at the time, so that it exceeds what drones remember of an earlier volume of this name.</summary>
     public static StandbyRecord New(string node, int maxLossSeconds, Time now)
@@ -103,10 +120,18 @@ public sealed record StandbyRecord
         return this with { Serial = Serial + 1 };
     }
 
+    /// <summary>True if the leader has compared this mount of the writable copy with the volume's history.</summary>
+    public bool Admits(long mount) => Setback is null && Branches is [.., var last] && last.Id == mount;
+
+    public StandbyRecord WithConsent(StandbyProblem shown) => this with { Accepted = shown.Offer, AcceptedMoment = shown.Moment };
+
+    public StandbyRecord WithoutConsent() => this with { Accepted = null, AcceptedMoment = null };
+
     /// <summary>Says why no container may start on the volume on this node. Returns null if one may.</summary>
     public string? ObstacleOn(string node)
     {
         if (IsUnconfirmed) return "waits until its nodes have confirmed which copy is the newest";
+        if (Setback is not null) return $"waits, because {Setback.Describe(Primary)}";
         if (Change is not null) return Change.Describe();
         if (Primary != node) return $"is on the node {Primary}";
         return IsStarted ? null : $"is being prepared on {Primary}";
@@ -128,8 +153,9 @@ public sealed record StandbyChange(StandbyChangeKind Kind, SnapshotId? Snapshot 
 }
 
 /// <param name="From">The former primary. It keeps its files of <paramref name="Epoch"/>.</param>
-/// <param name="BackTo">The snapshot to which the data went back.</param>
-public sealed record StandbyFailover(string From, long Epoch, SnapshotId BackTo, long UnixSeconds);
+/// <param name="BackTo">The snapshot to which the data went back. Its time is zero if that is unknown.</param>
+/// <param name="Setback">Null unless the former primary's disk had gone back.</param>
+public sealed record StandbyFailover(string From, long Epoch, SnapshotId BackTo, long UnixSeconds, StandbySetback? Setback = null);
 
 /// <summary>A snapshot from before a rollout. For one from before a rollback of the data, both revisions are zero.</summary>
 /// <param name="From">The namespace had no other rollout since this revision.</param>
@@ -155,4 +181,5 @@ public sealed record PendingRollback(SnapshotId Goal, string To, long? UnixSecon
 
 /// <param name="StopsPods">True if the volume cannot be used.</param>
 /// <param name="Offer">The node whose copy a user could accept.</param>
-public sealed record StandbyProblem(string Text, bool StopsPods = false, string? Offer = null);
+/// <param name="Moment">That copy has all writes from before this Unix time. Null if the text names no time.</param>
+public sealed record StandbyProblem(string Text, bool StopsPods = false, string? Offer = null, long? Moment = null);

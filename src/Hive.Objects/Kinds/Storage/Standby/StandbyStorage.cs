@@ -82,4 +82,7 @@ public static class StandbyStorage
 
     /// <summary>The name of the folder in which a node keeps the files of an epoch that was given up.</summary>
     public static string KeptFolder(string folder, long epoch) => $"{folder}-kept-{epoch}";
+
+    /// <summary>The name of the folder in which a node keeps the snapshot of a fork. One epoch may have several.</summary>
+    public static string KeptFolder(string folder, SnapshotId fork) => $"{folder}-kept-{fork}";
 }
