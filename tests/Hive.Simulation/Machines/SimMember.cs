@@ -251,10 +251,11 @@ internal sealed class SimMember : IFaultPoints
 
     public bool ReceiveSnapshot(InstallSnapshot install, List<byte[]> chunks, string? origin)
     {
-        bool written = false;
-        Guarded(() => written = _snapshots!.Receive(install, chunks));
-        if (written) Receive(install, origin);
-        return written;
+        // As in PeerNetwork, a snapshot that lacks this member's writes does not become a file. Consensus refuses it.
+        bool arrives = install.Snapshot.Replaces(Core!.Raft.Settled);
+        if (!arrives) Guarded(() => arrives = _snapshots!.Receive(install, chunks));
+        if (arrives) Receive(install, origin);
+        return arrives;
     }
 
     public TimeSpan DrawDiskLatency() => _random.Between(DiskLatency.Shortest, DiskLatency.Longest) + Until(DiskStalledUntil);

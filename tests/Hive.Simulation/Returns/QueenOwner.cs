@@ -41,6 +41,8 @@ internal sealed class QueenOwner(Timeline timeline, Trace trace, SimRandom rando
     {
         Action[] optional = [RestoreSome, RestoreSome, FreezeSome, Join, Join, Remove, SwitchOffSome, Recover, EmptyFolder];
         _actions.AddRange([TakeSnapshots, SwitchOnSome, .. optional.Where(_ => random.OneIn(2))]);
+        // A single machine is of interest only if others join it.
+        if (Machines.Length == 1) _actions.AddRange([Join, Join, RestoreSome]);
         _pace = TimeSpan.FromMilliseconds(random.Pick([1000, 3000, 6000]));
         timeline.After(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(4)), () =>
         {
