@@ -304,6 +304,7 @@ public sealed class DroneNode
         state.Dirty = true;
         state.Acknowledged ??= HiveJson.Write(pod.Pod.Status);
         if (!same) _persist.Add(new JournalEntry.Accepted(state.Desired));
+        if (hasEnded) state.Memory = state.Memory with { IsEndShown = true };
         if (hasEnded) Remember(state);
     }
 

@@ -164,6 +164,7 @@ public sealed class DroneDaemon : IAsyncDisposable
         var identity = new MachineIdentity(bootId, description.HostAddress.Primary, MachineAddress.HardwareOf(MachineAddress.Of(options)));
         var machine = new LocalMachine(identity, journal, deadline, runtime, sandboxes, carrier, figures, options);
         var loop = new DroneLoop(node, machine, link, events.Send, options);
+        sandboxes.Pods = () => loop.View;
         former.Pods = () => loop.View;
         devices.Pods = () => loop.View;
         versions.Pods = () => loop.View;

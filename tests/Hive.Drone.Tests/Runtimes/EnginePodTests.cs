@@ -1,7 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
+using Hive.Drone.Journal;
+using Hive.Drone.Pods;
 using Hive.Drone.Tests.Support;
 using Hive.Objects;
 using Xunit;
@@ -28,6 +32,49 @@ public abstract class EnginePodTests(IContainerEngine engine)
             () => Of(drone, "named")?.State.Waiting?.Message.Contains("image has non-numeric user (nobody)",
                 StringComparison.Ordinal) == true);
         await drone.UntilAsync("runs", () => drone.Queens.StatusOf("numbered").Phase == "Running");
+    }
+
+    /// <summary>Until the queens know of its end, the pod holds what a finished pod of version 0.3.0 holds.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Finished_pod_gives_back_its_address_and_keeps_its_status_and_log(bool restartsDrone)
+    {
+        await engine.ImportAsync("local/job:1", "0");
+        await using DroneUnderTest drone =
+            await DroneUnderTest.StartAsync(engine.Runtime, engine.Socket, hasPodNetwork: engine.Runtime == "docker");
+        await drone.UntilAsync("registered", () => drone.Daemon.IsReady);
+        drone.Queens.Unreachable = true;
+        Pod pod = Box("job", "echo done", container => container);
+        drone.Queens.Put(pod with { Spec = pod.Spec with { RestartPolicy = "Never" } });
+        await drone.UntilAsync("the pod has ended", () => HasStoppedPod(drone));
+        IPAddress address = Assert.Single(drone.Network!.AddressesIn(AddressFamily.InterNetwork).Values);
+        Assert.True(HasRoute(address));
+
+        if (restartsDrone) await drone.StopAsync();
+        drone.Queens.Unreachable = false;
+        if (restartsDrone) await drone.StartAgainAsync();
+
+        await drone.UntilAsync("the address is free", () => drone.Network.Connected.IsEmpty);
+        await drone.UntilAsync("the interface is gone", () => !HasRoute(address));
+        await drone.StopAsync();
+        await drone.StartAgainAsync();
+        await drone.UntilAsync("registered again", () => drone.Daemon.IsReady);
+        Assert.Equal("done\n", await drone.LogAsync("job/main", 1));
+        Assert.Equal(("Succeeded", $"{address}"), (drone.Queens.StatusOf("job").Phase, drone.Queens.StatusOf("job").PodIP));
+    }
+
+    /// <summary>The route to a pod ends with its interface. Another one marks the address as taken.</summary>
+    private static bool HasRoute(IPAddress address) => File.ReadAllText("/proc/net/route")
+        .Contains($"\t{BitConverter.ToUInt32(address.GetAddressBytes()):X8}\t", StringComparison.Ordinal);
+
+    private static bool HasStoppedPod(DroneUnderTest drone)
+    {
+        using var file = new FileStream(
+            Path.Combine(drone.Directory, "journal", "drone.journal"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        byte[] bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return JournalCodec.Decode(bytes, out _).Any(entry => entry is JournalEntry.Remembered { Record.Stage: PodStage.Stopped });
     }
 
     [Fact]

@@ -57,6 +57,9 @@ public sealed class DroneUnderTest : IAsyncDisposable
     public QueensInMemory Queens { get; } = new();
     public List<string> Printed { get; } = [];
     public DroneDaemon Daemon { get; private set; } = null!;
+
+    /// <summary>Null if the runtime connects the pods itself.</summary>
+    public PodNetwork? Network => _network;
     public static TestAuthority Signer => Authority.Value;
 
     public static async Task<DroneUnderTest> StartAsync(

@@ -12,6 +12,8 @@ internal sealed class PodSandboxes(IContainerRuntime runtime, IPodNetwork? netwo
 {
     public SandboxFailures Failures { get; } = new();
 
+    public Func<ImmutableArray<PodView>> Pods { get; set; } = () => [];
+
     public async Task<OrderOutcome> StartAsync(SandboxSpec spec, CancellationToken cancellation)
     {
         try
@@ -41,7 +43,7 @@ internal sealed class PodSandboxes(IContainerRuntime runtime, IPodNetwork? netwo
     /// <summary>
     /// Lists the runtime's pods. A sandbox that was never connected, because the drone was killed
     /// in between, does not count as running and is replaced. Also releases network resources of
-    /// pods that no longer exist.
+    /// pods that have finished or no longer exist.
     /// </summary>
     public async Task<ImmutableArray<ObservedPod>> ListAsync(CancellationToken cancellation)
     {
@@ -49,10 +51,15 @@ internal sealed class PodSandboxes(IContainerRuntime runtime, IPodNetwork? netwo
         ImmutableArray<PodUid> connected = network?.Connected ?? [];
         ImmutableArray<ObservedPod> pods = await runtime.ListOwnAsync(cancellation);
         if (network is null) return pods;
-        foreach (PodUid gone in connected.Except(pods.Where(p => p.Sandbox is not null).Select(p => p.Uid))) network.Release(gone);
+        IEnumerable<PodUid> finished = Pods().Where(HasFinished).Select(pod => pod.Uid);
+        IEnumerable<PodUid> holders = pods.Where(pod => pod.Sandbox is not null).Select(pod => pod.Uid).Except(finished);
+        foreach (PodUid pod in connected.Except(holders)) network.Release(pod);
         return [.. pods.Select(
             pod => pod.Sandbox is { IsEmptyNamespace: true } sandbox ? pod with { Sandbox = Connect(pod.Uid, sandbox) } : pod)];
     }
+
+    /// <summary>True if the pod will never run again, and the queens no longer send traffic to its address.</summary>
+    private static bool HasFinished(PodView pod) => pod.Memory is { IsEndShown: true, Record.Stage: >= PodStage.Stopped };
 
     private ObservedSandbox Connect(PodUid pod, ObservedSandbox sandbox)
     {
