@@ -131,6 +131,7 @@ internal enum Mutant
     PodOfSilentNodeIsForgotten,
     WebhooksJudgeFacts,
     FreedRoomWakesNobody,
+    UniqueSuccessorDoesNotWait,
 
     // In drones.
     JournalForgotten,

@@ -75,7 +75,9 @@ public sealed class DeploymentController : IController
     private static bool MayCreate(IView view, Rollout rollout) => !EndsOldPodsFirst(view, rollout.Deployment) || !OldPodsRemain(view, rollout);
 
     private static bool EndsOldPodsFirst(IView view, Deployment deployment) =>
-        deployment.Spec.Strategy.Type == DeploymentStrategyType.Recreate || SingleWriter.Guards(view, deployment);
+        deployment.Spec.Strategy.Type == DeploymentStrategyType.Recreate
+        || Fencing.RunsOnce(deployment)
+        || SingleWriter.Guards(view, deployment);
 
     private static bool OldPodsRemain(IView view, Rollout rollout) => rollout.Old.Any(old =>
         old.Replicas > 0 || view.OwnedBy<Pod>(old.Value.Metadata.Uid).Any(pod => !PodRules.IsFinished(pod.Value)));

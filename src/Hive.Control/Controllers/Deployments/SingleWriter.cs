@@ -37,7 +37,7 @@ internal static class SingleWriter
     }
 
     /// <summary>True for a pod that the garbage collector is about to delete.</summary>
-    private static bool HasLostOwner(IView view, Pod pod)
+    public static bool HasLostOwner(IView view, Pod pod)
     {
         if (Ownership.ControllerOf(pod) is not { Kind: "ReplicaSet" }) return false;
         if (StrandedPods.OwnerOf(view, pod) is not { } set) return true;

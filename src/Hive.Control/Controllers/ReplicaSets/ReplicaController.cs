@@ -46,7 +46,7 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         var pods = OwnedPods.Claim(view, plan, stored, wanted.Selector);
         var standIns = StandIns.Settle(view, plan, pods, wanted.MinReadySeconds);
         int missing = wanted.Replicas - pods.Living.Count;
-        if (missing > 0 && SingleWriter.FindPredecessor(view, stored.Value) is not null)
+        if (missing > 0 && AwaitsPredecessor(view, stored.Value, wanted, pods))
         {
             plan.LookAgain(SingleWriter.AskAgainAfter);
             missing = 0;
@@ -59,6 +59,10 @@ public abstract class ReplicaController<T> : IController where T : HiveObject
         pods.AdoptOrphans();
         return pods;
     }
+
+    private static bool AwaitsPredecessor(IView view, T owner, Wanted wanted, OwnedPods pods) =>
+        SingleWriter.FindPredecessor(view, owner) is not null
+        || UniqueReplica.MustWait(view, owner, wanted.Replicas, wanted.Template, pods);
 
     private static void DeleteSurplus(OwnedPods pods, StandIns standIns, int surplus)
     {
