@@ -136,10 +136,10 @@ public static class DroneLimits
     public static readonly TimeSpan EnginePing = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Time from the session's deadline until a unique pod is certainly dead. The queens wait for
-    /// the same time before they start another copy.
+    /// Time from the session's deadline until a unique pod is certainly dead. The queens' wait
+    /// before they start another copy derives from it.
     /// </summary>
-    public static readonly TimeSpan KillBudget = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan KillBudget = TimeSpan.FromSeconds(Objects.FenceRule.KillBudgetSeconds);
 
     /// <summary>If a kill has had no visible effect after this time, it is repeated.</summary>
     public static readonly TimeSpan KillAgain = TimeSpan.FromSeconds(2);

@@ -176,21 +176,32 @@ public sealed class NodeMachineTests(ApiFixture api) : IClassFixture<ApiFixture>
         Assert.Equal(isRefused, verdict == ClaimVerdict.Refused);
     }
 
+    /// <summary>The rows of <c>NameReleaseTests</c> in which another machine takes the node.</summary>
     [Theory]
-    [InlineData(Original, false, 0, false)]
-    [InlineData(Copy, false, 4, true)]
-    [InlineData(Copy, false, 5, false)]
-    [InlineData(Copy, true, 184, true)]
-    [InlineData(Copy, true, 185, false)]
-    public async Task Other_machine_waits_until_the_fenced_pods_are_dead(string address, bool isAbsent, int silentSeconds, bool waits)
+    [InlineData(Original, false, null, 0, 0)]
+    [InlineData(Copy, false, null, 0, FenceRule.WaitSeconds + 1)]
+    [InlineData(Copy, true, null, 0, NodeAbsence.Seconds + FenceRule.WaitSeconds + 1)]
+    [InlineData(Copy, false, Copy, 0, FenceRule.WaitSeconds + 1)]
+    [InlineData(Copy, true, Copy, 0, FenceRule.WaitSeconds + 1)]
+    [InlineData(Copy, false, null, 3600, FenceRule.KillBudgetSeconds + 1)]
+    [InlineData(Copy, false, null, -3600, FenceRule.WaitSeconds + 1)]
+    [InlineData(Copy, true, null, -3600, NodeAbsence.Seconds + FenceRule.WaitSeconds + 1)]
+    public async Task Other_machine_waits_until_the_fenced_pods_are_dead(
+        string address, bool isAbsent, string? chosen, int clockJump, int waitedSeconds)
     {
         if (isAbsent) await AnnounceAsync();
-        Time since = NodeObservations.TimeOf(Storage.Local);
+        Stamp lost = Storage.Local.Stamp;
+        Time since = Time.From(new DateTimeOffset(lost.Wall.Ticks, TimeSpan.Zero));
         var silent = new NodeCondition { Type = NodeConditionType.Ready, Status = ConditionStatus.Unknown, LastTransitionTime = since };
+        StringMap notes = chosen is null ? Node.Metadata.Annotations : Node.Metadata.Annotations.With(NodeDispute.ChoiceAnnotation, chosen);
         Node node = Node with { Status = Node.Status with { Conditions = [silent] } };
+        node = node with { Metadata = node.Metadata with { Annotations = notes } };
         var claim = new SessionRequest(_uid, "b/disk") { Address = address };
+        var fence = new ClaimFence();
+        Stamp After(int seconds) => new(
+            lost.Log + TimeSpan.FromSeconds(seconds), new WallTime(lost.Wall.Ticks + (seconds + clockJump) * TimeSpan.TicksPerSecond));
 
-        Assert.Equal(waits, NameClaims.MustAwaitFence(node, claim, since.AddSeconds(silentSeconds)));
+        Assert.Equal(waitedSeconds, Enumerable.Range(0, 400).First(seconds => fence.IsClear(node, claim, After(seconds))));
     }
 
     [Fact]

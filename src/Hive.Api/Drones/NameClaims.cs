@@ -20,9 +20,6 @@ internal static class NameClaims
 {
     private const int MostClaims = 16;
 
-    /// <summary>Within this time after the end of its session, a drone has killed its fenced pods.</summary>
-    private const int FencedSeconds = 4;
-
     /// <param name="live">The node's session. Null if it has none.</param>
     /// <param name="hasVolumes">Tells whether the node has local volumes, which a copy has in an older state.</param>
     public static ClaimVerdict Judge(Node node, SessionRecord? live, SessionRequest claim, Time now, Func<bool> hasVolumes)
@@ -45,19 +42,6 @@ internal static class NameClaims
         if (!knowsHolder && mayBeCopy && hasVolumes()) return ClaimVerdict.Refused;
 
         return live is null ? JudgeWithoutSession(node, claim, now, hasVolumes) : JudgeBesideSession(live, claim);
-    }
-
-    /// <summary>True if the node has no session, but another machine may still run its fenced pods.</summary>
-    public static bool MustAwaitFence(Node node, SessionRequest claim, Time now)
-    {
-        if (!IsOtherMachine(node, claim)) return false;
-        NodeCondition? ready = node.Status.Conditions.Find(NodeConditionType.Ready);
-        if (ready is not { Status: ConditionStatus.Unknown, LastTransitionTime: { } since }) return true;
-        // An administrator who chooses a machine knows that the absent one is off.
-        bool isAbsent = NodeAbsence.Until(node) is not null && NodeDispute.ChoiceOf(node) is null;
-        int seconds = FencedSeconds + (isAbsent ? NodeAbsence.Seconds : 0);
-        // A time far ahead comes from a wrong clock.
-        return Math.Abs(now.UnixSeconds - since.UnixSeconds) <= seconds;
     }
 
     /// <summary>True if an administrator has chosen a machine with another address.</summary>
@@ -118,7 +102,8 @@ internal static class NameClaims
         return now < end && end < now.AddSeconds(2 * NodeAbsence.Seconds);
     }
 
-    private static bool IsOtherMachine(Node node, SessionRequest claim)
+    /// <summary>True if the claim has neither the address nor the boot of the machine that the Node shows.</summary>
+    public static bool IsOtherMachine(Node node, SessionRequest claim)
     {
         if (NodeDispute.HolderOf(node) is not { } holder || claim.Address is null || claim.Address == holder) return false;
         return !claim.BootId!.StartsWith(node.Status.NodeInfo.BootID + "/", StringComparison.Ordinal);

@@ -17,6 +17,8 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
 {
     private const int LongestId = 256;
 
+    private readonly ClaimFence _fence = new();
+
     /// <summary>Gets each task for which no answer waits.</summary>
     public Action<Task> Observe { get; init; } = static _ => { };
 
@@ -80,7 +82,7 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
                         $"a drone with boot id {live.BootId} is running with this name; it must stop before another can use the name");
                     return NameClaims.IsReboot(live, request) ? taken with { Reason = SessionRequest.EarlierBoot } : taken;
             }
-            if (live is null && NameClaims.MustAwaitFence(known.Value, request, now) && HasFencedPods(at, node))
+            if (live is null && !_fence.IsClear(known.Value, request, at.Stamp) && HasFencedPods(at, node))
             {
                 return Conflict(node, $"the machine at {NodeDispute.HolderOf(known.Value)} may still run fenced pods; "
                     + $"wait, or if it is off, run {ShellCommand.Cite($"hive node keep {node} {request.Address}")}");
@@ -94,7 +96,9 @@ public sealed class Sessions(IQueen queen, ObjectStorage storage, StoreClient st
             }
             Outcome<SessionAnswer?> opened = await GrantAsync(node, request, present?.At ?? Revision.Zero, SecondsAt(at), cancellation);
             if (!opened.TryGet(out SessionAnswer? answer, out error)) return error;
-            if (answer is not null) return answer;
+            if (answer is null) continue;
+            _fence.Forget(node);
+            return answer;
         }
         return StatusErrors.Unavailable("too many drones open a session with this name at the same time");
     }

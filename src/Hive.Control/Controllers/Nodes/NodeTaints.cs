@@ -10,7 +10,7 @@ public static class NodeTaints
     public const string Unschedulable = "node.kubernetes.io/unschedulable";
 
     /// <summary>By this taint a user promises that the node's machine is off.</summary>
-    public const string OutOfService = "node.kubernetes.io/out-of-service";
+    public const string OutOfService = FenceRule.OutOfServiceTaint;
 
     /// <summary>Node conditions that keep new pods away, with their taints.</summary>
     public static readonly (string Condition, string Taint)[] Shortages = DroneConditions.Tainting;

@@ -7,12 +7,6 @@ namespace Hive.Control.Controllers;
 /// <summary>Facts about a pod on a node that is not ready, for all controllers that may replace or remove it.</summary>
 internal static class StrandedPods
 {
-    /// <summary>
-    /// Within this time after the end of its session, a drone has killed its fenced pods: the kill
-    /// budget, and the rounding of container engines.
-    /// </summary>
-    public const int FencedSeconds = 4;
-
     /// <summary>These facts depend on too many objects to watch. So a pod that cannot move is looked at again after this pause.</summary>
     public static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(5);
 
@@ -49,15 +43,6 @@ internal static class StrandedPods
     public static bool HasOwnToleration(IView view, Pod pod, Taint taint) =>
         pod.Spec.Tolerations.Any(toleration => TaintMatch.Tolerates(toleration, taint) && !NodeFailureTolerations.IsAdded(pod, toleration))
         || (TemplateOf(view, pod) is { } template && NodeTaints.IsTolerated(template.Tolerations, taint));
-
-    /// <summary>True if the drone of a node without a session has certainly killed its fenced pods.</summary>
-    public static bool AreFencedPodsDead(Stored<Node> node, PlanBuilder plan)
-    {
-        if (node.Value.Status.Conditions.Find(NodeConditionType.Ready) is not { Status: ConditionStatus.Unknown } ready) return false;
-        // A drone that has announced its absence lets its pods run that much longer, by its own monotonic clock.
-        int absence = node.Metadata.Annotations.ContainsKey(NodeAbsence.Annotation) ? NodeAbsence.Seconds : 0;
-        return plan.Timers.HasCertainlyPassed(node, ready.LastTransitionTime ?? default, absence + FencedSeconds);
-    }
 
     /// <summary>
     /// True if the pod's ReplicaSet is refused new pods. The cause may be a webhook that this very

@@ -59,7 +59,7 @@ public sealed class TaintEvictionController : IController
         if (taint.Effect != TaintEffect.NoExecute || ToleratedSeconds(view, pod, taint) is not { } seconds) return false;
         if (taint.Key == NodeTaints.Unreachable && Fencing.IsFenced(pod))
         {
-            if (!StrandedPods.AreFencedPodsDead(node, plan)) return false;
+            if (!NodeFence.HasKilled(view, plan, node)) return false;
             if (Ownership.ControllerOf(pod) is not null && !StrandedPods.HasOwnToleration(view, pod, taint)) seconds = 0;
         }
         else if (taint.Key == NodeTaints.Unreachable && Fencing.HasIdentity(pod))

@@ -39,6 +39,7 @@ public sealed class AttachmentController : IController
             foreach (var volume in view.All<PersistentVolume>().Where(one => one.Value.Spec.Csi?.Driver == driver)) wake.Add(volume.Key);
         }),
         new(Resources.Nodes, WakeAttached),
+        Watch.ReadOnly(Resources.Sessions),
         Watch.ReadOnly(Resources.Events),
     ];
 
@@ -136,7 +137,8 @@ public sealed class AttachmentController : IController
             return true;
         }
         if (node.Value.Spec.Taints.Any(taint => taint.Key == NodeTaints.OutOfService)) return true;
-        if (attachment.Metadata.Annotations.ContainsKey(FencedAnnotation) && StrandedPods.AreFencedPodsDead(node, plan)) return true;
+        bool isFenced = attachment.Metadata.Annotations.ContainsKey(FencedAnnotation);
+        if (isFenced && NodeFence.HasKilled(view, plan, node)) return true;
         return node.Value.Status.Conditions.Find(NodeConditionType.Ready) is { Status: ConditionStatus.Unknown } ready
             && ready.LastTransitionTime is { } since && plan.Timers.HasWaited(node, since, SilentSeconds);
     }

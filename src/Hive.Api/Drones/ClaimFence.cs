@@ -1,0 +1,34 @@
+using System.Collections.Concurrent;
+using Hive.Objects;
+using Hive.Objects.Contracts;
+
+namespace Hive.Api.Drones;
+
+/// <summary>Gives <see cref="FenceRule"/> the facts and the time when another machine asks for a node. Thread-safe.</summary>
+internal sealed class ClaimFence
+{
+    /// <summary>For each node, the time stamp of its silence, and when a claim first met that stamp at this queen.</summary>
+    private readonly ConcurrentDictionary<string, (Time Since, LogTime SeenAt)> _silent = new(StringComparer.Ordinal);
+
+    /// <summary>True if the machine that had the node before the claim runs no fenced pods. The node must have no session.</summary>
+    public bool IsClear(Node node, SessionRequest claim, Stamp now)
+    {
+        if (!NameClaims.IsOtherMachine(node, claim)) return true;
+        // An administrator who chooses this machine knows that the other one is off.
+        var facts = new FenceFacts(node, HasSession: false) { IsDeclaredOff = NodeDispute.ChoiceOf(node) == claim.Address };
+        return FenceRule.AreFencedPodsDead(facts, (since, seconds) => HasPassed(node.Name, since, seconds, now));
+    }
+
+    /// <summary>The node has got a session.</summary>
+    public void Forget(string node) => _silent.TryRemove(node, out _);
+
+    /// <summary>The wall clock may have jumped. So it never decides before this queen has itself waited for the drone's kill.</summary>
+    private bool HasPassed(string node, Time since, long seconds, Stamp now)
+    {
+        var first = (Since: since, SeenAt: now.Log);
+        var seen = _silent.AddOrUpdate(node, first, (_, known) => known.Since == since ? known : first);
+        double watched = (now.Log - seen.SeenAt).TotalSeconds;
+        long byStamp = new DateTimeOffset(now.Wall.Ticks, TimeSpan.Zero).ToUnixTimeSeconds() - since.UnixSeconds;
+        return watched > seconds || (byStamp > seconds && watched > FenceRule.KillBudgetSeconds);
+    }
+}
