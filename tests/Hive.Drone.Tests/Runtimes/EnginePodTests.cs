@@ -49,7 +49,8 @@ public abstract class EnginePodTests(IContainerEngine engine)
         drone.Queens.Put(pod with { Spec = pod.Spec with { RestartPolicy = "Never" } });
         await drone.UntilAsync("the pod has ended", () => HasStoppedPod(drone));
         IPAddress address = Assert.Single(drone.Network!.AddressesIn(AddressFamily.InterNetwork).Values);
-        Assert.True(HasRoute(address));
+        // An engine ends the pod's namespace with its sandbox, and the interface with it.
+        if (engine.Runtime == "process") Assert.True(HasRoute(address));
 
         if (restartsDrone) await drone.StopAsync();
         drone.Queens.Unreachable = false;
