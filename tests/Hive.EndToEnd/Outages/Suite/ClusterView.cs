@@ -48,11 +48,16 @@ public sealed class ClusterView : IDisposable
     /// <summary>Null if the queen that was asked has not answered. The next call then asks another one.</summary>
     public async Task<JsonNode?> GetAsync(string path) => await AskAsync(path) is (true, var text) ? JsonNode.Parse(text) : null;
 
+    /// <summary>Asks only this machine's queen. Null if it does not answer with success.</summary>
+    public async Task<JsonNode?> GetAsync(int machine, string path) =>
+        await AskAsync(machine, path) is (true, var text) ? JsonNode.Parse(text) : null;
+
+    /// <summary>Sends a request to this machine's queen. Returns the body of a successful answer, or what went wrong.</summary>
+    public Task<(bool Ok, string Text)> AskAsync(int machine, string path, string? post = null, HttpMethod? method = null) =>
+        _caller.AskAsync($"https://{Site.Address(machine)}:{Rack.ApiPort}{path}", post, method);
+
     /// <summary>The troubles as this machine's queen tells them. Null if it does not answer.</summary>
-    public async Task<JsonNode?> WhyAsync(int machine) =>
-        await _caller.AskAsync($"https://{Site.Address(machine)}:{Rack.ApiPort}/hive/v1/why") is (true, var text)
-            ? JsonNode.Parse(text)
-            : null;
+    public Task<JsonNode?> WhyAsync(int machine) => GetAsync(machine, "/hive/v1/why");
 
     /// <summary>Asks another queen than this machine's next.</summary>
     public void Avoid(int machine) => _queen = machine % Rack.Size + 1;
@@ -94,10 +99,10 @@ public sealed class ClusterView : IDisposable
         return $"queen-{machine} does not lead";
     }
 
-    /// <inheritdoc cref="GetAsync"/>
+    /// <inheritdoc cref="GetAsync(string)"/>
     public async Task<JsonNode[]?> NodesAsync() => Items(await GetAsync("/api/v1/nodes"));
 
-    /// <inheritdoc cref="GetAsync"/>
+    /// <inheritdoc cref="GetAsync(string)"/>
     public async Task<PodState[]?> PodsAsync() => Items(await GetAsync("/api/v1/namespaces/default/pods"))?.Select(PodState.Of).ToArray();
 
     /// <summary>The machine whose queen leads, or null.</summary>
@@ -116,6 +121,15 @@ public sealed class ClusterView : IDisposable
             if (!await _caller.ConnectsAsync(api)) return $"queen-{machine}: its Kubernetes API does not listen";
         }
         return null;
+    }
+
+    /// <summary>Null if this machine's queen has a leader and a vote.</summary>
+    public async Task<string?> VoterProblemAsync(int machine)
+    {
+        (bool ok, string text) = await AskStoreAsync(machine, "maintenance/status", "{}");
+        JsonNode? status = ok ? JsonNode.Parse(text) : null;
+        bool votes = status?["leader"] is not null && (bool?)status["isLearner"] != true;
+        return votes && await GetAsync(machine, "/api/v1/nodes") is not null ? null : $"queen-{machine} does not vote: {text}";
     }
 
     /// <summary>Null if no queen has found a state that differs from its own.</summary>
@@ -144,7 +158,7 @@ public sealed class ClusterView : IDisposable
     private async Task<(bool Ok, string Text)> AskAsync(string path, string? post = null, HttpMethod? method = null)
     {
         int queen = _queen;
-        (bool ok, string text) = await _caller.AskAsync($"https://{Site.Address(queen)}:{Rack.ApiPort}{path}", post, method);
+        (bool ok, string text) = await AskAsync(queen, path, post, method);
         if (!ok) Avoid(queen);
         return (ok, text);
     }

@@ -53,6 +53,17 @@ internal sealed class Disk(string folder, string image)
         await SetAsync(wasStalled, _isReadOnly, _isFull);
     }
 
+    /// <summary>Copies the blocks of a disk that is stalled, and returns the copy's file.</summary>
+    public async Task<string> SaveAsync()
+    {
+        string copy = $"{image}.{Guid.NewGuid():N}";
+        await RunAsync($"cp --sparse=always $1 '{copy}'");
+        return copy;
+    }
+
+    /// <summary>Puts a copy of <see cref="SaveAsync"/> in the disk's place, and uses it up. The machine must be off.</summary>
+    public Task RestoreAsync(string copy) => RunAsync($"umount -l $0; mv '{copy}' $1; mount -o loop,noatime $1 $0");
+
     /// <summary>Puts an empty disk in its place. The machine must be off.</summary>
     public async Task ReplaceAsync()
     {

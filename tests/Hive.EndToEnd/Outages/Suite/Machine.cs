@@ -5,6 +5,9 @@ using Hive.Jepsen.Members;
 
 namespace Hive.EndToEnd.Outages.Suite;
 
+/// <summary>The files with the copies of a machine's disks.</summary>
+public sealed record MachineSnapshot(Machine Machine, IReadOnlyDictionary<Parts, string> Copies);
+
 /// <summary>
 /// A machine with a queen, a drone and possibly an engine. The script <c>boot</c> runs it. It can have
 /// several troubles at once, and also one trouble for several reasons.
@@ -25,7 +28,7 @@ public sealed class Machine : IAsyncDisposable
     public Machine(Site site, int number, string folder, string logs, Action<Trouble, Parts, Period?> tell)
     {
         (_site, Number, _folder, _logs, _tell) = (site, number, folder, logs, tell);
-        foreach (string part in (string[])["images", "services", "held"]) Directory.CreateDirectory(Path.Combine(folder, part));
+        foreach (string part in (string[])["images", "services", "held", "ended"]) Directory.CreateDirectory(Path.Combine(folder, part));
         _clock = new FalseClock(Path.Combine(folder, "clock"));
         _disks = new()
         {
@@ -62,6 +65,24 @@ public sealed class Machine : IAsyncDisposable
     public Task ReplaceDisksAsync() => InTurnAsync(() => Task.WhenAll(_disks.Values.Select(disk => disk.ReplaceAsync())));
 
     public Task CopyDiskAsync(Parts part, Machine to) => InTurnAsync(() => _disks[part].CopyToAsync(to._disks[part]));
+
+    /// <summary>Copies both disks at one moment, as a hypervisor does. The machine must have no trouble of a disk.</summary>
+    public async Task<MachineSnapshot> TakeSnapshotAsync()
+    {
+        Dictionary<Parts, string> copies = [];
+        await SufferAsync(Trouble.DiskStalled, async () =>
+        {
+            foreach ((Parts part, Disk disk) in _disks) copies[part] = await disk.SaveAsync();
+        });
+        return new MachineSnapshot(this, copies);
+    }
+
+    /// <summary>The machine must be off. A snapshot can be restored once.</summary>
+    public Task RestoreAsync(MachineSnapshot snapshot) =>
+        InTurnAsync(() => Task.WhenAll(snapshot.Copies.Select(copy => _disks[copy.Key].RestoreAsync(copy.Value))));
+
+    /// <summary>True if a service has ended by itself with the code 0. It starts again after a boot, or after it was stopped.</summary>
+    public bool HasEnded(string service) => File.Exists(Path.Combine(_folder, "ended", service));
 
     /// <summary>Adds a service, which starts with the machine. Programs in Go do not notice the machine's clock.</summary>
     public void Install(string service, params string[] command)
@@ -219,6 +240,7 @@ public sealed class Machine : IAsyncDisposable
         string mark = Path.Combine(_folder, "held", service);
         if (!isHeld)
         {
+            File.Delete(Path.Combine(_folder, "ended", service));
             File.Delete(mark);
             return;
         }

@@ -29,6 +29,7 @@ internal sealed class OutagesCommand(Invocation call, string logs)
             if (arguments is ["shop", .. var words]) return await EndToEnd.Shop.ShopCommand.RunAsync(words, stop.Token);
             if (arguments is ["owner-times"]) return await EndToEnd.Shop.OwnerTimes.RunAsync(stop.Token);
             if (arguments is ["standby", .. var steps]) return await Failovers.FailoverCommand.RunAsync(steps, stop.Token);
+            if (arguments is ["returns", .. var returns]) return await Returns.ReturnCommand.RunAsync(returns, stop.Token);
             if (arguments is ["copies", .. var given]) return await Copies.CopiesCommand.RunAsync(given, stop.Token);
             if (arguments is ["installed", .. var scenes]) return await Upgrading.InstalledUpgrades.RunAsync(scenes, stop.Token);
             if (arguments is ["neighbours", .. var own]) return await Neighbours.NeighboursCommand.RunAsync(own, stop.Token);

@@ -24,10 +24,10 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
 {
     public const int Size = 3, ApiPort = 6443, EtcdPort = 2379, PeerPort = 2380;
 
-    /// <summary>The place of a machine that is a copy of another.</summary>
-    public const int Spare = Size + 1;
+    /// <summary>The places of further machines, such as a copy of another.</summary>
+    public const int Spare = Size + 1, SecondSpare = Size + 2;
     private readonly string _folder = Directory.CreateTempSubdirectory("hive-outages-").FullName;
-    private readonly List<Machine> _machines = [];
+    private readonly List<Machine> _machines = [], _spares = [];
     private readonly List<Fault> _faults = [];
     private bool _hasStarted;
 
@@ -52,16 +52,9 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     /// <summary>Returns when the drones are starting.</summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
-        Needs.Installed("/bin/busybox", "kubectl", "nft", "mkfs.ext4", FalseClock.FindLibrary() ?? "libfaketime");
-        if (options.CanSlowSyncs) Needs.Installed(SlowSyncs.Compiler);
-        Site = await Site.StartAsync(machines: Spare);
-        Directory.CreateDirectory(options.Logs);
-        string first = Directory.CreateDirectory(Path.GetDirectoryName(Profile)!).FullName;
-        await File.WriteAllTextAsync(Path.Combine(first, "cluster.json"), Describe().ToJsonString(), cancellation);
-        (await Tool.RunAsync(options.Program, ["certs", "--cluster", Path.Combine(first, "cluster.json")])).Must();
+        await PrepareAsync(Describe(), places: Spare, cancellation);
         (await Tool.RunAsync(Path.Combine(Files, "Application", "image"), [Image])).Must();
-        View = new ClusterView(Site, Profile);
-        for (int number = 1; number <= Size; number++) await AddMachineAsync(number, first);
+        for (int number = 1; number <= Size; number++) await AddMachineAsync(number, FirstFiles);
         await AllSufferAsync(Trouble.DroneKilled, async () =>
         {
             await Task.WhenAll(_machines.Select(machine => machine.StartAsync()));
@@ -70,6 +63,36 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
             foreach ((string name, string value) in options.Settings) (await HiveAsync("config", "set", name, value)).Must();
         });
         _hasStarted = true;
+    }
+
+    /// <summary>
+    /// Starts only the first machine, as a cluster of its own. The others are off and empty. As after
+    /// <c>hive install</c>, the queen and the drone of a machine share the folder <see cref="Machine.Disk"/>.
+    /// </summary>
+    public async Task FoundAsync(CancellationToken cancellation)
+    {
+        await PrepareAsync(DescribeAlone(1), places: SecondSpare, cancellation);
+        for (int number = 1; number <= Size; number++) await AddEmptyAsync(number, _machines);
+        Machine founder = _machines[0];
+        (await Tool.RunAsync("cp", ["-a", FirstFiles + "/.", founder.Disk])).Must();
+        InstallMembers(founder, founder.Number);
+        await founder.SufferAsync(Trouble.DroneKilled, async () =>
+        {
+            await founder.StartAsync();
+            await Wait.UntilAsync(() => View.VoterProblemAsync(founder.Number), cancellation);
+            foreach ((string name, string value) in options.Settings) (await HiveAsync("config", "set", name, value)).Must();
+        });
+        _hasStarted = true;
+    }
+
+    /// <summary>Adds an empty machine that is off, after <see cref="FoundAsync"/>. It is not among <see cref="Machines"/>.</summary>
+    public Task<Machine> AddSpareAsync(int number) => AddEmptyAsync(number, _spares);
+
+    /// <summary>Gives a machine that is off the queen and the drone with a number, both on <see cref="Machine.Disk"/>.</summary>
+    public void InstallMembers(Machine machine, int number, bool hasDrone = true)
+    {
+        machine.Install(Machine.Queen, Service(Machine.Queen, number, machine.Disk));
+        if (hasDrone) machine.Install(Machine.Drone, Service(Machine.Drone, number, machine.Disk));
     }
 
     /// <summary>All machines have a trouble while <paramref name="meanwhile"/> runs.</summary>
@@ -114,7 +137,8 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
             members[original.Number - 1] = JsonNode.Parse(members[original.Number - 1]!.ToJsonString()
                 .Replace(Site.Address(original.Number), Site.Address(Spare), StringComparison.Ordinal));
             await File.WriteAllTextAsync(Path.Combine(to, "cluster.json"), cluster.ToJsonString());
-            copy.Install(service, ["sh", "-c", $"mount --bind '{to}' '{from}' && exec \"$@\"", "sh", .. Service(service, original, from)]);
+            string[] member = Service(service, original.Number, from);
+            copy.Install(service, ["sh", "-c", $"mount --bind '{to}' '{from}' && exec \"$@\"", "sh", .. member]);
         }
         await CopyAsync(Parts.Queen, Machine.Queen, original.QueenDisk, copy.QueenDisk);
         await CopyAsync(Parts.Drone, Machine.Drone, original.Disk, copy.Disk);
@@ -161,12 +185,24 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
     public async ValueTask DisposeAsync()
     {
         View?.Dispose();
-        await Task.WhenAll(_machines.Select(machine => machine.DisposeAsync().AsTask()));
+        await Task.WhenAll(_machines.Concat(_spares).Select(machine => machine.DisposeAsync().AsTask()));
         if (Site is not null) await Site.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task AddMachineAsync(int number, string firstFiles)
+    private async Task PrepareAsync(JsonObject cluster, int places, CancellationToken cancellation)
+    {
+        Needs.Installed("/bin/busybox", "kubectl", "nft", "mkfs.ext4", FalseClock.FindLibrary() ?? "libfaketime");
+        if (options.CanSlowSyncs) Needs.Installed(SlowSyncs.Compiler);
+        Site = await Site.StartAsync(machines: places);
+        Directory.CreateDirectory(options.Logs);
+        string file = Path.Combine(Directory.CreateDirectory(FirstFiles).FullName, "cluster.json");
+        await File.WriteAllTextAsync(file, cluster.ToJsonString(), cancellation);
+        (await Tool.RunAsync(options.Program, ["certs", "--cluster", file])).Must();
+        View = new ClusterView(Site, Profile);
+    }
+
+    private async Task<Machine> AddEmptyAsync(int number, List<Machine> machines)
     {
         var machine = new Machine(Site, number, Path.Combine(_folder, $"machine-{number}"), options.Logs, (trouble, parts, during) =>
         {
@@ -176,32 +212,43 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
             lock (_faults) _faults.Add(new Fault(trouble, number, during.Value, parts));
         });
         if (options.CanSlowSyncs) machine.Syncs = new SlowSyncs(Path.Combine(_folder, $"machine-{number}"));
-        _machines.Add(machine);
+        machines.Add(machine);
         await machine.MountDisksAsync(options.DiskMebibytes);
+        return machine;
+    }
+
+    private async Task AddMachineAsync(int number, string firstFiles)
+    {
+        Machine machine = await AddEmptyAsync(number, _machines);
         foreach ((string service, string disk) in new[] { (Machine.Queen, machine.QueenDisk), (Machine.Drone, machine.Disk) })
         {
             (await Tool.RunAsync("cp", ["-a", firstFiles + "/.", disk])).Must();
-            machine.Install(service, Service(service, machine, disk));
+            machine.Install(service, Service(service, number, disk));
         }
         Engines.Install(machine, options.Runtime);
     }
 
-    private string[] Service(string service, Machine machine, string disk) =>
-        [options.Program, service, "--cluster", Path.Combine(disk, "cluster.json"), "--name", $"{service}-{machine.Number}"];
+    private string[] Service(string service, int number, string disk) =>
+        [options.Program, service, "--cluster", Path.Combine(disk, "cluster.json"), "--name", $"{service}-{number}"];
 
     /// <summary>The cluster file as its user writes it.</summary>
-    public JsonObject Describe() => new()
+    public JsonObject Describe() => Describe([.. Enumerable.Range(1, Size)]);
+
+    /// <summary>The cluster file of one machine, whose members are queen-1 and drone-1.</summary>
+    public JsonObject DescribeAlone(int place) => Describe([place]);
+
+    private JsonObject Describe(int[] places) => new()
     {
         ["name"] = "outages",
         ["data"] = ".",
-        ["queens"] = ForEach((number, address) => new JsonObject
+        ["queens"] = ForEach(places, (number, address) => new JsonObject
         {
             ["name"] = $"queen-{number}",
             ["peer"] = $"{address}:{PeerPort}",
             ["etcd"] = $"{address}:{EtcdPort}",
             ["api"] = $"{address}:{ApiPort}",
         }),
-        ["drones"] = ForEach((number, address) => new JsonObject
+        ["drones"] = ForEach(places, (number, address) => new JsonObject
         {
             ["name"] = SiteCluster.Drone(number),
             ["listen"] = $"{address}:10250",
@@ -209,6 +256,6 @@ public sealed class Rack(RackOptions options, Action<string> say) : IAsyncDispos
         }),
     };
 
-    private static JsonArray ForEach(Func<int, string, JsonNode> describe) =>
-        [.. Enumerable.Range(1, Size).Select(number => describe(number, Site.Address(number)))];
+    private static JsonArray ForEach(int[] places, Func<int, string, JsonNode> describe) =>
+        [.. places.Select((place, index) => describe(index + 1, Site.Address(place)))];
 }

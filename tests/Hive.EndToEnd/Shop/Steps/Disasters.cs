@@ -66,7 +66,7 @@ internal static partial class Disasters
     }
 
     /// <summary>Returns the time before which each acknowledged order is in the backup.</summary>
-    private static async Task<TimeSpan> BackUpAsync(Owner owner)
+    public static async Task<TimeSpan> BackUpAsync(Owner owner)
     {
         Needs.Installed("restic");
         TimeSpan start = Period.Now;
@@ -111,9 +111,9 @@ internal static partial class Disasters
     private static async Task<string> TypeAsync(Owner owner, params string[] words) =>
         (await owner.Rack.HiveAsync(words, Longest)).Must().Output;
 
-    private static string RepositoryOf(Owner owner) => Path.Combine(owner.Share, "repository");
+    public static string RepositoryOf(Owner owner) => Path.Combine(owner.Share, "repository");
 
-    private static string PasswordOf(Owner owner) => Path.Combine(owner.Share, "password");
+    public static string PasswordOf(Owner owner) => Path.Combine(owner.Share, "password");
 
     [GeneratedRegex(@"lost for good, `hive ([^`]+)` brings its volumes back as they were \w+ ago")]
     private static partial Regex Advice();

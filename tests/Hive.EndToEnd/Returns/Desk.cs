@@ -1,0 +1,39 @@
+using System.Text.Json.Nodes;
+using Hive.EndToEnd.Outages.Suite;
+using Hive.EndToEnd.World;
+
+namespace Hive.EndToEnd.Returns;
+
+/// <summary>The machine on which the owner types. Its own client profile and its own queen answer all questions.</summary>
+internal sealed class Desk(Rack rack, Action<string> say, CancellationToken cancellation)
+{
+    private Machine? _machine;
+
+    public Rack Rack => rack;
+
+    public Machine Machine { get => _machine ?? rack.Machines[0]; set => _machine = value; }
+
+    /// <summary>Runs <c>hive</c> with words as a shell reads them.</summary>
+    public Task<ToolResult> TypeAsync(string words) => TypeAsync(Machine, words);
+
+    public async Task<ToolResult> TypeAsync(Machine machine, string words)
+    {
+        ToolResult result = await machine.RunAsync($"HIVE_PROFILE='{machine.Disk}/client.json' exec '{rack.Options.Program}' {words}");
+        say($"machine {machine.Number}: hive {words}: exit code {result.ExitCode}");
+        return result;
+    }
+
+    public Task<JsonNode?> GetAsync(string path) => rack.View.GetAsync(Machine.Number, path);
+
+    /// <summary>Repeats the request until the object exists.</summary>
+    public Task CreateAsync(string collection, string json) => UntilAsync(async () =>
+        ProblemOf(await rack.View.AskAsync(Machine.Number, collection, json), done: "AlreadyExists"));
+
+    public Task DeleteAsync(string path) => UntilAsync(async () =>
+        ProblemOf(await rack.View.AskAsync(Machine.Number, path, method: HttpMethod.Delete), done: "NotFound"));
+
+    public Task UntilAsync(Func<Task<string?>> findProblem) => Wait.UntilAsync(findProblem, cancellation);
+
+    private static string? ProblemOf((bool Ok, string Text) answer, string done) =>
+        answer.Ok || answer.Text.Contains(done, StringComparison.Ordinal) ? null : answer.Text;
+}
