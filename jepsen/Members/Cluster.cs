@@ -254,9 +254,9 @@ public sealed class Cluster : IAsyncDisposable
 
     /// <summary>
     /// Waits a limited time until the clients have written some more through the cluster of this
-    /// member, so that there is something to lose.
+    /// member, so that there is something to lose. Returns false if they have not.
     /// </summary>
-    public Task TryUntilWrittenAsync(int member)
+    public Task<bool> TryUntilWrittenAsync(int member)
     {
         long? first = null;
         return TryUntilAsync(member, StepTimeout, async client =>
@@ -264,14 +264,16 @@ public sealed class Cluster : IAsyncDisposable
             && read.Revision >= (first ??= read.Revision) + RevisionsToLose);
     }
 
-    private async Task TryUntilAsync(int member, TimeSpan limit, Func<MemberClient, Task<bool>> condition)
+    private async Task<bool> TryUntilAsync(int member, TimeSpan limit, Func<MemberClient, Task<bool>> condition)
     {
         using MemberClient client = Connect(member);
         long start = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(start) < limit && !_queens[member].Process.HasEnded && !await condition(client))
+        while (Stopwatch.GetElapsedTime(start) < limit && !_queens[member].Process.HasEnded)
         {
+            if (await condition(client)) return true;
             await Task.Delay(PollPause);
         }
+        return false;
     }
 
     public async ValueTask DisposeAsync()

@@ -8,6 +8,9 @@ public sealed record QueenFiles(string Folder, string FoundingMark)
     /// <summary>The folder to which a queen moves files that it cannot use. It never reads them again.</summary>
     private const string SetAside = "set-aside";
 
+    /// <summary>The newest membership that the queen has seen. It lies beside the mark.</summary>
+    public string Roster => Path.ChangeExtension(FoundingMark, ".members");
+
     /// <summary>Every file that the queen uses, sorted by path.</summary>
     public string[] All() => Directory.Exists(Folder)
         ? [.. Directory.EnumerateFiles(Folder, "*", SearchOption.AllDirectories)

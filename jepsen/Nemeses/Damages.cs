@@ -73,6 +73,9 @@ public static class Damages
     public static Damage OldCopyOf(QueenFiles now)
     {
         QueenFiles copy = now with { Folder = now.Folder + ".copy" };
+
+        // An earlier copy stays if its damage was never done.
+        copy.Empty();
         now.CopyTo(copy.Folder);
         return (files, _) =>
         {
@@ -80,6 +83,24 @@ public static class Damages
             copy.CopyTo(files.Folder);
             if (Directory.Exists(copy.Folder)) Directory.Delete(copy.Folder, recursive: true);
             return "folder replaced by an old copy";
+        };
+    }
+
+    /// <summary>Like <see cref="OldCopyOf"/>, but the mark and the roster go back too, as with a snapshot of the whole machine.</summary>
+    public static Damage SnapshotOf(QueenFiles now)
+    {
+        Damage restoreFolder = OldCopyOf(now);
+        (string File, byte[]? Content)[] outside =
+            [.. ((string[])[now.FoundingMark, now.Roster]).Select(file => (file, File.Exists(file) ? File.ReadAllBytes(file) : null))];
+        return (files, random) =>
+        {
+            restoreFolder(files, random);
+            foreach ((string file, byte[]? content) in outside)
+            {
+                if (content is null) File.Delete(file);
+                else File.WriteAllBytes(file, content);
+            }
+            return "folder, mark and roster replaced by an old snapshot";
         };
     }
 

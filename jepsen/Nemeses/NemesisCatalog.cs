@@ -22,6 +22,7 @@ public static class NemesisCatalog
         new LossNemesis(),
         new DiskFullNemesis(),
         .. DamageNemesis.All,
+        new GoBackNemesis(),
         new TransferNemesis(),
         new RollingRestartNemesis(),
         new UpgradeNemesis(),

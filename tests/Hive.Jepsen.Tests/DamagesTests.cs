@@ -66,6 +66,21 @@ public sealed class DamagesTests : IDisposable
         Assert.Equal(Names.Length, Files.All().Length);
     }
 
+    [Fact]
+    public void Snapshot_takes_the_mark_and_the_roster_back_with_the_folder()
+    {
+        Fill();
+        Damage back = Damages.SnapshotOf(Files);
+        string[] changed = [Path.Combine(Files.Folder, "end"), Files.FoundingMark, Files.Roster];
+        foreach (string file in changed) File.WriteAllText(file, "new");
+
+        back(Files, new Random(1));
+
+        Assert.Empty(Changed());
+        Assert.Equal(Content, File.ReadAllBytes(Files.FoundingMark));
+        Assert.False(File.Exists(Files.Roster));
+    }
+
     private void Fill()
     {
         foreach (string file in Names.Select(name => Path.Combine(Files.Folder, name)).Append(Files.FoundingMark))
