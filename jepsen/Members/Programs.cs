@@ -8,7 +8,7 @@ namespace Hive.Jepsen.Members;
 public sealed record Programs(string UnderTest, string Older, string? Fault)
 {
     /// <summary>The commit of the release that is the default for <see cref="Older"/>.</summary>
-    public const string LastRelease = "e58f03fe";
+    public const string LastRelease = "75ec1ccf";
 
     /// <summary>The program with which the queens begin.</summary>
     public string First(MemberNeeds needs) => needs.HasFlag(MemberNeeds.OlderRelease) ? Older : UnderTest;

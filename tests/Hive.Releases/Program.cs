@@ -3,12 +3,13 @@ using Hive.Releases.Samples;
 using Hive.Releases.Upgrades;
 
 const int Misuse = 2;
+const string Recovered = "--recovered";
 switch (args)
 {
     case ["upgrade", .. var chosen] when chosen.All(UpgradeCommand.Scenes.ContainsKey):
         return await UpgradeCommand.RunAsync(chosen);
-    case ["sample", var program, var name] when File.Exists(program) && Sample.IsFreeName(name):
-        Console.WriteLine(await SampleMaker.MakeAsync(Path.GetFullPath(program), name));
+    case ["sample", var program, var name, .. var rest] when File.Exists(program) && Sample.IsFreeName(name) && rest is [] or [Recovered]:
+        Console.WriteLine(await SampleMaker.MakeAsync(Path.GetFullPath(program), name, isRecovered: rest is [Recovered]));
         return 0;
     // ./test long builds the last release ahead of the tests, which have no network.
     case ["last"]:
@@ -19,6 +20,7 @@ switch (args)
             usage: ./test upgrade [SCENE...]     SCENE: {string.Join(", ", UpgradeCommand.Scenes.Keys)}
                    ./test sample PROGRAM NAME    PROGRAM must exist. NAME has letters, digits and dashes, and is not taken:
                                                  {string.Join(", ", Sample.Names)}
+                                                 With {Recovered} at the end, the cluster first goes through `hive recover`.
             {TestRun.ProgramVariable} names a program to test in place of this build.
             """);
         return Misuse;

@@ -6,12 +6,12 @@ namespace Hive.Releases;
 internal static class Programs
 {
     /// <summary>The newest release, from which <see cref="Upgrades.UpgradeTests"/> upgrades.</summary>
-    public const string Last = "e58f03fe";
+    public const string Last = "75ec1ccf";
 
     private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(30);
 
     /// <summary>The commits of the releases with a stored sample, oldest first.</summary>
-    public static IReadOnlyList<string> Releases { get; } = ["e9952d6", "3b485d8f", "f884134a", Last];
+    public static IReadOnlyList<string> Releases { get; } = ["e9952d6", "3b485d8f", "f884134a", "e58f03fe", Last];
 
     public static string Project { get; } = Path.Combine(Tool.Repository, "tests", "Hive.Releases");
 

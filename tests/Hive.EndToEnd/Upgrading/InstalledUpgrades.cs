@@ -7,7 +7,7 @@ namespace Hive.EndToEnd.Upgrading;
 /// <summary><c>./test installed [SCENE...]</c>: the long checks of <c>hive upgrade</c>, on machines with systemd.</summary>
 internal static class InstalledUpgrades
 {
-    private const string Release = "e58f03fe", RemovedQueen = "removed-queen", Quick = "quick";
+    private const string Release = "75ec1ccf", RemovedQueen = "removed-queen", Quick = "quick";
 
     public static async Task<int> RunAsync(string[] names, CancellationToken cancellation)
     {

@@ -19,6 +19,7 @@ public sealed class RecordTests
 
     [Theory]
     [InlineData("e58f03fe")]
+    [InlineData("75ec1ccf")]
     public async Task Records_of_ACME_alerts_and_an_upgrade_are_read_whole(string sample)
     {
         await using MockServer receiver = SampleRecords.StartReceiver();

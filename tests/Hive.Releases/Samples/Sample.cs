@@ -10,6 +10,9 @@ internal static class Sample
 {
     public const string Queen = "queen-1", Drone = "drone-1", Snapshot = "backup.snap", Archive = "archive", AnswersFile = "answers.json";
 
+    /// <summary>Has only the copy of a volume with a standby, if the program had that class.</summary>
+    public const string SecondDrone = "drone-2";
+
     /// <summary>The folder with a backup, if the program had backups.</summary>
     public const string Repository = "repository";
 
@@ -37,17 +40,17 @@ internal static class Sample
     public static bool IsFreeName(string name) =>
         name.Length > 0 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-') && !Names.Contains(name);
 
-    /// <summary>A cluster of one queen and one drone with new certificates. Nothing runs yet.</summary>
-    public static Task<TestCluster> CreateClusterAsync(string program, Func<string[], Task<ToolResult>>? run = null) =>
-        TestCluster.CreateAsync(program, Settings, queens: 1, drones: 1, run: run);
+    /// <summary>A cluster of one queen with new certificates. Nothing runs yet.</summary>
+    public static Task<TestCluster> CreateClusterAsync(string program, Func<string[], Task<ToolResult>>? run = null, int drones = 1) =>
+        TestCluster.CreateAsync(program, Settings, queens: 1, drones, run: run);
 
     /// <returns>The path of the file.</returns>
     public static async Task<string> PackAsync(TestCluster cluster, string name)
     {
         string file = Path.Combine(Folder, name + Extension);
-        string[] backups = Directory.Exists(Path.Combine(cluster.Folder, Repository)) ? [Repository] : [];
-        (await Tool.RunAsync("tar", ["-cJf", file, "--sort=name", "--numeric-owner", .. LeftOut.Select(name => "--exclude=" + name),
-            "-C", cluster.Folder, AnswersFile, Queen, Drone, Snapshot, Archive, "pki", .. backups])).Must();
+        string[] optional = [.. ((string[])[Repository, SecondDrone]).Where(part => Directory.Exists(Path.Combine(cluster.Folder, part)))];
+        (await Tool.RunAsync("tar", ["-cJSf", file, "--sort=name", "--numeric-owner", .. LeftOut.Select(name => "--exclude=" + name),
+            "-C", cluster.Folder, AnswersFile, Queen, Drone, Snapshot, Archive, "pki", .. optional])).Must();
         return file;
     }
 
@@ -62,7 +65,24 @@ internal static class Sample
         (await Tool.RunAsync("tar", ["-xf", tar, "--no-same-owner", "-C", cluster.Folder])).Must();
         // The work folders of overlays have no rights at all, so only root could delete them.
         if (!Environment.IsPrivilegedProcess) (await Tool.RunAsync("chmod", ["-R", "u+rwX", Path.Combine(cluster.Folder, Drone)])).Must();
+        RedirectLinks(Path.Combine(cluster.Folder, Drone));
         return JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(cluster.Folder, AnswersFile)))!;
+    }
+
+    /// <summary>A drone's links to its volumes name its own folder, which was another one when the sample was made.</summary>
+    private static void RedirectLinks(string drone)
+    {
+        const string Own = $"/{Drone}/";
+        string pods = Path.Combine(drone, "pods");
+        string[] homes = Directory.Exists(pods) ? Directory.GetDirectories(pods) : [];
+        IEnumerable<string> ofPods = homes.Select(home => Path.Combine(home, "volumes"));
+        IEnumerable<string> folders = ofPods.Append(Path.Combine(drone, "claims")).Where(Directory.Exists);
+        foreach (FileSystemInfo entry in folders.SelectMany(folder => new DirectoryInfo(folder).GetFileSystemInfos()))
+        {
+            if (entry.LinkTarget?.Split(Own) is not [_, var inside]) continue;
+            File.Delete(entry.FullName);
+            File.CreateSymbolicLink(entry.FullName, Path.Combine(drone, inside));
+        }
     }
 
     private static byte[] Decompress(string name)

@@ -10,6 +10,9 @@ namespace Hive.Releases.Samples;
 /// </summary>
 internal static class SampleMaker
 {
+    /// <summary>Each test that starts a drone of the sample first waits this long for the end of its stored session.</summary>
+    private const string NodeTimeout = ClusterApi.ShortNodeTimeout;
+
     /// <summary>Runs a program as on a machine of its own: it has another boot id, and its containers end with it.</summary>
     private static readonly string[] OwnMachine =
     [
@@ -17,42 +20,77 @@ internal static class SampleMaker
         "mount --bind \"$0\" /proc/sys/kernel/random/boot_id && exec \"$@\"",
     ];
 
+    /// <param name="isRecovered">The recovery comes first, because it drops the history that a sample must have.</param>
     /// <returns>The path of the sample.</returns>
-    public static async Task<string> MakeAsync(string program, string name)
+    public static async Task<string> MakeAsync(string program, string name, bool isRecovered)
     {
-        await using TestCluster cluster = await Sample.CreateClusterAsync(program);
-        await StartAsync(cluster);
+        await using TestCluster cluster = await Sample.CreateClusterAsync(program, drones: 2);
+        await StartQueenAsync(cluster);
+        await cluster.Client.SetNodeTimeoutAsync(NodeTimeout);
+        await StartDroneAsync(cluster, Sample.Drone);
+        if (isRecovered) await RecoverAsync(cluster);
         try
         {
             JsonObject answers = await FillAsync(cluster);
             await File.WriteAllTextAsync(Path.Combine(cluster.Folder, Sample.AnswersFile), answers.ToJsonString());
-            await PowerOffDroneAsync(cluster);
+            await PowerOffDronesAsync(cluster);
             await cluster.StopAsync(Sample.Queen);
             return await Sample.PackAsync(cluster, name);
         }
         finally
         {
             // A drone that stops in order removes the control groups of its pods.
-            await PowerOffDroneAsync(cluster);
+            await PowerOffDronesAsync(cluster);
             await cluster.StopAsync(Sample.Queen);
             await cluster.StartAllAsync();
         }
     }
 
-    private static async Task StartAsync(TestCluster cluster)
+    private static Task StartQueenAsync(TestCluster cluster)
     {
-        string boot = Path.Combine(cluster.Folder, "boot-id"), file = Path.Combine(cluster.Folder, "cluster.json");
-        await File.WriteAllTextAsync(boot, $"{Guid.NewGuid()}\n");
         cluster.Start(Sample.Queen);
-        await cluster.UntilServingAsync(Sample.Queen);
-        cluster.Start(Sample.Drone, [.. OwnMachine, boot, cluster.Program, "drone", "--cluster", file, "--name", Sample.Drone]);
-        await cluster.UntilReadyAsync(Sample.Drone);
+        return cluster.UntilServingAsync(Sample.Queen);
     }
 
-    private static async Task PowerOffDroneAsync(TestCluster cluster)
+    private static async Task StartDroneAsync(TestCluster cluster, string drone)
     {
-        await cluster.KillAsync(Sample.Drone);
-        await cluster.StopAsync(Sample.Drone);
+        string boot = Path.Combine(cluster.Folder, $"boot-id-{drone}"), file = Path.Combine(cluster.Folder, "cluster.json");
+        await File.WriteAllTextAsync(boot, $"{Guid.NewGuid()}\n");
+        cluster.Start(drone, [.. OwnMachine, boot, cluster.Program, "drone", "--cluster", file, "--name", drone]);
+        await cluster.UntilReadyAsync(drone);
+    }
+
+    private static async Task RecoverAsync(TestCluster cluster)
+    {
+        string file = Path.Combine(cluster.Folder, "cluster.json");
+        await cluster.StopAsync(Sample.Queen);
+        (await Tool.RunAsync(cluster.Program, ["recover", "--cluster", file, "--name", Sample.Queen, "--yes"])).Must();
+        await StartQueenAsync(cluster);
+    }
+
+    private static async Task PowerOffDronesAsync(TestCluster cluster)
+    {
+        string[] running = [.. cluster.Drones.Where(cluster.IsRunning)];
+        await cluster.KillAsync(running);
+        foreach (string drone in running) await cluster.StopAsync(drone);
+
+        // The kernel writes to an image of btrfs until it has unmounted that image.
+        static IEnumerable<string> Images() => Directory.EnumerateDirectories("/sys/block", "loop*")
+            .Select(device => Path.Combine(device, "loop", "backing_file")).Select(ReadOrEmpty);
+        await Poll.UntilAsync(() => !Images().Any(image => image.Contains(cluster.Folder, StringComparison.Ordinal)), "no image is in use");
+    }
+
+    private static string ReadOrEmpty(string file)
+    {
+        try
+        {
+            return File.ReadAllText(file);
+        }
+        catch (IOException)
+        {
+            // A loop device without an image lacks the file.
+            return "";
+        }
     }
 
     private static async Task<JsonObject> FillAsync(TestCluster cluster)
@@ -65,8 +103,11 @@ internal static class SampleMaker
         await UntilSnapshotAsync(cluster);
         (await cluster.HiveAsync("archive", "--to", archive, "--once")).Must();
         await late.WriteAsync();
+        bool hasWorkloads = await SampleWorkloads.AreServedAsync(queen);
+        if (hasWorkloads) await SampleWorkloads.WriteAsync(cluster, queen);
         await SampleVolumes.WriteAsync(cluster, queen);
         JsonObject? records = await SampleRecords.WriteAsync(cluster, queen);
+        if (hasWorkloads) await SampleWorkloads.WriteStandbyAsync(cluster, queen, () => StartDroneAsync(cluster, Sample.SecondDrone));
         (await cluster.HiveAsync("snapshot", "save", snapshot)).Must();
         (await cluster.HiveAsync("archive", "--to", archive, "--once")).Must();
         ToolResult verified = await cluster.HiveAsync("snapshot", "verify", snapshot, "-o", "json");

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
 using Hive.EndToEnd.World;
+using Hive.Objects;
+using Hive.Objects.Contracts;
 using Xunit;
 using static Hive.Releases.QueenClient;
 
@@ -126,7 +128,24 @@ public sealed class SampleTests
         const string DeletedVolumes = "/registry/configmaps/kube-system/deleted-volume-";
         string[] dropped = [.. expected.Select(pair => pair.Key).Where(key => key.StartsWith(DeletedVolumes, StringComparison.Ordinal))];
         foreach (string key in dropped) expected.Remove(key);
-        MustBeNone(Answers.DifferentPair(expected, await PairsAsync(queen, first)), "after the restore");
+        JsonObject restored = await PairsAsync(queen, first);
+        foreach (string key in expected.Select(pair => pair.Key).Where(key => StandbyOf(expected[key]) is not null).ToArray())
+        {
+            // A restore must mark this record, because another node may have become the primary since.
+            StandbyRecord marked = StandbyOf(expected[key])! with { IsUnconfirmed = true };
+            Assert.Equal(StandbyJson.Write(marked), StandbyJson.Write(StandbyOf(restored[key])));
+            expected.Remove(key);
+            restored.Remove(key);
+        }
+        MustBeNone(Answers.DifferentPair(expected, restored), "after the restore");
+    }
+
+    /// <summary>Returns the record of a stored volume with a standby. Returns null for any other pair.</summary>
+    private static StandbyRecord? StandbyOf(JsonNode? pair)
+    {
+        if (!Text(pair?["key"]).StartsWith("/registry/persistentvolumes/", StringComparison.Ordinal)) return null;
+        JsonNode volume = JsonNode.Parse(Text(pair!["value"]))!;
+        return StandbyJson.Read<StandbyRecord>($"{volume["metadata"]?["annotations"]?[StandbyStorage.Annotation]}");
     }
 
     private static async Task MustAnswerAsync(QueenClient queen, JsonNode recorded)
