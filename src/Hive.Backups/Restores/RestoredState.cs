@@ -63,6 +63,27 @@ internal sealed class RestoredState(KeyValueStore store, StorageCodec codec)
         return status.Repository;
     }
 
+    /// <summary>
+    /// Leaves the one address of the Ingresses to the original, which still runs. On one network,
+    /// both clusters would answer for it, and visitors would write to the wrong one.
+    /// </summary>
+    /// <returns>The address. Empty if there was none.</returns>
+    public string LeaveIngressAddress()
+    {
+        ClusterSettings settings = StoredSettings.Read(store.Snapshot());
+        string address = settings.Get(SettingTable.IngressAddress);
+        if (address.Length == 0) return address;
+        Apply(new PutOperation(StoredSettings.Key, settings.With(SettingTable.IngressAddress, null).ToJson()));
+
+        // A drone with the name of the holder could read this Service before the controller has changed it.
+        foreach (Service service in Present.All<Service>(IngressState.Namespace).Where(IngressState.IsItsService))
+        {
+            IngressState state = IngressState.Of(service) with { Address = "", Holders = [], FormerHolder = "" };
+            Put(service with { Metadata = service.Metadata with { Annotations = state.WriteTo(service.Metadata.Annotations) } });
+        }
+        return address;
+    }
+
     public void Put(HiveObject value) => Apply(new StateChange(value, value));
 
     private HiveObject[] Objects() =>

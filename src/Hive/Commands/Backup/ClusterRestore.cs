@@ -50,7 +50,7 @@ internal static class ClusterRestore
     };
     private static readonly Option<bool> WithoutBackups = new("--without-backups")
     {
-        Description = "The new cluster writes no backups. For a trial while the old cluster still uses the repository",
+        Description = "The new cluster writes no backups, and has no ingressAddress. For a trial while the old cluster still runs",
     };
 
     public static Command Create()
@@ -188,6 +188,7 @@ internal static class ClusterRestore
         if (!parsed.GetValue(KeepVolumes)) restored.LeaveMachines(backup);
         List<string> spared = restored.SpareDisks();
         string repository = restored.ScheduleBackups(backup, !parsed.GetValue(WithoutBackups), now);
+        string leftAddress = parsed.GetValue(WithoutBackups) ? restored.LeaveIngressAddress() : "";
         QueenRestore.Advance(state, RevisionAdvance.Past(state.Revision, state.LastStamp.Wall, new WallTime(now.Ticks)));
 
         RestoredFiles.WriteKeys(cluster, backup.Manifest);
@@ -199,6 +200,11 @@ internal static class ClusterRestore
         cluster = RestoredQueens.Write(file, cluster with { Queens = founders }, state);
         Console.WriteLine($"The keys and the state are restored: {held}.");
         if (parsed.GetValue(KeepVolumes)) spared.ForEach(backup.Reporter.Say);
+        if (leftAddress.Length > 0)
+        {
+            Console.WriteLine($"The address {leftAddress} stays with the original cluster. If that is gone, "
+                + $"{ShellCommand.Cite($"hive config set ingressAddress {leftAddress}")} gives it to this one.");
+        }
         if (repository.Length > 0) Console.WriteLine($"Backups go on to {repository}; `hive backup now` tries that.");
         return cluster;
     }
