@@ -92,6 +92,9 @@ internal sealed class ShopRun(RackOptions options, int seed, Action<string> say)
             CheckCost(step, visitor.Since(start));
             Passed++;
         }
+
+        // The other runtimes keep the data of their engine on the same disk.
+        if (options.Runtime == Runtime.Process) Fates.FateTable.MustCover(owner.Rack.Machines);
     }
 
     private void CheckCost(ShopStep step, Visit[] visits)
