@@ -117,6 +117,9 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await ListAsync(new HistoryMark(new ClusterEpoch(11)))).Code);
 
         Assert.Matches("n1.*hive recover", await WhyAsync());
+
+        _api.Queen.Epoch = new ClusterEpoch(11);
+        Assert.DoesNotContain("nodes-follow-recovery", await WhyAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -55,7 +55,7 @@ internal sealed class HistoryGate(IQueen queen, StoreClient store, LaterEpochs l
         var noPosition = new HistoryMark(epoch);
         if (seen.Epoch > epoch)
         {
-            laterEpochs.Hear(node, seen.Epoch);
+            if (!queen.IsRebuilding) laterEpochs.Hear(node, seen.Epoch);
             return new HistoryVerdict(noPosition, LeftBehind);
         }
         StoreSnapshot local = queen.Store.Snapshot();

@@ -21,12 +21,15 @@ internal sealed class LaterEpochs(TimeProvider time)
     }
 
     /// <summary>Returns null if no drone has lately shown a later epoch.</summary>
-    public LaterEpochFacts? Describe()
+    /// <param name="own">The queen's epoch. That of a new queen rises when it has copied the cluster's state.</param>
+    public LaterEpochFacts? Describe(ClusterEpoch own)
     {
         lock (_gate)
         {
-            string[] silent = [.. _byNode.Where(one => time.GetElapsedTime(one.Value.HeardAt) > RememberedFor).Select(one => one.Key)];
-            foreach (string node in silent) _byNode.Remove(node);
+            foreach ((string node, (ClusterEpoch epoch, long heardAt)) in _byNode.ToArray())
+            {
+                if (epoch <= own || time.GetElapsedTime(heardAt) > RememberedFor) _byNode.Remove(node);
+            }
             return _byNode.Count == 0 ? null : new LaterEpochFacts([.. _byNode.Keys], _byNode.Values.Max(one => one.Epoch).Began);
         }
     }

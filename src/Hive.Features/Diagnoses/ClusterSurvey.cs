@@ -79,7 +79,7 @@ internal sealed class ClusterSurvey(
             FailingLoops = [.. readings.Where(one => one.IsCurrent).SelectMany(FailingLoopsOf)],
             FailingReceivers = [.. AlertRecords.LedgerOf(state).Failing.Select(one => (one.Name, one.Problem))],
             Rollback = RollbackNote.Find(Storage, state, queen.Status.Epoch),
-            LaterEpoch = LaterEpochs.Describe(),
+            LaterEpoch = LaterEpochs.Describe(queen.Status.Epoch),
             Busiest = FindBusiest(state),
         };
     }
