@@ -40,7 +40,7 @@ public sealed class FateTableTests
     public void Path_without_a_row_is_found()
     {
         DirectoryInfo data = Directory.CreateTempSubdirectory("hive-fates-");
-        string[] files = ["drone-1/claims/any/thing", "drone-1/identity.new", "drone-1/network/novel", "queen-2/novel/file", "novel"];
+        string[] files = ["drone-1/claims/any/thing", "drone-1/identity.new", "drone-1/process/novel", "queen-2/novel/file", "novel"];
         foreach (string file in files.Select(file => Path.Combine(data.FullName, file)))
         {
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
@@ -50,6 +50,6 @@ public sealed class FateTableTests
         string[] unknown = [.. FateTable.FindUnknown(data.FullName).Order(StringComparer.Ordinal)];
 
         data.Delete(recursive: true);
-        Assert.Equal(["drone-1/network/novel", "novel", "queen-2/novel/"], unknown);
+        Assert.Equal(["drone-1/process/novel", "novel", "queen-2/novel/"], unknown);
     }
 }

@@ -107,7 +107,9 @@ public sealed class ReplacedFileTests(ITestOutputHelper output)
     {
         Needs.Root();
         Needs.Installed("runc");
-        var options = new RackOptions(Runtime.Process, Tool.Hive, TestLogs.CreateFolder("fates"), ("nodeTimeout", "1m"));
+
+        // After each boot, the node gets no new pod until its old session has ended.
+        var options = new RackOptions(Runtime.Process, Tool.Hive, TestLogs.CreateFolder($"{Guid.NewGuid():N}"), ("nodeTimeout", "5s"));
         return new Rack(options, output.WriteLine);
     }
 
