@@ -49,8 +49,10 @@ internal static class EtcdMemberHost
         try
         {
             QueenOptions options = member(identity.ToOptions(folder)) with { PeerListen = listen, Tls = peerTls };
+            var forced = new ForcedCluster(folder);
             // As in etcd, the flag has no effect on a first start.
-            if (known is not null && flags.IsOn("force-new-cluster")) ForcedCluster.Recover(options, log);
+            if (known is not null && flags.IsOn("force-new-cluster")) forced.Recover(options, log);
+            else forced.End();
             await store.StartAsync(options, server, lifetime.Stop);
         }
         catch (QueenDismissedException dismissed)

@@ -1,28 +1,45 @@
+using Hive.Configuration;
+using Hive.Platform;
 using Hive.Queen;
 using Microsoft.Extensions.Logging;
 
 namespace Hive.Hosting.AsEtcd;
 
 /// <summary>etcd's <c>--force-new-cluster</c>: the member removes all others, and keeps its ids and its data.</summary>
-internal static class ForcedCluster
+/// <param name="folder">Hive's folder in the member's data directory.</param>
+internal sealed class ForcedCluster(string folder)
 {
+    /// <summary>Exists from a start with the flag until the next start without it.</summary>
+    private readonly string _mark = Path.Combine(folder, "forced");
+
     /// <summary>
     /// Recovers a member that does not run yet. A sole member stays as it is, so a flag that is left in
     /// a unit does not raise the revision at each start.
     /// </summary>
     /// <exception cref="QueenStartException">The member has no state that can be opened.</exception>
-    public static void Recover(QueenOptions options, ILogger log)
+    /// <exception cref="UsageException">The flag is left from the last start, and members were added since.</exception>
+    public void Recover(QueenOptions options, ILogger log)
     {
         var now = new WallTime(TimeProvider.System.GetUtcNow().UtcTicks);
         RecoveryPlan plan = QueenRecovery.Inspect(options, now);
-        bool isNeeded = !plan.Forgotten.IsEmpty || plan.Damage is not null;
-        if (isNeeded)
+        bool hasOthers = !plan.Forgotten.IsEmpty;
+        if (hasOthers && File.Exists(_mark))
+        {
+            throw new UsageException(
+                "--force-new-cluster is left from the last start, and members were added since. It would stop them, and drop their "
+                + $"latest writes. Remove the flag. To force a new cluster once more, delete {_mark}");
+        }
+        if (hasOthers || plan.Damage is not null)
         {
             plan = QueenRecovery.KeepOnly(options, now);
             string removed = string.Join(", ", plan.Forgotten.Select(member => $"{member.Id} {member.Name}".TrimEnd()));
             log.ForcedNewCluster(removed, plan.Revision.Value, plan.GoesOnAt.Value);
         }
+        WholeFiles.Write(_mark, "");
         if (plan.Damage is { } damage) log.EtcdWarning($"this member may lack writes, because {damage}. Check your data");
-        log.EtcdWarning("remove --force-new-cluster before you add members, because each start with this flag removes them again");
+        log.EtcdWarning("remove --force-new-cluster now. Once members are added, this member does not start with that flag");
     }
+
+    /// <summary>Notes a start without the flag.</summary>
+    public void End() => File.Delete(_mark);
 }

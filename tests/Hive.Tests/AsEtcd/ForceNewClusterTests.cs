@@ -48,6 +48,7 @@ public sealed class ForceNewClusterTests : IAsyncLifetime, IDisposable
         Assert.Equal(Keys, await CountKeysAsync(added));
 
         await KillAllAsync();
+        if (isHive) await ConfirmForgottenFlagAsync();
         await StartFirstAsync(Force);
         Assert.Equal([self], await MembersAsync());
     }
@@ -89,6 +90,15 @@ public sealed class ForceNewClusterTests : IAsyncLifetime, IDisposable
         // etcd stores its commit index with the next entry, and forgets later entries when it is forced.
         if (!_isHive) await First.MustAsync("put", "last", "v");
         return lease;
+    }
+
+    /// <summary>A new epoch stops the other members, so Hive does not take a flag that was left on for the owner's decision.</summary>
+    private async Task ConfirmForgottenFlagAsync()
+    {
+        Start(0, "--initial-cluster", Founders, Force);
+        await _running[0].UntilAsync(lines => lines.Any(line => line.Contains("is left from the last start", StringComparison.Ordinal)));
+        await KillAllAsync();
+        File.Delete(Path.Combine(_scratch["m0"], "hive", "forced"));
     }
 
     private async Task<(string Ids, long Revision)> HeaderAsync()
