@@ -88,18 +88,20 @@ public static class QueenRecovery
     {
         Journal.Journal journal = storage.Journal;
         Raft.Membership newest = storage.Metadata.Membership;
+        Member? listed = newest.Find(options.Self);
         Stamp last = storage.Store.LastStamp;
         foreach (JournalEntry entry in journal.ReadAll())
         {
             if (entry.Kind == (byte)EntryKind.Membership && RaftCodec.TryReadMembership(entry.Data, out Raft.Membership? membership))
             {
                 newest = membership!;
+                listed = newest.Find(options.Self) ?? listed;
             }
             last = entry.Stamp;
             Apply(storage.Store, entry);
         }
         Revision revision = storage.Store.Revision;
-        Member self = newest.Find(options.Self) ?? new Member(options.Self, MemberKind.Voter, false, default);
+        Member self = listed ?? new Member(options.Self, MemberKind.Voter, false, default);
         string? damage = journal.Damage is { } hole
             ? $"entries {hole.From} to {hole.To} of its log are damaged and cannot be restored"
             : storage.Mark.IsCondemned ? "its state differed from that of the other members"

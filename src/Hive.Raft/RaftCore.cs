@@ -26,7 +26,7 @@ internal sealed class RaftCore
         Clock.Anchor(Log.LastStamp);
         Promise = new VoterLease(options);
         PreVoteTurns = new PreVoteTurns(this);
-        Histories = new HistoryGate(this);
+        Histories = new PeerGate(this);
         Role = new FollowerRole(this);
         // A snapshot can become durable before the term of the leader that sent it. After a crash in between, the log is ahead
         // of the stored term. This member has not voted in that newer term.
@@ -41,7 +41,7 @@ internal sealed class RaftCore
     public LogClock Clock { get; } = new();
     public VoterLease Promise { get; }
     public PreVoteTurns PreVoteTurns { get; }
-    public HistoryGate Histories { get; }
+    public PeerGate Histories { get; }
     public MoveRules Moves { get; }
     public Router Router { get; }
     public Outbox Outbox { get; }

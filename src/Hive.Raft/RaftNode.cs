@@ -97,13 +97,13 @@ public sealed class RaftNode
     /// <summary>With <see cref="Contradicted"/>: the time of the last entry that the leader has too. Zero if that is unknown.</summary>
     public WallTime ContradictedAfter => _core.Histories.ReplacedAfter ?? default;
 
-    /// <inheritdoc cref="HistoryGate.Dismissal"/>
+    /// <inheritdoc cref="PeerGate.Dismissal"/>
     public Dismissal? Dismissal => _core.Histories.Dismissal;
 
-    /// <inheritdoc cref="HistoryGate.Refused"/>
+    /// <inheritdoc cref="PeerGate.Refused"/>
     public ImmutableArray<RefusedPeer> RefusedPeers => _core.Histories.Refused;
 
-    /// <inheritdoc cref="HistoryGate.Epoch"/>
+    /// <inheritdoc cref="PeerGate.Epoch"/>
     public ClusterEpoch Epoch => _core.Histories.Epoch;
 
     /// <inheritdoc cref="ConflictWatch.Settled"/>
@@ -183,10 +183,14 @@ public sealed class RaftNode
     /// </summary>
     public ProposeResult Propose(ReadOnlyMemory<byte> payload, ulong tag) => _core.Role.Propose(payload, tag);
 
-    /// <summary>Reports that a member was restored into a later epoch. It has another cluster id, so it can send no message.</summary>
-    public void Supersede(ClusterEpoch later)
+    /// <summary>
+    /// Reports that the machine at an address was restored into a later epoch. It has another cluster id,
+    /// so it can send no message. Only the address of a present member counts: any other one may be a rehearsal.
+    /// </summary>
+    public void Supersede(string address, ClusterEpoch later)
     {
-        if (IsWhole && later > Epoch) _core.Histories.Dismiss(new Dismissal(later, HasOwnWrites: false));
+        bool isOfMember = Membership.Members.Any(member => _core.Addresses.PlaceOf(member.Id).Address == address);
+        if (isOfMember && IsWhole && later > Epoch) _core.Histories.Dismiss(new Dismissal(later, HasOwnWrites: false));
     }
 
     /// <summary>Sends a message about sessions with the next Ready. It does not wait for the disk.</summary>

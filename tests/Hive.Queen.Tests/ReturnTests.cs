@@ -11,6 +11,7 @@ public sealed class ReturnTests
 {
     private const int Spare = 5;
     private static readonly ClusterId Original = new(0xBEE), Restored = new(0xBEE2);
+    private static readonly MemberId RestoredId = new(77);
 
     private static WallTime Now => new(DateTime.UtcNow.Ticks);
 
@@ -109,6 +110,22 @@ public sealed class ReturnTests
         Assert.Equal(new Dismissal(LaterEpoch: null, HasOwnWrites: false), refusal.Dismissal);
     }
 
+    [Fact]
+    public async Task Removed_member_that_is_recovered_has_its_peer_address()
+    {
+        QueenLimits limits = LocalCluster.SteadyLeader with { PeerFarewell = Poll.Limit };
+        await using LocalCluster cluster = await LocalCluster.StartAsync(2, limits);
+        await cluster.UntilAnnouncedAsync();
+        int gone = 1 - await cluster.LeaderAsync();
+        await cluster[gone].RemoveMemberAsync(LocalCluster.IdOf(gone), CancellationToken.None);
+        await cluster.Eventually(() => cluster.Lines.Contains($"{gone + 1} REMOVED"), "its removal");
+        await cluster.KillAsync(gone);
+
+        await RecoverAsync(cluster, gone);
+
+        Assert.Equal($"tcp://{cluster.EndPointOf(gone)}", Assert.Single(Assert.Single(cluster[gone].Status.Members).PeerUrls));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -116,13 +133,13 @@ public sealed class ReturnTests
     {
         await using LocalCluster cluster = await StartAndStopThreeAsync();
         cluster.OptionsOf = (at, options) => at == 0
-            ? options with { Cluster = Restored, Family = isOfSameFamily ? Original : Restored }
+            ? options with { Cluster = Restored, Self = RestoredId, Family = isOfSameFamily ? Original : Restored }
             : options with { Family = Original };
         Directory.Delete(cluster.DirectoryOf(0), recursive: true);
         var state = new Store.KeyValueStore();
         QueenRestore.Advance(state, new Revision(1000));
-        QueenMember only = new(LocalCluster.IdOf(0), "queen-1", [$"tcp://{cluster.EndPointOf(0)}"], [], IsLearner: false);
-        QueenOptions restored = OptionsOf(cluster, 0) with { Cluster = Restored, InitialMembers = [only] };
+        QueenMember only = new(RestoredId, "queen-1", [$"tcp://{cluster.EndPointOf(0)}"], [], IsLearner: false);
+        QueenOptions restored = OptionsOf(cluster, 0) with { Cluster = Restored, Self = RestoredId, InitialMembers = [only] };
         QueenRestore.Place(restored, state.Snapshot(), default(ClusterEpoch).Next(Now));
         await cluster.StartMemberAsync(0);
 
@@ -164,7 +181,8 @@ public sealed class ReturnTests
         Term term = journal.HardState.Term.Next;
         Stamp last = journal.ReadAll().Last().Stamp;
         var batch = new JournalBatch();
-        batch.Append(new JournalEntry(journal.LastIndex.Next, term, (byte)EntryKind.Membership, last, RaftCodec.Encode(Raft.Membership.Of(1))));
+        ReadOnlyMemory<byte> alone = RaftCodec.Encode(Raft.Membership.Of(1));
+        batch.Append(new JournalEntry(journal.LastIndex.Next, term, (byte)EntryKind.Membership, last, alone));
         batch.SetHardState(new Journal.HardState(term, LocalCluster.IdOf(0)));
         Assert.Equal(DiskStatus.Ok, journal.Write(batch));
     }

@@ -31,8 +31,7 @@ internal static class RestoredQueens
     {
         // Give the cluster a new identity, so that old members that return cannot join it.
         ClusterFile restored = cluster with { RestoredAs = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)) };
-        // The backup's own epoch began before its last write.
-        ClusterEpoch epoch = new ClusterEpoch(state.LastStamp.Wall.Ticks).Next(new WallTime(TimeProvider.System.GetUtcNow().UtcTicks));
+        ClusterEpoch epoch = default(ClusterEpoch).Next(new WallTime(TimeProvider.System.GetUtcNow().UtcTicks));
         foreach (QueenEntry queen in restored.Queens) Place(restored, queen, state, epoch);
         MemberFiles.Replace(file, restored);
         foreach (QueenEntry queen in restored.Queens)

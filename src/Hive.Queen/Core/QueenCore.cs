@@ -261,7 +261,7 @@ public sealed class QueenCore
                 _raft.ReportSnapshot(sent.To, sent.Delivered);
                 break;
             case QueenInput.Superseded superseded:
-                _raft.Supersede(superseded.Epoch);
+                _raft.Supersede(superseded.Address, superseded.Epoch);
                 break;
             case QueenInput.PeerLost lost:
                 _raft.ReportUnreachable(lost.Peer);

@@ -70,7 +70,7 @@ public abstract record QueenInput
     public sealed record PeerLost(MemberId Peer) : QueenInput;
 
     /// <inheritdoc cref="RaftNode.Supersede"/>
-    public sealed record Superseded(ClusterEpoch Epoch) : QueenInput;
+    public sealed record Superseded(string Address, ClusterEpoch Epoch) : QueenInput;
 }
 
 /// <summary>The result of applying a run of entries.</summary>

@@ -12,8 +12,8 @@ internal interface IPeerEvents
     void PeerLost(MemberId peer);
     void SnapshotSent(MemberId peer, bool delivered);
 
-    /// <summary>The called member was restored from a backup of this cluster.</summary>
-    void Superseded(ClusterEpoch epoch);
+    /// <summary>The machine at the called address was restored from a backup of this cluster.</summary>
+    void Superseded(string address, ClusterEpoch epoch);
 
     /// <summary>
     /// Writes a snapshot's frames by calling <paramref name="write"/>. False if the file no longer
@@ -159,7 +159,10 @@ internal sealed class PeerLink : IAsyncDisposable
             throw new IOException(error ?? "not welcome");
         }
         if (kind == PeerFrameKind.Welcome) return;
-        if (SuccessorNotice.Decode(payload) is { } notice && notice.Family == _options.Family) _events.Superseded(notice.Epoch);
+        if (SuccessorNotice.Decode(payload) is { } notice && notice.Family == _options.Family)
+        {
+            _events.Superseded(_address, notice.Epoch);
+        }
         throw new IOException("not welcome");
     }
 

@@ -157,10 +157,10 @@ internal sealed class PeerListener : IAsyncDisposable
         }
     }
 
-    /// <summary>A restore keeps the member's id, so a queen that it has left out calls this member by that id.</summary>
+    /// <summary>A restore changes the cluster's id and can change the member's, so each caller of another cluster is told.</summary>
     private void TellOfRestore(Stream stream, in PeerHello hello)
     {
-        bool mayBeLeftOut = hello.Cluster != _options.Cluster && hello.To == _options.Self;
+        bool mayBeLeftOut = hello.Cluster != _options.Cluster;
         ClusterEpoch epoch = Epoch();
         if (!mayBeLeftOut || epoch == default || _options.Family is not { } family) return;
         var notice = new ArrayBufferWriter<byte>();

@@ -236,7 +236,7 @@ internal sealed class PeerNetwork : IPeerEvents, IAsyncDisposable
 
     public void PeerLost(MemberId peer) => _report(new QueenInput.PeerLost(peer));
 
-    public void Superseded(ClusterEpoch epoch) => _report(new QueenInput.Superseded(epoch));
+    public void Superseded(string address, ClusterEpoch epoch) => _report(new QueenInput.Superseded(address, epoch));
 
     public void SnapshotSent(MemberId peer, bool delivered) => _report(new QueenInput.SnapshotSent(peer, delivered));
 

@@ -20,7 +20,8 @@ internal static class DismissalFile
     {
         if (disk.ReadSmall(Path) is not { } content) return null;
         string[] fields = Encoding.UTF8.GetString(content).Trim().Split(' ');
-        bool hasEpoch = long.TryParse(fields[0], CultureInfo.InvariantCulture, out long epoch) && epoch > 0 && epoch < DateTime.MaxValue.Ticks;
+        bool isNumber = long.TryParse(fields[0], CultureInfo.InvariantCulture, out long epoch);
+        bool hasEpoch = isNumber && epoch > 0 && epoch < DateTime.MaxValue.Ticks;
         return new Dismissal(hasEpoch ? new ClusterEpoch(epoch) : null, HasOwnWrites: fields is not [_, "0"]);
     }
 

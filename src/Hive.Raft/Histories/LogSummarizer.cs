@@ -24,7 +24,8 @@ internal sealed class LogSummarizer(RaftCore core)
         TermHistory branches = Advance().Continue(log, _through, log.LastIndex);
         LogIndex committed = FindCommitted();
         Membership members = log.Memberships.At(committed);
-        return new LogSummary(core.Term, core.Leader, branches, log.LastIndex, committed, members, log.Memberships.SameMembersSince(committed));
+        LogIndex membersSince = log.Memberships.SameMembersSince(committed);
+        return new LogSummary(core.Term, core.Leader, branches, log.LastIndex, committed, members, membersSince);
     }
 
     private TermHistory Advance()

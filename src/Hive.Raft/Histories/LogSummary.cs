@@ -5,7 +5,7 @@ namespace Hive.Raft;
 /// <summary>What a member tells a peer about its log, so that both can compare their histories. Immutable.</summary>
 /// <param name="Term">The member's current term.</param>
 /// <param name="Leader">The leader that it knows in that term, or none.</param>
-/// <param name="Branches">Each term of the log is one branch. The time of the term's first entry tells two leaders of one term apart.</param>
+/// <param name="Branches">Each term of the log is one branch. The time of its first entry tells two leaders of one term apart.</param>
 /// <param name="End">The last entry.</param>
 /// <param name="Committed">The last entry that the member knows to be committed.</param>
 /// <param name="Members">The membership at <paramref name="Committed"/>.</param>

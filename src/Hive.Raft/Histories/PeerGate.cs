@@ -5,14 +5,14 @@ namespace Hive.Raft;
 
 /// <summary>
 /// Lets the request of a leader or a candidate pass only after this member has compared their histories
-/// (<see cref="HistoryRules"/>). So a machine from the past raises no term here, and gets no vote.
+/// (<see cref="StandingRules"/>). So a machine from the past raises no term here, and gets no vote.
 /// </summary>
 /// <remarks>
 /// A candidate sends its report ahead of its requests, so an election takes no further round trip. A
 /// request without a report is held, and the peer is asked. Releases below format level 7 send no
 /// reports, so the gate is open while the membership has such a member.
 /// </remarks>
-internal sealed class HistoryGate(RaftCore core)
+internal sealed class PeerGate(RaftCore core)
 {
     /// <summary>These limits are in election time-outs.</summary>
     private const int PatienceTimeouts = 2, LongestPauseTimeouts = 8, LastingTimeouts = 12, MemoryTimeouts = 2400;
@@ -71,7 +71,7 @@ internal sealed class HistoryGate(RaftCore core)
         if (Dismissal is not null || ReplacedAfter is not null) return false;
         if (message is RecallResponse recalled) return recalled.Membership.Epoch >= Epoch || recalled.Memory != MemberMemory.Intact;
         bool isOfOurLeader = message.From == core.Leader && message.Term <= core.Term;
-        if (message.Term == Term.Zero || isOfOurLeader || !Guards(message.From)) return true;
+        if (message.Term == Term.Zero || isOfOurLeader || !ExpectsReportFrom(message.From)) return true;
         if (!IsRequest(message)) return AdmitsAnswer(message);
 
         PeerRecord peer = Hear(message.From, origin);
@@ -111,11 +111,16 @@ internal sealed class HistoryGate(RaftCore core)
     private bool IsRemovalCommitted() =>
         core.Membership.Find(core.Self) is null && core.Log.Memberships.WasRemovedBy(_summarizer.FindCommitted(), core.Self);
 
-    private bool Guards(MemberId sender)
+    /// <summary>False if the sender may be a rightful leader of an earlier release, which sends no report.</summary>
+    private bool ExpectsReportFrom(MemberId sender)
     {
         if (core.Is(RaftMutant.HistoriesAreNotCompared)) return false;
-        if (core.Membership.Find(sender) is not null) return core.Addresses.AllCompareHistories || Epoch > core.Membership.Epoch;
-        return IsAlone || core.Addresses.NoneIsOlder || Epoch != default;
+        bool isMember = core.Membership.Find(sender) is not null;
+        bool replaysEarlierEpoch = Epoch > core.Membership.Epoch;
+        if (isMember) return core.Addresses.AllCompareHistories || replaysEarlierEpoch;
+
+        bool isUpgraded = core.Addresses.NoneIsOlder || Epoch != default;
+        return isUpgraded || IsAlone;
     }
 
     /// <summary>A member that was just removed may still answer, but a stranger must not raise the term.</summary>
@@ -142,7 +147,7 @@ internal sealed class HistoryGate(RaftCore core)
     {
         if (core.Is(RaftMutant.HistoriesAreNotCompared)) return PeerStanding.Compatible;
         if (report.Log.Epoch < Epoch) return PeerStanding.Outdated;
-        PeerStanding standing = HistoryRules.Judge(core.Self, own, IsAlone, report.From, report.Log);
+        PeerStanding standing = StandingRules.Judge(core.Self, own, IsAlone, report.From, report.Log);
         if (standing == PeerStanding.Replaces && IsAlone && core.Is(RaftMutant.SoleVoterNeverYields)) return PeerStanding.Outdated;
         // A member that rebuilds itself replays old memberships, which say nothing about its place today.
         return standing == PeerStanding.Excludes && !core.IsWhole ? PeerStanding.Compatible : standing;
@@ -187,7 +192,9 @@ internal sealed class HistoryGate(RaftCore core)
         bool isStranger = core.Membership.Find(peer.Id) is null;
         if (isStranger && peer.Log?.Epoch < Epoch) return true;
         bool isLasting = HasCalledLately(peer) && last - first >= LastingTimeouts * Timeout;
-        return isLasting && (isStranger || peer.Standing is PeerStanding.Forked or PeerStanding.Rival || peer.Log?.Leader == peer.Id);
+        bool hasOwnWrites = peer.Standing is PeerStanding.Forked or PeerStanding.Rival;
+        bool leads = peer.Log?.Leader == peer.Id;
+        return isLasting && (isStranger || hasOwnWrites || leads);
     }
 
     private RefusedPeer Describe(PeerRecord peer) => new(

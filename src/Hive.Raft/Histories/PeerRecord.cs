@@ -1,6 +1,6 @@
 namespace Hive.Raft;
 
-/// <summary>What <see cref="HistoryGate"/> knows about one peer. Times are in ticks.</summary>
+/// <summary>What <see cref="PeerGate"/> knows about one peer. Times are in ticks.</summary>
 internal sealed class PeerRecord(MemberId id)
 {
     private long _nextQuestion;

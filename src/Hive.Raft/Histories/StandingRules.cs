@@ -15,10 +15,10 @@ public enum PeerStanding : byte
     /// <summary>Both have the same members, and each has committed entries that the other lacks. An election decides.</summary>
     Forked,
 
-    /// <summary>The histories have parted, and so have the members or the epochs. Only a leader of the later one, or the owner, decides.</summary>
+    /// <summary>The histories have parted, and so have the members or the epochs. A leader or the owner must decide.</summary>
     Rival,
 
-    /// <summary>The peer leads the cluster's history, which lacks entries of this member. This member must keep them and start anew.</summary>
+    /// <summary>The peer leads a history that lacks entries of this member. This member must keep them and start anew.</summary>
     Replaces,
 
     /// <summary>The peer's cluster has gone on without this member.</summary>
@@ -33,7 +33,7 @@ public enum PeerStanding : byte
 /// While no member goes back and no epoch begins, committed entries never differ. So the standing is then
 /// never <c>Forked</c>, <c>Rival</c> or <c>Replaces</c>, and <c>Excludes</c> only for a removed member.
 /// </remarks>
-internal static class HistoryRules
+internal static class StandingRules
 {
     /// <param name="isAlone">This member is the only voter of its newest membership, and follows no other member.</param>
     public static PeerStanding Judge(MemberId self, LogSummary own, bool isAlone, MemberId peer, LogSummary theirs)

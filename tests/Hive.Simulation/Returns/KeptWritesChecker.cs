@@ -76,7 +76,8 @@ internal sealed class KeptWritesChecker
         }
         try
         {
-            using QueenStorage storage = QueenStorage.OpenRemains(machine.Options with { Disk = disk, Mark = null, Faults = FaultPoint.None });
+            QueenOptions options = machine.Options with { Disk = disk, Mark = null, Faults = FaultPoint.None };
+            using QueenStorage storage = QueenStorage.OpenRemains(options);
             foreach (JournalEntry entry in storage.Journal.ReadAll().Where(entry => entry.Index > storage.Store.AppliedIndex))
             {
                 storage.Store.Apply(entry.Index, entry.Term, entry.Stamp, AppliedEntry.CommandOf((EntryKind)entry.Kind, entry.Data, out _));

@@ -110,7 +110,8 @@ internal static class RecoverCommand
 
             Writes that the other queens acknowledged are lost if they had not reached {self.Name}. Their number is unknown.
             Writes that were never acknowledged may become visible. Older watches and lists get the error that their revision is compacted, and start again.
-            The other queens stop as soon as they reach {self.Name}, also if they work now, and keep their data. Until then they can acknowledge writes that this cluster will lack.
+            The other queens stop as soon as they reach {self.Name}, also if they work now, and keep their data.
+            Until then they can acknowledge writes that this cluster will lack.
 
             """;
     }
