@@ -37,6 +37,19 @@ public sealed class ReturnTests
     }
 
     [Fact]
+    public async Task Warning_ends_when_the_machine_is_added_again()
+    {
+        await using LocalCluster cluster = await StartAndStopThreeAsync();
+        await RecoverAsync(cluster, 0);
+        await BootUntilDismissedAsync(cluster, 1);
+        await cluster.Eventually(() => cluster[0].Status.RefusesPeer, "the warning");
+
+        await cluster[0].AddMemberAsync(new MemberId(9), [$"tcp://{cluster.EndPointOf(1)}"], learner: true, CancellationToken.None);
+
+        await cluster.Eventually(() => !cluster[0].Status.RefusesPeer, "the end of the warning");
+    }
+
+    [Fact]
     public async Task Owner_overrules_a_recovery_with_a_later_one_although_the_clock_is_behind()
     {
         await using LocalCluster cluster = await StartAndStopThreeAsync();

@@ -190,12 +190,16 @@ internal sealed class PeerGate(RaftCore core)
     {
         if (peer.Refused is not var (first, last)) return false;
         bool isStranger = core.Membership.Find(peer.Id) is null;
-        if (isStranger && peer.Log?.Epoch < Epoch) return true;
+        if (isStranger && peer.Log?.Epoch < Epoch) return !HasJoinedAgain(peer);
         bool isLasting = HasCalledLately(peer) && last - first >= LastingTimeouts * Timeout;
         bool hasOwnWrites = peer.Standing is PeerStanding.Forked or PeerStanding.Rival;
         bool leads = peer.Log?.Leader == peer.Id;
         return isLasting && (isStranger || hasOwnWrites || leads);
     }
+
+    /// <summary>A machine that joins again gets a new id, and keeps its address.</summary>
+    private bool HasJoinedAgain(PeerRecord peer) =>
+        peer.Origin is not null && core.Membership.Members.Any(member => core.Addresses.PlaceOf(member.Id).Address == peer.Origin);
 
     private RefusedPeer Describe(PeerRecord peer) => new(
         peer.Id, peer.Log?.Members.Find(peer.Id), peer.Origin, peer.Standing, peer.Log?.Epoch < Epoch, peer.PartedAt);
