@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
 using Hive.Api.Rollbacks;
+using Hive.Api.Storage;
 using Hive.Api.Tests.Hosting;
 using Hive.Histories;
 using Hive.Objects;
@@ -99,16 +100,33 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.DoesNotContain("cluster-went-back", await WhyAsync(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Deleted_volume_no_longer_expires_after_a_rollback()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Deleted_volume_no_longer_expires_after_a_rollback(bool hasEarlierNote)
     {
-        await _api.PostAsync(SystemMaps, $$$"""
-            {"metadata":{"name":"deleted-volume-1","labels":{"{{{DeletedVolume.Label}}}":"true"}},"data":{"node":"n1","folder":"pvc-1"}}
-            """);
+        HistoryMark present = hasEarlierNote ? await ReportAsync(_present with { Revision = _present.Revision + 1000 }) : _present;
+        await AddDeletedVolumeAsync();
 
-        await ReportAsync(_present with { Revision = _present.Revision + 1000 });
+        await ReportAsync(present with { Revision = present.Revision + 1000, WrittenAt = new WallTime(DateTime.UtcNow.AddDays(1).Ticks) });
 
         await _api.GetAsync($"{SystemMaps}/deleted-volume-1", HttpStatusCode.NotFound);
+    }
+
+    [Theory]
+    [InlineData(10, HttpStatusCode.OK)]
+    [InlineData(11, HttpStatusCode.NotFound)]
+    public async Task Deleted_volume_stops_expiring_in_a_new_epoch_but_not_in_a_new_term(long epoch, HttpStatusCode record)
+    {
+        LocalQueen queen = _api.Queen;
+        (queen.Epoch, queen.TermOfLog) = (new ClusterEpoch(epoch), LocalQueen.Term.Next);
+        await AddDeletedVolumeAsync();
+        var limits = new ApiLimits();
+        var keeper = new BranchKeeper(queen, new ObjectStorage(queen, limits), new StoreClient(queen, limits, TimeProvider.System));
+
+        await Poll.UntilAsync(() => keeper.TryBeginAsync(queen.TermOfLog, queen.Store.Revision, CancellationToken.None), "the branch");
+
+        await _api.GetAsync($"{SystemMaps}/deleted-volume-1", record);
     }
 
     [Fact]
@@ -148,6 +166,10 @@ public sealed class RollbackTests : IAsyncLifetime
     [InlineData("""{"seen":"10 1 5 0","pods":[{"namespace":"a","name":"b\nc","uid":"u"}]}""")]
     public Task Malformed_report_is_refused(string body) =>
         ApiFixture.SendAsync(_drone, HttpMethod.Post, "/hive/v1/drones/n1/fork", body, HttpStatusCode.BadRequest);
+
+    private async Task AddDeletedVolumeAsync() => await _api.PostAsync(SystemMaps, $$$"""
+        {"metadata":{"name":"deleted-volume-1","labels":{"{{{DeletedVolume.Label}}}":"true"}},"data":{"node":"n1","folder":"pvc-1"}}
+        """);
 
     private Task<WatchReader> WatchAsync(long from) =>
         WatchReader.OpenAsync(_api.Admin, string.Create(CultureInfo.InvariantCulture, $"{Maps}?watch=true&resourceVersion={from}"));

@@ -1,4 +1,5 @@
 using Hive.Api.Storage;
+using Hive.Histories;
 using Hive.Platform.Loops;
 using Hive.Queen;
 using Hive.Store;
@@ -6,7 +7,7 @@ using Hive.Store;
 namespace Hive.Api.Rollbacks;
 
 /// <summary>Begins a branch of the <see cref="StoreHistory"/> in each term that this queen leads.</summary>
-internal sealed class BranchKeeper(IQueen queen, StoreClient store)
+internal sealed class BranchKeeper(IQueen queen, ObjectStorage storage, StoreClient store)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
@@ -28,7 +29,15 @@ internal sealed class BranchKeeper(IQueen queen, StoreClient store)
         StoreSnapshot at = queen.Store.Snapshot();
         var history = StoreHistory.Read(at);
         if (at.AppliedTerm != term || history.HasBranchOf(term)) return true;
-        SetRecordCommand begin = history.Begin(at, store.Identifiers.Branch(), firstOfTerm);
+        ClusterEpoch epoch = queen.Status.Epoch;
+        // A recovery loses writes as a rollback does, but no drone reports it.
+        if (history.IsBefore(epoch) && DeletedVolumeRecords.Removals(storage, at) is [_, ..] removals)
+        {
+            var spare = new MutateCommand(new TxnOperation([], [.. removals], [])) { IsEssential = true };
+            await store.InTerm(term).ProposeAsync(spare, repeatable: true, cancellation);
+            return false;
+        }
+        SetRecordCommand begin = history.Begin(at, epoch, store.Identifiers.Branch(), firstOfTerm);
         await store.InTerm(term).ProposeAsync(begin, repeatable: true, cancellation);
         return StoreHistory.Read(queen.Store.Snapshot()).HasBranchOf(term);
     }

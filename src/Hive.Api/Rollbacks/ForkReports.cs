@@ -70,22 +70,10 @@ internal sealed class ForkReports(IQueen queen, ObjectStorage storage, StoreClie
         string key = ObjectStorage.KeyOf(kind, RollbackFacts.Namespace, RollbackFacts.Name);
         ConfigMap note = (stored?.Value ?? NewNote(at)) with { Data = data };
         var put = new PutOperation(KeySpace.Bytes(key), storage.Encode(kind, note));
-        Operation[] spared = known is null && !history.IsKnownLoss(seen) ? SpareDeletedVolumes(at) : [];
+        Operation[] spared = history.IsKnownLoss(seen) ? [] : DeletedVolumeRecords.Removals(storage, at);
         var write = new TxnOperation([ObjectStorage.Unchanged(key, stored?.ModifiedAt ?? Revision.Zero)], [put, .. spared], []);
         return new MutateCommand(write) { IsEssential = true };
     }
-
-    /// <summary>
-    /// Removes the records by which deleted volumes expire, as a restore does. A volume may have been
-    /// brought back and written in the lost history. Its folder then counts as left behind.
-    /// </summary>
-    private Operation[] SpareDeletedVolumes(StoreSnapshot at) =>
-    [
-        .. storage.Scan<ConfigMap>(at, DeletedVolume.Namespace)
-            .Where(map => DeletedVolume.Of(map) is not null)
-            .Take(StoreLimits.OperationsPerTransaction / 2)
-            .Select(map => new DeleteOperation(KeySpace.Bytes(ObjectStorage.KeyOf(KindOf<ConfigMap>.Definition, map.Namespace, map.Name)))),
-    ];
 
     /// <summary>Records the target of a jump in a new branch. Returns null if no jump is needed or allowed.</summary>
     private SetRecordCommand? PlanJump(StoreSnapshot at, StoreHistory history, HistoryMark seen)
@@ -94,7 +82,7 @@ internal sealed class ForkReports(IQueen queen, ObjectStorage storage, StoreClie
         long present = at.Revision.Value;
         long highest = Math.Clamp(seen.Revision, present, present + LargestLead);
         long target = Math.Min(highest + RevisionAdvance.AtLeast, StoreLimits.HighestAdvance);
-        return history.Begin(at, store.Identifiers.Branch(), at.Revision, target);
+        return history.Begin(at, seen.Epoch, store.Identifiers.Branch(), at.Revision, target);
     }
 
     private static AdvanceRevisionCommand? Jump(StoreSnapshot at, StoreHistory history) =>

@@ -11,7 +11,8 @@ namespace Hive.Api.Rollbacks;
 /// <param name="Base">The last revision that the branch shares with the one before it.</param>
 /// <param name="BaseTicks">The wall time of that revision. Zero if it is not known.</param>
 /// <param name="JumpTo">The revision to which the store jumps because of a rollback. Zero for a leader's first branch.</param>
-internal sealed record StoreBranchEntry(ulong Id, long Base, long BaseTicks, ulong Term, long JumpTo = 0);
+/// <param name="Epoch">The value of its <see cref="ClusterEpoch"/>.</param>
+internal sealed record StoreBranchEntry(ulong Id, long Base, long BaseTicks, ulong Term, long JumpTo = 0, long Epoch = 0);
 
 /// <summary>The recent branches of the store, oldest first. They are a side record, so writing them makes no revision.</summary>
 internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
@@ -42,6 +43,9 @@ internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
 
     /// <summary>False between the first entry of a term and the record of its branch. New revisions then seem to be older ones.</summary>
     public bool HasBranchOf(Term term) => Branches is [.., var last] && last.Term == term.Value;
+
+    /// <summary>True from a recovery or restore until its first leader has begun a branch.</summary>
+    public bool IsBefore(ClusterEpoch epoch) => (Branches.LastOrDefault()?.Epoch ?? 0) < epoch.Value;
 
     public bool HasJumpedIn(Term term) => HasBranchOf(term) && Branches[^1].JumpTo > 0;
 
@@ -81,11 +85,11 @@ internal sealed record StoreHistory(ImmutableArray<StoreBranchEntry> Branches)
     }
 
     /// <summary>Returns the command that adds a branch of the store's term. It has no effect if the record has changed.</summary>
-    public SetRecordCommand Begin(StoreSnapshot at, ulong id, Revision after, long jumpTo = 0)
+    public SetRecordCommand Begin(StoreSnapshot at, ClusterEpoch epoch, ulong id, Revision after, long jumpTo = 0)
     {
         Invariant.Check(id != 0 && after <= at.Revision);
         long start = Math.Max(after.Value, Branches.LastOrDefault()?.Base ?? 0);
-        var branch = new StoreBranchEntry(id, start, TimeOf(at, start).Ticks, at.AppliedTerm.Value, jumpTo);
+        var branch = new StoreBranchEntry(id, start, TimeOf(at, start).Ticks, at.AppliedTerm.Value, jumpTo, epoch.Value);
         var next = new StoreHistory([.. Branches.TakeLast(KeptBranches - 1), branch]);
         return new SetRecordCommand(RecordName, Version, EndpointJson.Write(next)) { IsEssential = true };
     }

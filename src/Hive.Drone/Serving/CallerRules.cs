@@ -41,8 +41,9 @@ internal sealed class CallerRules(CertificateTrust trust, IQueenLink link, Token
         }
         if (trust.Problem(caller, CertificatePurpose.QueenAsClient) is { } problem) return (403, problem);
         HistoryMark shown = HistoryMark.Parse(context.Request.Headers[HistoryMark.Header]) ?? default;
-        bool isLeftOut = shown.Epoch < history.Mark.Epoch;
-        return isLeftOut ? (403, "this node follows a later recovery or restore than the calling queen; see 'hive why'") : (0, "");
+        // A later epoch may be the rehearsal of a restore. The node follows one only by its own calls.
+        bool isOfOtherEpoch = shown.Epoch != history.Mark.Epoch;
+        return isOfOtherEpoch ? (403, "this node follows another recovery or restore than the calling queen; see 'hive why'") : (0, "");
     }
 
     /// <summary>A token that came without TLS does not count.</summary>
