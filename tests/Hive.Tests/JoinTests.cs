@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using System.Text.Json.Nodes;
 using Hive.Client.Kubernetes;
 using Hive.Configuration;
@@ -58,6 +59,9 @@ public sealed class JoinTests
         await second.InterruptAsync();
 
         string mark = Assert.Single(Directory.GetFiles(folder, "removed", SearchOption.AllDirectories));
+        // The queens let no machine join while the old session lasts, which is minutes in this cluster.
+        byte[] session = Encoding.UTF8.GetBytes(Objects.HiveKeys.Session("joined-1"));
+        Assert.Null((await cluster.Store.DeleteAsync(session, false, default)).Error);
         string[] again = (await HiveAsync(cluster, "token", "create")).Must().Output.Trim().Split(' ');
         await using var third = new Running(Tool.Start(Tool.Hive, Join("joined-1", again[1..])));
         await UntilReadyAsync(client, "joined-1", true, third);
